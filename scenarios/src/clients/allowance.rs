@@ -33,7 +33,7 @@ impl Server {
         let behind: Vec<&Workload<'_>> =
             workloads.filter(|it| manifests.services(it).any(|service| service.name() == endpoint.service)).collect();
         let mut containers = behind.iter().flat_map(|it| it.containers_and_sidecars());
-        if deployment.stores().any(|store| behind.iter().any(|it| it.name == store.workload.value)) {
+        if deployment.stores().any(|store| behind.iter().any(|it| store.involves(it.name))) {
             Self::Store
         } else if endpoint.is_outside() || containers.any(|it| is_substitute(it, &deployment.contract.images)) {
             Self::Other

@@ -1,7 +1,6 @@
-//! What clients of an inferred store need from the cluster: the login that its pods are given now,
+//! What clients of an inferred store need from the cluster: the settings that its pods are given now,
 //! and admission by policies.
 
-use crate::driver;
 use gauntlet_core::Error;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
@@ -13,7 +12,6 @@ use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod, Secret};
 use kube::api::{Api, ListParams};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The pods of the store in the release that runs, the newest first.
@@ -67,17 +65,6 @@ pub async fn live_manifests(ctx: &ScenarioContext, store: &Store) -> Result<Vec<
     Ok([all, Manifest::rendered(&live)].concat())
 }
 
-/// The variables with which a client logs in now.
-///
-/// # Errors
-/// As [`live_manifests`].
-pub async fn login(ctx: &ScenarioContext, store: &Store) -> Result<BTreeMap<&'static str, String>, Error> {
-    let all = live_manifests(ctx, store).await?;
-    let manifests = Manifests::new(&all);
-    let login = server(&manifests, store).into_iter().flat_map(|server| driver::for_store(store).login(&server));
-    Ok(login.filter_map(|(variable, given)| Some((variable, given?.text?))).collect())
-}
-
 /// The pods that clients of inferred stores connect to: the members, and those behind the Services of their endpoints.
 pub fn targets(deployment: Deployment<'_>, objects: &[Value]) -> Vec<Endpoint> {
     let all = Manifest::rendered(objects);
@@ -88,15 +75,15 @@ pub fn targets(deployment: Deployment<'_>, objects: &[Value]) -> Vec<Endpoint> {
             |service: &Manifest| store.endpoints.iter().any(|it| it.rsplit('.').nth(2) == Some(service.name()));
         let near =
             manifests.workloads.iter().filter(|it| it.is_serving() && it.namespace == namespace(deployment, store));
-        targets.extend(near.filter(|it| it.name == store.workload.value || manifests.services(it).any(is_used)).map(
-            |it| Endpoint {
+        targets.extend(near.filter(|it| store.involves(it.name) || manifests.services(it).any(is_used)).map(|it| {
+            Endpoint {
                 namespace: it.namespace.to_owned(),
                 url: format!("tcp://store-{}:{}", it.name, store.port.value),
                 service: format!("store-{}", it.name),
-                labels: it.labels().into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
+                labels: manifests.lasting_labels(it),
                 ..Endpoint::default()
-            },
-        ));
+            }
+        }));
     }
     targets
 }

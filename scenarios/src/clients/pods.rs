@@ -14,7 +14,7 @@ use std::sync::LazyLock;
 
 pub(super) const CONTROL_PORT: u16 = 7070;
 
-/// The Secret with the variables with which the client of an inferred store or of records logs in.
+/// The Secret with the variables with which the client of a store or of records logs in.
 const LOGIN: &str = "login";
 
 /// Moves a client's objects into a namespace of their own, adds that, and returns its name. In the system's namespace
@@ -54,7 +54,7 @@ pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, image: &str, node: O
     let mut container = agent_pod::container("agent", image);
     container["args"] = json!(["client", client.subcommand()]);
     container["env"] = environment(deployment, client).into();
-    if client.store().is_some_and(|store| store.is_inferred()) || matches!(client, Client::Records(_)) {
+    if client.store().is_some() || matches!(client, Client::Records(_)) {
         container["envFrom"] = json!([{"secretRef": {"name": LOGIN}}]);
     }
     container["resources"] =

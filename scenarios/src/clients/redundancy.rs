@@ -4,7 +4,7 @@
 use super::fleet::Survey;
 use super::{Client, Fleet, now_us};
 use crate::driver::redundancy::{Copies, Redundancy};
-use crate::driver::{self, Members};
+use crate::driver::{self, Members, tolerance};
 use futures::FutureExt;
 use futures::future::join_all;
 use gauntlet_core::contract::Deployment;
@@ -43,7 +43,9 @@ impl<'a> Fleet<'a> {
         for client in self.clients.clone() {
             let Client::Store(store) = client else { continue };
             let driver = driver::for_store(store);
-            if driver.tolerance(self.ctx.deployment(), store).replicas.is_none() {
+            // Replicas that never take over excuse no loss, and still have to return.
+            let has_followers = driver.replication().is_some() && tolerance::members(self.ctx.deployment(), store) > 1;
+            if !has_followers && driver.tolerance(self.ctx.deployment(), store).replicas.is_none() {
                 continue;
             }
             let members = Members::new(self.ctx, store)?;

@@ -1,14 +1,15 @@
 //! A pod of the agent. That of a client stays on its cluster, for the sessions of fleets and for one-off commands.
 
 use super::client::Client;
-use super::{admission, inferred, pods, record_hosts};
+use super::{admission, pods, record_hosts};
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{ownership, ready};
-use gauntlet_core::Error;
+use gauntlet_core::contract::store::Store;
 use gauntlet_core::error::WithContext;
+use gauntlet_core::{Error, login};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::api::{Api, DeleteParams};
@@ -33,6 +34,15 @@ impl<'a> ToolPod<'a> {
     pub async fn client(ctx: &'a ScenarioContext, client: &Client<'a>) -> Result<Self, Error> {
         admission::admit(ctx, std::slice::from_ref(client), vec![]).await?;
         Self::find_or_start(ctx, client).await
+    }
+
+    /// A pod that is admitted to a store, and knows nothing of it. All stores share it.
+    ///
+    /// # Errors
+    /// The pod does not start.
+    pub async fn without_login(ctx: &'a ScenarioContext, store: &Store) -> Result<Self, Error> {
+        admission::admit(ctx, &[Client::Store(store)], vec![]).await?;
+        Self::find_or_start(ctx, &Client::Services(&[])).await
     }
 
     /// The pod of a client with the Secrets that the system has now.
@@ -101,6 +111,14 @@ impl<'a> ToolPod<'a> {
         printed(words, exec::exec(self.ctx.access(), self.place(), &command(words), within).await)
     }
 
+    /// Like `exec`, with a line of input, which no audit log shows.
+    ///
+    /// # Errors
+    /// The command failed or timed out.
+    pub async fn exec_with_line(&self, words: &[&str], line: &str, within: Duration) -> Result<String, String> {
+        printed(words, exec::exec_with_line(self.ctx.access(), self.place(), &command(words), line, within).await)
+    }
+
     /// Like `exec`, for a read-only command that may be retried.
     ///
     /// # Errors
@@ -117,8 +135,9 @@ impl<'a> ToolPod<'a> {
 /// The Secrets that a client needs: its login, and copies of those of the system.
 async fn secrets(ctx: &ScenarioContext, client: &Client<'_>) -> Result<Vec<Value>, Error> {
     let mut objects = match client {
-        Client::Store(store) | Client::Pinned(store, _) if store.is_inferred() => {
-            vec![pods::login(json!(inferred::login(ctx, store).await?))]
+        Client::Store(store) | Client::Pinned(store, _) => {
+            let logins = crate::logins::current(ctx, store).await?;
+            vec![pods::login(json!({login::VARIABLE: json!(logins).to_string()}))]
         }
         Client::Records(records) => {
             let hosts = record_hosts::hosts(ctx, records).await?;

@@ -23,7 +23,7 @@ pub trait Leadership: Sync {
 /// The stores with several members that have this ability.
 pub fn stores(deployment: Deployment<'_>) -> impl Iterator<Item = (&Store, &dyn Leadership)> {
     deployment.stores().filter_map(move |store| {
-        let is_replicated = deployment.replicas(deployment.workload(&store.workload)?) > 1;
+        let is_replicated = super::tolerance::members(deployment, store) > 1;
         Some((store, super::for_store(store).leadership(store).filter(|_| is_replicated)?))
     })
 }

@@ -1,13 +1,15 @@
 //! The pods of a store, and commands in them.
 
+use super::addresses;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::ready;
 use gauntlet_core::Error;
-use gauntlet_core::contract::store::Store;
+use gauntlet_core::contract::store::{Part, Store};
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_engine::ScenarioContext;
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::core::v1::{Pod, Service};
 use kube::ResourceExt;
+use serde::Deserialize;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,6 +18,7 @@ use std::time::Duration;
 pub struct Members<'a> {
     pub ctx: &'a ScenarioContext,
     pub store: &'a Store,
+    /// The first of its workloads.
     pub workload: &'a WorkloadEntry,
 }
 
@@ -32,8 +35,54 @@ impl<'a> Members<'a> {
         &self.workload.namespace.value
     }
 
+    /// The workloads whose pods have the data.
+    pub fn workloads(&self) -> Vec<&'a WorkloadEntry> {
+        self.ctx.deployment().workloads_of(self.store)
+    }
+
     pub fn pods(&self) -> Vec<Arc<Pod>> {
-        ready::pods_of(self.workload, &self.ctx.view().snapshot())
+        self.store.workloads().flat_map(|workload| self.pods_of(workload)).collect()
+    }
+
+    pub fn pods_of(&self, workload: &str) -> Vec<Arc<Pod>> {
+        let entry = self.ctx.deployment().workload(workload);
+        entry.map_or_else(Vec::new, |entry| ready::pods_of(entry, &self.ctx.view().snapshot()))
+    }
+
+    /// The pods of its managers.
+    pub fn managers(&self) -> Vec<(Arc<Pod>, &'a Part)> {
+        let with_pods = |part: &'a Part| self.pods_of(&part.workload).into_iter().map(move |pod| (pod, part));
+        self.store.managers().iter().flat_map(with_pods).collect()
+    }
+
+    /// `None` for a pod of the first workload.
+    fn part(&self, pod: &str) -> Option<&'a Part> {
+        let others = &self.store.inferred.as_ref()?.others;
+        others.iter().find(|part| self.pods_of(&part.workload).iter().any(|it| it.name_any() == pod))
+    }
+
+    /// The command that queries the server in this pod.
+    pub fn cli(&self, pod: &str) -> &'a [String] {
+        self.part(pod).map_or(&self.store.cli, |part| &part.cli)
+    }
+
+    pub fn port(&self, pod: &str) -> u16 {
+        self.part(pod).map_or(self.store.port.value, |part| part.port)
+    }
+
+    /// The name of the server's container in this pod.
+    pub fn container(&self, pod: &str) -> &'a str {
+        let first = self.store.inferred.as_ref().map_or(self.workload.main_container(), |it| &it.container);
+        self.part(pod).map_or(first, |part| &part.container)
+    }
+
+    /// The name of the only member that an address leads to.
+    pub fn pod_at(&self, address: &str) -> Option<String> {
+        let objects = self.store.inferred.as_ref().map_or(self.ctx.deployed_objects(), |it| &it.services);
+        let services = objects.iter().filter(|object| object["kind"] == "Service");
+        let services: Vec<Service> = services.filter_map(|it| Service::deserialize(it).ok()).collect();
+        let mut found = self.pods().into_iter().filter(|pod| addresses::leads_to(address, pod, &services));
+        found.next().filter(|_| found.next().is_none()).map(|pod| pod.name_any())
     }
 
     /// The names of the pods, sorted.
@@ -55,7 +104,7 @@ impl<'a> Members<'a> {
 
     /// The server's container in a pod.
     pub fn place<'b>(&'b self, pod: &'b str) -> ContainerRef<'b> {
-        ContainerRef { namespace: self.namespace(), pod, container: self.workload.main_container() }
+        ContainerRef { namespace: self.namespace(), pod, container: self.container(pod) }
     }
 
     /// Runs a read-only command in a pod, and returns its output.
@@ -63,7 +112,23 @@ impl<'a> Members<'a> {
     /// # Errors
     /// The command failed or timed out.
     pub async fn query(&self, pod: &str, command: &[&str], within: Duration) -> Result<String, String> {
-        printed(exec::exec_read_only(self.ctx.access(), self.place(pod), command, within).await)
+        self.query_in(self.place(pod), command, within).await
+    }
+
+    /// As [`Self::query`], in any container, such as that of a manager.
+    ///
+    /// # Errors
+    /// The command failed or timed out.
+    pub async fn query_in(
+        &self,
+        place: ContainerRef<'_>,
+        command: &[&str],
+        within: Duration,
+    ) -> Result<String, String> {
+        printed(match self.store.secret_for(command) {
+            Some(secret) => exec::exec_with_secret(self.ctx.access(), place, command, secret, within).await,
+            None => exec::exec_read_only(self.ctx.access(), place, command, within).await,
+        })
     }
 
     /// Runs a command that changes state in a pod, without retries.
@@ -71,7 +136,10 @@ impl<'a> Members<'a> {
     /// # Errors
     /// The command failed or timed out; it may have been executed.
     pub async fn execute(&self, pod: &str, command: &[&str], within: Duration) -> Result<String, String> {
-        printed(exec::exec(self.ctx.access(), self.place(pod), command, within).await)
+        printed(match self.store.secret_for(command) {
+            Some(secret) => exec::exec_with_secret(self.ctx.access(), self.place(pod), command, secret, within).await,
+            None => exec::exec(self.ctx.access(), self.place(pod), command, within).await,
+        })
     }
 }
 

@@ -1,24 +1,34 @@
 //! What scenarios know of a kind of store: the [`Driver`] trait, which each folder of `stores` implements.
 //!
 //! - [`members`]: the pods of a store
-//! - [`client`]: how a client connects
+//! - [`client`]: how a client connects; [`login`]: where its logins are found
 //! - [`recognition`]: how its servers are found in manifests
+//! - [`stated`]: the settings that manifests state for a server
+//! - [`survey`]: what running servers say of themselves; [`addresses`]: the pods that they mean
 //! - [`test_data`]: the test dataset of backups and migrations
 //! - [`tolerance`]: what a fault may cost
 //! - [`redundancy`]: an optional ability: how many members are in sync
+//! - [`quorum`]: an optional ability: how many members are needed
 //! - [`replication`]: an optional ability: whether replicas can take over
 //! - [`leadership`]: an optional ability: which members accept writes
+//! - [`restore`]: an optional ability: restoring its dumps into an empty server
 //! - [`setting`]: server settings that the contract specifies
 //! - [`checks`]: checks and findings that several kinds share
 
+pub mod addresses;
 pub mod checks;
 pub mod client;
 pub mod leadership;
+pub mod login;
 pub mod members;
+pub mod quorum;
 pub mod recognition;
 pub mod redundancy;
 pub mod replication;
+pub mod restore;
 pub mod setting;
+pub mod stated;
+pub mod survey;
 pub mod test_data;
 pub mod tolerance;
 
@@ -32,14 +42,16 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::expectation;
-use gauntlet_core::manifests::container::{ConfigValue, Container};
+use gauntlet_core::manifests::container::Container;
 use leadership::Leadership;
+use quorum::Quorums;
 use redundancy::Redundancy;
 use replication::Replication;
 use setting::Setting;
 use std::any::Any;
 use std::sync::Arc;
 use std::time::Duration;
+use survey::Survey;
 use test_data::TestData;
 
 /// One kind of store, with the settings that the contract gives under `kind`.
@@ -50,6 +62,10 @@ pub trait Driver: Any + Send + Sync {
     /// The commands that take a dump from a running server, each as the words that a script must have.
     fn dump_commands(&self) -> &'static [&'static str] {
         &[]
+    }
+
+    fn restores(&self) -> Option<&dyn restore::Restores> {
+        None
     }
 
     /// The operations of its client.
@@ -74,10 +90,7 @@ pub trait Driver: Any + Send + Sync {
 
     fn test_data(&self) -> &dyn TestData;
 
-    /// For an inferred store: the secret variables of its client, each with the value that the server is given.
-    fn login(&self, _server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
-        vec![]
-    }
+    fn login(&self) -> &dyn login::LoginRules;
 
     /// Whether its client goes to addresses that servers name. The agent's `probe` then takes those of the members,
     /// and refuses others.
@@ -85,13 +98,8 @@ pub trait Driver: Any + Send + Sync {
         false
     }
 
-    /// Corrects an inferred store by the output of the agent's `probe`.
-    ///
-    /// # Errors
-    /// The output cannot be read.
-    fn correct(&self, _store: &mut Store, _probed: &str) -> Result<(), String> {
-        Ok(())
-    }
+    /// How the servers of an inferred store are asked what they are.
+    fn survey(&self) -> &dyn Survey;
 
     /// The longest time between acknowledging a write and syncing it to disk. Zero if writes are synced before they are
     /// acknowledged; `None` if no sync is promised.
@@ -112,6 +120,14 @@ pub trait Driver: Any + Send + Sync {
     /// Whether its client asks replicas to confirm some of the writes.
     fn confirms_by_replica(&self) -> bool {
         false
+    }
+
+    /// What a container needs from its manifests; `None` unless it is a server of this kind.
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs>;
+
+    /// The TCP ports on which other members call this container.
+    fn peer_ports(&self, server: &Container<'_>) -> Vec<u16> {
+        self.needs(server).map(|needs| needs.peer_ports).unwrap_or_default()
     }
 
     /// Whether its members vote, so that an objective under `consensus` applies to it.
@@ -147,6 +163,11 @@ pub trait Driver: Any + Send + Sync {
     }
 
     fn redundancy(&self, _store: &Store) -> Option<&dyn Redundancy> {
+        None
+    }
+
+    /// `None` if no member stands in for another.
+    fn quorums(&self, _deployment: Deployment<'_>, _store: &Store) -> Option<&dyn Quorums> {
         None
     }
 

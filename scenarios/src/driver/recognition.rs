@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 /// No store has more members, and a manifest may state any number.
 const MOST_MEMBERS: u64 = 1_000;
 
+pub const TOO_FEW_VOTERS: &str = "its pods are not three or more with names from a headless Service";
 pub const UNKNOWN_PRIMARY: &str = "cannot determine which member is the primary";
 
 /// What suggests that a container is a server of one kind. Any one sign makes it a candidate.
@@ -41,6 +42,15 @@ impl ServerSignature {
             endpoints,
             ..Candidate::default()
         })
+    }
+
+    /// The port of a container that is such a server, and not a helper with the same image.
+    pub fn served_port(&self, server: &Container<'_>) -> Option<u16> {
+        let is_first = server.workload.containers().next().is_some_and(|first| std::ptr::eq(first, server.spec));
+        let is_started =
+            server.starts(self.programs) || (server.spec["command"].is_null() && self.names.contains(&server.image()));
+        let may_serve = is_started || is_first || container_ports(server.spec).next().is_some();
+        self.candidate(server).filter(|_| may_serve).map(|it| it.port).or(is_started.then_some(self.port))
     }
 
     fn port_of(&self, server: &Container<'_>, is_named: bool) -> Option<u16> {
@@ -122,14 +132,18 @@ pub fn failover(budget: Value, plain_loss_percent: u8, rejoin_within: &str) -> R
 pub fn voting(server: &Container<'_>, candidate: Candidate) -> Candidate {
     let Some(endpoints) = members(server, candidate.port).filter(|members| members.len() >= 3) else {
         let is_replicated = server.workload.replicas() > 1;
-        let why = is_replicated.then(|| "its pods are not three or more with names from a headless Service".to_owned());
+        let why = is_replicated.then(|| TOO_FEW_VOTERS.to_owned());
         return Candidate { obstacle: candidate.obstacle.or(why), ..candidate };
     };
-    let limits = vec![
+    Candidate { endpoints, redundancy: Some(consensus()), ..candidate }
+}
+
+/// The usual limits of a store whose members vote.
+pub fn consensus() -> Redundancy {
+    Redundancy::Consensus(vec![
         ("resume", json!({"elections": 2, "plus": "6s", "atMost": "30s"})),
         ("restore", json!({"elections": 3, "plus": "34s", "atMost": "40s"})),
         ("wholeWithin", "90s".into()),
         ("forgottenAcksWithin", "1s".into()),
-    ];
-    Candidate { endpoints, redundancy: Some(Redundancy::Consensus(limits)), ..candidate }
+    ])
 }

@@ -6,14 +6,16 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::{Error, Situation};
 use gauntlet_engine::ScenarioContext;
 
-/// It is used for stores that promise a failover and have a `cli`.
+/// It is used for stores with several members and a `cli` that are inferred, or promise a failover.
 #[async_trait]
 pub trait Replication: Sync {
     /// Returns whether the replicas are in sync, and records a result for `promise` if something is wrong.
     async fn check_in_sync(&self, members: Members<'_>, promise: &str) -> bool;
 
     /// On which nodes the primaries and their replicas are now; `None` if no node can be lost wherever they are.
-    async fn placement<'a>(&self, members: Members<'a>) -> Result<Option<Box<dyn Placement + 'a>>, Error>;
+    async fn placement<'a>(&self, _members: Members<'a>) -> Result<Option<Box<dyn Placement + 'a>>, Error> {
+        Ok(None)
+    }
 }
 
 /// The roles and nodes of a store's members before a fault.
@@ -27,13 +29,12 @@ pub trait Placement: Send + Sync {
 }
 
 fn promised(ctx: &ScenarioContext) -> Vec<(&Store, &dyn Replication, &str)> {
-    let stores = ctx.deployment().stores().filter(|store| !store.cli.is_empty());
+    let deployment = ctx.deployment();
+    let stores = deployment.stores().filter(|it| !it.cli.is_empty() && super::tolerance::members(deployment, it) > 1);
     let promised = stores.filter_map(|store| {
-        Some((
-            store,
-            super::for_store(store).replication()?,
-            ctx.deployment().failover(&store.name.value)?.promise.as_str(),
-        ))
+        let of_failover = deployment.failover(&store.name.value).map(|it| it.promise.as_str());
+        let promise = of_failover.or(store.is_inferred().then(|| super::durability(store)))?;
+        Some((store, super::for_store(store).replication()?, promise))
     });
     promised.collect()
 }

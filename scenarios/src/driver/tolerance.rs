@@ -29,8 +29,11 @@ pub fn with_consensus(deployment: Deployment<'_>, store: &Store, voters: u32) ->
 /// A database with one primary. Replicas may lack its last writes, unless the contract promises otherwise.
 pub fn with_primary(deployment: Deployment<'_>, store: &Store) -> Tolerance {
     let keeps_all = store.durability().map(|it| Share { allowance: Allowance::NONE, promise: it.value.clone() });
+    // Where no manager was seen and no operator can be one, the primary must return with all its data.
+    let is_fixed =
+        store.is_inferred() && deployment.failover(&store.name).is_none() && !deployment.contract.origin.has_operators;
     Tolerance {
-        replicas: (members(deployment, store) > 1).then(|| asynchronous(deployment, store, DETECTS_AFTER)),
+        replicas: (members(deployment, store) > 1 && !is_fixed).then(|| asynchronous(deployment, store, DETECTS_AFTER)),
         share: failover_share(deployment, store).or(keeps_all),
         ..without_replicas(store)
     }
@@ -61,7 +64,7 @@ pub fn drain_share(deployment: Deployment<'_>) -> Option<Share> {
 
 /// The number of the store's members.
 pub fn members(deployment: Deployment<'_>, store: &Store) -> u32 {
-    deployment.workload(&store.workload.value).map_or(1, |workload| deployment.replicas(workload))
+    store.workloads().map(|name| deployment.workload(name).map_or(1, |workload| deployment.replicas(workload))).sum()
 }
 
 #[cfg(test)]

@@ -1,151 +1,251 @@
-//! Confirms on a cluster that inferred stores are what they looked like in the manifests.
-//! Clients use only those that are.
+//! Finds out which stores a cluster has: the servers of all candidates are asked, those that name each other are
+//! joined, and each store must accept a write. Clients use only those that do.
 
-use super::section::SECTION;
+use super::access::{causes, explained, log_in};
+use super::candidates::{self, ANSWERS_WITHIN, STARTS_WITHIN, is_manager, is_same_protocol};
+use super::joining::{self, StoreReadOnly};
 use crate::clients::tool::ToolPod;
 use crate::clients::{Client, inferred};
-use crate::driver;
+use crate::driver::survey::{Role, Server, StoreWithoutClaim, untestable};
+use crate::driver::{self, Members, addresses};
 use futures::future::{BoxFuture, try_join_all};
-use gauntlet_cluster::exec::{self, ContainerRef};
-use gauntlet_cluster::images::has_stand_in;
-use gauntlet_core::contract::store::{Inferred, Store};
-use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::contract::candidate::Redundancy;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::yaml::Located;
 use gauntlet_core::{Error, Finding, findings};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::confirmed::{Confirmed, Unusable};
-use gauntlet_proposal::infer_stores;
-use k8s_openapi::api::core::v1::Pod;
+use gauntlet_proposal::add_default_objective;
+use k8s_openapi::api::core::v1::Service;
 use kube::ResourceExt;
+use kube::api::{Api, ListParams};
+use serde_json::json;
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 findings! {
-    StoreReplaced = "store-replaced" => "a stand-in runs in its place";
-    StoreIsNew = "store-is-new" => "the release that runs does not have it";
-    StoreMoved = "store-moved" => "the release that runs does not have it at the same address";
-    StoreReadOnly = "store-read-only" => "it is read-only";
-    WriteRefused { protocol: &'static str, has_tls: bool, answer: String } = "write-refused" => match has_tls {
-        true => format!("its settings have TLS, which clients use only with `clientTls` in a contract: {answer}"),
-        false => format!("it accepts no write from Gauntlet's client of {protocol}: {answer}"),
-    };
+    ServerSilent { pod: String, answer: String } = "server-silent"
+        => format!("{pod} does not say what it is: {answer}");
+    ManagerSilent { workload: String, why: Finding } = "manager-silent"
+        => format!("{workload} may choose its primary, and cannot be asked: {why}");
+    WriteRefused { protocol: &'static str, answer: String } = "write-refused"
+        => format!("it accepts no write from Gauntlet's client of {protocol}: {answer}");
 }
 
-/// A server without a readiness probe is ready before it has created its database.
-const STARTS_WITHIN: Duration = Duration::from_secs(30);
+/// A store with its default objective.
+type Described = (Store, Option<Redundancy>);
 
-/// Longer than the agent tries to log in, so that its reason is reported.
-const ANSWERS_WITHIN: Duration = Duration::from_secs(45);
-
-/// Prints the names of a container's processes, with nothing but a shell.
-const PROCESSES: &str = r#"for it in /proc/[0-9]*/comm; do read -r name < "$it" && echo "$name"; done; true"#;
-
-/// Tries a write on each inferred store.
+/// The model with the stores as they run.
 pub fn confirm(ctx: &ScenarioContext) -> BoxFuture<'_, Result<Confirmed, Error>> {
     Box::pin(async move {
-        let mut contract = ctx.deployment().contract.clone();
-        let planned = std::mem::take(&mut contract.stores);
-        let asked: Vec<_> = planned.iter().map(|store| confirmed(ctx, store)).collect();
-        let answers = try_join_all(asked).await?;
-        contract.stores.extend(answers.iter().flatten().cloned());
-        let refused = planned.iter().zip(answers).filter_map(|(store, answer)| Some((store, answer.err()?)));
-        let unusable = refused.map(|(store, why)| (store.clone(), or_replica(why, store, &contract.stores))).collect();
+        candidates::remark_on_transient(ctx);
+        let mut contract = candidates::all(ctx)?;
+        let ctx = &ctx.with_contract(contract.clone());
+        let suggested: Vec<Store> = contract.stores.extract_if(.., |store| store.is_inferred()).collect();
+        let is_listed = |name: &str| suggested.iter().all(|store| store.name.value != name);
+        contract.objectives.failover.retain(|it| is_listed(&it.store));
+        contract.objectives.consensus.retain(|it| is_listed(&it.store));
+        let services = services(ctx, &suggested).await?;
+        let (servers, mut unusable) = survey(ctx, suggested, &services).await?;
+        let groups = joining::with_strays(joining::groups(servers, &services), &ctx.view().snapshot().pods, &services);
+        let tried: Vec<_> = groups.iter().map(|group| confirmed(ctx, group, &services, &unusable)).collect();
+        let tried = try_join_all(tried).await?;
+        for (group, found) in groups.iter().zip(tried) {
+            match found {
+                Ok((store, redundancy)) => {
+                    let added = redundancy.map(|it| add_default_objective(&mut contract, &store.name, &it));
+                    added.transpose().map_err(|problems| Error::harness(problems.to_string()))?;
+                    contract.stores.push(store);
+                }
+                Err(why) => unusable.push((joining::joined(&joining::sorted(group, &services)), why)),
+            }
+        }
+        unusable.retain(|(store, _)| !is_manager(store));
+        unusable.iter_mut().for_each(|(store, why)| *why = or_replica(why.clone(), store, &contract.stores));
         Ok(Confirmed { contract: Arc::new(contract), unusable })
     })
 }
 
-/// Replicas often have a workload of their own, beside that of their primary.
+/// A replica may not say whom it follows.
 fn or_replica(why: Unusable, store: &Store, usable: &[Store]) -> Unusable {
-    let has_primary = usable.iter().any(|it| driver::for_store(it).protocol() == driver::for_store(store).protocol());
+    let has_primary = usable.iter().any(|it| is_same_protocol(it, store));
     match why {
         Unusable::Untestable(why) if has_primary && why.is::<StoreReadOnly>() => Unusable::Replica(why),
         other => other,
     }
 }
 
-/// Why a write has failed, from the agent's error.
-fn refusal(protocol: &'static str, signs: &Inferred, error: &str) -> Finding {
-    let causes = error.rsplit("agent: ").next().unwrap_or_default().trim().split(": ");
-    // Some clients repeat an error as its own cause.
-    let mut seen = BTreeSet::new();
-    let answer = causes.filter(|cause| seen.insert(*cause)).collect::<Vec<_>>().join(": ");
-    match ["read only replica", "read-only"].iter().any(|words| answer.contains(words)) {
-        true => StoreReadOnly.into(),
-        false => WriteRefused { protocol, has_tls: signs.has_tls, answer }.into(),
-    }
+fn namespace<'a>(ctx: &'a ScenarioContext, store: &Store) -> Option<&'a str> {
+    ctx.deployment().workload(&store.workload).map(|workload| workload.namespace.as_str())
 }
 
-/// The store as it runs, or why clients cannot use it.
-async fn confirmed(ctx: &ScenarioContext, planned: &Store) -> Result<Result<Store, Unusable>, Error> {
-    let Some(signs) = &planned.inferred else { return Ok(Ok(planned.clone())) };
-    if is_replaced(ctx, planned).await? {
-        return Ok(Err(Unusable::Absent(StoreReplaced.into())));
+/// The Services in the namespaces of the candidates.
+async fn services(ctx: &ScenarioContext, candidates: &[Store]) -> Result<Vec<Service>, Error> {
+    let namespaces: BTreeSet<&str> = candidates.iter().filter_map(|store| namespace(ctx, store)).collect();
+    let mut services = Vec::new();
+    for namespace in namespaces {
+        let listed =
+            Api::<Service>::namespaced(ctx.access().client.clone(), namespace).list(&ListParams::default()).await;
+        services.extend(listed.with_context(|| format!("cannot list the Services of {namespace}"))?);
     }
-    let pods = inferred::pods(ctx, planned);
-    let Some(pod) = pods.first() else { return Ok(Err(Unusable::Absent(StoreIsNew.into()))) };
-    let what = format!("{} to accept a write", planned.name.value);
-    if let Err(late) = ctx.poll_until(&what, STARTS_WITHIN, || runs_server(ctx, pod, signs)).await {
-        return Ok(Err(Unusable::Absent(Finding::quote(late.last_seen))));
-    }
-    let Some(mut store) = with_live_settings(ctx, planned).await? else {
-        return Ok(Err(Unusable::Untestable(StoreMoved.into())));
-    };
-    if let Some(obstacle) = store.inferred.as_ref().and_then(|it| it.obstacle.as_ref()) {
-        return Ok(Err(Unusable::Untestable(Finding::quote(obstacle))));
-    }
-    let asked = store.clone();
-    let driver = driver::for_store(&asked);
-    let tool = ToolPod::client(ctx, &Client::Store(&asked)).await?;
-    let mut words = vec!["store", driver.protocol(), "probe"];
-    let addresses = addresses(&pods, store.port.value);
-    if driver.follows_addresses() {
-        words.extend(addresses.iter().map(String::as_str));
-    }
-    Ok(match ctx.poll_until(&what, STARTS_WITHIN, || tool.exec(&words, ANSWERS_WITHIN)).await {
-        Ok(probed) => {
-            driver.correct(&mut store, &probed).map(|()| store).map_err(|why| Unusable::Untestable(Finding::quote(why)))
+    Ok(services)
+}
+
+/// The servers that answer, and the candidates of the others.
+async fn survey(
+    ctx: &ScenarioContext,
+    candidates: Vec<Store>,
+    services: &[Service],
+) -> Result<(Vec<Server>, Vec<(Store, Unusable)>), Error> {
+    let asked: Vec<_> = candidates.iter().map(|candidate| servers_of(ctx, candidate, services)).collect();
+    let answers = try_join_all(asked).await?;
+    let mut servers = Vec::new();
+    let mut unusable = Vec::new();
+    for (candidate, answer) in candidates.into_iter().zip(answers) {
+        match answer {
+            Ok(found) => servers.extend(found),
+            Err(why) => unusable.push((candidate, why)),
         }
-        Err(late) => Err(Unusable::Untestable(refusal(driver.protocol(), signs, &late.last_seen))),
+    }
+    Ok((servers, unusable))
+}
+
+async fn servers_of(
+    ctx: &ScenarioContext,
+    planned: &Store,
+    services: &[Service],
+) -> Result<Result<Vec<Server>, Unusable>, Error> {
+    let found = match candidates::running(ctx, planned).await? {
+        Ok(candidate) => logged_in(ctx, with_addresses(ctx, candidate, services)).await?,
+        Err(why) => Err(why),
+    };
+    let store = match found {
+        Ok(store) => store,
+        Err(why) => return Ok(Err(why)),
+    };
+    let members = Members::new(ctx, &store)?;
+    let mut servers = Vec::new();
+    for pod in inferred::pods(ctx, &store) {
+        let what = format!("{} to say what it is", pod.name_any());
+        let asked =
+            ctx.poll_until(&what, STARTS_WITHIN, || driver::for_store(&store).survey().ask(members, &pod)).await;
+        match asked {
+            Ok(answer) => servers.push(Server { store: store.clone(), pod, answer }),
+            Err(late) => {
+                let why = ServerSilent { pod: pod.name_any(), answer: causes(&late.last_seen) };
+                return Ok(Err(Unusable::Untestable(explained(why.into(), &store))));
+            }
+        }
+    }
+    Ok(Ok(servers))
+}
+
+/// The candidate with its login. Replicas need none if they have the users of their primary.
+async fn logged_in(ctx: &ScenarioContext, candidate: Store) -> Result<Result<Store, Unusable>, Error> {
+    let why = match log_in(ctx, &candidate).await? {
+        Ok(store) => return Ok(Ok(store)),
+        Err(why) => why,
+    };
+    let survey = driver::for_store(&candidate).survey();
+    let members = Members::new(ctx, &candidate)?;
+    for pod in inferred::pods(ctx, &candidate) {
+        if !survey.replicas_share_logins() || !survey.ask(members, &pod).await.is_ok_and(|it| it.role == Role::Replica)
+        {
+            return Ok(Err(Unusable::Untestable(why)));
+        }
+    }
+    Ok(Ok(candidate))
+}
+
+/// A candidate for which the manifests show no endpoint is asked at its pods.
+fn with_addresses(ctx: &ScenarioContext, mut candidate: Store, services: &[Service]) -> Store {
+    let is_near = |service: &&Service| service.namespace().as_deref() == namespace(ctx, &candidate);
+    let near: Vec<Service> = services.iter().filter(is_near).cloned().collect();
+    if candidate.endpoints.is_empty() {
+        let port = candidate.port.value;
+        let pods = inferred::pods(ctx, &candidate);
+        let own = pods.iter().filter_map(|it| addresses::by_name(it, port, &near).or(addresses::by_ip(it, port)));
+        candidate.endpoints = own.map(Located::nowhere).collect();
+    }
+    candidate.inferred.get_or_insert_default().services = near.iter().map(|it| json!(it)).collect();
+    candidate
+}
+
+/// The store that a group of servers is, or why clients cannot use it. `silent` are the candidates without answers.
+async fn confirmed(
+    ctx: &ScenarioContext,
+    group: &[Server],
+    services: &[Service],
+    silent: &[(Store, Unusable)],
+) -> Result<Result<Described, Unusable>, Error> {
+    let pods = ctx.view().snapshot().pods;
+    if joining::follows_another(group, &pods, services) {
+        return Ok(Err(Unusable::Replica(StoreReadOnly.into())));
+    }
+    if let Some(why) = silent_manager(ctx, group, silent) {
+        return Ok(Err(Unusable::Untestable(why)));
+    }
+    let services = joining::own_services(group, &pods, services);
+    let described = match joining::describe(group, &services) {
+        Err(Unusable::Untestable(why)) if group.len() > 1 && !why.is::<StoreWithoutClaim>() => {
+            let what = format!("the servers of {} to form a store", group[0].store.name.value);
+            let formed = ctx.poll_until(&what, STARTS_WITHIN, || describe_again(ctx, group, &services)).await;
+            formed.map_err(|late| late.last_seen)
+        }
+        described => described,
+    };
+    Ok(match described {
+        Ok((store, redundancy)) => written(ctx, store).await?.map(|store| (store, redundancy)),
+        Err(why) => Err(why),
     })
 }
 
-fn addresses(pods: &[Arc<Pod>], port: u16) -> Vec<String> {
-    let ips = pods.iter().filter_map(|pod| pod.status.as_ref()?.pod_ip.as_ref()?.parse().ok());
-    ips.map(|ip| std::net::SocketAddr::new(ip, port).to_string()).collect()
+/// A failover by a manager that is not known would look like the loss of the primary.
+fn silent_manager(ctx: &ScenarioContext, group: &[Server], silent: &[(Store, Unusable)]) -> Option<Finding> {
+    let has = |role: Role| group.iter().any(|server| server.answer.role == role);
+    let own = &group.first().filter(|_| has(Role::Replica) && !has(Role::Manager))?.store;
+    let is_near = |it: &Store| is_same_protocol(it, own) && namespace(ctx, it) == namespace(ctx, own);
+    silent.iter().find_map(|(store, why)| match why {
+        Unusable::Untestable(why) if is_manager(store) && is_near(store) => {
+            Some(ManagerSilent { workload: store.workload.value.clone(), why: why.clone() }.into())
+        }
+        _ => None,
+    })
 }
 
-async fn is_replaced(ctx: &ScenarioContext, store: &Store) -> Result<bool, Error> {
-    let all = Manifest::rendered(ctx.rendered_objects().await?);
-    let manifests = Manifests::new(&all);
-    let image = inferred::server(&manifests, store).and_then(|server| server.spec["image"].as_str());
-    Ok(image.is_some_and(|image| has_stand_in(image, &ctx.deployment().contract.images)))
-}
-
-/// The store as it is recognised with the cluster's Secrets, which may hold the names of its user and its database.
-async fn with_live_settings(ctx: &ScenarioContext, planned: &Store) -> Result<Option<Store>, Error> {
-    let all = inferred::live_manifests(ctx, planned).await?;
-    let mut contract = ctx.deployment().contract.clone();
-    infer_stores(&mut contract, &Manifests::new(&all), &[SECTION]).map_err(|it| Error::harness(it.to_string()))?;
-    // During an upgrade, the planned store is that of the next release.
-    let is_same = |store: &Store| {
-        let stays = |endpoint: &str| planned.endpoints.iter().any(|it| it.value == endpoint);
-        store.workload.value == planned.workload.value && store.endpoints.iter().all(|it| stays(it))
-    };
-    Ok(contract.stores.into_iter().find(is_same).map(|store| Store { name: planned.name.clone(), ..store }))
-}
-
-/// A proxy speaks the protocol too, and may lead to a store that the run has not deployed. In an image without a shell,
-/// the command or the image has to name the server.
-async fn runs_server(ctx: &ScenarioContext, pod: &Pod, signs: &Inferred) -> Result<(), String> {
-    let namespace = pod.namespace().unwrap_or_default();
-    let name = pod.name_any();
-    let place = ContainerRef { namespace: &namespace, pod: &name, container: &signs.container };
-    let listed = exec::exec(ctx.access(), place, &["sh", "-c", PROCESSES], ANSWERS_WITHIN).await;
-    let programs = signs.programs.join(" or ");
-    match listed.ok().filter(exec::Output::success) {
-        Some(output) if output.stdout.lines().any(|name| signs.programs.contains(&name)) => Ok(()),
-        Some(_) => Err(format!("no {programs} runs in its container {}", signs.container)),
-        None if signs.is_named => Ok(()),
-        None => Err(format!("its processes cannot be listed, and its command is not {programs}")),
+async fn describe_again(ctx: &ScenarioContext, group: &[Server], services: &[Service]) -> Result<Described, Unusable> {
+    let mut servers = group.to_vec();
+    for Server { store, pod, answer } in &mut servers {
+        let members = Members::new(ctx, store).map_err(|error| untestable(error.message))?;
+        // A manager may have labelled it with its role by now.
+        if let Some(now) = ctx.view().snapshot().pod(members.namespace(), &pod.name_any()) {
+            *pod = now.clone();
+        }
+        *answer = driver::for_store(store).survey().ask(members, pod).await.map_err(untestable)?;
     }
+    joining::describe(&servers, services)
+}
+
+/// The store, if it accepts a write.
+async fn written(ctx: &ScenarioContext, store: Store) -> Result<Result<Store, Unusable>, Error> {
+    let driver = driver::for_store(&store);
+    let protocol = driver.protocol();
+    let tool = ToolPod::client(ctx, &Client::Store(&store)).await?;
+    let members = Members::new(ctx, &store)?;
+    let own: Vec<String> =
+        members.pods().iter().filter_map(|pod| addresses::by_ip(pod, members.port(&pod.name_any()))).collect();
+    let mut words = vec!["store", protocol, "probe"];
+    if driver.follows_addresses() {
+        words.extend(own.iter().map(String::as_str));
+    }
+    let what = format!("{} to accept a write", store.name.value);
+    let probed = ctx.poll_until(&what, STARTS_WITHIN, || tool.exec(&words, ANSWERS_WITHIN)).await;
+    Ok(match probed {
+        Ok(_) => Ok(store.clone()),
+        Err(late) => {
+            let why = WriteRefused { protocol, answer: causes(&late.last_seen) };
+            Err(Unusable::Untestable(explained(why.into(), &store)))
+        }
+    })
 }

@@ -1,24 +1,35 @@
 //! The kinds of stores, a folder for each: its [driver](crate::driver) and its scenarios.
 //!
+//! `confirmation` finds the stores of a cluster, from `candidates` by `joining` their servers.
+//!
 //! The experiments that several kinds share:
 //! - `restart`: all pods are lost
-//! - `failover`: the primary is lost
+//! - `replicas`: a write arrives at each replica
+//! - `failover`: the primary is lost; `unmanaged`: the same, where nothing promotes a replica
 //! - `partition`: the primary is cut off or frozen
 //! - `consensus`: members that vote are lost or cut off
 
+mod access;
+mod candidates;
 mod confirmation;
 mod consensus;
+mod described;
 pub mod etcd;
 mod failover;
+mod joining;
 pub mod mysql;
 pub mod nats;
+#[cfg(test)]
+mod needs_tests;
 mod partition;
 pub mod postgres;
 #[cfg(test)]
 mod recognition_tests;
 pub mod redis;
+mod replicas;
 mod restart;
 mod section;
+mod unmanaged;
 
 pub use confirmation::confirm;
 pub use partition::StorePartition;
@@ -43,13 +54,13 @@ enum Kind {
     /// A Redis primary and its replicas in one workload, with Sentinel. `endpoints` lead to the Sentinels.
     RedisSentinel(redis::Sentinel),
     /// PostgreSQL: one server, or several of which one is the primary. `endpoints` then lead to that one, whichever it
-    /// is. Clients connect without TLS.
+    /// is.
     Postgres(postgres::Postgres),
     /// NATS servers with JetStream.
     NatsJetstream(nats::JetStream),
-    /// etcd. Each endpoint is a member, which is queried for its leader. Clients use neither TLS nor authentication.
+    /// etcd. Each endpoint is a member, which is queried for its leader.
     Etcd,
-    /// MySQL or MariaDB. `endpoints` lead to the server that accepts writes. Clients connect without TLS.
+    /// MySQL or MariaDB. `endpoints` lead to the server that accepts writes.
     Mysql(mysql::Mysql),
 }
 
@@ -71,6 +82,11 @@ impl From<Kind> for StoreKind {
 fn recognise(server: &Container<'_>) -> Vec<Candidate> {
     let kinds = [redis::recognise, nats::recognise, etcd::recognise, postgres::recognise, mysql::recognise];
     kinds.into_iter().filter_map(|recognise| recognise(server)).collect()
+}
+
+/// What a container needs from its manifests, if it is the server of a store.
+pub fn needs(server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+    [redis::needs, nats::needs, etcd::needs, postgres::needs, mysql::needs].into_iter().find_map(|needs| needs(server))
 }
 
 /// The scenarios of all kinds.

@@ -4,6 +4,7 @@
 use crate::clients::Load;
 use crate::driver::checks::{NoFailover, ONE_PRIMARY, Primaries};
 use crate::driver::leadership::{self, Leadership, check_one_primary};
+use crate::driver::survey::may_be_replicated;
 use crate::driver::{Members, replication};
 use crate::experiment::victims::name_of_store;
 use crate::experiment::{Clients, Experiment, Observer, Stage, Terms, Times};
@@ -60,8 +61,14 @@ impl Scenario for StorePartition {
         Box::pin(replication::why_node_is_needed(ctx))
     }
 
+    fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
+        ["redis", "postgres"].into_iter().any(|protocol| may_be_replicated(deployment, Some(protocol)))
+    }
+
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        let plans = leadership::stores(deployment).map(|(store, leadership)| {
+        let managed = leadership::stores(deployment)
+            .filter(|(it, _)| !it.is_inferred() || deployment.failover(&it.name).is_some());
+        let plans = managed.map(|(store, leadership)| {
             let run = move |ctx| async move { run(Members::new(ctx, store)?, leadership).await };
             Plan::new(run).about(Subject::store(&store.name.value)).judges(deployment.promises_of(&[HAS_ONE_PRIMARY]))
         });

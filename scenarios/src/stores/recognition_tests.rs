@@ -180,7 +180,7 @@ fn a_port_or_a_program_makes_a_candidate_whatever_the_image_is_called() {
         ("[]", "2379", Some("etcd")),
         ("[etcd, grpc-proxy, start]", "2379", None),
         ("[-js]", "4222", Some("nats")),
-        ("[]", "4222", None),
+        ("[]", "4222", Some("nats")),
         ("[valkey-server]", "7000", Some("redis")),
         ("[mariadbd]", "6379", Some("mysql")),
         ("[]", "8080", None),

@@ -32,6 +32,7 @@ pub(super) fn writers(
                 let consumes = histories.load.consume && matches!(client, Client::Store(_));
                 let data = StoreData {
                     workload: servers::workload_of(deployment, store),
+                    members: servers::members_of(deployment, store),
                     model: driver.model(),
                     tolerance: live_tolerance(fleet, store, faults),
                     confirms_by_replica: driver.confirms_by_replica(),

@@ -20,10 +20,34 @@ fn key(workload: &WorkloadRef) -> String {
     workload_key(&workload.namespace, &workload.name)
 }
 
-/// The workload of a store.
+/// The first workload of a store.
 pub(super) fn workload_of(deployment: Deployment<'_>, store: &Store) -> String {
-    let namespace = deployment.workload(&store.workload.value).map_or("default", |it| it.namespace.as_str());
-    workload_key(namespace, &store.workload.value)
+    key_of(deployment, &store.workload)
+}
+
+fn key_of(deployment: Deployment<'_>, workload: &str) -> String {
+    workload_key(deployment.workload(workload).map_or("default", |it| it.namespace.as_str()), workload)
+}
+
+/// All workloads of a store, if it has several.
+pub(super) fn members_of(deployment: Deployment<'_>, store: &Store) -> BTreeSet<String> {
+    let has_several = store.workloads().count() > 1;
+    store.workloads().filter(|_| has_several).map(|name| key_of(deployment, name)).collect()
+}
+
+/// Managers in workloads of their own do their work while most of them are left.
+fn add_store(roles: &mut BTreeMap<String, Role>, deployment: Deployment<'_>, store: &Store) {
+    let replicas = driver::for_store(store).tolerance(deployment, store).replicas;
+    let failover = replicas.map(|replicas| replicas.failover).unwrap_or_default();
+    for manager in store.managers().iter().filter_map(|part| deployment.workload(&part.workload)) {
+        let spare = deployment.replicas(manager).saturating_sub(1) as usize / 2;
+        roles.entry(key_of(deployment, &manager.name)).or_default().failover = Some(Failover { spare, ..failover });
+    }
+    for workload in store.workloads() {
+        let role = roles.entry(key_of(deployment, workload)).or_default();
+        role.failover = Some(failover);
+        role.members = members_of(deployment, store);
+    }
 }
 
 /// The calls of each workload, by its settings and as observed, and how it stands the loss of a pod.
@@ -33,11 +57,7 @@ pub(super) async fn roles(ctx: &ScenarioContext) -> BTreeMap<String, Role> {
     let role =
         |it: &WorkloadRef| Role { failover: (it.kind == "StatefulSet").then(Failover::default), ..Role::default() };
     let mut roles: BTreeMap<String, Role> = ctx.workloads.iter().map(|it| (key(it), role(it))).collect();
-    for store in deployment.stores() {
-        let replicas = driver::for_store(store).tolerance(deployment, store).replicas;
-        let role = roles.entry(workload_of(deployment, store)).or_default();
-        role.failover = Some(replicas.map(|replicas| replicas.failover).unwrap_or_default());
-    }
+    deployment.stores().for_each(|store| add_store(&mut roles, deployment, store));
     let mut graph = ctx.connections();
     match ctx.recent_calls().await {
         Ok(recent) => graph.add(recent.edges().to_vec()),
@@ -69,7 +89,7 @@ fn behind_service(ctx: &ScenarioContext, name: &str, namespace: Option<&str>) ->
         let labels: Option<BTreeMap<String, String>> = serde_json::from_value(service["spec"]["selector"].clone()).ok();
         let is_behind = |workload: &&WorkloadRef| match &labels {
             Some(labels) => workload.pods(&snapshot).any(|pod| selector::carries(pod.labels(), labels)),
-            None => ctx.deployment().stores().any(|store| store.workload.value == workload.name),
+            None => ctx.deployment().stores().any(|store| store.runs_in(&workload.name)),
         };
         let near = ctx.workloads.iter().filter(|it| it.namespace == own && namespace.is_none_or(|asked| asked == own));
         servers.extend(near.filter(is_behind).map(key));
@@ -113,6 +133,8 @@ pub(super) fn behind_client(ctx: &ScenarioContext, client: Client<'_>) -> BTreeS
         (None, Some((name, namespace))) => behind_service(ctx, name, namespace),
         (None, None) => BTreeSet::new(),
     };
-    let own = client.store().map(|store| workload_of(ctx.deployment(), store));
+    let managers = client.store().into_iter().flat_map(Store::managers).map(|part| part.workload.as_str());
+    let own = client.store().into_iter().flat_map(Store::workloads).chain(managers);
+    let own = own.map(|workload| key_of(ctx.deployment(), workload));
     hosts(client).into_iter().flat_map(behind_host).chain(own).collect()
 }

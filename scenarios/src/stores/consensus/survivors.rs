@@ -37,8 +37,9 @@ impl<'a> Survivors<'a> {
     }
 
     fn running(&self, snapshot: &Snapshot) -> Running {
-        let container = self.members.workload.main_container();
-        let instances = ready::pods_of(self.members.workload, snapshot).into_iter().filter_map(|pod| {
+        let pods = self.members.workloads().into_iter().flat_map(|workload| ready::pods_of(workload, snapshot));
+        let instances = pods.filter_map(|pod| {
+            let container = self.members.container(&pod.name_any());
             let status = pod.status.as_ref()?.container_statuses.as_ref()?.iter().find(|it| it.name == container)?;
             Some((pod.name_any(), Instance::from_status(status)))
         });
@@ -48,9 +49,10 @@ impl<'a> Survivors<'a> {
     /// How long a server must be without quorum for a liveness probe that depends on quorum to kill it.
     pub fn liveness_timeout(&self) -> Duration {
         let pods = self.members.pods();
-        let name = self.members.workload.main_container();
-        let containers = pods.iter().flat_map(|pod| &pod.spec).flat_map(|spec| &spec.containers);
-        let probes = containers.filter(|container| container.name == name).flat_map(|it| &it.liveness_probe);
+        let probes = pods.iter().filter_map(|pod| {
+            let name = self.members.container(&pod.name_any());
+            pod.spec.as_ref()?.containers.iter().find(|container| container.name == name)?.liveness_probe.as_ref()
+        });
         probes.map(time_to_fail).max().map_or(WITHOUT_PROBE, |longest| longest + LOST_QUORUM + ACTS_WITHIN)
     }
 

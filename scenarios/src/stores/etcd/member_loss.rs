@@ -7,7 +7,7 @@ use super::answers::{CatchUp, EtcdStatus};
 use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
 use crate::clients::{Histories, Load, now_us};
 use crate::driver::checks::{MEMBERS_AGREE, MEMBERS_CATCH_UP, NoStore, NoWorkload};
-use crate::driver::{self, Members};
+use crate::driver::{self, Members, survey, tolerance};
 use crate::experiment::Stage;
 use crate::stores::consensus::{self, Limits, Loss, Voters, Window};
 use gauntlet_chaos::hold::HoldContainer;
@@ -65,9 +65,8 @@ struct Terms<'a> {
 impl<'a> Terms<'a> {
     fn new(deployment: Deployment<'a>, store: &'a Store) -> Result<Self, Finding> {
         let name = &store.name.value;
-        let workload = deployment.workload(&store.workload.value);
-        let workload = workload.ok_or_else(|| Finding::from(NoWorkload { store: name.clone() }))?;
-        let members = deployment.replicas(workload);
+        deployment.workload(&store.workload.value).ok_or_else(|| NoWorkload { store: name.clone() })?;
+        let members = tolerance::members(deployment, store);
         if members < 3 {
             return Err(TooFewMembers { store: name.clone(), members }.into());
         }
@@ -105,6 +104,10 @@ impl Scenario for MemberLoss {
             expected: HumanDuration::from_secs(90),
             ..Info::USUAL
         }
+    }
+
+    fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
+        survey::may_be_replicated(deployment, Some("etcd"))
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {

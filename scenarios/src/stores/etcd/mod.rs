@@ -4,14 +4,24 @@
 //! - `member_loss`: the scenario `etcd.member-loss`
 
 pub mod answers;
+mod login;
 mod member_loss;
+mod needs;
+mod quorum;
 mod recognition;
+mod restore;
+mod survey;
 
+pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
 use crate::backup::BackupScenario;
 use crate::driver::client::{ClientSpec, Connection};
+use crate::driver::login::LoginRules;
+use crate::driver::quorum::Quorums;
 use crate::driver::redundancy::{ALL_DATA, Copies, PeerStatus, Redundancy};
+use crate::driver::restore::Restores;
+use crate::driver::survey::Survey;
 use crate::driver::test_data::{Agent, TestData};
 use crate::driver::{self, Driver};
 use crate::driver::{Members, tolerance};
@@ -20,9 +30,9 @@ use async_trait::async_trait;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::Tolerance;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
 use gauntlet_core::dataset::damage::Damage;
+use gauntlet_core::manifests::container::Container;
 use gauntlet_engine::Scenario;
 
 pub const SCENARIOS: &[&dyn Scenario] = &[
@@ -52,6 +62,14 @@ impl Driver for Etcd {
         "etcd"
     }
 
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+        needs(server)
+    }
+
+    fn restores(&self) -> Option<&dyn Restores> {
+        Some(&restore::Snapshots)
+    }
+
     fn dump_commands(&self) -> &'static [&'static str] {
         &["etcdctl snapshot save"]
     }
@@ -66,7 +84,16 @@ impl Driver for Etcd {
 
     fn client(&self, connection: &Connection<'_>) -> ClientSpec {
         let endpoints: Vec<String> = connection.endpoints.iter().map(|endpoint| format!("http://{endpoint}")).collect();
-        ClientSpec { variables: vec![("ETCD_ENDPOINTS", endpoints.join(","))], ..ClientSpec::default() }
+        let variables = vec![("ETCD_ENDPOINTS", endpoints.join(","))];
+        ClientSpec { variables, password: Some("ETCD_ROOT_PASSWORD"), tls: Some("ETCD"), settings: None }
+    }
+
+    fn survey(&self) -> &dyn Survey {
+        self
+    }
+
+    fn login(&self) -> &dyn LoginRules {
+        self
     }
 
     fn test_data(&self) -> &dyn TestData {
@@ -75,6 +102,10 @@ impl Driver for Etcd {
 
     fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
         tolerance::with_consensus(deployment, store, tolerance::members(deployment, store))
+    }
+
+    fn quorums(&self, _: Deployment<'_>, _: &Store) -> Option<&dyn Quorums> {
+        Some(self)
     }
 
     fn redundancy(&self, _: &Store) -> Option<&dyn Redundancy> {
@@ -87,13 +118,6 @@ impl Driver for Etcd {
 
     fn votes(&self) -> bool {
         true
-    }
-
-    fn validate(&self, store: &Store, validation: &mut Validation<'_>) {
-        if store.client_tls.is_some() || store.password.is_some() {
-            validation
-                .add(&store.name, "etcd clients use neither TLS nor authentication: remove `clientTls` and `password`");
-        }
     }
 }
 
@@ -108,7 +132,7 @@ impl Redundancy for Etcd {
 impl TestData for Etcd {
     /// All members follow one leader, which serves all reads.
     async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), String> {
-        let members = agent.members().ctx.deployment().replicas(agent.members().workload);
+        let members = tolerance::members(agent.members().ctx.deployment(), agent.members().store);
         EtcdStatus::parse(&agent.peers().await?)?.leader(members).map(drop)
     }
 }

@@ -4,7 +4,7 @@ use crate::driver::recognition::{ServerSignature, voting};
 use gauntlet_core::contract::candidate::Candidate;
 use gauntlet_core::manifests::container::Container;
 
-const SIGNS: ServerSignature =
+pub(super) const SIGNS: ServerSignature =
     ServerSignature { programs: &["etcd"], names: &["etcd"], probes: &["etcdctl"], port: 2379 };
 
 pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
@@ -14,7 +14,7 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     let mut candidate = voting(server, SIGNS.candidate(server).filter(|_| !is_proxy)?);
     candidate.kind = "etcd".into();
     if server.option("cert-file").or_else(|| server.variable(&["ETCD_CERT_FILE", "ETCD_ROOT_PASSWORD"])).is_some() {
-        candidate.obstacle = Some("Gauntlet's client of etcd uses neither TLS nor authentication".to_owned());
+        candidate.doubt = Some("it requires TLS or a login: add `clientTls` or `password`".to_owned());
     }
     Some(candidate)
 }

@@ -1,12 +1,20 @@
 //! MySQL and MariaDB.
 
+mod login;
+mod needs;
 mod recognition;
+mod restore;
+mod survey;
 
+pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
 use super::restart::Restart;
 use crate::backup::{self, BackupScenario};
 use crate::driver::client::{ClientSpec, Connection};
+use crate::driver::login::LoginRules;
+use crate::driver::restore::Restores;
+use crate::driver::survey::Survey;
 use crate::driver::test_data::{DumpPrograms, TestData};
 use crate::driver::tolerance;
 use crate::driver::{self, Driver};
@@ -16,7 +24,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::StatusQuery;
 use gauntlet_core::contract::store::{Store, StoreKind};
-use gauntlet_core::manifests::container::{ConfigValue, Container};
+use gauntlet_core::manifests::container::Container;
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 use serde_json::json;
@@ -50,6 +58,14 @@ impl Driver for Mysql {
         "mysql"
     }
 
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+        needs(server)
+    }
+
+    fn restores(&self) -> Option<&dyn Restores> {
+        Some(self)
+    }
+
     fn dump_commands(&self) -> &'static [&'static str] {
         &["mysqldump", "mariadb-dump", "mysqlpump", "mydumper"]
     }
@@ -76,13 +92,17 @@ impl Driver for Mysql {
                 ("MYSQL_USER", user),
             ],
             password: Some("MYSQL_PWD"),
-            tls: None,
+            tls: Some("MYSQL"),
             settings: Some(json!({"table": connection.identifier.to_lowercase()})),
         }
     }
 
-    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
-        vec![("MYSQL_PWD", recognition::password(server, &self.user))]
+    fn login(&self) -> &dyn LoginRules {
+        self
+    }
+
+    fn survey(&self) -> &dyn Survey {
+        self
     }
 
     fn test_data(&self) -> &dyn TestData {
@@ -94,9 +114,6 @@ impl Driver for Mysql {
     }
 
     fn validate(&self, store: &Store, validation: &mut Validation<'_>) {
-        if store.client_tls.is_some() {
-            validation.add(&store.name, "MySQL clients connect without TLS: remove `clientTls`");
-        }
         for objective in validation.contract.objectives.failover.iter().filter(|it| it.store.value == store.name.value)
         {
             validation.add(&objective.store, "no scenario tests the failover of a MySQL");

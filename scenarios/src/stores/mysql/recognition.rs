@@ -5,7 +5,7 @@ use gauntlet_core::contract::candidate::Candidate;
 use gauntlet_core::manifests::container::{ConfigValue, Container};
 use serde_json::json;
 
-const SIGNS: ServerSignature = ServerSignature {
+pub(super) const SIGNS: ServerSignature = ServerSignature {
     programs: &["mysqld", "mariadbd"],
     names: &["mysql", "mariadb", "percona"],
     probes: &["mysqladmin", "mariadb-admin"],

@@ -1,10 +1,14 @@
 //! The driver of JetStream.
 
 use super::peers::{NatsStatus, label};
-use super::{DEFAULT_SYNC_INTERVAL, JetStream, recognition, tls};
+use super::{DEFAULT_SYNC_INTERVAL, JetStream, tls};
 use crate::driver::client::{CONSUMER, ClientSpec, Connection};
+use crate::driver::login::LoginRules;
+use crate::driver::quorum::Quorums;
 use crate::driver::redundancy::{Copies, PeerStatus, Redundancy};
+use crate::driver::restore::Restores;
 use crate::driver::setting::{SYNC_INTERVAL, Setting};
+use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
 use crate::driver::{Driver, MutualTls, PeerPort};
 use crate::driver::{Members, tolerance};
@@ -15,7 +19,7 @@ use gauntlet_core::checks::judge::{DurableConsumer, Tolerance};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::manifests::container::{ConfigValue, Container};
+use gauntlet_core::manifests::container::Container;
 use serde_json::json;
 use std::time::Duration;
 
@@ -32,6 +36,14 @@ const STATUS: &[StatusQuery] = &[
 impl Driver for JetStream {
     fn protocol(&self) -> &'static str {
         "nats"
+    }
+
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+        super::needs(server)
+    }
+
+    fn restores(&self) -> Option<&dyn Restores> {
+        Some(&super::restore::Snapshots)
     }
 
     fn dump_commands(&self) -> &'static [&'static str] {
@@ -61,7 +73,7 @@ impl Driver for JetStream {
         let consumer = connection.consumes.then_some(CONSUMER);
         ClientSpec {
             variables: vec![("NATS_URL", servers.join(",")), ("NATS_JS_REPLICAS", self.stream_replicas.to_string())],
-            password: None,
+            password: Some("GAUNTLET_NATS_PASSWORD"),
             tls: Some("NATS"),
             settings: Some(
                 json!({"stream": connection.identifier, "subject": subject, "consumer": consumer, "order": order}),
@@ -69,8 +81,12 @@ impl Driver for JetStream {
         }
     }
 
-    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
-        recognition::login(server)
+    fn login(&self) -> &dyn LoginRules {
+        &super::login::Rules
+    }
+
+    fn survey(&self) -> &dyn Survey {
+        self
     }
 
     fn test_data(&self) -> &dyn TestData {
@@ -86,6 +102,10 @@ impl Driver for JetStream {
 
     fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
         tolerance::with_consensus(deployment, store, self.stream_replicas)
+    }
+
+    fn quorums(&self, _: Deployment<'_>, _: &Store) -> Option<&dyn Quorums> {
+        Some(self)
     }
 
     fn redundancy(&self, _: &Store) -> Option<&dyn Redundancy> {

@@ -4,7 +4,7 @@ use super::JetStream;
 use super::voters::Peers;
 use crate::clients::Load;
 use crate::driver::checks::NoFailover;
-use crate::driver::{self, Members};
+use crate::driver::{self, Members, survey};
 use crate::stores::consensus::{self, Loss};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::traffic::CutTraffic;
@@ -76,6 +76,10 @@ impl Scenario for Losses {
             takes_long,
             ..Info::USUAL
         }
+    }
+
+    fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
+        survey::may_be_replicated(deployment, Some("nats"))
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {

@@ -5,16 +5,23 @@
 //! - `voters`: the checks of its scenarios; `losses`: the scenarios
 
 mod driver;
+mod login;
 mod losses;
+mod needs;
 mod peers;
+mod quorum;
 mod recognition;
+mod restore;
+mod survey;
 mod test_data;
 pub mod tls;
 mod voters;
 
+pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
 use crate::backup::BackupScenario;
+use crate::certificate_names::NameNotCovered;
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 
@@ -35,6 +42,9 @@ pub struct JetStream {
     /// is assumed.
     #[serde(default)]
     sync_interval: Option<String>,
+    /// The servers of an inferred one whose certificates, unlike those of the others, are for another name.
+    #[serde(skip)]
+    misnamed: Vec<NameNotCovered>,
 }
 
 pub const SCENARIOS: &[&dyn Scenario] = &[

@@ -4,6 +4,7 @@ use crate::certificate_names::NameNotCovered;
 use crate::driver::redundancy::Copies;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 /// The lag, in Raft entries, that writes in flight may cause. Clients keep only a few in flight;
 /// lags of 1 and 2 are usual.
@@ -99,6 +100,13 @@ impl NatsStatus {
             led.map_or(0, |group| 1 + group.followers.iter().filter(is_in_sync).count())
         };
         self.streams.iter().map(|stream| (format!("stream {}", stream.name), count(stream))).collect()
+    }
+
+    /// The streams with so many replicas that are not Gauntlet's.
+    pub fn application_streams(&self, replicas: Range<u32>) -> Vec<String> {
+        let found =
+            self.streams.iter().filter(|it| !it.name.starts_with("GAUNTLET_") && replicas.contains(&it.replicas));
+        found.map(|stream| stream.name.clone()).collect()
     }
 
     /// The streams that a peer leads.

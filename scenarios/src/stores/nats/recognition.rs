@@ -1,13 +1,13 @@
-//! Recognises NATS with JetStream in manifests, and finds its login.
+//! Recognises NATS with JetStream in manifests.
 
 use super::DEFAULT_SYNC_INTERVAL;
 use crate::driver::recognition::{ServerSignature, voting};
 use gauntlet_core::contract::candidate::Candidate;
-use gauntlet_core::manifests::container::{ConfigValue, Container};
+use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::settings::Settings;
 use serde_json::json;
 
-const SIGNS: ServerSignature =
+pub(super) const SIGNS: ServerSignature =
     ServerSignature { programs: &["nats-server"], names: &["nats"], probes: &[], port: 4222 };
 
 /// Without JetStream, NATS stores nothing.
@@ -22,22 +22,15 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
         candidate.obstacle = Some("it has no volume claim, so its streams are lost with its pods".to_owned());
     }
     if ["tls {", "tls:"].iter().any(|word| server.mentions(word)) {
-        candidate.inferred.has_tls = true;
         candidate.doubt = Some("its settings have tls: add `clientTls`, then uncomment this entry".to_owned());
     }
-    if login(server).iter().any(|(_, value)| value.is_some()) {
-        candidate.doubt = Some("it requires a login, which a contract cannot name".to_owned());
+    if ["user", "username", "auth", "token", "nkey", "operator"].iter().any(|name| server.option(name).is_some()) {
+        candidate.doubt = Some("it requires a login: add it to `logins`, then uncomment this entry".to_owned());
     }
-    (settings.is_jetstream() || server.mentions("jetstream")).then_some(candidate)
-}
-
-/// A user of one of several accounts may be that of the system account, which has no JetStream, and is not used.
-pub fn login(server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
-    let option =
-        |names: [&str; 2]| names.iter().find_map(|it| server.option(it)).filter(|_| !server.mentions("accounts"));
-    vec![
-        ("GAUNTLET_NATS_USER", option(["user", "username"])),
-        ("GAUNTLET_NATS_PASSWORD", option(["pass", "password"])),
-        ("GAUNTLET_NATS_TOKEN", option(["auth", "token"])),
-    ]
+    if settings.is_jetstream() || server.mentions("jetstream") {
+        return Some(candidate);
+    }
+    // Its settings may be in the image, or in a Secret that only the cluster has.
+    candidate.obstacle = Some("the manifests do not show that it has JetStream".to_owned());
+    (!candidate.inferred.is_cache).then_some(candidate)
 }

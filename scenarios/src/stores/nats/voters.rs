@@ -41,6 +41,13 @@ findings! {
             if wrong.is_empty() { format!("{} with {expected} each", list(&names)) } else { wrong.join("; ") }
         }
         => "{finding}";
+    StreamsWithoutQuorum { streams: Vec<String> } = "streams-without-quorum"
+        => format!("the loss of one server stops the streams with fewer than 3 replicas: {}", list(streams));
+    StreamsReplicated { streams: Vec<String> } = "streams-replicated"
+        => format!("{} with at least 3 each", list(streams));
+    NoApplicationStream { store: String } = "no-application-stream" => format!(
+        "not tested: the replicas of the application's streams, since {store} has none in the account of the client"
+    );
 }
 
 /// The slowest election: followers become candidates 4 to 9 s after the last heartbeat (nats-server, `raft.go`).
@@ -137,7 +144,7 @@ impl<'a> Peers<'a> {
     async fn pods_by_server(&self, stage: &Stage<'_>) -> Result<Option<BTreeMap<String, String>>, Error> {
         let look = async || {
             let answer = self.query_status(stage).await?;
-            let certificates = answer.not_covered();
+            let certificates = [answer.not_covered(), self.jetstream.misnamed.clone()].concat();
             // Retrying cannot fix a certificate.
             if certificates.is_empty() { named(&answer, &self.members.names()).map(Ok) } else { Ok(Err(certificates)) }
         };
@@ -156,6 +163,9 @@ impl<'a> Peers<'a> {
         let answer = self.await_current(stage, HEALTHY_WITHIN).await;
         let answer =
             answer.map_err(|late| Error::harness(format!("the streams are not healthy before the fault: {late}")))?;
+        if self.members.store.is_inferred() {
+            self.check_found_streams(stage.ctx, &answer);
+        }
         if self.jetstream.streams.is_empty() {
             return Ok(answer);
         }
@@ -168,6 +178,16 @@ impl<'a> Peers<'a> {
         Ok(answer)
     }
 
+    /// Nothing is promised of the streams that an application has made, and it may want few replicas for some.
+    fn check_found_streams(&self, ctx: &ScenarioContext, answer: &NatsStatus) {
+        let check = ctx.check(STREAM_REPLICAS, self.durability()).about(Subject::store(self.name()));
+        match [1..3, 3..u32::MAX].map(|replicas| answer.application_streams(replicas)) {
+            [streams, _] if !streams.is_empty() => ctx.record(check.warning(StreamsWithoutQuorum { streams })),
+            [_, streams] if !streams.is_empty() => ctx.record(check.held(StreamsReplicated { streams })),
+            _ => ctx.remark(NoApplicationStream { store: self.name().to_owned() }),
+        }
+    }
+
     /// Waits until every stream and consumer has a live leader and all replicas have caught up.
     async fn await_current(&self, stage: &Stage<'_>, within: Duration) -> Result<NatsStatus, TimedOut<String>> {
         let own = stage.fleet.stream();
@@ -176,7 +196,12 @@ impl<'a> Peers<'a> {
         let look = async || {
             let mut answer = self.query_status(stage).await?;
             caught_up.lock().unwrap_or_else(PoisonError::into_inner).apply(&mut answer);
-            let lacking = answer.not_current(&streams);
+            let mut lacking = answer.not_current(&streams);
+            if self.members.store.is_inferred() {
+                // A stream whose leader does not answer shows no replicas.
+                let found = answer.application_streams(0..u32::MAX);
+                lacking.extend(found.iter().flat_map(|name| answer.not_current(&[name])));
+            }
             if lacking.is_empty() { Ok(answer) } else { Err(lacking.join("; ")) }
         };
         stage.ctx.poll_until("every replica of every stream to be current", within, look).await

@@ -3,16 +3,16 @@
 //! there must never be two primaries, and the old one must come back as a replica.
 
 use super::Postgres;
-use super::roles::{self, State, TopologyProblem};
+use super::roles::{self, State};
 use super::servers::{Answers, Servers};
 use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
 use crate::clients::{Histories, Load};
-use crate::driver::checks::{
-    NoFailover, NoMemberAnswered, ONE_PRIMARY, Primaries, REPLICA_TAKEOVER, REPLICAS_IN_SYNC, TakenOver,
-};
-use crate::driver::{self, Members};
+use crate::driver::checks::{NoFailover, NoMemberAnswered, ONE_PRIMARY, Primaries, REPLICA_TAKEOVER, TakenOver};
+use crate::driver::{self, Members, survey, tolerance};
 use crate::experiment::Stage;
 use crate::stores::failover::{Failover, Loss, MIN_SUCCESSES, Roles};
+use crate::stores::replicas::{self, IN_SYNC_WITHIN};
+use crate::stores::unmanaged;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_core::checks::input::Allowance;
@@ -43,9 +43,6 @@ findings! {
 
 /// The default if no time is promised. By default, Patroni gives a primary a 30 s lease and checks every 10 s.
 const TAKEN_OVER_WITHIN: Duration = Duration::from_secs(60);
-
-/// Longer than the initial sync of a small database, and than Patroni needs to choose a synchronous standby.
-const IN_SYNC_WITHIN: Duration = Duration::from_secs(60);
 
 pub struct PostgresFailover {
     name: &'static str,
@@ -81,15 +78,14 @@ struct Terms<'a> {
     allowance: Option<Allowance>,
 }
 
-/// The failover requirements of each database. They are the contract's, or default ones if the manifests show
-/// something that manages its failover.
+/// The databases with several servers.
+fn replicated(deployment: Deployment<'_>) -> impl Iterator<Item = &Store> {
+    deployment.stores().filter(move |store| driver::is::<Postgres>(store) && tolerance::members(deployment, store) > 1)
+}
+
+/// The failover requirements of each database. They are the contract's, or default ones if a manager was seen.
 fn terms(deployment: Deployment<'_>) -> Vec<Terms<'_>> {
-    let has_replicas = |store: &&Store| {
-        let workload = deployment.workload(&store.workload.value);
-        let is_replicated = workload.is_some_and(|workload| deployment.replicas(workload) > 1);
-        driver::is::<Postgres>(store) && is_replicated
-    };
-    let terms = deployment.stores().filter(has_replicas).filter_map(|store| {
+    let terms = replicated(deployment).filter_map(|store| {
         match deployment.failover(&store.name.value).filter(|objective| !objective.is_inferred) {
             Some(objective) => Some(Terms {
                 store,
@@ -101,7 +97,7 @@ fn terms(deployment: Deployment<'_>) -> Vec<Terms<'_>> {
                     replicated: objective.replicated_loss,
                 }),
             }),
-            None if store.is_inferred() || deployment.failover(&store.name.value).is_some() => Some(Terms {
+            None if deployment.failover(&store.name.value).is_some() => Some(Terms {
                 store,
                 promise: expectation::SERVES.id,
                 within: TAKEN_OVER_WITHIN,
@@ -134,7 +130,16 @@ impl Scenario for PostgresFailover {
             let promise = terms.promise;
             Plan::new(move |ctx| run(ctx, terms, self.loss)).about(subject).judges([promise])
         });
-        any_of(plans, NoFailover { store_type: "PostgreSQL" })
+        let is_unmanaged = |store: &&Store| self.loss == Loss::Server && deployment.failover(&store.name).is_none();
+        let returns = replicated(deployment).filter(is_unmanaged).map(|store| {
+            let run = move |ctx| async move { unmanaged::run(&Servers(Members::new(ctx, store)?)).await };
+            Plan::new(run).about(Subject::store(&store.name.value)).judges([driver::durability(store)])
+        });
+        any_of(plans.chain(returns), NoFailover { store_type: "PostgreSQL" })
+    }
+
+    fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
+        survey::may_be_replicated(deployment, Some("postgres"))
     }
 
     fn needs_second_node(&self, _: Deployment<'_>) -> bool {
@@ -146,7 +151,9 @@ async fn run(ctx: &ScenarioContext, terms: Terms<'_>, loss: Loss) -> Result<(), 
     let members = Members::new(ctx, terms.store)?;
     let servers = Servers(members);
     let answers = Answers::default();
-    let Some(primary) = await_primary(ctx, &servers, &terms).await else { return Ok(()) };
+    let Some((primary, _)) = replicas::prove(&servers, &replicas::check(members, terms.promise)).await else {
+        return Ok(());
+    };
     if terms.allowance.is_some_and(|allowance| allowance.plain_percent == 0.0) {
         check_confirmations(ctx, &servers, &terms, &primary).await;
     }
@@ -163,23 +170,6 @@ async fn run(ctx: &ScenarioContext, terms: Terms<'_>, loss: Loss) -> Result<(), 
         ended = failover.run() => ended,
         never = servers.watch(&answers) => match never {},
     }
-}
-
-/// Waits until there is one primary and every other server replicates from it. Failover needs a replica, and pods are
-/// ready without replicating if their probes only check for a response.
-async fn await_primary(ctx: &ScenarioContext, members: &Servers<'_>, terms: &Terms<'_>) -> Option<String> {
-    let look = async || roles::primary(&members.states().await);
-    let late = match ctx.poll_until("one primary and its replicas", IN_SYNC_WITHIN, look).await {
-        Ok(primary) => return Some(primary),
-        Err(late) => late,
-    };
-    let subject = Subject::store(&terms.store.name.value);
-    let check = |name| ctx.check(name, terms.promise).about(subject).when(Situation::NoFault);
-    ctx.record(match &late.last_seen {
-        TopologyProblem::Primaries(pods) => check(ONE_PRIMARY).broken(Primaries { members: pods.clone() }),
-        TopologyProblem::Other(_) => check(REPLICAS_IN_SYNC).broken(late.finding(None)),
-    });
-    None
 }
 
 /// If no loss is allowed, commits must be confirmed by a synchronous replica: otherwise the last writes survive the
@@ -291,18 +281,18 @@ mod tests {
         let promise = "{id: ha, says: It goes on, reference: README}";
         let objective = "failover: [{store: db, budget: {atMost: 40s}, plainLossPercent: 0, replicatedLoss: 0, \
                          rejoinWithin: 2m, promise: ha}]";
-        for (replicas, promises, objectives, expected) in [
-            (3, promise, objective, Some(("ha", 40, true))),
-            (3, promise, "", None),
-            (3, "", "", Some((expectation::SERVES.id, 60, false))),
-            (1, "", "", None),
-            (1, promise, objective, None),
+        for (replicas, objectives, is_inferred, expected) in [
+            (3, objective, false, Some(("ha", 40, true))),
+            (3, "", false, None),
+            (3, objective, true, Some((expectation::SERVES.id, 60, false))),
+            (1, objective, false, None),
         ] {
-            let mut contract = contract(replicas, promises, objectives);
-            contract.stores[0].inferred = promises.is_empty().then(Default::default);
+            let mut contract = contract(replicas, promise, objectives);
+            contract.objectives.failover.iter_mut().for_each(|it| it.is_inferred = is_inferred);
             let terms = terms(contract.deployment(None).unwrap()).pop();
             let found = terms.map(|terms| (terms.promise, terms.within.as_secs(), terms.allowance.is_some()));
-            assert_eq!(found, expected, "{replicas} servers, {promises}, {objectives}");
+            assert_eq!(found, expected, "{replicas} servers, {objectives}");
+            assert_eq!(SERVER.plan(contract.deployment(None).unwrap()).is_ok(), replicas > 1);
         }
     }
 }

@@ -1,24 +1,36 @@
 //! PostgreSQL: one server, or a primary with replicas.
 //!
 //! - `roles`: the state that servers report, and which of them is the primary
-//! - `recognition`, `patroni`: finding it in manifests
+//! - `recognition`, `patroni`: finding it in manifests; `survey`: on a cluster
 //! - `servers`: querying the servers
 //! - `failover`, `connections`: its own scenarios
 
 mod connections;
 mod failover;
+mod login;
+mod needs;
 mod patroni;
+mod quorum;
 mod recognition;
+mod restore;
 mod roles;
 mod servers;
+mod survey;
 
+pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
+use super::replicas;
 use super::restart::Restart;
 use crate::backup::{self, BackupScenario};
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::leadership::Leadership;
+use crate::driver::login::LoginRules;
+use crate::driver::quorum::Quorums;
 use crate::driver::redundancy::{ALL_DATA, Copies, PeerStatus, Redundancy};
+use crate::driver::replication::Replication;
+use crate::driver::restore::Restores;
+use crate::driver::survey::Survey;
 use crate::driver::test_data::{DumpPrograms, TestData};
 use crate::driver::tolerance;
 use crate::driver::{self, Driver, Members};
@@ -29,7 +41,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::StatusQuery;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::dataset::damage::Damage;
-use gauntlet_core::manifests::container::{ConfigValue, Container};
+use gauntlet_core::manifests::container::Container;
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 use serde_json::json;
@@ -66,6 +78,14 @@ impl Driver for Postgres {
         "postgres"
     }
 
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+        needs(server)
+    }
+
+    fn restores(&self) -> Option<&dyn Restores> {
+        Some(self)
+    }
+
     fn dump_commands(&self) -> &'static [&'static str] {
         &["pg_dump", "pg_dumpall", "pg_basebackup"]
     }
@@ -95,13 +115,21 @@ impl Driver for Postgres {
                 ("PGUSER", self.user.clone()),
             ],
             password: Some("PGPASSWORD"),
-            tls: None,
+            tls: Some("PG"),
             settings: Some(json!({"table": connection.identifier.to_lowercase()})),
         }
     }
 
-    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
-        vec![("PGPASSWORD", recognition::password(server))]
+    fn login(&self) -> &dyn LoginRules {
+        self
+    }
+
+    fn survey(&self) -> &dyn Survey {
+        &survey::PostgresSurvey
+    }
+
+    fn replication(&self) -> Option<&dyn Replication> {
+        Some(self)
     }
 
     fn test_data(&self) -> &dyn TestData {
@@ -112,12 +140,23 @@ impl Driver for Postgres {
         tolerance::with_primary(deployment, store)
     }
 
+    fn quorums(&self, deployment: Deployment<'_>, store: &Store) -> Option<&dyn Quorums> {
+        deployment.failover(&store.name.value).is_some().then_some(self)
+    }
+
     fn redundancy(&self, _: &Store) -> Option<&dyn Redundancy> {
         Some(self)
     }
 
     fn leadership(&self, _: &Store) -> Option<&dyn Leadership> {
         Some(self)
+    }
+}
+
+#[async_trait]
+impl Replication for Postgres {
+    async fn check_in_sync(&self, members: Members<'_>, promise: &str) -> bool {
+        replicas::await_primary(&Servers(members), &replicas::check(members, promise)).await.is_some()
     }
 }
 

@@ -2,12 +2,12 @@
 
 use super::patroni;
 use crate::driver::recognition::{self, ServerSignature, UNKNOWN_PRIMARY, no_password, setting};
-use gauntlet_core::contract::candidate::Candidate;
+use gauntlet_core::contract::candidate::{Candidate, Redundancy};
 use gauntlet_core::manifests::container::{ConfigValue, Container};
 use gauntlet_core::manifests::settings::Settings;
 use serde_json::json;
 
-const SIGNS: ServerSignature = ServerSignature {
+pub(super) const SIGNS: ServerSignature = ServerSignature {
     programs: &["postgres", "postmaster"],
     names: &["postgres", "postgresql", "patroni", "spilo", "timescaledb"],
     probes: &["pg_isready"],
@@ -39,10 +39,14 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
         candidate.inferred.is_named |= primary.is_some();
         candidate.endpoints = Vec::from_iter(primary);
         let may_lose = !Settings::from_workload(manifests, workload).has("synchronous.mode: true");
-        // Longer than Patroni's default 30 s lease plus its next check.
-        candidate.redundancy = Some(recognition::failover(json!({"atMost": "60s"}), may_lose.into(), "2m"));
+        candidate.redundancy = Some(managed_failover(may_lose));
     }
     Some(candidate)
+}
+
+/// The usual limits: longer than Patroni's default 30 s lease plus its next check.
+pub(super) fn managed_failover(may_lose: bool) -> Redundancy {
+    recognition::failover(json!({"atMost": "60s"}), may_lose.into(), "2m")
 }
 
 pub fn password(server: &Container<'_>) -> Option<ConfigValue> {

@@ -1,11 +1,10 @@
 //! Determines the PostgreSQL primary from the state that each server reports. Pure functions.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
-/// The query whose output [`State::parse`] reads.
+/// The query whose output [`State::parse`] reads. An ordinary user sees that a receiver is connected, but no status.
 pub const STATE_QUERY: &str = "SELECT pg_is_in_recovery(), pg_postmaster_start_time(), \
-     coalesce((SELECT status FROM pg_stat_wal_receiver LIMIT 1), ''), \
+     coalesce((SELECT coalesce(status, 'streaming') FROM pg_stat_wal_receiver LIMIT 1), ''), \
      (SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND sync_state IN ('sync', 'quorum')), \
      current_setting('synchronous_commit')";
 
@@ -47,42 +46,6 @@ impl State {
     pub fn is_confirmed(&self) -> bool {
         self.confirming > 0 && self.waits
     }
-}
-
-/// Why the servers are not one primary with its replicas.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum TopologyProblem {
-    /// Several servers accept writes independently.
-    Primaries(Vec<String>),
-    Other(String),
-}
-
-impl fmt::Display for TopologyProblem {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Primaries(pods) => write!(f, "{} are all primaries", pods.join(", ")),
-            Self::Other(why) => f.write_str(why),
-        }
-    }
-}
-
-/// The primary, if there is exactly one and every other server replicates from it.
-///
-/// # Errors
-/// Why that is not the case.
-pub fn primary(states: &[(String, Result<State, String>)]) -> Result<String, TopologyProblem> {
-    let is_primary = |(_, state): &&(String, Result<State, String>)| state.as_ref().is_ok_and(|it| it.is_primary);
-    let primaries: Vec<String> = states.iter().filter(is_primary).map(|(pod, _)| pod.clone()).collect();
-    if primaries.len() > 1 {
-        return Err(TopologyProblem::Primaries(primaries));
-    }
-    let idle = states.iter().find_map(|(pod, state)| match state {
-        Err(why) => Some(format!("{pod} does not answer: {why}")),
-        Ok(state) => (!state.is_primary && !state.is_streaming).then(|| format!("{pod} is not replicating")),
-    });
-    let primary =
-        primaries.into_iter().next().ok_or_else(|| TopologyProblem::Other("there is no primary".to_owned()))?;
-    idle.map_or(Ok(primary), |why| Err(TopologyProblem::Other(why)))
 }
 
 /// One response of a server. Times are in microseconds since 1970, by the harness's clock.
@@ -142,25 +105,6 @@ mod tests {
             assert_eq!(State::parse(line).unwrap().is_confirmed(), is_confirmed, "{line}");
         }
         assert!(State::parse("").is_err() && State::parse("f|x||many|on").is_err());
-    }
-
-    #[test]
-    fn there_is_one_primary_and_the_others_copy_it() {
-        let lead = Ok(state(true, "a"));
-        let copy = Ok(state(false, "a"));
-        let alone = Ok(State { is_streaming: false, ..state(false, "a") });
-        let down = Err("it is down".to_owned());
-        let other = |why: &str| Err(TopologyProblem::Other(why.to_owned()));
-        for (states, expected) in [
-            ([&copy, &lead, &copy], Ok("1".to_owned())),
-            ([&copy, &lead, &lead], Err(TopologyProblem::Primaries(vec!["1".to_owned(), "2".to_owned()]))),
-            ([&copy, &lead, &alone], other("2 is not replicating")),
-            ([&copy, &lead, &down], other("2 does not answer: it is down")),
-            ([&copy, &copy, &copy], other("there is no primary")),
-        ] {
-            let states: Vec<_> = states.into_iter().enumerate().map(|(n, it)| (n.to_string(), it.clone())).collect();
-            assert_eq!(primary(&states), expected);
-        }
     }
 
     #[test]

@@ -2,14 +2,20 @@
 
 use super::live::Nodes;
 use super::placement::PlacedCluster;
-use super::{Cluster, Sentinel, Single, recognition, replication, running, settings, tls};
+use super::survey::RedisSurvey;
+use super::{Cluster, OnePrimary, Sentinel, Single, replication, settings, tls};
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::leadership::Leadership;
+use crate::driver::login::LoginRules;
+use crate::driver::quorum::Quorums;
 use crate::driver::redundancy::Redundancy;
 use crate::driver::replication::{Placement, Replication};
+use crate::driver::restore::Restores;
 use crate::driver::setting::Setting;
+use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
 use crate::driver::{Driver, Members, MutualTls, PeerPort, tolerance};
+use crate::stores::replicas;
 use async_trait::async_trait;
 use gauntlet_core::Error;
 use gauntlet_core::checks::input::Model;
@@ -17,7 +23,7 @@ use gauntlet_core::checks::judge::{Persistence, Share, Tolerance};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
-use gauntlet_core::manifests::container::{ConfigValue, Container};
+use gauntlet_core::manifests::container::Container;
 use serde_json::json;
 use std::time::Duration;
 
@@ -48,6 +54,14 @@ impl Driver for Cluster {
         "redis"
     }
 
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+        super::needs(server)
+    }
+
+    fn restores(&self) -> Option<&dyn Restores> {
+        Some(&super::restore::Snapshots)
+    }
+
     fn dump_commands(&self) -> &'static [&'static str] {
         &["--rdb", "--cluster backup"]
     }
@@ -70,12 +84,12 @@ impl Driver for Cluster {
         spec
     }
 
-    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
-        recognition::login(server)
+    fn login(&self) -> &dyn LoginRules {
+        &super::login::Rules
     }
 
-    fn correct(&self, store: &mut Store, probed: &str) -> Result<(), String> {
-        running::correct(store, probed)
+    fn survey(&self) -> &dyn Survey {
+        &RedisSurvey
     }
 
     fn follows_addresses(&self) -> bool {
@@ -92,6 +106,10 @@ impl Driver for Cluster {
 
     fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
         replicated(deployment, store, self.replicas_per_primary, Duration::from_millis(self.node_timeout_ms))
+    }
+
+    fn quorums(&self, _: Deployment<'_>, store: &Store) -> Option<&dyn Quorums> {
+        (self.replicas_per_primary > 0 && !store.cli.is_empty()).then_some(self)
     }
 
     fn redundancy(&self, store: &Store) -> Option<&dyn Redundancy> {
@@ -156,9 +174,24 @@ impl Replication for Cluster {
     }
 }
 
+#[async_trait]
+impl Replication for OnePrimary {
+    async fn check_in_sync(&self, members: Members<'_>, promise: &str) -> bool {
+        replicas::await_primary(&Nodes(members), &replicas::check(members, promise)).await.is_some()
+    }
+}
+
 impl Driver for Single {
     fn protocol(&self) -> &'static str {
         "redis"
+    }
+
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+        super::needs(server)
+    }
+
+    fn restores(&self) -> Option<&dyn Restores> {
+        Some(&super::restore::Snapshots)
     }
 
     fn dump_commands(&self) -> &'static [&'static str] {
@@ -181,12 +214,12 @@ impl Driver for Single {
         client(connection)
     }
 
-    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
-        recognition::login(server)
+    fn login(&self) -> &dyn LoginRules {
+        &super::login::Rules
     }
 
-    fn correct(&self, store: &mut Store, probed: &str) -> Result<(), String> {
-        running::correct(store, probed)
+    fn survey(&self) -> &dyn Survey {
+        &RedisSurvey
     }
 
     fn test_data(&self) -> &dyn TestData {
@@ -219,11 +252,23 @@ impl Driver for Single {
     fn mutual_tls(&self, _: &Store) -> Option<MutualTls> {
         Some(MutualTls { clients: tls::CLIENTS, peers: None })
     }
+
+    fn replication(&self) -> Option<&dyn Replication> {
+        (self.replicas > 0).then_some(&OnePrimary)
+    }
+
+    fn redundancy(&self, _: &Store) -> Option<&dyn Redundancy> {
+        (self.replicas > 0).then_some(&OnePrimary)
+    }
 }
 
 impl Driver for Sentinel {
     fn protocol(&self) -> &'static str {
         "redis"
+    }
+
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+        super::needs(server)
     }
 
     fn model(&self) -> Model {
@@ -245,12 +290,12 @@ impl Driver for Sentinel {
         ClientSpec { settings: Some(json!({"prefix": connection.session, "wait_replicas": self.replicas})), ..spec }
     }
 
-    fn login(&self, server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
-        recognition::login(server)
+    fn login(&self) -> &dyn LoginRules {
+        &super::login::Rules
     }
 
-    fn correct(&self, store: &mut Store, probed: &str) -> Result<(), String> {
-        running::correct(store, probed)
+    fn survey(&self) -> &dyn Survey {
+        &RedisSurvey
     }
 
     fn follows_addresses(&self) -> bool {
@@ -269,12 +314,20 @@ impl Driver for Sentinel {
         replicated(deployment, store, self.replicas, self.down_after.unwrap_or(tolerance::DETECTS_AFTER))
     }
 
-    fn redundancy(&self, store: &Store) -> Option<&dyn Redundancy> {
+    fn quorums(&self, _: Deployment<'_>, store: &Store) -> Option<&dyn Quorums> {
         (!store.cli.is_empty()).then_some(self)
+    }
+
+    fn redundancy(&self, store: &Store) -> Option<&dyn Redundancy> {
+        (!store.cli.is_empty()).then_some(&OnePrimary)
     }
 
     fn confirms_by_replica(&self) -> bool {
         self.append_only
+    }
+
+    fn replication(&self) -> Option<&dyn Replication> {
+        Some(&OnePrimary)
     }
 
     fn leadership(&self, store: &Store) -> Option<&dyn Leadership> {

@@ -4,20 +4,21 @@
 
 use super::live::Nodes;
 use super::topology::{self, Node, Topology};
-use super::{Cluster, Sentinel, replication, sentinel, settings};
+use super::{Cluster, Sentinel, Single, quorum_loss, replication, sentinel, settings};
 use crate::clients::checks::{self, Served};
 use crate::clients::{Histories, Load};
 use crate::driver::checks::{NoCli, NoFailover, NoMemberAnswered, REPLICA_TAKEOVER, TakenOver};
-use crate::driver::{self, Members};
+use crate::driver::{self, Members, survey};
 use crate::experiment::Stage;
 use crate::stores::failover::{Failover, Loss, MIN_SUCCESSES, Roles};
+use crate::stores::{replicas, unmanaged};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::checks::kinds::SLOTS_SERVED;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Failover as Objective;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::{Check, Error, Finding, Info, Subject, check_kinds, findings, names};
+use gauntlet_core::{Check, Error, Finding, Info, Subject, check_kinds, expectation, findings, names};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::OperationGroup;
@@ -29,6 +30,8 @@ check_kinds! {
 
 findings! {
     MembersAgree { agree: u32, of: u32 } = "members-agree" => format!("{agree} of {of} members agree");
+    LonePrimaries { store: String } = "lone-primaries"
+        => format!("{store} has primaries without a replica, whose keys are away whenever their pod is");
 }
 
 pub struct RedisFailover;
@@ -46,28 +49,71 @@ impl Scenario for RedisFailover {
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        let plans = deployment.stores().filter_map(|store| {
-            let name = store.name.as_str();
-            let objective = deployment.failover(&store.name.value)?;
-            let plan = match driver::downcast::<Cluster>(store) {
-                Some(cluster) if objective.is_inferred && cluster.replicas_per_primary == 0 => return None,
-                Some(cluster) => Plan::new(move |ctx| run(ctx, store, cluster, objective)),
-                None => {
-                    let kind = driver::downcast::<Sentinel>(store)?;
-                    Plan::new(move |ctx| sentinel::run(ctx, store, kind, objective))
-                }
-            };
-            let plan = if store.cli.is_empty() { Plan::untestable(NoCli { store: name.to_owned() }) } else { plan };
-            Some(plan.about(Subject::store(name)).judges(driver::promises(store)).judges([&objective.promise]))
-        });
-        any_of(plans, NoFailover { store_type: "Redis" })
+        any_of(deployment.stores().flat_map(|store| plans(deployment, store)), NoFailover { store_type: "Redis" })
     }
+
+    fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
+        survey::may_be_replicated(deployment, Some("redis"))
+    }
+}
+
+fn plans<'a>(deployment: Deployment<'a>, store: &'a Store) -> Vec<Plan<'a>> {
+    let name = store.name.as_str();
+    let about = |plan: Plan<'a>| plan.about(Subject::store(name)).judges(driver::promises(store));
+    let Some(objective) = deployment.failover(name) else { return Vec::from_iter(without_failover(store).map(about)) };
+    let plans = match (driver::downcast::<Cluster>(store), driver::downcast::<Sentinel>(store)) {
+        (None, None) => vec![],
+        (Some(cluster), _) if objective.is_inferred && cluster.replicas_per_primary == 0 => vec![],
+        _ if store.cli.is_empty() => vec![Plan::untestable(NoCli { store: name.to_owned() })],
+        (Some(cluster), _) => vec![Plan::new(move |ctx| run(ctx, store, cluster, objective))],
+        // The failover also shows that the Sentinels work again.
+        (_, Some(kind)) => vec![
+            Plan::new(move |ctx| quorum_loss::run(ctx, store, objective.promise.as_str())),
+            Plan::new(move |ctx| sentinel::run(ctx, store, kind, objective)),
+        ],
+    };
+    plans.into_iter().map(|plan| about(plan).judges([&objective.promise])).collect()
+}
+
+/// For several servers whose answers show that none takes over from another.
+fn without_failover(store: &Store) -> Option<Plan<'_>> {
+    let single = driver::downcast::<Single>(store);
+    if single.is_some_and(|it| it.replicas > 0) {
+        let run = move |ctx| async move { unmanaged::run(&Nodes(Members::new(ctx, store)?)).await };
+        return Some(Plan::new(run).judges([driver::durability(store)]));
+    }
+    let has_shards = driver::downcast::<Cluster>(store).is_some_and(|it| it.primaries > 1 && store.is_inferred());
+    (has_shards || single?.is_sharded).then(|| Plan::new(move |ctx| warn_of_lone_primaries(ctx, store)))
+}
+
+async fn warn_of_lone_primaries(ctx: &ScenarioContext, store: &Store) -> Result<(), Error> {
+    let finding = Finding::from(LonePrimaries { store: store.name.value.clone() });
+    ctx.record(replicas::check(Members::new(ctx, store)?, expectation::SERVES.id).warning(finding.clone()));
+    ctx.inapplicable(finding);
+    Ok(())
+}
+
+/// Returns whether a write to each primary arrives at its replicas.
+async fn prove_writes(nodes: &Nodes<'_>, promise: &str) -> Result<bool, Error> {
+    let view = nodes.topology().await?;
+    let check = replicas::check(nodes.0, promise);
+    for primary in Vec::from_iter(view.primaries()) {
+        let is_its = |node: &&Node| !node.is_failing && node.primary.as_ref() == Some(&primary.id);
+        let own: Vec<String> = view.nodes.iter().filter(is_its).filter_map(|node| nodes.pod_of(node)).collect();
+        let pod = nodes.existing_pod_of(primary)?;
+        if !own.is_empty() && replicas::prove_write(nodes, &pod, &own, &check).await.is_none() {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 async fn run(ctx: &ScenarioContext, store: &Store, cluster: &Cluster, objective: &Objective) -> Result<(), Error> {
     let members = Members::new(ctx, store)?;
     let nodes = Nodes(members);
-    if !replication::check(&nodes, cluster.replicas_per_primary, &objective.promise).await {
+    if !replication::check(&nodes, cluster.replicas_per_primary, &objective.promise).await
+        || !prove_writes(&nodes, &objective.promise).await?
+    {
         return Ok(());
     }
     if !store.is_inferred() {

@@ -1,17 +1,20 @@
-//! Queries each node of a Redis Cluster individually, since each has only its own view of the cluster.
+//! Queries each server of a Redis individually, since each has only its own view of the others.
 
+use super::Cluster;
 use super::topology::{Node, Topology, majority_view};
-use crate::driver::Members;
+use crate::clients::Client;
+use crate::clients::tool::ToolPod;
+use crate::driver::{self, Members};
+use crate::stores::replicas::{Position, Replicated, Standing};
+use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_core::Error;
-use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use std::sync::Arc;
 use std::time::Duration;
 
-const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+pub const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 
-/// The nodes of one cluster.
+/// The servers of one store.
 #[derive(Clone, Copy)]
 pub struct Nodes<'a>(pub Members<'a>);
 
@@ -22,7 +25,7 @@ impl Nodes<'_> {
     /// # Errors
     /// The node does not respond.
     pub async fn query(&self, pod: &str, question: &[&str]) -> Result<String, String> {
-        self.0.query(pod, &self.command(question), ANSWERS_WITHIN).await
+        self.0.query(pod, &self.command(pod, question), ANSWERS_WITHIN).await
     }
 
     /// Runs a command that changes state on one node, without retries. The output is as for [`Nodes::query`].
@@ -30,11 +33,11 @@ impl Nodes<'_> {
     /// # Errors
     /// The node does not respond; the command may have been executed.
     pub async fn execute(&self, pod: &str, order: &[&str]) -> Result<String, String> {
-        self.0.execute(pod, &self.command(order), ANSWERS_WITHIN).await
+        self.0.execute(pod, &self.command(pod, order), ANSWERS_WITHIN).await
     }
 
-    fn command<'b>(&'b self, words: &[&'b str]) -> Vec<&'b str> {
-        self.0.store.cli.iter().map(String::as_str).chain(words.iter().copied()).collect()
+    fn command<'b>(&'b self, pod: &str, words: &[&'b str]) -> Vec<&'b str> {
+        self.0.cli(pod).iter().map(String::as_str).chain(words.iter().copied()).collect()
     }
 
     /// The pods whose servers say that they are primaries; `None` if no server reports its role.
@@ -70,9 +73,7 @@ impl Nodes<'_> {
 
     /// The pod of a node, found by its address.
     pub fn pod_of(&self, node: &Node) -> Option<String> {
-        let has_address =
-            |pod: &&Arc<Pod>| pod.status.as_ref().and_then(|s| s.pod_ip.as_deref()) == Some(&node.address);
-        self.0.pods().iter().find(has_address).map(|pod| pod.name_any())
+        self.0.pod_at(&node.address)
     }
 
     /// As [`Nodes::pod_of`].
@@ -94,11 +95,14 @@ impl Nodes<'_> {
         value.ok_or_else(|| Error::harness(format!("{pod} did not return its {name}: {}", answer.trim())))
     }
 
-    /// The live `cluster-node-timeout`.
+    /// The live `cluster-node-timeout`. An inferred cluster has told it before, unless `CONFIG` is disabled.
     ///
     /// # Errors
     /// The node did not return a valid value.
     pub async fn node_timeout(&self, pod: &str) -> Result<Duration, Error> {
+        if let Some(cluster) = driver::downcast::<Cluster>(self.0.store).filter(|_| self.0.store.is_inferred()) {
+            return Ok(Duration::from_millis(cluster.node_timeout_ms));
+        }
         let value = self.setting(pod, "cluster-node-timeout").await?;
         let millis = value.parse().map(Duration::from_millis);
         millis.map_err(|_| Error::harness(format!("{pod} returned an invalid timeout: {value}")))
@@ -112,6 +116,54 @@ impl Nodes<'_> {
         };
         sync_problem(&answer).map(|why| format!("{pod}: {why}"))
     }
+
+    /// Runs the agent's `mark` or `has-mark`, with the login of clients and a value that no other scenario has.
+    async fn with_mark(&self, command: &str) -> Result<String, String> {
+        let Members { ctx, store, .. } = self.0;
+        let tool = ToolPod::client(ctx, &Client::Store(store)).await.map_err(|error| error.message)?;
+        tool.exec(&["store", "redis", command, &ctx.slug()], ANSWERS_WITHIN).await
+    }
+}
+
+#[async_trait]
+impl Replicated for Nodes<'_> {
+    fn members(&self) -> Members<'_> {
+        self.0
+    }
+
+    async fn standing(&self, pod: &str) -> Result<Standing, String> {
+        let info = self.query(pod, &["INFO", "replication"]).await?;
+        match (field(&info, "role"), sync_problem(&info)) {
+            (Some("master"), _) => Ok(Standing::Primary),
+            (_, None) => Ok(Standing::Following),
+            (Some(_), Some(why)) => Ok(Standing::Detached(why)),
+            (None, Some(why)) => Err(why),
+        }
+    }
+
+    async fn write(&self, primary: &str) -> Result<Position, String> {
+        self.with_mark("mark").await?;
+        self.position(primary).await
+    }
+
+    async fn position(&self, pod: &str) -> Result<Position, String> {
+        let info = self.query(pod, &["INFO", "replication"]).await?;
+        let offset = field(&info, "master_repl_offset").and_then(|it| it.parse().ok());
+        let found = field(&info, "master_replid").zip(offset);
+        let (log, offset) = found.ok_or_else(|| format!("{pod} does not report its offset: {}", info.trim()))?;
+        Ok(Position { log: log.to_owned(), offset })
+    }
+
+    /// A primary begins another log with every start.
+    async fn has_kept(&self, _: &str, _: &Position) -> Result<bool, String> {
+        let printed = self.with_mark("has-mark").await?;
+        printed.trim().parse().map_err(|_| format!("cannot read the agent's answer: {printed}"))
+    }
+}
+
+/// One value in the answer to `INFO`.
+fn field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
+    info.lines().find_map(|line| line.trim().strip_prefix(name)?.strip_prefix(':'))
 }
 
 /// Reads the answer to `CONFIG GET`: the name and its value, a line each.
@@ -123,11 +175,13 @@ fn value_of<'a>(answer: &'a str, name: &str) -> Option<&'a str> {
 
 /// Why `INFO replication` does not show a replica in sync; `None` if it does.
 fn sync_problem(info: &str) -> Option<String> {
-    let field = |name: &str| info.lines().find_map(|line| line.trim().strip_prefix(name)?.strip_prefix(':'));
+    let field = |name: &str| field(info, name);
     match (field("role"), field("master_link_status"), field("master_sync_in_progress")) {
         (Some("slave"), Some("up"), Some("0")) => None,
         (Some("slave"), link, sync) => {
-            Some(format!("link {}, sync in progress {}", link.unwrap_or("?"), sync.unwrap_or("?")))
+            let primary = field("master_host").unwrap_or("its primary");
+            let syncs = if sync == Some("1") { ", and a full sync is in progress" } else { "" };
+            Some(format!("its link to {primary} is {}{syncs}", link.unwrap_or("unknown")))
         }
         (Some(role), ..) => Some(format!("its role is {role}")),
         (None, ..) => Some(format!("no answer to INFO: {}", info.trim())),

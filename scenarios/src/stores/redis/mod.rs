@@ -1,31 +1,38 @@
-//! Redis, as a cluster, with Sentinel, or as a single server.
+//! Redis and Valkey: as a cluster, with Sentinel, or as a single primary.
 //!
 //! - `driver`, `test_data`, [`tls`]: the three kinds
-//! - `recognition`, `running`: what manifests and servers show of an inferred one
+//! - `recognition`, `survey`: what manifests and servers show of an inferred one
 //! - [`topology`]: one node's view of its cluster, and what several views agree on
-//! - `live`: querying the nodes
+//! - `live`, `sentinels`: querying the nodes and the Sentinels
 //! - `replication`: whether replicas are in sync with their primaries
 //! - `redundancy`: how many servers have the data of each shard
 //! - `leadership`: which servers accept writes
 //! - `settings`: the promised settings, and whether nodes run with them
 //! - `placement`: whether they can fail over when a Kubernetes node is lost
-//! - `failover`, `sentinel`: the scenario `redis.failover`
+//! - `failover`, `sentinel`, `quorum_loss`: the scenario `redis.failover`
 
 mod driver;
 mod failover;
 mod leadership;
 mod live;
+mod login;
+mod needs;
 mod placement;
+mod quorum;
+mod quorum_loss;
 mod recognition;
 mod redundancy;
 mod replication;
-mod running;
+mod restore;
 mod sentinel;
+mod sentinels;
 mod settings;
+mod survey;
 mod test_data;
 pub mod tls;
 pub mod topology;
 
+pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
 use crate::backup::BackupScenario;
@@ -60,6 +67,12 @@ pub struct Single {
     /// Whether an inferred one has a volume claim, and saves a snapshot when it is stopped.
     #[serde(skip)]
     saves: bool,
+    /// How many servers of an inferred one say that they are replicas.
+    #[serde(skip)]
+    replicas: u32,
+    /// Whether several of them say that they are primaries. Clients then use the first.
+    #[serde(skip)]
+    is_sharded: bool,
 }
 
 /// A Redis primary with replicas, one of which Sentinel promotes when it is lost.
@@ -74,7 +87,20 @@ pub struct Sentinel {
     /// The live `down-after-milliseconds` of an inferred one.
     #[serde(skip)]
     down_after: Option<Duration>,
+    /// The live `quorum` of an inferred one.
+    #[serde(skip)]
+    quorum: usize,
 }
+
+impl Sentinel {
+    /// How many of so many Sentinels a failover needs.
+    fn needed(&self, sentinels: usize) -> usize {
+        sentinels::needed(self.quorum, sentinels)
+    }
+}
+
+/// The replication of a Redis that is no cluster.
+struct OnePrimary;
 
 pub const SCENARIOS: &[&dyn Scenario] = &[
     &failover::RedisFailover,

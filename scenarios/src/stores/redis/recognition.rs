@@ -2,20 +2,21 @@
 
 use super::settings::NODE_TIMEOUT_MS;
 use crate::driver::recognition::{ServerSignature, UNKNOWN_PRIMARY, failover, members, no_password};
-use gauntlet_core::contract::candidate::Candidate;
+use crate::driver::stated::Stated;
+use gauntlet_core::contract::candidate::{Candidate, Redundancy};
 use gauntlet_core::manifests::container::{ConfigValue, Container};
 use gauntlet_core::manifests::settings::Settings;
 use gauntlet_core::manifests::workload::container_ports;
 use serde_json::json;
 
-const SERVER: ServerSignature = ServerSignature {
+pub(super) const SERVER: ServerSignature = ServerSignature {
     programs: &["redis-server", "valkey-server", "keydb-server"],
     names: &["redis", "redis-cluster", "valkey"],
     probes: &["redis-cli", "valkey-cli"],
     port: 6379,
 };
 
-const SENTINEL: ServerSignature = ServerSignature {
+pub(super) const SENTINEL: ServerSignature = ServerSignature {
     programs: &["redis-sentinel", "valkey-sentinel", "redis-server", "valkey-server"],
     names: &["sentinel", "redis-sentinel", "valkey-sentinel"],
     probes: &[],
@@ -23,7 +24,10 @@ const SENTINEL: ServerSignature = ServerSignature {
 };
 
 pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
-    let mut candidate = SERVER.candidate(server).filter(|_| !is_sentinel(server))?;
+    if is_sentinel(server) {
+        return manager(server);
+    }
+    let mut candidate = SERVER.candidate(server)?;
     let settings = Settings::from_workload(server.manifests, server.workload);
     let directive = |name| settings.directive(name).map(str::to_owned).or_else(|| server.option(name)?.text);
     let is = |name, value: &str| directive(name).as_deref() == Some(value);
@@ -33,7 +37,8 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     candidate.cli = cli(server, &candidate);
     let pods = server.workload.replicas();
     let sentinel = sentinel_of(server);
-    if is("cluster-enabled", "yes") || server.variable(&["REDIS_NODES", "VALKEY_NODES"]).is_some() {
+    let is_read = Stated::from_server(server).has("cluster-enabled");
+    if (is("cluster-enabled", "yes") && is_read) || server.variable(&["REDIS_NODES", "VALKEY_NODES"]).is_some() {
         let timeout_ms = directive("cluster-node-timeout").and_then(|it| it.parse().ok()).unwrap_or(NODE_TIMEOUT_MS);
         as_cluster(server, &mut candidate, append_only, timeout_ms);
     } else if let Some(sentinel) = sentinel.filter(|it| pods > 1 || it.workload.name != server.workload.name) {
@@ -49,11 +54,19 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
         candidate.doubt = Some(why.to_owned());
     }
     if directive("tls-port").is_some() {
-        candidate.inferred.has_tls = true;
         candidate.doubt = Some("its settings have tls-port: add `clientTls`, then uncomment this entry".to_owned());
     } else if candidate.password.is_none() && directive("requirepass").is_some() {
         candidate.doubt = Some(no_password("requirepass"));
     }
+    Some(candidate)
+}
+
+fn manager(sentinel: &Container<'_>) -> Option<Candidate> {
+    let mut candidate = SENTINEL.candidate(sentinel)?;
+    candidate.inferred.is_manager = true;
+    candidate.kind = json!({"redis": {"appendOnly": false}});
+    candidate.password = password(sentinel);
+    candidate.cli = cli(sentinel, &candidate);
     Some(candidate)
 }
 
@@ -81,10 +94,15 @@ fn as_cluster(server: &Container<'_>, candidate: &mut Candidate, append_only: bo
     if let Some(members) = members(server, candidate.port) {
         candidate.endpoints = members;
     }
+    candidate.redundancy = Some(cluster_failover(timeout_ms));
+}
+
+/// The usual limits of a cluster with this node timeout.
+pub(super) fn cluster_failover(timeout_ms: u64) -> Redundancy {
     // `atMost` must not cap the sum of the factor and `plus`, however long the node timeout is.
     let at_most = timeout_ms.saturating_mul(2).saturating_add(2_000).div_ceil(1_000).clamp(15, 86_400);
     let budget = json!({"nodeTimeoutFactor": 2, "plus": "2s", "atMost": format!("{at_most}s")});
-    candidate.redundancy = Some(failover(budget, 1, "60s"));
+    failover(budget, 1, "60s")
 }
 
 fn with_sentinel(sentinel: &Container<'_>, candidate: &mut Candidate, append_only: bool, replicas: u64) {
@@ -96,11 +114,15 @@ fn with_sentinel(sentinel: &Container<'_>, candidate: &mut Candidate, append_onl
         0 => Some("Sentinel may move its primary to another workload".to_owned()),
         _ => candidate.endpoints.is_empty().then(|| "no Service leads to its Sentinels".to_owned()),
     };
-    // Twice Sentinel's default `down-after-milliseconds`.
-    candidate.redundancy = Some(failover(json!({"atMost": "60s"}), 1, "2m"));
+    candidate.redundancy = Some(sentinel_failover());
 }
 
-fn is_sentinel(container: &Container<'_>) -> bool {
+/// The usual limits: twice Sentinel's default `down-after-milliseconds`.
+pub(super) fn sentinel_failover() -> Redundancy {
+    failover(json!({"atMost": "60s"}), 1, "2m")
+}
+
+pub(super) fn is_sentinel(container: &Container<'_>) -> bool {
     let ports: Vec<u16> = container_ports(container.spec).map(|(_, port)| port).collect();
     container.starts(&SENTINEL.programs[..2])
         || container.arguments().flat_map(str::split_whitespace).any(|word| word == "--sentinel")
@@ -109,7 +131,7 @@ fn is_sentinel(container: &Container<'_>) -> bool {
 }
 
 /// The Sentinel in the server's pod, or else one in a workload without a server whose settings name the server.
-fn sentinel_of<'a>(server: &Container<'a>) -> Option<Container<'a>> {
+pub(super) fn sentinel_of<'a>(server: &Container<'a>) -> Option<Container<'a>> {
     let Container { manifests, workload, .. } = *server;
     let hosts: Vec<&str> = manifests.services(workload).map(|it| it.name()).collect();
     let others = manifests.workloads.iter().filter(|other| {
@@ -123,15 +145,9 @@ fn sentinel_of<'a>(server: &Container<'a>) -> Option<Container<'a>> {
     [workload].into_iter().chain(others).flat_map(|it| Container::all(manifests, it)).find(is_sentinel)
 }
 
-fn password(server: &Container<'_>) -> Option<ConfigValue> {
+pub(super) fn password(server: &Container<'_>) -> Option<ConfigValue> {
     let of_variable = || server.variable(&["REDIS_PASSWORD", "VALKEY_PASSWORD", "REDISCLI_AUTH", "AUTH"]);
     server.option("requirepass").or_else(of_variable).filter(|it| it.text.as_deref() != Some(""))
-}
-
-pub fn login(server: &Container<'_>) -> Vec<(&'static str, Option<ConfigValue>)> {
-    let of_sentinel = sentinel_of(server)
-        .and_then(|it| it.variable(&["REDIS_SENTINEL_PASSWORD", "SENTINELAUTH"]).or_else(|| password(&it)));
-    vec![("REDIS_PASSWORD", password(server)), ("REDIS_SENTINEL_PASSWORD", of_sentinel)]
 }
 
 /// The container reads the password itself, so that no command has it.

@@ -2,7 +2,7 @@
 
 use super::live::Nodes;
 use super::topology::{Node, Topology};
-use super::{Cluster, Sentinel};
+use super::{Cluster, OnePrimary};
 use crate::driver::Members;
 use crate::driver::redundancy::{ALL_DATA, Copies, PeerStatus, Redundancy};
 use async_trait::async_trait;
@@ -20,7 +20,7 @@ impl Redundancy for Cluster {
 }
 
 #[async_trait]
-impl Redundancy for Sentinel {
+impl Redundancy for OnePrimary {
     async fn copies(&self, members: Members<'_>, _: PeerStatus<'_>) -> Result<Copies, String> {
         let nodes = Nodes(members);
         let primaries = nodes.primaries().await.ok_or("no server reports its role")?;

@@ -2,12 +2,12 @@
 {
   "apiVersion": "v1",
   "data": {
-    "configure.sh": "# Writes the configurations of a member. It follows the primary that the Sentinels name; if there is no Sentinel, it is the first.\nset -e\n# Without DNS it could not find the Sentinels that there are.\ngetent hosts sentinel\nprimary=$(timeout 3 redis-cli -h sentinel -p 26379 sentinel get-master-addr-by-name board | head -n 1)\ncp /configuration/redis.conf /etc/member/redis.conf\n[ -z \"$primary\" ] || echo \"replicaof $primary 6379\" >> /etc/member/redis.conf\nprintf 'sentinel %s\\n' \"monitor board ${primary:-$POD_IP} 6379 2\" 'down-after-milliseconds board 4000' \\\n  'failover-timeout board 10000' > /etc/member/sentinel.conf\n",
+    "configure.sh": "# Writes the configurations of a member. It follows the primary that the Sentinels name; if there is no Sentinel, it is the first.\nset -e\n# Without DNS it could not find the Sentinels that there are.\ngetent hosts sentinel\nprimary=$(timeout 3 redis-cli -h sentinel -p 26379 sentinel get-master-addr-by-name board | head -n 1)\ncp /configuration/redis.conf /etc/member/redis.conf\n[ -z \"$primary\" ] || echo \"replicaof $primary 6379\" >> /etc/member/redis.conf\nprintf 'sentinel %s\\n' \"monitor board ${primary:-$POD_IP} 6379 2\" 'down-after-milliseconds board 4000' \\\n  'failover-timeout board 10000' > /etc/member/sentinel.conf\n# With a new id, the Sentinel of a replaced pod would count twice for the majority.\necho \"sentinel myid $(hostname | sha1sum | cut -c 1-40)\" >> /etc/member/sentinel.conf\n",
     "redis.conf": "protected-mode no\ndir /data\nappendonly yes\nrepl-diskless-sync-delay 0\n# A primary without a replica refuses writes after two seconds.\nmin-replicas-to-write 1\nmin-replicas-max-lag 2\n"
   },
   "kind": "ConfigMap",
   "metadata": {
-    "name": "configuration-fbb57mmthm",
+    "name": "configuration-t894ctg8f7",
     "namespace": "pinboard"
   }
 }
@@ -191,7 +191,7 @@
           },
           {
             "configMap": {
-              "name": "configuration-fbb57mmthm"
+              "name": "configuration-t894ctg8f7"
             },
             "name": "configuration"
           }

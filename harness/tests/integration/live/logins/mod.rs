@@ -1,0 +1,45 @@
+//! Stores with TLS and users are tested with the logins of the deployment's own programs.
+
+use crate::support::Place;
+use std::process::Command;
+
+const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/integration/live/logins");
+
+/// Parts of the passwords of the fixtures.
+const SECRETS: &str = "orchard|quince-meadow|made-up-[0-9]";
+
+fn assert_ends(file: &str, code: i32, says: &[&str]) {
+    live_test::require_root();
+    let place = Place::new();
+    let path = format!("{FOLDER}/{file}");
+    let ended = place.gauntlet(&["run", &path, "--only", "pod.kill", "--nodes", "1", "--ideal"]);
+    let words = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert_eq!(ended.code, code, "{}{}", ended.stdout, ended.stderr);
+    says.iter().for_each(|expected| assert!(words.contains(expected), "{expected:?} is not in\n{}", ended.stdout));
+    let found = Command::new("grep").args(["-rE", SECRETS]).arg(place.path("reports")).output().unwrap();
+    assert_eq!(found.status.code(), Some(1), "{found:?}");
+}
+
+fn a_redis_is_used_with_the_certificate_and_the_restricted_user_of_its_caller() {
+    assert_ends("", 0, &["writes lost (orders) 0", "clients use TLS with orders"]);
+}
+
+fn other_stores_are_used_with_invented_certificates_or_the_login_of_a_contract() {
+    let says = ["TLS with events", "TLS with ledger", "TLS with locks", "TLS with users", "locked packaged writes"];
+    assert_ends("others", 0, &says);
+}
+
+fn a_store_without_a_known_login_is_inconclusive() {
+    let says = ["locked is not tested: no login", "logins: [{workload: locked, user: <name>"];
+    assert_ends("others/deploy/locked.yaml", 3, &says);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        a_redis_is_used_with_the_certificate_and_the_restricted_user_of_its_caller,
+        #[slow]
+        other_stores_are_used_with_invented_certificates_or_the_login_of_a_contract,
+        #[slow]
+        a_store_without_a_known_login_is_inconclusive,
+    ]
+}

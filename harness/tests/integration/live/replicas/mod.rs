@@ -1,0 +1,54 @@
+//! Replicated stores without a contract, each with twins that are broken in one place.
+
+use super::coverage::assert_ends;
+
+const VALKEY: &str = include_str!("valkey.yaml");
+const SENTINEL: &str = include_str!("sentinel.yaml");
+const POSTGRES: &str = include_str!("postgres.yaml");
+
+const REDIS_FAILOVER: &str = "--only redis.failover";
+const POSTGRES_FAILOVER: &str = "--only postgres.failover";
+
+fn an_empty_primary_that_wipes_its_replica_fails() {
+    live_test::require_root();
+    let broken = VALKEY.replace("--dir /data", "--dir /tmp").replace("valkey/valkey:9", "redis:7");
+    let says = ["cart-0 lacks a write that all its replicas had"];
+    assert_ends(&broken.replace("valkey", "redis"), REDIS_FAILOVER, 1, &says);
+}
+
+fn a_valkey_without_sentinel_passes_if_its_replica_attaches() {
+    live_test::require_root();
+    assert_ends(VALKEY, REDIS_FAILOVER, 0, &["not tested: a failover of cart"]);
+    let broken = VALKEY.replace("cart 6379", "cart 6380");
+    assert_ends(&broken, REDIS_FAILOVER, 1, &["cart-replica-0 does not replicate"]);
+}
+
+fn sentinels_in_a_workload_of_their_own_must_promote_a_replica() {
+    live_test::require_root();
+    assert_ends(SENTINEL, REDIS_FAILOVER, 0, &["failover time"]);
+    let broken = SENTINEL.replace("--replicaof", "--replica-priority 0 --replicaof");
+    assert_ends(&broken, REDIS_FAILOVER, 1, &["no replica took over from queue-0"]);
+}
+
+fn a_postgres_without_a_manager_must_replicate_and_return_with_its_data() {
+    live_test::require_root();
+    assert_ends(POSTGRES, POSTGRES_FAILOVER, 0, &["not tested: a failover of orders"]);
+    for (right, wrong, says) in [
+        ("/data/primary", "/tmp/primary", "orders-0 lacks a write that all its replicas had"),
+        ("hot_standby=on", "primary_slot_name=missing", "orders-replica-0 does not replicate"),
+    ] {
+        assert_ends(&POSTGRES.replace(right, wrong), POSTGRES_FAILOVER, 1, &[says]);
+    }
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        an_empty_primary_that_wipes_its_replica_fails,
+        #[slow]
+        a_valkey_without_sentinel_passes_if_its_replica_attaches,
+        #[slow]
+        sentinels_in_a_workload_of_their_own_must_promote_a_replica,
+        #[slow]
+        a_postgres_without_a_manager_must_replicate_and_return_with_its_data,
+    ]
+}

@@ -1,0 +1,114 @@
+//! An optional ability: to recognise dumps by their content, and to restore them into an empty server.
+//!
+//! The agent of such a store has the commands `seed` and `contents`.
+
+use async_trait::async_trait;
+use gauntlet_core::dataset::Snapshot;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// The contents of files, by their paths.
+pub type Files = BTreeMap<String, Vec<u8>>;
+
+/// What a server holds, by database. A kind without databases has one without a name.
+pub type Contents = BTreeMap<String, Snapshot>;
+
+/// What is restored into one server.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Dump {
+    /// Where the job has left it.
+    pub path: String,
+    /// Under the names that the restore expects.
+    pub files: Files,
+}
+
+impl Dump {
+    /// A dump for each of the files that fit, in which that file has this name.
+    pub fn of_each(files: &Files, name: &str, fits: impl Fn(&[u8]) -> bool) -> Vec<Self> {
+        let found = files.iter().filter(|(_, bytes)| fits(bytes));
+        found.map(|(path, it)| Self { path: path.clone(), files: [(name.to_owned(), it.clone())].into() }).collect()
+    }
+}
+
+/// Whether one of the first lines of a file begins with one of these texts.
+pub fn opens_with(bytes: &[u8], texts: &[&str]) -> bool {
+    let head = String::from_utf8_lossy(&bytes[..bytes.len().min(4096)]);
+    head.lines().any(|line| texts.iter().any(|text| line.starts_with(text)))
+}
+
+/// Why a dump was not restored.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum NotRestored {
+    /// Nobody could restore it.
+    Damaged(String),
+    /// With more knowledge it may be possible.
+    Unknown(String),
+}
+
+/// The exit code with which a script says that its dump is damaged.
+pub const DAMAGED: i32 = 65;
+
+/// A container of the pod in which a dump is restored.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Image {
+    Store,
+    /// The Job's, if it is another release of the store's; else the store's.
+    Job,
+    Agent,
+}
+
+/// A pod without data. Its containers share `/work`, and the files of the dump are in `/work/dump`.
+#[async_trait]
+pub trait EmptyServer: Sync {
+    /// Runs a command once.
+    async fn run(&self, image: Image, command: &[&str]) -> Result<(), NotRestored>;
+
+    /// What the server on loopback holds. Waits for it to answer.
+    async fn contents(&self) -> Result<Contents, NotRestored>;
+}
+
+/// The databases that are known without asking.
+#[derive(Debug, Clone, Copy)]
+pub struct Databases<'a> {
+    /// The one that the server's settings or the contract name.
+    pub configured: &'a str,
+    /// The one that every server has.
+    pub built_in: &'a str,
+}
+
+#[async_trait]
+pub trait Restores: Sync {
+    /// The dumps among files that are neither compressed nor archives.
+    fn dumps(&self, files: &Files) -> Vec<Dump>;
+
+    /// How the paths of a running server's own files end, if they look like dumps.
+    fn live_files(&self) -> &'static [&'static str] {
+        &[]
+    }
+
+    /// `None` if a server has no named databases.
+    fn databases(&self) -> Option<Databases<'_>> {
+        None
+    }
+
+    /// Whether a backup names parts that only the application creates, and the agent's `supply` can do so instead.
+    fn supplies_parts(&self) -> bool {
+        false
+    }
+
+    /// Whether a restore uses [`Image::Job`].
+    fn needs_tools_of_job(&self) -> bool {
+        false
+    }
+
+    /// The `command` or `args` that keep a container of the store's image running.
+    fn container(&self) -> Value {
+        json!({"command": ["sleep", "1200"]})
+    }
+
+    /// The variables with which the agent reaches the server on loopback.
+    fn variables(&self) -> &'static [(&'static str, &'static str)];
+
+    /// Restores the dump, and reads it back.
+    async fn restore(&self, server: &dyn EmptyServer) -> Result<Contents, NotRestored>;
+}

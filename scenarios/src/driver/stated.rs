@@ -1,0 +1,81 @@
+//! The settings that manifests state for one server, without those of its neighbours and of files that it never reads.
+
+use gauntlet_core::manifests::container::Container;
+use gauntlet_core::manifests::list;
+use regex::Regex;
+
+/// Files, variables and command lines, in the order in which they override each other. Comments are left out.
+pub struct Stated(String);
+
+impl Stated {
+    pub fn from_server(server: &Container<'_>) -> Self {
+        let mut text = String::new();
+        // Init containers often write a server's configuration.
+        for spec in list(server.workload.spec(), "initContainers").chain([server.spec]) {
+            let variables = server.manifests.environment(server.workload.namespace, spec);
+            text.extend(variables.iter().flat_map(|(name, value)| ["\n", name.as_str(), "=", value.as_str()]));
+            text.push('\n');
+            text.extend(Container { spec, ..*server }.arguments().flat_map(|word| [word, " "]));
+        }
+        let mut files = files(server);
+        // If no file is named, the image knows which one to read.
+        let reads_all = !files.iter().any(|(name, _)| text.contains(name));
+        while let Some(at) = files.iter().position(|(name, _)| reads_all || text.contains(name)) {
+            text = format!("{}\n{text}", files.remove(at).1);
+        }
+        Self(text.lines().filter(|line| !line.trim_start().starts_with('#')).collect::<Vec<_>>().join("\n"))
+    }
+
+    pub fn has(&self, pattern: &str) -> bool {
+        self.last(&format!("({pattern})")).is_some()
+    }
+
+    /// Whether the first pod of the server's own StatefulSet is named, which by convention is the primary.
+    pub fn names_first_pod(&self, server: &Container<'_>) -> bool {
+        self.has(&format!(r"[^\w-]{}-0\.", regex::escape(server.workload.name)))
+    }
+
+    /// The first group of the last match of a regular expression.
+    pub fn last(&self, pattern: &str) -> Option<&str> {
+        Some(Regex::new(pattern).ok()?.captures_iter(&self.0).last()?.get(1)?.as_str())
+    }
+
+    /// The value of an option, a variable or a line of a file. `names` are separated by `|`.
+    pub fn value(&self, names: &str) -> Option<&str> {
+        self.last(&format!(r#"(?:^|[\s{{,"'])-{{0,2}}(?:{names})["']?[ \t=:]+["']?([^\s,;}}"']+)"#))
+    }
+
+    /// The folder that a setting names, or else the usual one. `None` if it is known only at run time.
+    pub fn folder(&self, names: &str, usual: &str) -> Option<String> {
+        Some(self.value(names).unwrap_or(usual).to_owned()).filter(|path| !path.contains(['$', '`']))
+    }
+}
+
+/// The name and the text of each file of a ConfigMap that the server or an init container mounts.
+fn files<'a>(server: &Container<'a>) -> Vec<(&'a str, &'a str)> {
+    let pod = server.workload.spec();
+    let mut files = Vec::new();
+    for mount in list(pod, "initContainers").chain([server.spec]).flat_map(|it| list(it, "volumeMounts")) {
+        let volume = list(pod, "volumes").filter(|it| it["name"] == mount["name"]);
+        for source in volume.flat_map(|it| list(&it["projected"], "sources").chain([it])).map(|it| &it["configMap"]) {
+            let mut maps = server.manifests.by_kind("ConfigMap");
+            let map = maps.find(|it| it.namespace() == server.workload.namespace && source["name"] == it.name());
+            for (key, text) in map.and_then(|it| it.object["data"].as_object()).into_iter().flatten() {
+                let item = list(source, "items").find(|it| it["key"] == *key);
+                let name = item.map_or(source["items"].is_null().then_some(key.as_str()), |it| it["path"].as_str());
+                let name = match mount["subPath"].as_str() {
+                    None | Some("") => name,
+                    only if only == name => mount["mountPath"].as_str().and_then(|path| path.rsplit('/').next()),
+                    Some(_) => None,
+                };
+                files.extend(name.zip(text.as_str()));
+            }
+        }
+    }
+    files
+}
+
+/// The port at the end of an address, or a port alone.
+pub fn port(address: &str) -> Option<u16> {
+    address.rsplit(':').next()?.trim_end_matches('/').parse().ok()
+}

@@ -1,0 +1,185 @@
+//! What running servers say of themselves, and the store that those form which name each other.
+
+use super::members::Members;
+use super::recognition::{TOO_FEW_VOTERS, consensus};
+use super::{addresses, tolerance};
+use async_trait::async_trait;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::candidate::Redundancy;
+use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::{Finding, findings};
+use gauntlet_engine::confirmed::Unusable;
+use k8s_openapi::api::core::v1::{Pod, Service};
+use kube::ResourceExt;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use std::sync::Arc;
+
+findings! {
+    pub StoreWithoutClaim = "store-without-claim" => "it has no volume claim, so its data is lost with its pods";
+    ForeignMembers { members: usize, pods: usize } = "foreign-members"
+        => format!("it has {members} members, of which only {pods} are known to be pods of the deployment");
+}
+
+/// How one protocol finds out what its servers are.
+#[async_trait]
+pub trait Survey: Sync {
+    /// Asks the server in one pod of a candidate, and changes nothing.
+    ///
+    /// # Errors
+    /// It does not answer yet.
+    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String>;
+
+    /// Whether a replica answers without a login, and has the users of its primary.
+    fn replicas_share_logins(&self) -> bool {
+        false
+    }
+
+    /// The store that these servers are. At least one of them is a primary.
+    ///
+    /// # Errors
+    /// They are none that clients can use. Several servers are then asked again, as they may still find each other.
+    fn describe(&self, group: &Group<'_>) -> Result<Shape, Unusable>;
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Role {
+    /// It accepts writes, as every member of a store that votes does.
+    Primary,
+    Replica,
+    /// It has no data, and chooses the primary.
+    Manager,
+}
+
+/// What one server says.
+#[derive(Debug, Clone)]
+pub struct Answer {
+    pub role: Role,
+    /// The addresses of the servers that it works with or is configured to.
+    pub peers: Vec<String>,
+    /// What its own [`Survey::describe`] needs.
+    pub facts: Value,
+}
+
+/// A server that has answered.
+#[derive(Clone)]
+pub struct Server {
+    /// The candidate of its container.
+    pub store: Store,
+    pub pod: Arc<Pod>,
+    pub answer: Answer,
+}
+
+impl Server {
+    /// # Errors
+    /// They have another form.
+    pub fn facts<T: DeserializeOwned>(&self) -> Result<T, Unusable> {
+        let read = T::deserialize(&self.answer.facts);
+        read.map_err(|error| untestable(format!("cannot read the answer of {}: {error}", self.pod.name_any())))
+    }
+
+    /// Whether the pod is one of its peers.
+    pub fn names(&self, pod: &Pod, services: &[Service]) -> bool {
+        self.pod.namespace() == pod.namespace()
+            && self.answer.peers.iter().any(|peer| addresses::leads_to(peer, pod, services))
+    }
+}
+
+/// Servers that name each other.
+pub struct Group<'a> {
+    /// At least one, sorted by role and name.
+    pub servers: Vec<&'a Server>,
+    /// Those of their namespace. None selects other servers.
+    pub services: &'a [Service],
+}
+
+/// What follows from the answers.
+pub struct Shape {
+    pub kind: StoreKind,
+    pub endpoints: Vec<String>,
+    pub redundancy: Option<Redundancy>,
+}
+
+impl<'a> Group<'a> {
+    /// The server after whose workload the store is named.
+    pub fn first(&self) -> &'a Server {
+        self.servers[0]
+    }
+
+    pub fn with_role(&self, role: Role) -> Vec<&'a Server> {
+        self.servers.iter().copied().filter(|server| server.answer.role == role).collect()
+    }
+
+    /// Whether a primary has no volume claim.
+    pub fn is_cache(&self) -> bool {
+        self.with_role(Role::Primary).iter().any(|server| server.store.is_cache())
+    }
+
+    /// `host:port` of a Service that leads to these servers and no others; one with a cluster IP if there is any.
+    pub fn service(&self, servers: &[&Server]) -> Option<String> {
+        let first = servers.first()?;
+        let is_wanted = |pod: &Pod| servers.iter().any(|it| it.pod.name_any() == pod.name_any());
+        let address = |service: &Service| {
+            let to = |pod: &Pod| addresses::by_service(pod, first.store.port.value, service);
+            let is_exact = self.servers.iter().all(|it| to(&it.pod).is_some() == is_wanted(&it.pod));
+            Some((addresses::is_headless(service), to(&first.pod).filter(|_| is_exact)?))
+        };
+        self.services.iter().filter_map(address).min().map(|(_, address)| address)
+    }
+
+    /// A name in DNS for each of these servers, or else their Service, or else a Service for each.
+    /// Empty if there is none of these.
+    pub fn endpoints(&self, servers: &[&Server]) -> Vec<String> {
+        let named = servers.iter().map(|it| addresses::by_name(&it.pod, it.store.port.value, self.services));
+        let named: Option<Vec<String>> = named.collect();
+        let common = || Some(vec![self.service(servers)?]);
+        let separate = || servers.iter().map(|it| self.service(&[it])).collect();
+        named.or_else(common).or_else(separate).unwrap_or_default()
+    }
+
+    /// A store whose clients use only its first server.
+    pub fn with_one_primary(&self, kind: StoreKind) -> Shape {
+        let primary = [self.first()];
+        let endpoints = self.service(&primary).map_or_else(|| self.endpoints(&primary), |service| vec![service]);
+        Shape { kind, endpoints, redundancy: None }
+    }
+
+    /// A store whose servers vote, and say that they are so many `members`. Each endpoint begins with its pod's name.
+    ///
+    /// # Errors
+    /// Writes would reach servers that the run has not deployed, or clients cannot tell the members apart.
+    pub fn voting(&self, kind: StoreKind, members: usize) -> Result<Shape, Unusable> {
+        let pods = self.servers.len();
+        if members > pods {
+            return Err(Unusable::Untestable(ForeignMembers { members, pods }.into()));
+        }
+        if pods == 1 {
+            return Ok(self.with_one_primary(kind));
+        }
+        let own = |server: &&Server| {
+            self.endpoints(&[server]).pop().filter(|it| it.starts_with(&format!("{}.", server.pod.name_any())))
+        };
+        let endpoints: Option<Vec<String>> = self.servers.iter().map(own).collect();
+        let endpoints = endpoints.filter(|_| pods >= 3).ok_or_else(|| untestable(TOO_FEW_VOTERS))?;
+        Ok(Shape { kind, endpoints, redundancy: Some(consensus()) })
+    }
+}
+
+pub fn untestable(why: impl Into<String>) -> Unusable {
+    Unusable::Untestable(Finding::quote(why.into()))
+}
+
+/// Whether a cluster may have stores of which the manifests show nothing.
+pub fn may_appear(deployment: Deployment<'_>) -> bool {
+    deployment.contract.origin.has_operators
+}
+
+/// Whether servers of this protocol, or of any, may turn out to be a store with several members.
+pub fn may_be_replicated(deployment: Deployment<'_>, protocol: Option<&str>) -> bool {
+    let candidates = || deployment.stores().filter(|store| store.is_inferred());
+    let has_several = |protocol: &str| {
+        let own = candidates().filter(|store| super::for_store(store).protocol() == protocol);
+        own.map(|store| u64::from(tolerance::members(deployment, store))).sum::<u64>() > 1
+    };
+    may_appear(deployment) || candidates().any(|it| has_several(protocol.unwrap_or(super::for_store(it).protocol())))
+}

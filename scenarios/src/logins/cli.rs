@@ -1,0 +1,81 @@
+//! The command that asks a server from its own container. No secret is among its arguments: the container reads what
+//! it has itself, and gets the rest as input.
+
+use super::given::Given;
+use gauntlet_core::login::{Identity, Login, VARIABLE};
+
+/// The files of a certificate that the container lacks are pipes, since it may have nowhere to write.
+const PIPED: &str = r#"certificate=/proc/self/fd/3 key=/proc/self/fd/0
+printf %b "$certificate_text" | { printf %b "$key_text" | ask "$@"; } 3<&0"#;
+
+pub struct Cli {
+    pub words: Vec<String>,
+    /// The value that the command needs in [`VARIABLE`].
+    pub input: Option<String>,
+}
+
+/// `command` is one of [`CliScripts`](crate::driver::login::CliScripts).
+pub(super) fn new(command: &str, login: &Login, server: &Given) -> Cli {
+    let [user, database] = [&login.user, &login.database].map(|it| quoted(it.as_deref().unwrap_or_default()));
+    let mut lines = vec![format!("# asks {}", server.name), format!("user={user} database={database}")];
+    let mut input = Vec::new();
+    let password = login.password.as_deref().unwrap_or_default();
+    match reference(password, server) {
+        Some(word) => lines.push(format!("password={word}")),
+        None => input.push(format!("password={}", quoted(password))),
+    }
+    let mut call = r#"ask "$@""#;
+    if let Some(Identity { certificate, key, .. }) = login.tls.as_ref().and_then(|tls| tls.identity.as_ref()) {
+        if let Some((certificate, key)) = server.path_of(certificate).zip(server.path_of(key)) {
+            lines.push(format!("certificate={} key={}", quoted(certificate), quoted(key)));
+        } else {
+            let [certificate, key] = [certificate, key].map(|text| quoted(&text.replace('\n', r"\n")));
+            input.push(format!("certificate_text={certificate} key_text={key}"));
+            call = PIPED;
+        }
+    }
+    lines.extend([format!(r#"eval "${VARIABLE}""#), format!("ask() {{ {command}; }}"), call.to_owned()]);
+    Cli {
+        words: ["sh", "-c", &lines.join("\n"), "sh"].map(str::to_owned).into(),
+        input: (!input.is_empty()).then(|| input.join(" ")),
+    }
+}
+
+/// A word with which a shell in the container gets a value.
+fn reference(value: &str, server: &Given) -> Option<String> {
+    if value.is_empty() {
+        return Some(String::new());
+    }
+    let is_identifier = |name: &str| name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_');
+    let variable = server.variables.iter().find(|(name, known)| known == value && is_identifier(name));
+    let of_file = || server.path_of(value).map(|path| format!("$(cat {})", quoted(path)));
+    variable.map(|(name, _)| format!("${name}")).or_else(of_file)
+}
+
+fn quoted(text: &str) -> String {
+    format!("'{}'", text.replace('\'', r"'\''"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::given::Relation;
+    use super::*;
+    use gauntlet_core::login::Tls;
+    use std::process::Command;
+
+    #[test]
+    fn a_command_gets_its_secrets_without_naming_them() {
+        let identity = Identity { origin: String::new(), certificate: "a\nb\n".into(), key: "sesame\n".into() };
+        let tls = Some(Tls { identity: Some(identity), is_first: false });
+        let login = Login { password: Some("it's $sesame".into()), tls, ..Login::default() };
+        for items in [&["WORD=it's $sesame"][..], &[]] {
+            let server = Given::from_items(Relation::Server, items);
+            let cli = new(r#"echo "$password" "$@"; cat "$certificate" "$key""#, &login, &server);
+            assert!(!cli.words.concat().contains("sesame"));
+            let mut command = Command::new(&cli.words[0]);
+            command.args(&cli.words[1..]).arg("PING").envs(server.variables).env(VARIABLE, cli.input.unwrap());
+            let printed = String::from_utf8(command.output().unwrap().stdout).unwrap();
+            assert_eq!(printed, "it's $sesame PING\na\nb\nsesame\n");
+        }
+    }
+}

@@ -1,0 +1,176 @@
+//! The logins in a container's settings, whatever kind of store they are for: in URLs, and under telling names.
+
+use super::given::Given;
+use gauntlet_core::login::Login;
+use percent_encoding::percent_decode_str;
+use regex::Regex;
+use std::sync::LazyLock;
+
+/// The scheme, the login and the first segment of the path. Go's client of MySQL has no scheme.
+static URL: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"(?:([a-z0-9+]+)://([^[:space:]@"',]+)@|([^[:space:]@"'=]+)@tcp\()[^[:space:]/"',]*/?([[:word:]-]*)"#)
+        .expect("it is valid")
+});
+
+/// `NAME: VALUE`, `NAME=VALUE` or `--NAME VALUE`, from the end of the name on.
+static VALUE: LazyLock<Regex> = LazyLock::new(|| {
+    let value = r#""[^"\n]*"|'[^'\n]*'|\$\([^)\n]*\)|\$\{[^}\n]*\}|[^[:space:],;&{}\[\]"']+"#;
+    Regex::new(&format!(r#"^["']?(?: *([=:]) *| +)({value})"#)).expect("it is valid")
+});
+
+/// A name that may have a [`Role`].
+static NAME: LazyLock<Regex> = LazyLock::new(|| {
+    let endings: Vec<&str> = ENDINGS.iter().flat_map(|(_, endings)| endings.iter().copied()).collect();
+    Regex::new(&format!(r"(?i-u)[\w.-]*(?:{})\b", endings.join("|"))).expect("it is valid")
+});
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Role {
+    User,
+    Password,
+    Token,
+    Database,
+}
+
+const ENDINGS: [(Role, &[&str]); 4] = [
+    (Role::User, &["username", "user"]),
+    (Role::Password, &["password", "passwd", "pass", "pwd"]),
+    (Role::Token, &["token", "auth"]),
+    (Role::Database, &["database", "dbname", "db_name", "db"]),
+];
+
+/// Values under such names that are switches.
+const SWITCHES: [&str; 7] = ["", "yes", "no", "true", "false", "on", "off"];
+
+/// A login, which may lack its user or its password.
+pub struct Found {
+    pub login: Login,
+    /// The scheme of its URL, or the name of its setting.
+    pub label: String,
+    /// Whether it is for another program unless its label says otherwise, as URLs and most tokens are.
+    pub is_specific: bool,
+}
+
+struct Setting {
+    /// Its name without the ending that tells its role.
+    stem: String,
+    role: Role,
+    value: String,
+}
+
+impl Setting {
+    fn new(name: &str, value: &str) -> Option<Self> {
+        // A shell's working directories.
+        if ["PWD", "OLDPWD"].contains(&name) {
+            return None;
+        }
+        let name = name.trim_start_matches('-').to_lowercase();
+        let stem = |endings: &[&str]| endings.iter().find_map(|it| name.strip_suffix(it)).map(str::to_owned);
+        let (role, stem) = ENDINGS.iter().find_map(|(role, endings)| Some((*role, stem(endings)?)))?;
+        let value = value.trim_end_matches('\n');
+        (!SWITCHES.contains(&value) && !value.contains('\n')).then(|| Self { stem, role, value: value.to_owned() })
+    }
+}
+
+pub fn logins(given: &Given) -> Vec<Found> {
+    let whole =
+        given.variables.iter().chain(&given.files).filter_map(|(name, value)| match name.strip_suffix("_FILE") {
+            Some(name) => Setting::new(name, given.file(value)?),
+            None => Setting::new(name, value),
+        });
+    let mut all = paired(&given.name, &whole.collect::<Vec<_>>());
+    for (name, text) in given.texts() {
+        let origin = format!("{} {name}", given.name);
+        all.extend(in_urls(&origin, &given.expanded(&text)));
+        all.extend(paired(&origin, &in_text(given, &text)));
+    }
+    all
+}
+
+fn in_urls(origin: &str, text: &str) -> Vec<Found> {
+    let decoded = |part: &str| (!part.is_empty()).then(|| percent_decode_str(part).decode_utf8_lossy().into_owned());
+    let mut all = Vec::new();
+    for url in text.lines().filter(|line| line.contains('@')).flat_map(|line| URL.captures_iter(line)) {
+        let login = url.get(2).or(url.get(3)).map_or("", |it| it.as_str());
+        let (user, password) = login.split_once(':').unwrap_or((login, ""));
+        let [user, password, database] = [user, password, &url[4]].map(decoded);
+        let login = Login { origin: origin.to_owned(), user, password, database, ..Login::default() };
+        all.push(Found { login, label: url.get(1).map_or("mysql", |it| it.as_str()).to_owned(), is_specific: true });
+    }
+    all
+}
+
+fn in_text(given: &Given, text: &str) -> Vec<Setting> {
+    let mut all = Vec::new();
+    for line in text.lines().filter(|line| !line.trim_start().starts_with('#')) {
+        for name in NAME.find_iter(line) {
+            let Some(found) = VALUE.captures(&line[name.end()..]) else { continue };
+            let value = given.expanded(found[2].trim_matches(['"', '\'']));
+            let is_option = name.as_str().starts_with('-') && !found[2].starts_with('-');
+            // What still begins with `$` is a hash, or a variable of a script.
+            if (found.get(1).is_some() || is_option) && !value.starts_with('$') {
+                all.extend(Setting::new(name.as_str(), &value));
+            }
+        }
+    }
+    all
+}
+
+/// Each password with the users before and after it whose names have the same stem; and each user by itself.
+fn paired(origin: &str, settings: &[Setting]) -> Vec<Found> {
+    let mut all = Vec::new();
+    for (place, Setting { stem, role, value }) in settings.iter().enumerate() {
+        let is_user = |it: &&Setting| it.role == Role::User && it.stem == *stem;
+        let around = [settings[..place].iter().rfind(is_user), settings[place..].iter().find(is_user)];
+        let mut users: Vec<Option<String>> = around.into_iter().flatten().map(|it| Some(it.value.clone())).collect();
+        match role {
+            Role::Database => continue,
+            Role::User => users = vec![Some(value.clone())],
+            Role::Password if !users.is_empty() => {}
+            Role::Password | Role::Token => users.push(None),
+        }
+        let database = settings.iter().find(|it| it.role == Role::Database && stem.starts_with(&it.stem));
+        let login = Login {
+            origin: format!("{origin} {stem}"),
+            password: (*role != Role::User).then(|| value.clone()),
+            database: database.map(|it| it.value.clone()),
+            ..Login::default()
+        };
+        let is_specific = *role == Role::Token && !stem.is_empty();
+        for user in users {
+            all.push(Found { login: Login { user, ..login.clone() }, label: stem.clone(), is_specific });
+        }
+    }
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::given::Relation;
+    use super::*;
+
+    #[test]
+    fn a_login_is_found_wherever_a_program_may_take_it() {
+        for items in [
+            &["CACHE_USERNAME=app", "MAIL_USER=other", "CACHE_PASSWORD=s@fe"][..],
+            &["URL=rediss://app:s%40fe@cache:6379/0"],
+            &["PGUSER=app", "PGPASSWORD_FILE=/s/word", "/s/word=s@fe\n"],
+            &["/s/username=app", "/s/password=s@fe"],
+            &["WORD=s@fe", "--db-user=app", "--db-pass", "$(WORD)"],
+            &["/w=s@fe", "run --user app --password \"$(cat /w)\""],
+            &["DSN=host=db user=app password=s@fe"],
+            &["/app.yaml=cache:\n  username: app\n  password: 's@fe'\n"],
+            &["W=s@fe", r#"/n.conf={"users": [{"password": "x", "user": "sys"}, {"password": $W, "user": "app"}]}"#],
+        ] {
+            let found = logins(&Given::from_items(Relation::Caller, items));
+            let mut pairs = found.iter().map(|it| (it.login.user.as_deref(), it.login.password.as_deref()));
+            assert!(pairs.any(|it| it == (Some("app"), Some("s@fe"))), "{items:?}");
+        }
+    }
+
+    #[test]
+    fn prose_comments_hashes_and_switches_are_no_passwords() {
+        let items = ["ALLOW_EMPTY_PASSWORD=yes", "/a=# password: old\necho the password expired\npassword: $2a$11$abc"];
+        assert!(logins(&Given::from_items(Relation::Server, &items)).is_empty());
+    }
+}

@@ -1,0 +1,189 @@
+//! Reads on a cluster what a store's server and the other containers of the deployment are given.
+
+use super::cli::{self, Cli};
+use super::given::{Given, Relation};
+use super::{candidates, section};
+use crate::driver::{self, login::LoginRules};
+use futures::future::join_all;
+use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::ready;
+use gauntlet_core::Error;
+use gauntlet_core::connections::declared;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::login::{Candidates, Login};
+use gauntlet_core::manifests::container::Container;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, list};
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::{ConfigMap, Secret};
+use kube::api::{Api, ListParams};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+const READ_WITHIN: Duration = Duration::from_secs(10);
+
+/// The most containers in which files are read.
+const MOST_READ: usize = 12;
+
+/// Prints the name and the text of each file of settings at or below its arguments, and what the first process has got.
+const READ: &str = r#"for it; do for file in "$it" "$it"/* "$it"/*/*; do
+  case $file in *.conf | *.acl | *.crt | *.key | *.pem | *.creds | *.nk | *.env | *password | */secrets/*)
+    [ -f "$file" ] && [ $((count += 1)) -le 64 ] && printf '\0%s\0' "$file" && head -c 200000 "$file" | tr -d '\0' ;;
+  esac
+done; done
+printf '\0environment\0'; tr '\0' '\n' < /proc/1/environ
+printf '\0command\0'; tr '\0' ' ' < /proc/1/cmdline"#;
+
+/// The places in which logins for one server may be.
+pub struct Sources<'a> {
+    ctx: &'a ScenarioContext,
+    rules: &'a dyn LoginRules,
+    /// Those of the contract, and the one that the server was set up with.
+    first: Vec<Login>,
+    /// Sorted by relation.
+    containers: Vec<(Given, Option<Running>)>,
+}
+
+/// A container of a pod.
+struct Running {
+    namespace: String,
+    pod: String,
+    container: String,
+    /// Where it may have files that no manifest shows.
+    paths: BTreeSet<String>,
+}
+
+impl<'a> Sources<'a> {
+    /// Reads the specifications of pods, and their Secrets and ConfigMaps, for the server in this container.
+    ///
+    /// # Errors
+    /// They cannot be read.
+    pub async fn read(
+        ctx: &'a ScenarioContext,
+        store: &'a Store,
+        workload: &str,
+        container: &str,
+    ) -> Result<Self, Error> {
+        let first = section::read(ctx, workload).await?;
+        let mut sources = Self { ctx, rules: driver::for_store(store).login(), first, containers: vec![] };
+        let objects = live_objects(ctx).await?;
+        let manifests = Manifests::new(&objects);
+        let pods = newest_pods(ctx);
+        let mut all: Vec<_> = pods.iter().filter_map(|(name, pod)| Some((*name, Workload::from_pod(pod)?))).collect();
+        let idle = declared::workloads(&manifests).into_iter().filter(|it| pods.iter().all(|pod| pod.0 != it.name));
+        all.extend(idle.map(|it| (it.name, it)));
+        let own = all.iter().filter(|(name, _)| *name == workload);
+        let hosts: Vec<&str> = own.flat_map(|(_, it)| manifests.services(it)).map(Manifest::name).collect();
+        for (name, template) in &all {
+            for spec in template.all_containers() {
+                let found = Container { manifests: &manifests, workload: template, spec };
+                let mut given = Given::new(format!("{name}/{}", found.name()), &found);
+                given.relation = match *name == workload {
+                    true if found.name() == container => Relation::Server,
+                    true => Relation::Neighbour,
+                    false if given.mentions(&hosts) => Relation::Caller,
+                    false => Relation::Other,
+                };
+                sources.add(given, &found);
+            }
+        }
+        sources.containers.sort_by_key(|(given, _)| given.relation);
+        Ok(sources)
+    }
+
+    fn add(&mut self, given: Given, container: &Container<'_>) {
+        if given.relation == Relation::Server
+            && let password @ Some(_) = self.rules.password(container)
+        {
+            self.first.push(Login { origin: given.name.clone(), password, ..Login::default() });
+        }
+        let is_read = container.workload.kind == "Pod" && given.relation != Relation::Other;
+        let running = is_read.then(|| Running::new(container, &given));
+        self.containers.push((given, running));
+    }
+
+    /// Adds what the server and its callers have written or were handed since they started.
+    pub async fn read_containers(&mut self) {
+        let mut reads = Vec::new();
+        for (given, running) in &mut self.containers {
+            reads.extend(running.take().map(|running| running.add_files(self.ctx, given)));
+        }
+        reads.truncate(MOST_READ);
+        join_all(reads).await;
+    }
+
+    /// What may be tried on the server. The redactor knows all of it.
+    pub fn candidates(&self) -> Candidates {
+        let all: Vec<Given> = self.containers.iter().map(|(given, _)| given.clone()).collect();
+        let found = candidates::find(self.rules, &self.first, &all);
+        let passwords = found.logins.iter().filter_map(|it| it.password.clone());
+        let secrets: BTreeSet<String> = passwords.chain(found.identities.iter().map(|it| it.key.clone())).collect();
+        self.ctx.redactor.learn_values(secrets);
+        found
+    }
+
+    /// One of the commands of [`LoginRules::cli`], with a login.
+    pub fn cli(&self, command: &str, login: &Login) -> Cli {
+        let server = self.containers.iter().map(|(given, _)| given).find(|it| it.relation == Relation::Server);
+        cli::new(command, login, server.unwrap_or(&Given::default()))
+    }
+}
+
+impl Running {
+    fn new(container: &Container<'_>, given: &Given) -> Self {
+        let pod = container.workload;
+        let is_filled_later = |mount: &&Value| {
+            let mut volumes = list(pod.spec(), "volumes").filter(|it| it["name"] == mount["name"]);
+            volumes.any(|it| ["emptyDir", "csi", "persistentVolumeClaim"].iter().any(|kind| it[*kind].is_object()))
+        };
+        let mounts = list(container.spec, "volumeMounts").filter(is_filled_later);
+        let mut paths: BTreeSet<String> = mounts.filter_map(|it| it["mountPath"].as_str()).map(str::to_owned).collect();
+        for (_, text) in given.texts() {
+            let words = text.split(|it: char| !it.is_ascii_alphanumeric() && !"/._-".contains(it));
+            let is_file = |it: &&str| it.starts_with('/') && !it.starts_with("//") && it.contains('.');
+            paths.extend(words.filter(is_file).filter(|it| !it.contains("/serviceaccount")).map(str::to_owned));
+        }
+        paths.retain(|path| given.file(path).is_none());
+        let container = container.name().to_owned();
+        Self { namespace: pod.namespace.to_owned(), pod: pod.name.to_owned(), container, paths }
+    }
+
+    async fn add_files(self, ctx: &ScenarioContext, given: &mut Given) {
+        let place = ContainerRef { namespace: &self.namespace, pod: &self.pod, container: &self.container };
+        let mut command = vec!["sh", "-c", READ, "sh"];
+        command.extend(self.paths.iter().map(String::as_str));
+        // A container that has ended, or has no shell, offers no further logins.
+        let Ok(output) = exec::exec(ctx.access(), place, &command, READ_WITHIN).await else { return };
+        let parts: Vec<&str> = output.stdout.split('\0').skip(1).collect();
+        given.files.extend(parts.chunks_exact(2).map(|file| (file[0].to_owned(), file[1].to_owned())));
+    }
+}
+
+/// One pod of each workload, by the workload's name.
+fn newest_pods(ctx: &ScenarioContext) -> Vec<(&str, Manifest)> {
+    let snapshot = ctx.view().snapshot();
+    let newest = ctx.deployment().workloads().filter_map(|workload| {
+        let pods = ready::pods_of(workload, &snapshot);
+        let pod = pods.iter().max_by_key(|pod| pod.metadata.creation_timestamp.clone())?;
+        Some((workload.name.as_str(), Manifest { object: json!(pod), file: String::new() }))
+    });
+    newest.collect()
+}
+
+/// The deployed objects, with the Secrets and ConfigMaps that the cluster has now.
+async fn live_objects(ctx: &ScenarioContext) -> Result<Vec<Manifest>, Error> {
+    let mut objects = ctx.deployed_objects().to_vec();
+    objects.retain(|it| it["kind"] != "Secret" && it["kind"] != "ConfigMap");
+    let namespaces: BTreeSet<&str> = ctx.deployment().workloads().map(|it| it.namespace.as_str()).collect();
+    let without_releases = ListParams::default().fields("type!=helm.sh/release.v1");
+    for namespace in namespaces {
+        let doing = || format!("cannot read the settings in {namespace}");
+        let secrets = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace);
+        let maps = Api::<ConfigMap>::namespaced(ctx.access().client.clone(), namespace);
+        objects.extend(secrets.list(&without_releases).await.with_context(doing)?.iter().map(|it| json!(it)));
+        objects.extend(maps.list(&ListParams::default()).await.with_context(doing)?.iter().map(|it| json!(it)));
+    }
+    Ok(Manifest::rendered(&objects))
+}

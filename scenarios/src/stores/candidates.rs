@@ -1,0 +1,169 @@
+//! The servers that may run on a cluster: those that the manifests suggest, their managers, and those of operators.
+
+use super::section::SECTION;
+use crate::clients::inferred;
+use crate::driver;
+use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::images::has_stand_in;
+use gauntlet_core::contract::store::{Inferred, Store};
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, custom, stores};
+use gauntlet_core::words::list;
+use gauntlet_core::{Contract, Error, Finding, findings};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::confirmed::Unusable;
+use gauntlet_proposal::{infer_stores, unlisted_entry};
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use serde_json::json;
+use std::time::Duration;
+
+findings! {
+    StoreReplaced = "store-replaced" => "a stand-in runs in its place";
+    StoreIsNew = "store-is-new" => "the release that runs does not have it";
+    StoreMoved = "store-moved" => "the release that runs does not have it at the same address";
+    TransientServers { pods: Vec<String> } = "transient-servers" => format!(
+        "not tested: the data of {}, since it is not known which pods their operator would put in their place",
+        list(pods)
+    );
+}
+
+/// A server without a readiness probe is ready before it has created its database.
+pub(super) const STARTS_WITHIN: Duration = Duration::from_secs(30);
+
+/// Longer than the agent tries to log in, so that its reason is reported.
+pub(super) const ANSWERS_WITHIN: Duration = Duration::from_secs(45);
+
+/// Prints the names of a container's processes, with nothing but a shell.
+const PROCESSES: &str = r#"for it in /proc/[0-9]*/comm; do read -r name < "$it" && echo "$name"; done; true"#;
+
+pub(super) fn is_manager(candidate: &Store) -> bool {
+    candidate.inferred.as_ref().is_some_and(|signs| signs.is_manager)
+}
+
+pub(super) fn is_same_protocol(one: &Store, other: &Store) -> bool {
+    driver::for_store(one).protocol() == driver::for_store(other).protocol()
+}
+
+/// The model with a store for each candidate, and with their workloads.
+pub(super) fn all(ctx: &ScenarioContext) -> Result<Contract, Error> {
+    let planned = ctx.deployment();
+    let deployed = Manifest::rendered(ctx.deployed_objects());
+    let manifests = Manifests::new(&deployed);
+    let mut contract = planned.contract.clone();
+    let mut found = recognised(ctx, &manifests)?;
+    found.sort_by_key(is_manager);
+    for candidate in found {
+        let Some(workload) = manifests.workloads.iter().find(|it| it.name == candidate.workload.value) else {
+            continue;
+        };
+        let is_new = match is_manager(&candidate) {
+            true => {
+                !planned.listed_stores().any(|it| it.runs_in(workload.name))
+                    && contract.stores.iter().any(|it| it.is_inferred() && is_same_protocol(it, &candidate))
+            }
+            false => ctx.is_created(workload) && !planned.stores().any(|it| it.runs_in(workload.name)),
+        };
+        if is_new {
+            add(ctx, &mut contract, candidate, workload, &manifests)?;
+        }
+    }
+    Ok(contract)
+}
+
+fn add<'a>(
+    ctx: &ScenarioContext,
+    contract: &mut Contract,
+    mut candidate: Store,
+    workload: &Workload<'a>,
+    manifests: &Manifests<'a>,
+) -> Result<(), Error> {
+    let is_added = contract.stores.iter().any(|it| it.is_inferred() && it.runs_in(workload.name));
+    if ctx.deployment().workload(workload.name).is_none() && !is_added {
+        let entry = unlisted_entry(workload, manifests, &[SECTION]);
+        contract.workloads.push(entry.map_err(|problem| Error::harness(problem.to_string()))?);
+    }
+    // A client that is pinned to a pod has the name of that pod.
+    if workload.kind == "Pod" {
+        candidate.name.value.push_str("-store");
+    }
+    let named = contract.with_free_name(candidate);
+    contract.stores.push(named);
+    Ok(())
+}
+
+fn recognised(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Result<Vec<Store>, Error> {
+    let mut contract = ctx.deployment().contract.clone();
+    infer_stores(&mut contract, manifests, &[SECTION]).map_err(|it| Error::harness(it.to_string()))?;
+    Ok(contract.stores)
+}
+
+/// Names the servers in pods of operators that are no workloads.
+pub(super) fn remark_on_transient(ctx: &ScenarioContext) {
+    let namespaces = &ctx.deployment().contract.prerequisites.namespaces;
+    let is_server = |pod: &Pod| {
+        let object = json!(pod);
+        let is_own = !ctx.access().is_shared || namespaces.iter().any(|it| object["metadata"]["namespace"] == it.value);
+        is_own
+            && custom::has_custom_owner(&object)
+            && custom::is_transient(&object)
+            && stores::is_store(&object["spec"]["containers"][0])
+    };
+    let snapshot = ctx.view().snapshot();
+    let pods: Vec<String> = snapshot.pods.iter().filter(|pod| is_server(pod)).map(|pod| pod.name_any()).collect();
+    if !pods.is_empty() {
+        ctx.remark(TransientServers { pods });
+    }
+}
+
+/// The candidate with the settings that it has on the cluster, if its server runs there.
+pub(super) async fn running(ctx: &ScenarioContext, planned: &Store) -> Result<Result<Store, Unusable>, Error> {
+    let Some(signs) = &planned.inferred else { return Ok(Ok(planned.clone())) };
+    if is_replaced(ctx, planned).await? {
+        return Ok(Err(Unusable::Absent(StoreReplaced.into())));
+    }
+    let pods = inferred::pods(ctx, planned);
+    let Some(pod) = pods.first() else { return Ok(Err(Unusable::Absent(StoreIsNew.into()))) };
+    let what = format!("the server of {} to run", planned.name.value);
+    if let Err(late) = ctx.poll_until(&what, STARTS_WITHIN, || runs_server(ctx, pod, signs)).await {
+        return Ok(Err(Unusable::Absent(Finding::quote(late.last_seen))));
+    }
+    Ok(with_live_settings(ctx, planned).await?.ok_or_else(|| Unusable::Untestable(StoreMoved.into())))
+}
+
+async fn is_replaced(ctx: &ScenarioContext, store: &Store) -> Result<bool, Error> {
+    let all = Manifest::rendered(ctx.rendered_objects().await?);
+    let manifests = Manifests::new(&all);
+    let image = inferred::server(&manifests, store).and_then(|server| server.spec["image"].as_str());
+    Ok(image.is_some_and(|image| has_stand_in(image, &ctx.deployment().contract.images)))
+}
+
+/// The store as it is recognised with the cluster's Secrets, which may hold the names of its user and its database.
+async fn with_live_settings(ctx: &ScenarioContext, planned: &Store) -> Result<Option<Store>, Error> {
+    let all = inferred::live_manifests(ctx, planned).await?;
+    // During an upgrade, the planned store is that of the next release.
+    let stays = |endpoint: &str| ctx.next_release().is_err() || planned.endpoints.iter().any(|it| it.value == endpoint);
+    let is_same = |store: &Store| {
+        store.workload.value == planned.workload.value
+            && is_manager(store) == is_manager(planned)
+            && store.endpoints.iter().all(|it| stays(it))
+    };
+    let found = recognised(ctx, &Manifests::new(&all))?.into_iter().find(is_same);
+    Ok(found.map(|store| Store { name: planned.name.clone(), ..store }))
+}
+
+/// A proxy speaks the protocol too, and may lead to a store that the run has not deployed. In an image without a shell,
+/// the command or the image has to name the server.
+async fn runs_server(ctx: &ScenarioContext, pod: &Pod, signs: &Inferred) -> Result<(), String> {
+    let namespace = pod.namespace().unwrap_or_default();
+    let name = pod.name_any();
+    let place = ContainerRef { namespace: &namespace, pod: &name, container: &signs.container };
+    let listed = exec::exec(ctx.access(), place, &["sh", "-c", PROCESSES], ANSWERS_WITHIN).await;
+    let programs = signs.programs.join(" or ");
+    match listed.ok().filter(exec::Output::success) {
+        Some(output) if output.stdout.lines().any(|name| signs.programs.contains(&name)) => Ok(()),
+        Some(_) => Err(format!("no {programs} runs in its container {}", signs.container)),
+        None if signs.is_named => Ok(()),
+        None => Err(format!("its processes cannot be listed, and its command is not {programs}")),
+    }
+}

@@ -1,0 +1,45 @@
+//! Asks a server what it is through the agent, for stores whose images may have no client.
+
+use crate::clients::Client;
+use crate::clients::tool::ToolPod;
+use crate::driver::survey::{Answer, Role};
+use crate::driver::{self, Members, addresses};
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use serde::Deserialize;
+use serde_json::Value;
+use std::time::Duration;
+
+const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
+
+/// What the agent's `describe` prints.
+#[derive(Deserialize)]
+struct Described {
+    #[serde(default)]
+    is_replica: bool,
+    #[serde(default)]
+    is_manager: bool,
+    peers: Vec<String>,
+    #[serde(flatten)]
+    facts: Value,
+}
+
+/// The answer of the server in this pod. It is asked by a name if it has one, which its certificate may cover.
+pub(super) async fn by_agent(members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
+    let store = members.store;
+    let named = store.endpoints.iter().find(|endpoint| members.pod_at(endpoint) == Some(pod.name_any()));
+    let named = named.filter(|_| !store.kind.is_indirect);
+    let address = named.map(|it| it.value.clone()).or_else(|| addresses::by_ip(pod, store.port.value));
+    let address = address.ok_or("it has no address")?;
+    let tool = ToolPod::client(members.ctx, &Client::Store(store)).await.map_err(|error| error.message)?;
+    let words = ["store", driver::for_store(store).protocol(), "describe", &address];
+    let printed = tool.exec_read_only(&words, ANSWERS_WITHIN).await?;
+    let Described { is_replica, is_manager, peers, facts } =
+        serde_json::from_str(&printed).map_err(|error| format!("cannot read its answer: {error}"))?;
+    let role = match (is_manager, is_replica) {
+        (true, _) => Role::Manager,
+        (_, true) => Role::Replica,
+        _ => Role::Primary,
+    };
+    Ok(Answer { role, peers, facts })
+}

@@ -1,0 +1,21 @@
+//! What a server of etcd needs from its manifests.
+
+use super::recognition::SIGNS;
+use crate::driver::stated::{Stated, port};
+use gauntlet_core::manifests::container::Container;
+use gauntlet_core::manifests::workload::container_ports;
+use gauntlet_lint::{Needs, Siblings};
+
+pub fn needs(server: &Container<'_>) -> Option<Needs> {
+    SIGNS.served_port(server)?;
+    let stated = Stated::from_server(server);
+    let listed = || container_ports(server.spec).map(|(_, port)| port).find(|port| *port == 2380);
+    let peers = stated.last(r"(?i)listen.peer.urls[ =:]+\S+:(\d+)").and_then(port).or_else(listed);
+    Some(Needs {
+        program: "etcd",
+        peer_ports: Vec::from_iter(peers),
+        siblings: if peers.is_some() { Siblings::Voting } else { Siblings::Unrelated },
+        folder: stated.folder("data-dir|ETCD_DATA_DIR", "/default.etcd"),
+        ..Needs::default()
+    })
+}

@@ -1,0 +1,47 @@
+//! Restores snapshots of etcd. Its images have no shell.
+
+use crate::driver::restore::{Contents, Dump, EmptyServer, Files, Image, NotRestored, Restores};
+use async_trait::async_trait;
+use serde_json::{Value, json};
+
+/// What follows the header of the first page of a bbolt database.
+const MAGIC: [u8; 4] = 0xED0C_DAED_u32.to_le_bytes();
+
+pub struct Snapshots;
+
+#[async_trait]
+impl Restores for Snapshots {
+    fn dumps(&self, files: &Files) -> Vec<Dump> {
+        Dump::of_each(files, "db", |bytes| bytes.get(16..20) == Some(&MAGIC[..]))
+    }
+
+    fn live_files(&self) -> &'static [&'static str] {
+        &["/member/snap/db"]
+    }
+
+    /// A proxy that nobody calls: no other program of the image just waits.
+    fn container(&self) -> Value {
+        json!({"command": ["etcd", "gateway", "start"]})
+    }
+
+    fn variables(&self) -> &'static [(&'static str, &'static str)] {
+        &[("ETCD_ENDPOINTS", "http://127.0.0.1:2379")]
+    }
+
+    async fn restore(&self, server: &dyn EmptyServer) -> Result<Contents, NotRestored> {
+        // `etcdutl` came with 3.5, and `etcdctl` restores up to that release.
+        let is_new = server.run(Image::Store, &["etcdutl", "version"]).await.is_ok();
+        let program = if is_new { "etcdutl" } else { "etcdctl" };
+        match server
+            .run(Image::Store, &[program, "snapshot", "restore", "/work/dump/db", "--data-dir=/work/data"])
+            .await
+        {
+            Err(NotRestored::Unknown(why)) if why.contains("expected sha256") => return Err(NotRestored::Damaged(why)),
+            restored => restored?,
+        }
+        tokio::select! {
+            contents = server.contents() => contents,
+            Err(ended) = server.run(Image::Store, &["etcd", "--data-dir=/work/data"]) => Err(ended),
+        }
+    }
+}

@@ -1,0 +1,228 @@
+//! Joins the servers that name each other into stores. Pure.
+
+use super::candidates::is_same_protocol;
+use crate::driver::survey::{Answer, Group, Role, Server, Shape};
+use crate::driver::{self, addresses};
+use gauntlet_cluster::ready::is_finished;
+use gauntlet_core::contract::candidate::Redundancy;
+use gauntlet_core::contract::store::{Part, Store};
+use gauntlet_core::findings;
+use gauntlet_core::yaml::Located;
+use gauntlet_engine::confirmed::Unusable;
+use k8s_openapi::api::core::v1::{Pod, Service};
+use kube::ResourceExt;
+use std::sync::Arc;
+
+findings! {
+    pub StoreReadOnly = "store-read-only" => "it is read-only";
+    UnknownPrimary { address: String } = "unknown-primary"
+        => format!("it follows {address}, which is no primary in its namespace");
+    StoreWithoutService = "store-without-service" => "no Service leads to it";
+}
+
+/// The servers of each store, in the order of their first ones. Managers that name no server are left out.
+pub(super) fn groups(mut servers: Vec<Server>, services: &[Service]) -> Vec<Vec<Server>> {
+    let belong_together = |one: &Server, other: &Server| {
+        let are_peers = one.names(&other.pod, services) || other.names(&one.pod, services);
+        one.store.name.value == other.store.name.value || (are_peers && is_same_protocol(&one.store, &other.store))
+    };
+    let mut groups = Vec::new();
+    while !servers.is_empty() {
+        let mut group = vec![servers.remove(0)];
+        while let Some(next) = servers.iter().position(|it| group.iter().any(|known| belong_together(known, it))) {
+            group.push(servers.remove(next));
+        }
+        groups.push(group);
+    }
+    groups.retain(|group| group.iter().any(|server| server.answer.role != Role::Manager));
+    groups
+}
+
+/// Adds replicas whose primary has a name in their namespace that leads to none of the `pods` to the only store that
+/// they can have meant. Its scenarios then report that they never attached.
+pub(super) fn with_strays(mut groups: Vec<Vec<Server>>, pods: &[Arc<Pod>], services: &[Service]) -> Vec<Vec<Server>> {
+    let is_stray = |server: &Server| {
+        let Answer { role, peers, .. } = &server.answer;
+        *role == Role::Replica
+            && peers.first().is_some_and(|primary| addresses::is_local(primary, &server.pod, services))
+            && !pods.iter().any(|pod| server.names(pod, services))
+    };
+    let strays: Vec<Vec<Server>> = groups.extract_if(.., |group| group.iter().all(is_stray)).collect();
+    for stray in strays {
+        let is_primary = |it: &Server| {
+            it.answer.role == Role::Primary
+                && it.pod.namespace() == stray[0].pod.namespace()
+                && is_same_protocol(&it.store, &stray[0].store)
+        };
+        let meant: Vec<usize> = (0..groups.len()).filter(|place| groups[*place].iter().any(is_primary)).collect();
+        match meant[..] {
+            [only] => groups[only].extend(stray),
+            _ => groups.push(stray),
+        }
+    }
+    groups
+}
+
+fn is_outside(group: &[Server], pod: &Pod) -> bool {
+    group.iter().all(|server| server.pod.name_any() != pod.name_any())
+}
+
+/// Whether they are all replicas of one of the `pods` that has not answered, such as that of a listed store.
+pub(super) fn follows_another(group: &[Server], pods: &[Arc<Pod>], services: &[Service]) -> bool {
+    let is_followed = |pod: &Pod| is_outside(group, pod) && group.iter().any(|server| server.names(pod, services));
+    group.iter().all(|server| server.answer.role != Role::Primary) && pods.iter().any(|pod| is_followed(pod))
+}
+
+/// The Services of the group's namespace through which no write can reach another of the `pods`.
+/// A headless one that selects others still gives names to the members, and only loses its selector.
+pub(super) fn own_services(group: &[Server], pods: &[Arc<Pod>], services: &[Service]) -> Vec<Service> {
+    let is_serving = |pod: &Pod| {
+        let is_of_job = pod.owner_references().iter().any(|owner| owner.kind == "Job");
+        !is_of_job && !is_finished(pod) && pod.metadata.deletion_timestamp.is_none()
+    };
+    let own = |service: &Service| {
+        let mut own = service.clone();
+        if pods.iter().any(|pod| addresses::selects(service, pod) && is_outside(group, pod) && is_serving(pod)) {
+            own.spec.as_mut().filter(|_| addresses::is_headless(service))?.selector = None;
+        }
+        Some(own)
+    };
+    let near = services.iter().filter(|service| group.iter().any(|it| it.pod.namespace() == service.namespace()));
+    near.filter_map(own).collect()
+}
+
+pub(super) fn sorted<'a>(servers: &'a [Server], services: &'a [Service]) -> Group<'a> {
+    let mut servers: Vec<&Server> = servers.iter().collect();
+    servers.sort_by_key(|server| (server.answer.role, server.pod.name_any()));
+    Group { servers, services }
+}
+
+/// The candidate of the first server, with the workloads of the others.
+pub(super) fn joined(group: &Group<'_>) -> Store {
+    let mut store = group.first().store.clone();
+    let signs = store.inferred.get_or_insert_default();
+    signs.is_cache |= group.is_cache();
+    signs.is_manager = false;
+    signs.obstacle = None;
+    for Server { store: own, answer, .. } in group.servers.iter().filter(|it| it.store.name.value != store.name.value) {
+        let part = Part {
+            workload: own.workload.value.clone(),
+            container: own.inferred.as_ref().map(|it| it.container.clone()).unwrap_or_default(),
+            port: own.port.value,
+            cli: own.cli.clone(),
+            login: own.inferred.as_ref().and_then(|it| it.login.clone()),
+        };
+        let parts = if answer.role == Role::Manager { &mut signs.managers } else { &mut signs.others };
+        if !parts.contains(&part) {
+            parts.push(part);
+        }
+    }
+    store
+}
+
+/// The store that the servers are, with its default objective.
+pub(super) fn describe(servers: &[Server], services: &[Service]) -> Result<(Store, Option<Redundancy>), Unusable> {
+    let group = sorted(servers, services);
+    let first = group.first();
+    if first.answer.role != Role::Primary {
+        let followed = first.answer.peers.first().map(|it| UnknownPrimary { address: it.clone() }.into());
+        return Err(Unusable::Untestable(followed.unwrap_or_else(|| StoreReadOnly.into())));
+    }
+    let Shape { kind, endpoints, redundancy } = driver::for_store(&first.store).survey().describe(&group)?;
+    if endpoints.is_empty() {
+        return Err(Unusable::Untestable(StoreWithoutService.into()));
+    }
+    let endpoints = endpoints.into_iter().map(Located::nowhere).collect();
+    Ok((Store { kind, endpoints, ..joined(&group) }, redundancy))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::stores::Kind;
+    use gauntlet_core::yaml;
+    use serde_json::{Value, from_value, json};
+
+    const MYSQL: &str = "mysql: {database: d, user: u}";
+    const NATS: &str = "nats-jetstream: {servers: 1, streamReplicas: 1, streams: []}";
+
+    /// The only pod of a workload, with a name from the Service `all`.
+    fn server(kind: &str, name: &str, role: Role, peer: &str, facts: Value) -> Server {
+        let entry = format!("{{name: {name}, kind: etcd, workload: {name}, port: 1, endpoints: []}}");
+        let kind = yaml::parse::<Kind>("kind", kind).unwrap().into();
+        let pod = json!({"metadata": {"name": format!("{name}-0"), "namespace": "n", "labels": {"app": name, "a": "b"}},
+            "spec": {"containers": [], "hostname": format!("{name}-0"), "subdomain": "all"}});
+        Server {
+            store: Store { kind, ..yaml::parse("store", &entry).unwrap() },
+            pod: Arc::new(from_value(pod).unwrap()),
+            answer: Answer { role, peers: vec![peer.to_owned()], facts },
+        }
+    }
+
+    /// The workloads and endpoints of each store, or why it is none.
+    fn stores(servers: Vec<Server>) -> Vec<String> {
+        let service = |name: &str, selector: Value, ip: &str| -> Service {
+            let spec = json!({"selector": selector, "clusterIP": ip, "ports": [{"port": 9, "targetPort": 1}]});
+            from_value(json!({"metadata": {"name": name, "namespace": "n"}, "spec": spec})).unwrap()
+        };
+        let services = [
+            service("all", json!({"a": "b"}), "None"),
+            service("any", json!({"a": "b"}), "10.9.0.1"),
+            service("main", json!({"app": "main"}), "10.9.0.2"),
+        ];
+        let pods: Vec<Arc<Pod>> = servers.iter().map(|server| server.pod.clone()).collect();
+        let text = |group: Vec<Server>| match describe(&group, &own_services(&group, &pods, &services)) {
+            Ok((store, _)) => {
+                store.workloads().chain(store.endpoints.iter().map(|it| it.as_str())).collect::<Vec<_>>().join(" ")
+            }
+            Err(why) => why.to_string(),
+        };
+        with_strays(groups(servers, &services), &pods, &services).into_iter().map(text).collect()
+    }
+
+    #[test]
+    fn a_replica_joins_the_primary_that_it_names_and_writes_reach_only_that() {
+        let servers = [
+            ("copy", Role::Replica, "main.n.svc"),
+            ("main", Role::Primary, ""),
+            ("other", Role::Primary, ""),
+            ("mirror", Role::Replica, "main.example.com"),
+            ("watcher", Role::Manager, "main.example.com"),
+        ];
+        let expected = [
+            "main copy main.n.svc:9",
+            "other other-0.all.n.svc:1",
+            "it follows main.example.com, which is no primary in its namespace",
+        ];
+        assert_eq!(
+            stores(servers.map(|(name, role, peer)| server(MYSQL, name, role, peer, json!({}))).into()),
+            expected
+        );
+    }
+
+    #[test]
+    fn a_replica_with_a_misspelt_primary_joins_the_only_one() {
+        for (primary, count) in [("mian", 1), ("mian.n.svc:1", 1), ("main.other.svc", 2), ("10.0.0.1", 2)] {
+            let servers = [("main", Role::Primary, ""), ("copy", Role::Replica, primary)];
+            let servers = servers.map(|(name, role, peer)| server(MYSQL, name, role, peer, json!({})));
+            assert_eq!(stores(servers.into()).len(), count, "{primary}");
+        }
+    }
+
+    #[test]
+    fn voters_in_three_workloads_are_one_store_if_their_answers_say_so() {
+        let whole = "a b c a-0.all.n.svc:1 b-0.all.n.svc:1 c-0.all.n.svc:1";
+        for (kind, facts, expected) in [
+            ("etcd", json!({"members": 3}), whole),
+            ("etcd", json!({"members": 5}), "it has 5 members"),
+            (NATS, json!({"has_jetstream": true, "cluster": "bus", "routes": 2}), whole),
+            (NATS, json!({"has_jetstream": true, "cluster": "bus", "routes": 3}), "it has 4 members"),
+            (NATS, json!({"has_jetstream": true}), "its servers are not one cluster"),
+            (NATS, json!({"has_jetstream": false, "cluster": "bus"}), "it runs without JetStream"),
+        ] {
+            let servers = ["a", "b", "c"].map(|name| server(kind, name, Role::Primary, "c-0.all:2", facts.clone()));
+            let found = stores(servers.into());
+            assert!(found.len() == 1 && found[0].starts_with(expected), "{facts}: {found:?}");
+        }
+    }
+}

@@ -1,0 +1,28 @@
+//! Restores the scripts that `mysqldump` and `mariadb-dump` write.
+
+use super::Mysql;
+use crate::driver::restore::{Contents, Databases, Dump, EmptyServer, Files, Image, NotRestored, Restores, opens_with};
+use async_trait::async_trait;
+
+/// The last one is that of a dump without comments.
+const OPENINGS: &[&str] = &["-- MySQL dump", "-- MariaDB dump", "/*!40101 SET @"];
+
+#[async_trait]
+impl Restores for Mysql {
+    fn dumps(&self, files: &Files) -> Vec<Dump> {
+        Dump::of_each(files, "script", |bytes| opens_with(bytes, OPENINGS))
+    }
+
+    fn databases(&self) -> Option<Databases<'_>> {
+        Some(Databases { configured: &self.database, built_in: "mysql" })
+    }
+
+    fn variables(&self) -> &'static [(&'static str, &'static str)] {
+        &[("MYSQL_HOST", "127.0.0.1"), ("MYSQL_TCP_PORT", "3306"), ("MYSQL_USER", "root"), ("MYSQL_DATABASE", "mysql")]
+    }
+
+    async fn restore(&self, server: &dyn EmptyServer) -> Result<Contents, NotRestored> {
+        server.run(Image::Store, &["sh", "-c", include_str!("restore.sh")]).await?;
+        server.contents().await
+    }
+}

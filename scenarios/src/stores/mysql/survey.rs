@@ -1,0 +1,24 @@
+//! Which of several MySQL servers accepts writes.
+
+use super::Mysql;
+use crate::driver::Members;
+use crate::driver::recognition::UNKNOWN_PRIMARY;
+use crate::driver::survey::{Answer, Group, Role, Shape, Survey, untestable};
+use crate::stores::described;
+use async_trait::async_trait;
+use gauntlet_engine::confirmed::Unusable;
+use k8s_openapi::api::core::v1::Pod;
+
+#[async_trait]
+impl Survey for Mysql {
+    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
+        described::by_agent(members, pod).await
+    }
+
+    fn describe(&self, group: &Group<'_>) -> Result<Shape, Unusable> {
+        match group.with_role(Role::Primary)[..] {
+            [primary] => Ok(group.with_one_primary(primary.store.kind.clone())),
+            _ => Err(untestable(UNKNOWN_PRIMARY)),
+        }
+    }
+}

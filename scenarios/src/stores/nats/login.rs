@@ -1,0 +1,56 @@
+//! The logins of NATS: users, tokens, nkeys and credentials files.
+
+use crate::driver::login::LoginRules;
+use gauntlet_core::login::{Candidates, Login, is_nkey_seed};
+
+pub struct Rules;
+
+impl LoginRules for Rules {
+    fn names(&self) -> &'static [&'static str] {
+        &["nats", "jetstream", "tls"]
+    }
+
+    fn stated(&self, text: &str) -> Candidates {
+        let words = || text.split(|it: char| it.is_whitespace() || "\"',;[]{}=".contains(it));
+        let seeds = words().filter(|word| is_nkey_seed(word));
+        let seeds = seeds.map(|seed| if text.contains("BEGIN NATS USER JWT") { text } else { seed });
+        let logins = words().filter_map(token).chain(seeds);
+        let patterns = words().filter(|word| word.ends_with(".>") && !word.starts_with('$'));
+        Candidates {
+            logins: logins.map(|it| Login { password: Some(it.to_owned()), ..Login::default() }).collect(),
+            prefixes: patterns.map(|it| it.trim_end_matches('>').replace('*', "gauntlet")).collect(),
+            identities: vec![],
+        }
+    }
+
+    fn completed(&self, login: Login) -> Vec<Login> {
+        vec![Login { database: None, ..login }]
+    }
+}
+
+/// In a URL, a name without a password is a token.
+fn token(url: &str) -> Option<&str> {
+    let rest = url.strip_prefix("nats://").or_else(|| url.strip_prefix("tls://"))?;
+    Some(rest.split_once('@')?.0).filter(|login| !login.contains(':'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tokens_seeds_and_credentials_are_passwords_without_a_user() {
+        let seed = format!("SU{}", "A".repeat(56));
+        let file = format!("-----BEGIN NATS USER JWT-----\ney\n{seed}\n");
+        for [text, expected] in [["nats://a:b@bus,tls://word@bus", "word"], [seed.as_str(); 2], [file.as_str(); 2]] {
+            let passwords = Vec::from_iter(Rules.stated(text).logins.into_iter().filter_map(|it| it.password));
+            assert_eq!(passwords, [expected]);
+        }
+    }
+
+    #[test]
+    fn only_patterns_that_allow_any_ending_give_a_prefix() {
+        let found = Rules.stated(r#"publish: {allow: ["$JS.API.>", "shop.*.>", "one.*", ">"]}"#);
+        assert_eq!(found.prefixes, ["shop.gauntlet."]);
+    }
+}

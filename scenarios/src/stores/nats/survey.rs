@@ -1,0 +1,128 @@
+//! What NATS servers say of themselves to a client, and on their monitoring port if they have one.
+
+use super::JetStream;
+use crate::certificate_names::NameNotCovered;
+use crate::driver::survey::{Answer, Group, Shape, StoreWithoutClaim, Survey};
+use crate::driver::{Members, bind};
+use crate::stores::described;
+use async_trait::async_trait;
+use gauntlet_cluster::forward::{self, Port};
+use gauntlet_core::findings;
+use gauntlet_core::manifests::list;
+use gauntlet_engine::confirmed::Unusable;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+findings! {
+    NoJetStream = "no-jetstream" => "it runs without JetStream, and so stores nothing";
+    NotOneCluster = "not-one-cluster" => "its servers are not one cluster in which each has JetStream";
+}
+
+const MONITOR: u16 = 8222;
+const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
+
+#[derive(Deserialize)]
+struct Facts {
+    has_jetstream: bool,
+    /// Whether it has a certificate for its pod or its Service.
+    #[serde(default)]
+    is_named: bool,
+    /// The names in a certificate that is for neither.
+    other_names: Option<Vec<String>>,
+    cluster: Option<String>,
+    /// The number of servers to which it has a route.
+    #[serde(default)]
+    routes: usize,
+    sync_interval: Option<String>,
+}
+
+#[async_trait]
+impl Survey for JetStream {
+    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
+        let mut answer = described::by_agent(members, pod).await?;
+        if let Some(settings) = monitored(members, pod, "/varz").await {
+            let routes = monitored(members, pod, "/routez").await.ok_or("it does not list its routes")?;
+            add_monitored(&mut answer, &settings, &routes);
+        }
+        Ok(answer)
+    }
+
+    fn describe(&self, group: &Group<'_>) -> Result<Shape, Unusable> {
+        let all: Vec<Facts> = group.servers.iter().map(|server| server.facts()).collect::<Result<_, _>>()?;
+        let servers = all.len() as u32;
+        let first: Facts = group.first().facts()?;
+        if all.iter().all(|facts| !facts.has_jetstream) {
+            return Err(Unusable::Absent(NoJetStream.into()));
+        }
+        if group.is_cache() {
+            return Err(Unusable::Untestable(StoreWithoutClaim.into()));
+        }
+        let is_peer = |it: &Facts| it.has_jetstream && it.cluster.is_some() && it.cluster == first.cluster;
+        if servers > 1 && !all.iter().all(is_peer) {
+            return Err(Unusable::Untestable(NotOneCluster.into()));
+        }
+        let sync_interval = first.sync_interval.clone().or_else(|| self.sync_interval.clone());
+        let misnamed = misnamed(group, &all);
+        let driver = Self { servers, stream_replicas: servers.min(3), streams: vec![], sync_interval, misnamed };
+        group.voting(bind(driver), first.routes + 1)
+    }
+}
+
+/// The servers whose certificates lack their names. If all do, clients may know them by a name that is not known here.
+fn misnamed(group: &Group<'_>, all: &[Facts]) -> Vec<NameNotCovered> {
+    let servers = group.servers.iter().zip(all).filter(|_| all.iter().any(|facts| facts.is_named));
+    let found = servers.filter_map(|(server, facts)| {
+        let endpoint = group.endpoints(&[server]).pop()?;
+        Some(NameNotCovered::new(&server.pod.name_any(), endpoint.rsplit_once(':')?.0, facts.other_names.as_ref()?))
+    });
+    found.collect()
+}
+
+/// `None` if the server has no monitoring port with plain HTTP.
+async fn monitored(members: Members<'_>, pod: &Pod, path: &str) -> Option<Value> {
+    let named = members.workload.ports.iter().find(|port| port.name.contains("monitor"));
+    let number = named.map_or(MONITOR, |port| port.port.value);
+    let name = pod.name_any();
+    let port = Port { namespace: members.namespace(), pod: &name, number };
+    let answer = forward::get(members.ctx.access(), port, path, ANSWERS_WITHIN).await.ok()?;
+    serde_json::from_str(&answer.body).ok()
+}
+
+fn add_monitored(answer: &mut Answer, settings: &Value, routes: &Value) {
+    let peers = list(&settings["cluster"], "urls").chain(list(routes, "routes").map(|route| &route["ip"]));
+    answer.peers.extend(peers.filter_map(Value::as_str).map(str::to_owned));
+    // Two servers have several routes between them.
+    let others: BTreeSet<&str> = list(routes, "routes").filter_map(|route| route["remote_id"].as_str()).collect();
+    answer.facts["routes"] = others.len().into();
+    let storage = &settings["jetstream"]["config"];
+    answer.facts["sync_interval"] = match storage["sync_always"] == true {
+        true => json!("always"),
+        false => json!(storage["sync_interval"].as_u64().map(|ns| format!("{}ms", ns.div_ceil(1_000_000)))),
+    };
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::driver::survey::Role;
+
+    #[test]
+    fn the_monitoring_port_tells_peers_and_the_sync_interval() {
+        let route = json!({"remote_id": "B", "ip": "10.1.0.2"});
+        for (storage, expected) in [
+            (json!({"sync_interval": 1_000_000_000}), json!("1000ms")),
+            (json!({"sync_interval": 1_000_000_000, "sync_always": true}), json!("always")),
+            (json!({}), Value::Null),
+        ] {
+            let mut answer = Answer { role: Role::Primary, peers: vec![], facts: json!({}) };
+            let settings = json!({"cluster": {"urls": ["c:6222"]}, "jetstream": {"config": storage}});
+            add_monitored(&mut answer, &settings, &json!({"routes": [route, route]}));
+            assert_eq!(answer.facts, json!({"routes": 1, "sync_interval": expected}));
+            assert_eq!(answer.peers[..2], ["c:6222", "10.1.0.2"]);
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! The logins of PostgreSQL.
+
+use super::{Postgres, recognition};
+use crate::driver::login::{CliScripts, LoginRules};
+use gauntlet_core::login::Login;
+use gauntlet_core::manifests::container::Container;
+
+/// The usual superuser, and the database that every server has.
+const POSTGRES: &str = "postgres";
+
+impl LoginRules for Postgres {
+    fn names(&self) -> &'static [&'static str] {
+        &["postgres", "pg", "patroni", "database", "datasource", "db"]
+    }
+
+    fn password(&self, server: &Container<'_>) -> Option<String> {
+        recognition::password(server)?.text
+    }
+
+    /// The settings of a replica seldom name the database.
+    fn completed(&self, login: Login) -> Vec<Login> {
+        let user = login.user.as_deref().unwrap_or(&self.user);
+        let database = login.database.as_deref().unwrap_or(&self.database);
+        let pairs = [(user, database), (user, POSTGRES), (login.user.as_deref().unwrap_or(POSTGRES), database)];
+        let complete = |(user, database): (&str, &str)| Login {
+            user: Some(user.to_owned()),
+            database: Some(database.to_owned()),
+            ..login.clone()
+        };
+        pairs.map(complete).into()
+    }
+
+    /// The superuser comes first, since it sees all of replication.
+    fn cli(&self, _: &Login, port: u16) -> Option<CliScripts> {
+        let of_superuser = "${POSTGRES_POSTGRES_PASSWORD:-${POSTGRESQL_POSTGRES_PASSWORD:-$password}}";
+        let ways = [
+            (of_superuser, "-U postgres -d postgres"),
+            ("$password", r#"-U "$user" -d "$database""#),
+            ("$password", r#"-U "$user" -d "$database" -h 127.0.0.1"#),
+            ("$password", r#"-U "$user" -d "$database" -h "$(uname -n)""#),
+        ];
+        let commands = ways.map(|(password, options)| {
+            let variables = format!(r#"PGPASSWORD="{password}" PGSSLCERT="$certificate" PGSSLKEY="$key""#);
+            format!(r#"export {variables}; exec psql -w -p {port} {options} "$@""#)
+        });
+        Some(CliScripts { commands: commands.into(), question: &["-XAtqc", "SELECT 'asked'"], answer: "asked" })
+    }
+}

@@ -1,0 +1,23 @@
+//! What a server of PostgreSQL needs from its manifests.
+
+use super::patroni;
+use super::recognition::SIGNS;
+use crate::driver::stated::Stated;
+use gauntlet_core::manifests::container::Container;
+use gauntlet_lint::{Needs, Siblings};
+
+pub fn needs(server: &Container<'_>) -> Option<Needs> {
+    let port = SIGNS.served_port(server).filter(|_| !patroni::is_pooler(server.spec))?;
+    let stated = Stated::from_server(server);
+    let replicates = patroni::elects_primary(server.workload, server.spec)
+        || (stated.has("pg_basebackup|primary_conninfo") && stated.names_first_pod(server));
+    let primary = stated.last(r#"pg_basebackup(?:.|\\\n)*?\s(?:-h|--host)[ =]["']?([\w.-]+)"#);
+    Some(Needs {
+        program: "PostgreSQL",
+        peer_ports: vec![port],
+        siblings: if replicates { Siblings::Connected } else { Siblings::Unrelated },
+        follows: primary.map(|host| (host.to_owned(), port)),
+        shutdown: None,
+        folder: stated.folder("PGDATA|data_directory|PATRONI_POSTGRESQL_DATA_DIR", "/var/lib/postgresql/data"),
+    })
+}

@@ -1,0 +1,119 @@
+//! Tells from its servers whether a PostgreSQL has replicas, and whether a manager chooses its primary.
+
+use super::recognition::managed_failover;
+use super::servers::{ANSWERS_WITHIN, Servers};
+use crate::driver::Members;
+use crate::driver::survey::{Answer, Group, Role, Shape, Survey};
+use async_trait::async_trait;
+use gauntlet_core::findings;
+use gauntlet_engine::confirmed::Unusable;
+use k8s_openapi::api::core::v1::{Pod, Service};
+use kube::ResourceExt;
+use serde::Deserialize;
+use serde_json::json;
+
+findings! {
+    NoServiceOfPrimary = "no-service-of-primary"
+        => "a manager chooses its primary, and no Service is known that follows that choice";
+    IndependentServers = "independent-servers" => "each of its servers is a primary with data of its own";
+}
+
+/// Prints the lines of `survey.sh`. Only privileged users see whom a standby follows.
+const QUERY: &str = r"SELECT 'standby' WHERE pg_is_in_recovery()
+    UNION ALL SELECT 'follows ' || substring(setting from '\mhost=''?([^ '']+)') FROM pg_settings
+    WHERE name = 'primary_conninfo'";
+
+/// Labels by which a Service selects one particular pod.
+const OF_ONE_POD: [&str; 2] = ["statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index"];
+
+#[derive(Deserialize)]
+struct Facts {
+    has_manager: bool,
+}
+
+pub struct PostgresSurvey;
+
+#[async_trait]
+impl Survey for PostgresSurvey {
+    /// The container of a standby may have no login, and an image no shell. A server of which neither way tells
+    /// anything counts as a primary, and then has to accept a write.
+    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
+        let name = pod.name_any();
+        let said = Servers(members).query(&name, QUERY).await;
+        let shown = members.query(&name, &["sh", "-c", include_str!("survey.sh")], ANSWERS_WITHIN).await;
+        let printed: Vec<String> = said.into_iter().chain(shown).collect();
+        Ok(answer(&printed.join("\n"), pod))
+    }
+
+    fn replicas_share_logins(&self) -> bool {
+        true
+    }
+
+    fn describe(&self, group: &Group<'_>) -> Result<Shape, Unusable> {
+        let first = group.first();
+        let kind = first.store.kind.clone();
+        if group.servers.len() == 1 {
+            return Ok(group.with_one_primary(kind));
+        }
+        if first.facts::<Facts>()?.has_manager {
+            let endpoint = following_primary(group).ok_or(Unusable::Untestable(NoServiceOfPrimary.into()))?;
+            return Ok(Shape { kind, endpoints: vec![endpoint], redundancy: Some(managed_failover(true)) });
+        }
+        match group.with_role(Role::Replica).is_empty() {
+            true => Err(Unusable::Untestable(IndependentServers.into())),
+            false => Ok(group.with_one_primary(kind)),
+        }
+    }
+}
+
+/// A standby that does not tell whom it follows may have that in a variable.
+fn answer(printed: &str, pod: &Pod) -> Answer {
+    let has = |word: &str| printed.lines().any(|line| line == word);
+    let facts = json!({"has_manager": has("manager")});
+    if !has("standby") {
+        return Answer { role: Role::Primary, peers: vec![], facts };
+    }
+    let hosts = printed.lines().filter_map(|line| line.strip_prefix("follows "));
+    let mut peers: Vec<String> = hosts.flat_map(|it| it.split(',')).map(str::to_owned).collect();
+    if peers.is_empty() {
+        let variables = pod.spec.iter().flat_map(|spec| &spec.containers).flat_map(|it| it.env.iter().flatten());
+        peers.extend(variables.filter(|it| it.name.ends_with("HOST")).filter_map(|it| it.value.clone()));
+    }
+    Answer { role: Role::Replica, peers, facts }
+}
+
+/// The address that leads to whichever server is the primary. For one workload of Patroni the manifests show it, with
+/// the pooler in front of it.
+fn following_primary(group: &Group<'_>) -> Option<String> {
+    let store = &group.first().store;
+    let has_siblings = group.servers.iter().skip(1).any(|it| it.store.name.value == store.name.value);
+    if has_siblings && store.inferred.as_ref().is_some_and(|signs| signs.obstacle.is_none()) {
+        return store.endpoints.first().map(|it| it.value.clone());
+    }
+    let is_fixed = |service: &Service| {
+        let selector = service.spec.as_ref().and_then(|spec| spec.selector.as_ref());
+        selector.is_some_and(|labels| OF_ONE_POD.iter().any(|label| labels.contains_key(*label)))
+    };
+    let services: Vec<Service> = group.services.iter().filter(|it| !is_fixed(it)).cloned().collect();
+    Group { servers: group.servers.clone(), services: &services }.service(&[group.first()])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_standby_follows_the_host_of_its_settings() {
+        let pod = json!({"spec": {"containers": [{"name": "db", "env": [{"name": "PRIMARY_HOST", "value": "main"}]}]}});
+        let pod = serde_json::from_value(pod).unwrap();
+        for (printed, role, peers) in [
+            ("follows old\nmanager", Role::Primary, &[][..]),
+            ("standby\nfollows a,b", Role::Replica, &["a", "b"]),
+            ("standby\n", Role::Replica, &["main"]),
+        ] {
+            let found = answer(printed, &pod);
+            assert_eq!(found.role, role, "{printed}");
+            assert_eq!(found.peers, peers, "{printed}");
+        }
+    }
+}

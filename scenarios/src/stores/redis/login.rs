@@ -1,0 +1,101 @@
+//! The logins of Redis and Sentinel: passwords, and the users of access control lists.
+
+use super::recognition;
+use crate::driver::login::{CliScripts, LoginRules};
+use gauntlet_core::login::{Candidates, Login};
+use gauntlet_core::manifests::container::Container;
+
+const PROGRAM: &str = r#""$(command -v redis-cli || command -v valkey-cli || command -v keydb-cli || echo redis-cli)""#;
+
+pub struct Rules;
+
+impl LoginRules for Rules {
+    fn names(&self) -> &'static [&'static str] {
+        &["redis", "valkey", "keydb", "sentinel"]
+    }
+
+    fn password(&self, server: &Container<'_>) -> Option<String> {
+        recognition::password(server)?.text
+    }
+
+    fn stated(&self, text: &str) -> Candidates {
+        let mut found = Candidates::default();
+        for line in text.lines().filter(|line| !line.trim_start().starts_with('#')) {
+            add_line(line, &mut found);
+        }
+        found.logins.retain(|it| !it.password.as_ref().is_some_and(|it| it.is_empty() || it.starts_with('$')));
+        found
+    }
+
+    /// A name without a password may be a user that takes any.
+    fn completed(&self, login: Login) -> Vec<Login> {
+        let password = login.password.clone().or_else(|| login.user.as_ref().map(|_| "any".to_owned()));
+        vec![Login { password, database: None, ..login }]
+    }
+
+    fn cli(&self, login: &Login, port: u16) -> Option<CliScripts> {
+        let password =
+            if login.password.is_some() { r#"export REDISCLI_AUTH="$password""# } else { "unset REDISCLI_AUTH" };
+        let user = if login.user.is_some() { r#"--user "$user""# } else { "" };
+        let tls = match login.tls.as_ref().map(|tls| &tls.identity) {
+            Some(Some(_)) => r#"--tls --insecure --cert "$certificate" --key "$key""#,
+            Some(None) => "--tls --insecure",
+            None => "",
+        };
+        // A server may listen only on its pod's address.
+        let commands = ["127.0.0.1", r#""$(uname -n)""#].map(|host| {
+            format!(r#"unset VALKEYCLI_AUTH; {password}; exec {PROGRAM} -h {host} -p {port} {user} {tls} "$@""#)
+        });
+        Some(CliScripts { commands: commands.into(), question: &["INFO", "server"], answer: "run_id:" })
+    }
+}
+
+/// A line of a configuration, of a script that writes one, or a command line.
+fn add_line(line: &str, found: &mut Candidates) {
+    let line = line.replace(r"\n", " ");
+    let words: Vec<&str> = line.split_whitespace().map(|word| word.trim_matches(['"', '\'', '\\', ';'])).collect();
+    let login = |user: Option<&str>, password: Option<&str>| Login {
+        user: user.map(str::to_owned),
+        password: password.map(str::to_owned),
+        ..Login::default()
+    };
+    let mut user = None;
+    for (before, &word) in words.iter().zip(words.iter().skip(1)) {
+        match before.trim_start_matches("--").to_ascii_lowercase().as_str() {
+            "user" | "setuser" => user = Some(word),
+            "requirepass" | "masterauth" | "primaryauth" => found.logins.push(login(None, Some(word))),
+            "-a" if line.contains("-cli ") => found.logins.push(login(user, Some(word))),
+            _ if user.is_none() => {}
+            _ if word == "nopass" || word.starts_with('#') => found.logins.push(login(user, None)),
+            _ if word.starts_with('>') => found.logins.push(login(user, Some(word.trim_start_matches('>')))),
+            _ => found.prefixes.extend(prefix(word)),
+        }
+    }
+}
+
+/// A beginning with which any key matches a rule such as `~orders:*`.
+fn prefix(rule: &str) -> Option<String> {
+    let pattern = rule.trim_start_matches("%RW").strip_prefix('~')?.strip_suffix('*')?;
+    // A hash tag would put all keys into one slot.
+    (!pattern.is_empty() && !pattern.contains(['[', '{', '\\'])).then(|| pattern.replace(['*', '?'], "g"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn users_and_their_patterns_are_read_from_files_scripts_and_arguments() {
+        for (text, user, password, prefixes) in [
+            ("user default off\nuser app on >word ~orders:* ~* +@all", Some("app"), Some("word"), &["orders:"][..]),
+            ("echo 'user app on >word %R~a:* ~{b}:*' >> /acl", Some("app"), Some("word"), &[]),
+            ("redis-server --user app on #5e88 ~shop:*:* --port 1", Some("app"), None, &["shop:g:"]),
+            ("# requirepass old\nrequirepass \"word\"\nmasterauth $UNKNOWN", None, Some("word"), &[]),
+        ] {
+            let found = Rules.stated(text);
+            let logins: Vec<_> = found.logins.iter().map(|it| (it.user.as_deref(), it.password.as_deref())).collect();
+            assert_eq!(logins, [(user, password)], "{text}");
+            assert_eq!(found.prefixes, prefixes, "{text}");
+        }
+    }
+}

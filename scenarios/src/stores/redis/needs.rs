@@ -1,0 +1,58 @@
+//! What a server of Redis or Sentinel needs from its manifests.
+
+use super::recognition::{SENTINEL, SERVER, is_sentinel};
+use crate::driver::stated::Stated;
+use gauntlet_core::manifests::container::Container;
+use gauntlet_core::manifests::workload::container_ports;
+use gauntlet_lint::{Needs, Siblings};
+use std::time::Duration;
+
+/// The cluster bus is this far above the port of clients, unless `cluster-port` is set.
+const BUS_OFFSET: u16 = 10_000;
+
+pub fn needs(server: &Container<'_>) -> Option<Needs> {
+    if is_sentinel(server) {
+        return Some(Needs {
+            program: "Sentinel",
+            peer_ports: vec![SENTINEL.served_port(server)?],
+            siblings: Siblings::Voting,
+            follows: address_after(&Stated::from_server(server), r"sentinel monitor \S+"),
+            ..Needs::default()
+        });
+    }
+    let port = SERVER.served_port(server)?;
+    let stated = Stated::from_server(server);
+    let is_on = |names| stated.value(names) == Some("yes");
+    let is_cluster = is_on("cluster-enabled") || stated.value("REDIS_NODES|VALKEY_NODES").is_some();
+    // A server with both ports may have its peers on either one.
+    let secure = stated.value("tls-port").and_then(|it| it.parse::<u16>().ok());
+    let port_for = |setting| {
+        let is_listed = |secure: &u16| container_ports(server.spec).any(|(_, port)| port == *secure);
+        secure.filter(is_listed).filter(|_| is_on(setting)).unwrap_or(port)
+    };
+    let bus = match stated.value("cluster-port") {
+        None | Some("0") => port_for("tls-cluster").checked_add(BUS_OFFSET),
+        Some(bus) => bus.parse().ok(),
+    };
+    let is_watched = Container::all(server.manifests, server.workload).any(|it| is_sentinel(&it));
+    let timeout = stated.value("shutdown-timeout").and_then(|it| it.parse().ok());
+    Some(Needs {
+        program: "Redis",
+        peer_ports: [port_for("tls-replication")].into_iter().chain(bus.filter(|_| is_cluster)).collect(),
+        siblings: if is_cluster {
+            Siblings::Voting
+        } else if is_watched || (stated.has("replicaof|slaveof") && stated.names_first_pod(server)) {
+            Siblings::Connected
+        } else {
+            Siblings::Unrelated
+        },
+        follows: address_after(&stated, "(?:replicaof|slaveof)"),
+        shutdown: timeout.map(|seconds| (Duration::from_secs(seconds), "shutdown-timeout")),
+        folder: stated.folder("dir", "/data"),
+    })
+}
+
+fn address_after(stated: &Stated, directive: &str) -> Option<(String, u16)> {
+    let (host, port) = stated.last(&format!(r"{directive} ([\w.-]+ \d+)"))?.split_once(' ')?;
+    Some((host.to_owned(), port.parse().ok()?))
+}

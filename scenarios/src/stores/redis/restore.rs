@@ -1,0 +1,42 @@
+//! Restores RDB files. Each has one shard, which a single server loads.
+
+use crate::driver::restore::{Contents, Dump, EmptyServer, Files, Image, NotRestored, Restores};
+use async_trait::async_trait;
+
+pub struct Snapshots;
+
+#[async_trait]
+impl Restores for Snapshots {
+    /// A copy of a data folder with append-only files is one dump, since those have the later writes.
+    fn dumps(&self, files: &Files) -> Vec<Dump> {
+        let manifests = files.iter().filter(|(path, it)| path.ends_with(".manifest") && it.starts_with(b"file "));
+        let logs: Vec<Dump> = manifests.map(|(path, _)| append_only(files, path)).collect();
+        if logs.is_empty() { Dump::of_each(files, "dump.rdb", is_snapshot) } else { logs }
+    }
+
+    fn live_files(&self) -> &'static [&'static str] {
+        &["/dump.rdb", ".base.rdb", ".aof", ".manifest"]
+    }
+
+    fn variables(&self) -> &'static [(&'static str, &'static str)] {
+        &[("REDIS_URL", "redis://127.0.0.1:6379")]
+    }
+
+    async fn restore(&self, server: &dyn EmptyServer) -> Result<Contents, NotRestored> {
+        server.run(Image::Store, &["sh", "-c", include_str!("restore.sh")]).await?;
+        server.contents().await
+    }
+}
+
+fn is_snapshot(bytes: &[u8]) -> bool {
+    bytes.starts_with(b"REDIS0") || bytes.starts_with(b"VALKEY0")
+}
+
+fn append_only(files: &Files, manifest: &str) -> Dump {
+    let folder = manifest.trim_end_matches(|letter| letter != '/');
+    let beside = files.iter().filter_map(|(path, bytes)| {
+        let name = if path == manifest { "appendonly.aof.manifest" } else { path.strip_prefix(folder)? };
+        Some((format!("appendonlydir/{name}"), bytes.clone()))
+    });
+    Dump { path: manifest.to_owned(), files: beside.collect() }
+}

@@ -1,0 +1,141 @@
+//! Tells from the answers of its servers whether a Redis is a cluster, is watched by Sentinels, or has a fixed primary.
+
+use super::recognition::{cluster_failover, sentinel_failover};
+use super::settings::NODE_TIMEOUT_MS;
+use super::topology::Topology;
+use super::{Cluster, Sentinel, Single};
+use crate::driver::survey::{Answer, Group, Role, Server, Shape, Survey, untestable};
+use crate::driver::{self, Members, bind};
+use crate::stores::described;
+use async_trait::async_trait;
+use gauntlet_core::findings;
+use gauntlet_engine::confirmed::Unusable;
+use k8s_openapi::api::core::v1::Pod;
+use serde::Deserialize;
+use std::time::Duration;
+
+findings! {
+    UnknownSentinels = "unknown-sentinels" => "Sentinels watch it that have no container of their own in its namespace";
+    NotWatched = "not-watched" => "its manifests have Sentinels, and none of them watches its primary";
+    ClusterNotFormed = "cluster-not-formed" => "its nodes have not formed a cluster that serves all slots";
+}
+
+/// What the agent's `describe` prints of a server or a Sentinel.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Facts {
+    /// The answer to `CLUSTER NODES`, if it is a node of a cluster.
+    nodes: Option<String>,
+    is_watched: bool,
+    append_only: bool,
+    saves: bool,
+    /// `cluster-node-timeout` or `down-after-milliseconds`; `None` if `CONFIG` is disabled.
+    timeout_ms: Option<u64>,
+    quorum: Option<usize>,
+}
+
+pub struct RedisSurvey;
+
+#[async_trait]
+impl Survey for RedisSurvey {
+    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
+        described::by_agent(members, pod).await
+    }
+
+    fn describe(&self, group: &Group<'_>) -> Result<Shape, Unusable> {
+        let mut facts: Facts = group.first().facts()?;
+        facts.append_only &= !group.is_cache();
+        facts.saves &= !group.is_cache();
+        let sentinels = group.with_role(Role::Manager);
+        let others = count(group.servers.len() - sentinels.len() - 1);
+        let replicas = count(group.with_role(Role::Replica).len());
+        match &facts.nodes {
+            Some(nodes) => cluster(group, &Topology::parse(nodes).map_err(untestable)?, &facts),
+            None if others > 0 && !sentinels.is_empty() => watched(group, &sentinels, others, facts.append_only),
+            None if replicas > 0 && facts.is_watched => Err(Unusable::Untestable(UnknownSentinels.into())),
+            None if replicas > 0 && driver::is::<Sentinel>(&group.first().store) => {
+                Err(Unusable::Untestable(NotWatched.into()))
+            }
+            None => {
+                let Facts { append_only, saves, .. } = facts;
+                Ok(group.with_one_primary(bind(Single { append_only, saves, replicas, is_sharded: others > replicas })))
+            }
+        }
+    }
+}
+
+fn count(servers: usize) -> u32 {
+    u32::try_from(servers).unwrap_or(u32::MAX)
+}
+
+/// Every node without slots is meant to be a replica.
+fn cluster(group: &Group<'_>, view: &Topology, facts: &Facts) -> Result<Shape, Unusable> {
+    if !view.serves_all() && group.servers.len() > 1 {
+        return Err(Unusable::Untestable(ClusterNotFormed.into()));
+    }
+    let primaries = count(view.primaries().count().max(1));
+    let replicas_per_primary = (count(group.servers.len()) / primaries).saturating_sub(1);
+    // The server may not read what its manifests state, so that can only prolong the budget.
+    let stated = driver::downcast::<Cluster>(&group.first().store).map_or(0, |it| it.node_timeout_ms);
+    let node_timeout_ms = facts.timeout_ms.unwrap_or(stated.max(NODE_TIMEOUT_MS));
+    Ok(Shape {
+        kind: bind(Cluster { primaries, replicas_per_primary, node_timeout_ms, append_only: facts.append_only }),
+        endpoints: group.endpoints(&group.servers),
+        redundancy: (replicas_per_primary > 0).then(|| cluster_failover(node_timeout_ms)),
+    })
+}
+
+fn watched(group: &Group<'_>, sentinels: &[&Server], replicas: u32, append_only: bool) -> Result<Shape, Unusable> {
+    let facts: Vec<Facts> = sentinels.iter().map(|it| it.facts()).collect::<Result<_, _>>()?;
+    let down_after = facts.iter().filter_map(|it| it.timeout_ms).max().map(Duration::from_millis);
+    let quorum = facts.iter().filter_map(|it| it.quorum).max().unwrap_or_default();
+    Ok(Shape {
+        kind: bind(Sentinel { replicas, append_only, down_after, quorum }),
+        endpoints: group.endpoints(sentinels),
+        redundancy: Some(sentinel_failover()),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use Role::{Manager, Primary, Replica};
+    use gauntlet_core::contract::store::Store;
+    use serde_json::{Value, json};
+
+    /// The driver of servers whose manifests suggest a cluster, or why they have none.
+    fn kind(roles: &[Role], facts: &Value) -> String {
+        let kind = bind(Cluster { primaries: 3, replicas_per_primary: 1, node_timeout_ms: 1, append_only: true });
+        let entry = "{name: s, kind: etcd, workload: w, port: 1, endpoints: []}";
+        let store = Store { kind, ..gauntlet_core::yaml::parse("store", entry).unwrap() };
+        let server = |role: &Role| {
+            let answer = Answer { role: *role, peers: vec![], facts: facts.clone() };
+            Server { store: store.clone(), pod: Pod::default().into(), answer }
+        };
+        let servers: Vec<Server> = roles.iter().map(server).collect();
+        let store = match RedisSurvey.describe(&Group { servers: servers.iter().collect(), services: &[] }) {
+            Ok(shape) => Store { kind: shape.kind, ..store },
+            Err(why) => return why.to_string(),
+        };
+        let single = driver::downcast::<Single>(&store);
+        format!("{single:?} {:?} {:?}", driver::downcast::<Sentinel>(&store), driver::downcast::<Cluster>(&store))
+    }
+
+    #[test]
+    fn the_answers_decide_whatever_the_manifests_suggest() {
+        let node = |slots: &str| json!({"nodes": format!("a 10.0.0.1:1@2 master - 0 0 1 connected {slots}")});
+        for (roles, facts, expected) in [
+            (&[Primary][..], json!({"saves": true}), "Single { append_only: false, saves: true, replicas: 0"),
+            (&[Primary, Manager], json!({"is_watched": true}), "Single"),
+            (&[Primary, Replica], json!({}), "replicas: 1, is_sharded: false"),
+            (&[Primary, Primary], json!({}), "replicas: 0, is_sharded: true"),
+            (&[Primary, Replica], json!({"is_watched": true}), "Sentinels watch it"),
+            (&[Primary, Primary, Replica, Manager], json!({"quorum": 2}), "Sentinel { replicas: 2"),
+            (&[Primary, Replica], node("0-16383"), "replicas_per_primary: 1, node_timeout_ms: 15000"),
+            (&[Primary, Primary], node(""), "have not formed a cluster"),
+        ] {
+            let found = kind(roles, &facts);
+            assert!(found.contains(expected), "{roles:?} {facts}: {found}");
+        }
+    }
+}
