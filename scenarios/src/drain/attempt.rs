@@ -19,8 +19,11 @@ use kube::ResourceExt;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How long the pods of a budget may take to be all ready again after the attempts.
+/// How long the pods of a budget may take to be all ready again after the attempts, unless they have longer to start.
 const READY_AGAIN_WITHIN: Duration = Duration::from_secs(120);
+
+/// How long the controller may take to count the pods of a budget.
+const COUNTED_WITHIN: Duration = Duration::from_secs(30);
 
 /// How long to retry while the API server is throttling.
 const SERVER_HAS_TIME_WITHIN: Duration = Duration::from_secs(60);
@@ -62,39 +65,63 @@ pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &Workload
         ctx.note(format!("{}: the budget allows evicting all pods, so no refusal is tested", workload.name.value));
     }
     for pod in pods.iter().take(usize::try_from(limit + 1).unwrap_or(usize::MAX)) {
-        let Some(one) = evict(ctx, workload, pod, requested.is_empty()).await? else { continue };
+        let Some(one) = evict(ctx, pod, requested.is_empty()).await? else { continue };
         let is_refused = one.refused.is_some();
-        evicted.extend(pod.uid().filter(|_| !is_refused));
-        let namespace = workload.namespace.value.clone();
-        let pod = one.pod.clone();
-        ctx.action(&Action::Eviction { namespace, pod, granted: !is_refused });
+        evicted.extend((!is_refused).then(|| pod.clone()));
         requested.push(one);
         if is_refused {
             break;
         }
     }
-    let what = format!("all pods of {} to be ready again", workload.name.value);
-    let back = |snapshot: &Snapshot| {
-        // The watch reports evictions a moment later.
-        let is_left = |pod: &Pod| pod.uid().is_some_and(|uid| evicted.contains(&uid)) && ready::is_ready(pod);
-        match snapshot.pods.iter().find(|pod| is_left(pod)) {
-            Some(pod) => Err(format!("{} has not left yet", pod.name_any())),
-            None => all_ready(workload, replicas, snapshot),
-        }
-    };
-    let returned = ctx.view().wait_for(&what, READY_AGAIN_WITHIN, ctx.progress(), back).await;
+    let not_back = await_return(ctx, &workload.name.value, &evicted, |now| all_ready(workload, replicas, now)).await;
     Ok(Evictions {
         check: ctx.check("evictions", promise.as_str()).about(Subject::workload(&workload.name.value)),
         replicas: there,
         limit,
         requested,
         other_pods: others.iter().map(|pod| pod.name_any()).collect(),
-        not_back: returned.err().map(|late| Late {
-            at_us: now_us(),
-            after_us: micros(late.after),
-            last_seen: late.last_seen,
-        }),
+        not_back,
     })
+}
+
+/// Waits until the `evicted` pods have left and `are_ready` holds; `None` if that was in time.
+pub(super) async fn await_return(
+    ctx: &ScenarioContext,
+    name: &str,
+    evicted: &[Arc<Pod>],
+    are_ready: impl Fn(&Snapshot) -> Result<(), String> + Send + Sync,
+) -> Option<Late> {
+    let what = format!("all pods of {name} to be ready again");
+    let back = |snapshot: &Snapshot| {
+        // The watch reports evictions a moment later.
+        let is_left = |pod: &Pod| evicted.iter().any(|it| it.uid() == pod.uid()) && ready::is_ready(pod);
+        match snapshot.pods.iter().find(|pod| is_left(pod)) {
+            Some(pod) => Err(format!("{} has not left yet", pod.name_any())),
+            None => are_ready(snapshot),
+        }
+    };
+    let within = READY_AGAIN_WITHIN.max(ctx.deployment().contract.steady_state.within.0);
+    let late = ctx.view().wait_for(&what, within, ctx.progress(), back).await.err()?;
+    Some(Late { at_us: now_us(), after_us: micros(late.after), last_seen: late.last_seen })
+}
+
+/// Waits until the budgets of these pods count those as healthy that are ready.
+///
+/// # Errors
+/// What a budget counts instead.
+pub(super) async fn await_count(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(), String> {
+    let counted = |snapshot: &Snapshot| {
+        for budget in snapshot.budgets.iter().filter(|budget| pods.iter().any(|pod| selects(budget, pod))) {
+            let ready = snapshot.pods.iter().filter(|pod| selects(budget, pod) && ready::is_ready(pod)).count();
+            let healthy = budget.status.as_ref().and_then(|status| status.current_healthy).unwrap_or(0);
+            if usize::try_from(healthy) != Ok(ready) {
+                return Err(format!("the budget {} counts {healthy} pods, while {ready} are ready", budget.name_any()));
+            }
+        }
+        Ok(())
+    };
+    let waited = ctx.view().wait_for("budgets to count their pods", COUNTED_WITHIN, ctx.progress(), counted).await;
+    waited.map_err(|late| late.last_seen)
 }
 
 /// Requests an eviction; `None` if the pod is gone. Only the first may be retried while the API server is throttling:
@@ -102,15 +129,17 @@ pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &Workload
 ///
 /// # Errors
 /// The API server kept throttling the request.
-async fn evict(
+pub(super) async fn evict(
     ctx: &ScenarioContext,
-    workload: &WorkloadEntry,
     pod: &Pod,
     may_wait: bool,
 ) -> Result<Option<disruption::Eviction>, Error> {
-    let namespace = &workload.namespace.value;
+    let namespace = &pod.namespace().unwrap_or_default();
     let name = pod.name_any();
-    let answered = |refused| Ok(Some(disruption::Eviction { at_us: now_us(), pod: name.clone(), refused }));
+    let answered = |refused: Option<String>| {
+        ctx.action(&Action::Eviction { namespace: namespace.clone(), pod: name.clone(), granted: refused.is_none() });
+        Ok(Some(disruption::Eviction { at_us: now_us(), pod: name.clone(), refused }))
+    };
     let until = tokio::time::Instant::now() + if may_wait { SERVER_HAS_TIME_WITHIN } else { Duration::ZERO };
     loop {
         let again = match nodes::evict(ctx.access(), namespace, &name).await? {

@@ -1,11 +1,17 @@
 //! Draining nodes without losing a quorum.
 //!
+//! - [`floor`]: how many pods have to stay ready, by the stores and the contract
 //! - [`watch`]: how many members were ready at every moment, and why they went
-//! - [`attempt`]: one eviction that must be refused, one that must be granted
-//! - [`quorum`]: the scenario about quorums
+//! - [`attempt`]: deliberate evictions, and what the contract promises of them
+//! - `exhaustion`: uses up every disruption budget
+//! - `member_down`: the member that is down when a drain begins
+//! - [`quorum`]: the scenario about quorums and budgets
 //! - [`nodes`]: the scenario for every deployment
 
 pub mod attempt;
+mod exhaustion;
+pub mod floor;
+mod member_down;
 pub mod nodes;
 pub mod quorum;
 pub mod watch;

@@ -3,83 +3,73 @@
 //! Evicting a member can make others unready: a replica that has lost its primary is not ready either. That is not an
 //! eviction below the quorum. What counts is how many were ready when a member began terminating.
 
+use super::floor::Floor;
 use crate::clients::now_us;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::{Snapshot, View};
-use gauntlet_core::Situation;
-use gauntlet_core::checks::disruption::{DrainStart, Members};
-use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::policy::Quorum;
+use gauntlet_core::checks::CheckInput;
+use gauntlet_core::checks::disruption::{DrainStart, Members, Quorum};
+use gauntlet_core::{CheckKind, Situation, Subject};
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// The members of each workload that has a quorum, whenever something changed.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct MembershipHistory {
-    members: BTreeMap<String, Vec<Members>>,
+/// The members of one quorum, whenever something changed.
+#[derive(Debug, Clone, Default)]
+struct MembershipHistory {
+    moments: Vec<Members>,
     /// Uids of members that were seen terminating.
     leaving: BTreeSet<String>,
 }
 
 impl MembershipHistory {
-    /// Records one snapshot.
-    pub fn observe(&mut self, deployment: Deployment<'_>, snapshot: &Snapshot, at_us: u64) {
-        for quorum in deployment.quorums() {
-            let Some(ready) = ready_members(deployment, quorum, snapshot) else { continue };
-            let name = &quorum.workload.value;
-            let pods = deployment.workload(name).map(|workload| ready::pods_of(workload, snapshot));
-            let leaving = pods.into_iter().flatten().filter(|pod| pod.metadata.deletion_timestamp.is_some());
-            let begun = leaving.filter(|pod| pod.uid().is_some_and(|uid| self.leaving.insert(uid)));
-            let leaving: Vec<String> = begun.map(|pod| pod.name_any()).collect();
-            let moments = self.members.entry(name.clone()).or_default();
-            if !leaving.is_empty() || moments.last().is_none_or(|last| last.ready != ready) {
-                moments.push(Members { at_us, ready, leaving });
-            }
+    fn observe(&mut self, pods: &[Arc<Pod>], at_us: u64) {
+        let ready = u32::try_from(pods.iter().filter(|pod| ready::is_ready(pod)).count()).unwrap_or(u32::MAX);
+        let leaving = pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_some());
+        let begun = leaving.filter(|pod| pod.uid().is_some_and(|uid| self.leaving.insert(uid)));
+        let leaving: Vec<String> = begun.map(|pod| pod.name_any()).collect();
+        if !leaving.is_empty() || self.moments.last().is_none_or(|last| last.ready != ready) {
+            self.moments.push(Members { at_us, ready, leaving });
         }
     }
 
-    pub fn for_workload(&self, workload: &str) -> &[Members] {
-        self.members.get(workload).map_or(&[], Vec::as_slice)
-    }
-
     /// The lowest ready count just after a member began terminating; `None` if none did.
-    pub fn after_leaving(&self, workload: &str) -> Option<u32> {
-        self.for_workload(workload)
-            .iter()
-            .filter(|members| !members.leaving.is_empty())
-            .map(|members| members.ready)
-            .min()
+    fn after_leaving(&self) -> Option<u32> {
+        self.moments.iter().filter(|members| !members.leaving.is_empty()).map(|members| members.ready).min()
     }
-}
-
-/// Ready members of a quorum's workload.
-pub fn ready_members(deployment: Deployment<'_>, quorum: &Quorum, snapshot: &Snapshot) -> Option<u32> {
-    let workload = deployment.workload(&quorum.workload.value)?;
-    let ready = ready::pods_of(workload, snapshot).iter().filter(|pod| ready::is_ready(pod)).count();
-    u32::try_from(ready).ok()
 }
 
 /// Records quorum members and disruptions over time.
-pub struct Watcher {
-    seen: Mutex<MembershipHistory>,
+pub struct Watcher<'a> {
+    pub floors: Vec<Floor<'a>>,
+    /// One for each floor.
+    seen: Mutex<Vec<MembershipHistory>>,
     disruptions: Mutex<Vec<DrainStart>>,
 }
 
-impl Watcher {
-    pub fn new() -> Self {
-        Self { seen: Mutex::default(), disruptions: Mutex::default() }
+impl<'a> Watcher<'a> {
+    pub fn new(floors: Vec<Floor<'a>>) -> Self {
+        let seen = Mutex::new(vec![MembershipHistory::default(); floors.len()]);
+        Self { floors, seen, disruptions: Mutex::default() }
     }
 
     /// Records every change of the view; never returns.
-    pub async fn run(&self, deployment: Deployment<'_>, view: &View) {
+    pub async fn run(&self, view: &View) {
         let mut changes = view.changes();
         view.complete().await;
         loop {
             changes.mark_unchanged();
-            self.lock().observe(deployment, &view.snapshot(), now_us());
+            self.observe(&view.snapshot());
             // The sender lives as long as the view.
             let _ = changes.changed().await;
+        }
+    }
+
+    fn observe(&self, snapshot: &Snapshot) {
+        for (floor, seen) in self.floors.iter().zip(self.seen().iter_mut()) {
+            seen.observe(&floor.pods(snapshot), now_us());
         }
     }
 
@@ -89,22 +79,29 @@ impl Watcher {
         self.disruptions.lock().unwrap_or_else(PoisonError::into_inner).push(began);
     }
 
-    pub fn disruptions(&self) -> Vec<DrainStart> {
-        self.disruptions.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    /// Describes a quorum that an eviction has broken.
+    pub fn lost_quorum(&self) -> Option<String> {
+        self.floors.iter().zip(self.seen().iter()).find_map(|(floor, seen)| {
+            let left = seen.after_leaving().filter(|left| *left < floor.needed)?;
+            Some(format!("an eviction left {left} of {} ready, {} are a quorum", floor.name(), floor.needed))
+        })
     }
 
-    pub fn seen(&self) -> MembershipHistory {
-        self.lock().clone()
+    /// Checks that each quorum was still ready whenever a member began terminating.
+    pub fn check(&self, ctx: &ScenarioContext, kind: CheckKind) {
+        for (floor, seen) in self.floors.iter().zip(self.seen().iter()) {
+            ctx.check_input(CheckInput::Quorum(Quorum {
+                check: ctx.check(kind, floor.promise).about(Subject::workload(floor.name())),
+                members: floor.members,
+                quorum: floor.needed,
+                disruptions: self.disruptions.lock().unwrap_or_else(PoisonError::into_inner).clone(),
+                seen: seen.moments.clone(),
+            }));
+        }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, MembershipHistory> {
+    fn seen(&self) -> MutexGuard<'_, Vec<MembershipHistory>> {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-impl Default for Watcher {
-    fn default() -> Self {
-        Self::new()
     }
 }
 
@@ -112,7 +109,6 @@ impl Default for Watcher {
 mod tests {
     use super::*;
     use serde_json::json;
-    use std::sync::Arc;
 
     /// One pod a letter: `r`eady, `u`nready, `l`eaving.
     fn snapshot(pods: &str) -> Snapshot {
@@ -131,13 +127,11 @@ mod tests {
 
     /// What was seen of a workload, a second apart: how many were ready, and how many began to leave.
     fn seen(moments: &[&str]) -> Vec<(u64, u32, usize)> {
-        let contract = crate::systems::load("cordum").unwrap().contract;
         let mut seen = MembershipHistory::default();
         for (second, moment) in (0..).zip(moments) {
-            seen.observe(contract.deployment(None).unwrap(), &snapshot(moment), second);
+            seen.observe(&snapshot(moment).pods, second);
         }
-        let of = seen.for_workload("cordum-nats").iter();
-        of.map(|members| (members.at_us, members.ready, members.leaving.len())).collect()
+        seen.moments.iter().map(|members| (members.at_us, members.ready, members.leaving.len())).collect()
     }
 
     #[test]

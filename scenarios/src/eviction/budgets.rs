@@ -37,6 +37,18 @@ pub fn is_forbidden(snapshot: &Snapshot, pods: &[Arc<Pod>], forbidding: &[&str])
     })
 }
 
+/// Whether the budgets of a pod refuse its eviction however many pods are ready, as any two budgets do.
+pub fn never_grant(snapshot: &Snapshot, pod: &Pod) -> bool {
+    let budgets: Vec<_> = snapshot.budgets.iter().filter(|budget| selects(budget, pod)).collect();
+    budgets.len() > 1 || budgets.iter().any(|budget| allowance(budget) == 0)
+}
+
+/// How many evictions a budget allows while all of its pods are ready.
+pub fn allowance(budget: &PodDisruptionBudget) -> usize {
+    let spare = budget.status.as_ref().map_or(0, |it| it.expected_pods.unwrap_or(0) - it.desired_healthy.unwrap_or(0));
+    usize::try_from(spare).unwrap_or(0)
+}
+
 /// Whether a budget allows no eviction even with all of its pods ready. Missing pods may just be late.
 fn allows_none(budget: &PodDisruptionBudget) -> bool {
     budget.status.as_ref().is_some_and(|status| {

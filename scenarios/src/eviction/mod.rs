@@ -1,8 +1,10 @@
 //! Empties a node through the Eviction API.
 //!
 //! - [`budgets`]: which disruption budgets select and block which pods
+//! - `spare_node`: drains and rollouts that need the node which Gauntlet has added
 
 pub mod budgets;
+pub(crate) mod spare_node;
 
 use crate::clients::now_us;
 use gauntlet_cluster::nodes::{DrainOutcome, empty, pods_to_evict};
@@ -20,6 +22,9 @@ check_kinds! {
     pub DRAIN_COMPLETES = "drain-completes", "draining {subject} completes", "{subject} cannot be drained: {finding}";
 }
 
+/// The usual timeout of `kubectl drain` during an upgrade.
+pub(crate) const EMPTY_WITHIN: Duration = Duration::from_secs(120);
+
 /// Evicts the pods of a cordoned node. Records and returns whether it was empty in time. A drain that the manifests
 /// forbid ends once the API has refused it.
 pub(crate) async fn empty_node(
@@ -29,12 +34,14 @@ pub(crate) async fn empty_node(
     check: &Check,
 ) -> Result<bool, Error> {
     let from_us = now_us();
+    let before = ctx.view().snapshot();
     let manifests = Manifest::rendered(ctx.rendered_objects().await?);
     let forbidding = budgets::forbidding(&manifests);
     let is_hopeless =
         |snapshot: &Snapshot| budgets::is_forbidden(snapshot, &settled_on(ctx, snapshot, node), &forbidding);
     let result = match empty(ctx.access(), ctx.view(), node, within, is_hopeless, ctx.progress()).await? {
         DrainOutcome::Empty(drained) => {
+            spare_node::check_drain(ctx, node, &before);
             DrainResult::Empty { evicted: drained.evicted.len(), refusals: drained.refusals }
         }
         DrainOutcome::Late { left } => {

@@ -1,0 +1,274 @@
+//! Uses up every disruption budget of the deployment, and says which one it could not.
+
+use super::attempt;
+use super::floor::Floor;
+use super::watch::Watcher;
+use crate::eviction::budgets::selects;
+use futures::future::try_join_all;
+use gauntlet_cluster::nodes::{self, Eviction};
+use gauntlet_cluster::ready::{is_ready, pods_of};
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checks::{CheckInput, disruption};
+use gauntlet_core::contract::policy::Budget;
+use gauntlet_core::contract::workload::WorkloadEntry;
+use gauntlet_core::expectation::{DRAINS, REFERS, SERVES};
+use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::words::plural;
+use gauntlet_core::{Check, CheckResult, Error, Situation, Subject, check_kinds, findings};
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use kube::ResourceExt;
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+check_kinds! {
+    BUDGET_LIMITS_EVICTIONS = "budget-limits-evictions", "the disruption budget {subject} limits evictions",
+        "the disruption budget {subject} does not protect its pods: {finding}";
+}
+
+findings! {
+    UsedUp { granted: usize, refused: String } = "budget-used-up"
+        => format!("it granted {}, and refused that of {refused}", plural(*granted, "eviction"));
+    AllMayLeave { workload: String } = "all-may-leave" => format!("it lets all pods of {workload} be evicted at once");
+    NotUsedUp { budget: String, why: String } = "budget-not-used-up"
+        => format!("the disruption budget {budget} was not used up: {why}");
+    NoPodSelected = "no-pod-selected" => "it selects no pods";
+}
+
+/// Pods that are evicted one after the other, without waiting for any to come back.
+struct Round<'a> {
+    name: String,
+    workloads: Vec<WorkloadRef>,
+    /// With a floor, evictions go on until it is broken. Otherwise the last of a workload's pods stays.
+    floor: Option<&'a Floor<'a>>,
+    budgets: Vec<Arc<PodDisruptionBudget>>,
+}
+
+/// How the API has answered in a round.
+#[derive(Default)]
+struct Answers {
+    granted: Vec<Arc<Pod>>,
+    refused: Vec<Arc<Pod>>,
+    /// A workload with several pods, of which a dry run has let the last one go too.
+    unprotected: Option<String>,
+    /// Why the round has ended early.
+    obstacle: Option<String>,
+}
+
+/// Each quorum has its own turn: clients tolerate losing members of one store, not of all.
+/// The other budgets are used up together.
+///
+/// # Errors
+/// The API gave neither a grant nor a refusal.
+pub(super) async fn exhaust_budgets(ctx: &ScenarioContext, watcher: &Watcher<'_>) -> Result<(), Error> {
+    let deployment = ctx.deployment();
+    let mut promised: Vec<(&Budget, &WorkloadEntry)> =
+        deployment.budgets().filter_map(|it| Some((it, deployment.workload(&it.workload.value)?))).collect();
+    let snapshot = ctx.view().snapshot();
+    let mut others = own_budgets(ctx, &snapshot);
+    others.retain(|budget| !promised.iter().any(|(_, workload)| selects_any(budget, &pods_of(workload, &snapshot))));
+    let mut turns = BTreeSet::new();
+    for floor in &watcher.floors {
+        if !turns.insert(floor.name()) {
+            continue;
+        }
+        watcher.began(Situation::PodsEvicted(floor.name()));
+        if let Some(index) = promised.iter().position(|(_, workload)| workload.name.value == floor.name()) {
+            exhaust_promised(ctx, promised.remove(index)).await?;
+            continue;
+        }
+        let budgets = others.extract_if(.., |budget| selects_any(budget, &floor.pods(&snapshot))).collect();
+        let workloads = floor.workloads.iter().copied().map(reference).collect();
+        Round { name: floor.name(), workloads, floor: Some(floor), budgets }.run(ctx).await?;
+    }
+    let of_promised: Vec<_> = promised.into_iter().map(|it| exhaust_promised(ctx, it)).collect();
+    let of_others: Vec<_> = others.into_iter().map(|budget| exhaust_other(ctx, budget)).collect();
+    tokio::try_join!(try_join_all(of_promised), try_join_all(of_others)).map(drop)
+}
+
+async fn exhaust_promised(ctx: &ScenarioContext, (budget, workload): (&Budget, &WorkloadEntry)) -> Result<(), Error> {
+    ctx.check_input(CheckInput::Evictions(attempt::exhaust(ctx, budget, workload).await?));
+    Ok(())
+}
+
+async fn exhaust_other(ctx: &ScenarioContext, budget: Arc<PodDisruptionBudget>) -> Result<(), Error> {
+    let snapshot = ctx.view().snapshot();
+    let count = |it: &WorkloadRef| it.pods(&snapshot).filter(|pod| selects(&budget, pod) && is_evictable(pod)).count();
+    let mut workloads = all_workloads(ctx);
+    workloads.retain(|workload| count(workload) > 0);
+    // A shared budget protects the smallest replicated workload least.
+    workloads.sort_by_key(|workload| (count(workload) == 1, count(workload)));
+    if workloads.is_empty() {
+        record_idle(ctx, &budget, &Manifest::rendered(ctx.rendered_objects().await?));
+        return Ok(());
+    }
+    let name = workloads.iter().map(|workload| workload.name.as_str()).collect::<Vec<_>>().join(", ");
+    Round { name, workloads, floor: None, budgets: vec![budget] }.run(ctx).await
+}
+
+/// A budget without pods is right if they come later, as those of a Job or an operator do.
+fn record_idle(ctx: &ScenarioContext, budget: &PodDisruptionBudget, manifests: &[Manifest]) {
+    let mistakes = gauntlet_lint::mistakes(&Manifests::new(manifests));
+    let check = ctx.check(BUDGET_LIMITS_EVICTIONS, REFERS.id).about(Subject::object(budget.name_any()));
+    ctx.record(match mistakes.iter().any(|it| it.breaks == REFERS && declares(it.manifest, budget)) {
+        true => check.broken(NoPodSelected),
+        false => check.not_judged(NotUsedUp {
+            budget: budget.name_any(),
+            why: "it selects no pod of a workload that drains evict".to_owned(),
+        }),
+    });
+}
+
+impl Round<'_> {
+    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+        let answers = self.evict(ctx).await?;
+        for budget in &self.budgets {
+            let has_one_pod = budget.status.as_ref().is_some_and(|status| status.expected_pods == Some(1));
+            if has_one_pod && selects_any(budget, &answers.granted) {
+                ctx.note(format!("{}: the budget let its only pod go, so no refusal is tested", budget.name_any()));
+                continue;
+            }
+            let check = ctx.check(BUDGET_LIMITS_EVICTIONS, SERVES.id).about(Subject::object(budget.name_any()));
+            ctx.record(answers.judge(&check, budget));
+        }
+        if !answers.granted.is_empty() {
+            let are_ready = |now: &Snapshot| self.workloads.iter().find_map(|it| it.shortfall(now)).map_or(Ok(()), Err);
+            let not_back = attempt::await_return(ctx, &self.name, &answers.granted, are_ready).await;
+            let check = ctx.check("evictions", DRAINS.id).about(Subject::workload(&self.name));
+            ctx.record(disruption::check_return(&check, not_back.as_ref()));
+        }
+        Ok(())
+    }
+
+    /// A refusal does not end it, since the next pod may have another budget.
+    async fn evict(&self, ctx: &ScenarioContext) -> Result<Answers, Error> {
+        let mut answers = Answers::default();
+        let queue = self.queue(&ctx.view().snapshot());
+        let pods: Vec<Arc<Pod>> = queue.iter().map(|(_, pod)| pod.clone()).collect();
+        answers.obstacle = attempt::await_count(ctx, &pods).await.err();
+        let snapshot = ctx.view().snapshot();
+        for (workload, pod) in queue {
+            if self.floor.is_some_and(|it| answers.granted.len() > pods.len().saturating_sub(it.needed as usize)) {
+                answers.obstacle = Some("the evictions that it had granted broke a quorum".to_owned());
+            }
+            if answers.obstacle.is_some() {
+                break;
+            }
+            if self.budgets.iter().any(|it| selects(it, &pod) && selects_any(it, &answers.refused)) {
+                continue;
+            }
+            if self.floor.is_none() && answers.leave_one_of_several(workload, &snapshot) {
+                match nodes::evict_in_dry_run(ctx.access(), &workload.namespace, &pod.name_any()).await? {
+                    Eviction::Granted => answers.unprotected = Some(workload.name.clone()),
+                    Eviction::Refused { .. } => answers.refused.push(pod),
+                    Eviction::Gone | Eviction::Busy { .. } => {
+                        answers.obstacle = Some("the API gave no answer".to_owned())
+                    }
+                }
+                break;
+            }
+            match attempt::evict(ctx, &pod, answers.granted.is_empty()).await?.map(|it| it.refused) {
+                Some(None) => answers.granted.push(pod),
+                Some(Some(_)) => answers.refused.push(pod),
+                None => {}
+            }
+        }
+        Ok(answers)
+    }
+
+    /// Workload by workload, and the last member first, as its controller would take them down.
+    fn queue(&self, snapshot: &Snapshot) -> Vec<(&WorkloadRef, Arc<Pod>)> {
+        let is_meant = |pod: &Pod| self.floor.is_some() || self.budgets.iter().any(|budget| selects(budget, pod));
+        let mut queue = Vec::new();
+        for workload in &self.workloads {
+            let mut pods: Vec<_> = workload.pods(snapshot).filter(|pod| is_evictable(pod) && is_meant(pod)).collect();
+            pods.sort_by_key(|pod| Reverse(pod.name_any()));
+            queue.extend(pods.into_iter().map(|pod| (workload, pod.clone())));
+        }
+        queue
+    }
+}
+
+impl Answers {
+    fn leave_one_of_several(&self, workload: &WorkloadRef, before: &Snapshot) -> bool {
+        let ready = || workload.pods(before).filter(|pod| is_ready(pod));
+        let left = ready().filter(|pod| self.granted.iter().all(|it| it.uid() != pod.uid()));
+        ready().count() > 1 && left.count() == 1
+    }
+
+    fn judge(&self, check: &Check, budget: &PodDisruptionBudget) -> CheckResult {
+        let granted = self.granted.iter().filter(|pod| selects(budget, pod)).count();
+        let all_granted = || format!("it let {} go, and no other one was left to evict", plural(granted, "pod"));
+        match (&self.unprotected, self.refused.iter().find(|pod| selects(budget, pod))) {
+            (Some(workload), _) => check.warning(AllMayLeave { workload: workload.clone() }),
+            (None, Some(pod)) => check.held(UsedUp { granted, refused: pod.name_any() }),
+            (None, None) => check.not_judged(NotUsedUp {
+                budget: budget.name_any(),
+                why: self.obstacle.clone().unwrap_or_else(all_granted),
+            }),
+        }
+    }
+}
+
+/// The budgets of the manifests, and those that operators have made in the deployment's namespaces.
+fn own_budgets(ctx: &ScenarioContext, snapshot: &Snapshot) -> Vec<Arc<PodDisruptionBudget>> {
+    let manifests = Manifest::rendered(ctx.deployed_objects());
+    let is_own = |budget: &&Arc<PodDisruptionBudget>| {
+        let is_beside = ctx.workloads.iter().any(|it| budget.namespace().as_ref() == Some(&it.namespace));
+        manifests.iter().any(|it| declares(it, budget))
+            || ctx.workloads.iter().any(|it| it.pods(snapshot).any(|pod| selects(budget, pod)))
+            || (is_beside && !ctx.access().is_shared)
+    };
+    snapshot.budgets.iter().filter(is_own).cloned().collect()
+}
+
+/// With the pods of stores that an operator runs without a workload.
+fn all_workloads(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
+    let bare = ctx.deployment().workloads().map(reference).filter(|it| it.kind == "Pod" && !ctx.workloads.contains(it));
+    ctx.workloads.iter().filter(|workload| workload.is_serving()).cloned().chain(bare).collect()
+}
+
+fn reference(workload: &WorkloadEntry) -> WorkloadRef {
+    WorkloadRef::new(workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str())
+}
+
+fn declares(manifest: &Manifest, budget: &PodDisruptionBudget) -> bool {
+    manifest.kind() == "PodDisruptionBudget"
+        && manifest.name() == budget.name_any()
+        && budget.namespace().as_deref() == Some(manifest.namespace())
+}
+
+fn selects_any(budget: &PodDisruptionBudget, pods: &[Arc<Pod>]) -> bool {
+    pods.iter().any(|pod| selects(budget, pod))
+}
+
+/// Whether it counts for a budget, a drain would evict it, and something would replace it.
+fn is_evictable(pod: &Pod) -> bool {
+    is_ready(pod) && pod.owner_references().iter().any(|owner| owner.kind != "DaemonSet")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Outcome;
+    use serde_json::{from_value, json};
+
+    #[test]
+    fn a_budget_holds_only_if_it_has_refused_one_of_its_own_pods() {
+        let budget = from_value(json!({"spec": {"selector": {"matchLabels": {"app": "web"}}}})).unwrap();
+        let pods = |app: &str| vec![Arc::new(from_value(json!({"metadata": {"labels": {"app": app}}})).unwrap())];
+        let check = Check::new("drain.quorum", BUDGET_LIMITS_EVICTIONS, SERVES.id);
+        for (refused, unprotected, expected) in [
+            (pods("web"), None, Outcome::Held),
+            (pods("db"), None, Outcome::NotJudged),
+            (vec![], None, Outcome::NotJudged),
+            (vec![], Some("web".to_owned()), Outcome::Warning),
+        ] {
+            let answers = Answers { granted: pods("web"), refused, unprotected, obstacle: None };
+            assert_eq!(answers.judge(&check, &budget).outcome, expected);
+        }
+    }
+}

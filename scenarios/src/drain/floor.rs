@@ -1,0 +1,143 @@
+//! The quorums of a deployment as numbers of ready pods. Stores are asked for theirs, and a contract can only add more.
+
+use crate::clients::Fleet;
+use crate::driver::{Members, quorum};
+use crate::eviction::budgets::selects;
+use futures::FutureExt;
+use gauntlet_cluster::ready;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::contract::workload::WorkloadEntry;
+use gauntlet_core::contract::{Deployment, policy};
+use gauntlet_core::expectation::SERVES;
+use gauntlet_core::{Error, Finding, Subject, check_kinds, findings};
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::Pod;
+use std::sync::Arc;
+use std::time::Duration;
+
+check_kinds! {
+    pub QUORUM_KEPT = "quorum-kept", "every eviction leaves a quorum of {subject} ready";
+}
+
+findings! {
+    QuorumUnknown { why: String } = "quorum-unknown" => format!("its members do not say how many it needs: {why}");
+    NoneToSpare { need: String } = "none-to-spare" => format!("no budget can keep its quorum: {need}");
+    NoBudgetForQuorum { need: String } = "no-budget-for-quorum"
+        => format!("no disruption budget selects its pods, so drains may evict all of them at once: {need}");
+}
+
+/// Longer than an election that an earlier scenario may have caused.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
+
+/// How many pods of some workloads have to stay ready.
+#[derive(Clone)]
+pub struct Floor<'a> {
+    pub workloads: Vec<&'a WorkloadEntry>,
+    /// The number of pods in the steady state.
+    pub members: u32,
+    pub needed: u32,
+    pub promise: &'a str,
+}
+
+impl<'a> Floor<'a> {
+    /// `None` if the overlay lacks the workload.
+    pub fn from_contract(deployment: Deployment<'a>, quorum: &'a policy::Quorum) -> Option<Self> {
+        let workload = deployment.workload(&quorum.workload.value)?;
+        let members = deployment.replicas(workload);
+        Some(Self {
+            workloads: vec![workload],
+            members,
+            needed: quorum.min_ready.value,
+            promise: quorum.promise.as_str(),
+        })
+    }
+
+    fn from_store(deployment: Deployment<'a>, quorum: &quorum::Quorum) -> Self {
+        let own = Snapshot { pods: quorum.pods.clone(), ..Snapshot::default() };
+        let runs_one = |it: &&WorkloadEntry| it.kind.is_serving() && !ready::pods_of(it, &own).is_empty();
+        let [members, needed] = [quorum.pods.len(), quorum.needed].map(|it| u32::try_from(it).unwrap_or(u32::MAX));
+        Self { workloads: deployment.workloads().filter(runs_one).collect(), members, needed, promise: SERVES.id }
+    }
+
+    /// The names of its workloads.
+    pub fn name(&self) -> String {
+        self.workloads.iter().map(|workload| workload.name.as_str()).collect::<Vec<_>>().join(", ")
+    }
+
+    pub fn pods(&self, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
+        self.workloads.iter().flat_map(|workload| ready::pods_of(workload, snapshot)).collect()
+    }
+
+    /// How many members may be away.
+    pub fn spare(&self) -> u32 {
+        self.members.saturating_sub(self.needed)
+    }
+}
+
+/// The floors that evictions have to keep. A quorum that is not among them gets a result that says why.
+///
+/// # Errors
+/// A store has no workload.
+pub(super) async fn find<'a>(ctx: &'a ScenarioContext, fleet: &Fleet<'_>) -> Result<Vec<Floor<'a>>, Error> {
+    let deployment = ctx.deployment();
+    let promised = deployment.quorums().filter_map(|it| Floor::from_contract(deployment, it));
+    // An unconfirmed quorum does not affect the verdict, and so cannot stand for that of a store.
+    let (unconfirmed, mut floors): (Vec<_>, Vec<_>) = promised.partition(|it| ctx.is_unconfirmed(it.promise));
+    for (store, quorums) in quorum::stores(deployment) {
+        let name = store.name.as_str();
+        let members = Members::new(ctx, store)?;
+        let ask = || quorums.find(members, fleet.query_client(name, "peers").boxed());
+        match ctx.poll_until(&format!("{name} to report its quorum"), ANSWERS_WITHIN, ask).await {
+            Ok(answers) => answers.iter().filter_map(|it| demanded(ctx, it)).for_each(|it| add(&mut floors, it)),
+            Err(late) => ctx.cannot_test(Subject::store(name), QuorumUnknown { why: late.last_seen }),
+        }
+    }
+    Ok([floors, unconfirmed].concat())
+}
+
+/// The floor of a store's quorum, if a deployment fails without it.
+fn demanded<'a>(ctx: &'a ScenarioContext, quorum: &quorum::Quorum) -> Option<Floor<'a>> {
+    let floor = Floor::from_store(ctx.deployment(), quorum);
+    let need = format!("it needs {} of {} pods, since {}", floor.needed, floor.members, quorum.because);
+    let check = ctx.check(QUORUM_KEPT, floor.promise).about(Subject::workload(floor.name()));
+    let has_budget = ctx.view().snapshot().budgets.iter().any(|it| quorum.pods.iter().any(|pod| selects(it, pod)));
+    if floor.spare() == 0 {
+        ctx.record(check.not_judged(NoneToSpare { need }));
+        return None;
+    }
+    if !has_budget && !quorum.needs_budget {
+        let hint = format!("add a PodDisruptionBudget with minAvailable: {}", floor.needed);
+        ctx.record(check.warning(Finding::from(NoBudgetForQuorum { need }).hint(&hint)));
+        return None;
+    }
+    ctx.note(format!(
+        "{}: {need}{}",
+        floor.name(),
+        if has_budget { "" } else { "; no disruption budget selects them" }
+    ));
+    Some(floor)
+}
+
+/// Adds a floor, unless one of the same pods is at least as high.
+fn add<'a>(floors: &mut Vec<Floor<'a>>, floor: Floor<'a>) {
+    if !floors.iter().any(|it| it.name() == floor.name() && it.needed >= floor.needed) {
+        floors.push(floor);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_contract_cannot_lower_the_quorum_of_a_store() {
+        let contract = crate::systems::load("cordum").unwrap().contract;
+        let deployment = contract.deployment(None).unwrap();
+        let promised = Floor::from_contract(deployment, deployment.quorums().next().unwrap()).unwrap();
+        for (needed, expected) in [(1, vec![2]), (2, vec![2]), (3, vec![2, 3])] {
+            let mut floors = vec![promised.clone()];
+            add(&mut floors, Floor { needed, promise: SERVES.id, ..promised.clone() });
+            assert_eq!(floors.iter().map(|it| it.needed).collect::<Vec<_>>(), expected);
+        }
+    }
+}
