@@ -26,6 +26,7 @@ fn line(cell: &Cell) -> String {
     let mark = match cell.outcome {
         Some(Outcome::Broken) => "BROKEN",
         Some(Outcome::Unconfirmed) => "differs from an unconfirmed table",
+        Some(Outcome::Warning) => "warning",
         _ => "unknown",
     };
     let row = cell.expected.row();

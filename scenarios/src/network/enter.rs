@@ -3,7 +3,7 @@
 
 use super::parties::{LIVES_FOR, Names, PREFIX, StandInPod};
 use super::plan::ProbeIdentity;
-use super::prober::{Member, ProbeSource, Role};
+use super::prober::{Member, ProbeSource, Role, is_opaque};
 use futures::future::join_all;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{probe, ready};
@@ -25,7 +25,7 @@ pub struct Refused {
 pub async fn enter_pods(ctx: &ScenarioContext) -> (Vec<ProbeSource>, Vec<Refused>) {
     ctx.view().complete().await;
     let snapshot = ctx.view().snapshot();
-    let serving = ctx.deployment().listed_workloads().filter(|workload| workload.kind.is_serving());
+    let serving = ctx.deployment().workloads().filter(|workload| workload.kind.is_serving());
     let pods = serving.flat_map(|workload| {
         let name = workload.name.value.clone();
         real_pods(workload, &snapshot).into_iter().map(move |pod| (name.clone(), pod))
@@ -83,6 +83,7 @@ impl Refused {
             address: self.pod.status.as_ref()?.pod_ip.clone()?,
             node: self.pod.spec.as_ref().and_then(|spec| spec.node_name.clone()).unwrap_or_default(),
             subject: Subject::from_pod(&self.pod),
+            is_opaque: is_opaque(&self.pod),
             namespace,
             role: Role::Destination,
         })

@@ -2,42 +2,40 @@
 //! policies are enforced. Allowed connections must be answered. Denied ones must time out, while control probes before
 //! and after show that the target answers another source.
 
+use super::claims::{Claim, Claims};
+use super::declared::Declared;
+use super::judgement::Judgement;
 use super::members::Members;
 use super::parties;
 use super::plan::{OWN_PORT, Plan, Planned};
-use super::prober::Member;
-use super::probes::{MatrixProbePlan, must_listen};
+use super::probes::MatrixProbePlan;
 use super::sweeps::{self, ProbeRequests, Sweep};
 use super::targets;
 use crate::clients::admission;
 use crate::driver::replication;
 use gauntlet_chaos::deny::{Canary, DenyIngress};
 use gauntlet_cluster::probe::Target;
-use gauntlet_core::checks::CheckInput;
 use gauntlet_core::connections::policies::Policies;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::network::{Network, Protocol};
+use gauntlet_core::contract::network::{Expected, Network, Protocol};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
-use gauntlet_core::matrix::PolicyEffect;
-use gauntlet_core::matrix::judge::{self, ControlProbes, Enforcement, Probed};
-use gauntlet_core::matrix::probes::{MatrixProbes, ProbedCell};
-use gauntlet_core::{Capability, Control, Error, Finding, Info, Metric, Unit, check_kinds, findings, names};
+use gauntlet_core::expectation::{ADMITS, PROTECTS};
+use gauntlet_core::{Capability, Control, Error, Finding, Info, Metric, Unit, findings, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::api::{Api, ListParams};
-use std::collections::BTreeMap;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-check_kinds! {
-    REACHABILITY = "reachability", "{subject} reaches its allowed destinations and no others";
-}
-
 findings! {
-    NoNetworkPromised = "no-network-promised" => "this overlay promises nothing about network connectivity";
-    NoNetworkRestrictionsPromised = "no-network-restrictions-promised" => "the contract restricts no ingress or egress";
+    NoPolicies = "no-network-policies" => "the deployment has no NetworkPolicy";
+    NothingClaimed = "no-connection-claimed" => "its NetworkPolicies decide no connection that can be probed";
+    CallsNotProbed { calls: Vec<String> } = "calls-not-probed"
+        => format!("the network matrix has no probe for these calls: {}", calls.join(", "));
 }
 
 pub struct NetworkMatrix;
@@ -49,20 +47,23 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 /// also causes those.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// The contract's table, if it restricts something in this overlay.
 fn network<'a>(deployment: Deployment<'a>) -> Option<&'a Network> {
     let network = deployment.contract.network.as_ref()?;
     let here = network.overlays.is_empty() || network.overlays.iter().any(|o| o.value == deployment.overlay_name);
-    here.then_some(network)
+    let restricts = !network.restricted_ingress.is_empty() || !network.restricted_egress.is_empty();
+    (here && restricts).then_some(network)
 }
 
 impl Scenario for NetworkMatrix {
     fn info(&self) -> Info {
         Info {
             name: "network.matrix",
-            summary: "every source tries every destination and port: documented connections succeed, \
-                      the rest are blocked",
+            summary: "every source tries every destination and port: needed connections succeed, \
+                      denied ones are blocked",
             needs: &[Capability::EnterPods],
             deadline: HumanDuration::from_secs(600),
+            needs_contract: false,
             disturbs_nothing: true,
             expected: HumanDuration::from_secs(25),
             ..Info::USUAL
@@ -70,49 +71,83 @@ impl Scenario for NetworkMatrix {
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<gauntlet_engine::Plan<'a>>, Finding> {
-        let network = network(deployment).ok_or(NoNetworkPromised)?;
-        if network.restricted_ingress.is_empty() && network.restricted_egress.is_empty() {
-            return Err(NoNetworkRestrictionsPromised.into());
+        let network = network(deployment);
+        if network.is_none() && !deployment.contract.has_policies {
+            return Err(NoPolicies.into());
         }
-        Ok(vec![gauntlet_engine::Plan::new(move |ctx| self.run(ctx, network)).judges([&network.promise])])
+        let plan = gauntlet_engine::Plan::new(move |ctx| run(ctx, network));
+        Ok(vec![plan.judges(network.map(|it| &it.promise)).judges(deployment.promises_of(&[ADMITS, PROTECTS]))])
     }
 }
 
-impl NetworkMatrix {
-    async fn run(&self, ctx: &ScenarioContext, network: &Network) -> Result<(), Error> {
-        // An unconfirmed promise decides no verdict, so the outcome of each unconfirmed row can be reported too.
-        let assumed = ctx.is_unconfirmed(network.promise.as_str()).then(|| network.assumed());
-        let network = assumed.as_ref().unwrap_or(network);
-        // Connections between a store's members can fail even though policies allow them.
-        replication::check(ctx).await?;
-        // Policies that admit other scenarios' clients would also admit other pods, or isolate pods that are open.
-        admission::remove_policies(ctx).await?;
-        let plan = Plan::new(ctx.deployment(), network, &targets::external_hosts(ctx));
-        ctx.phase(Phase::Control);
-        let members = Members::place(ctx, network, &plan).await?;
-        for (who, why) in &members.missing {
-            ctx.note(format!("no prober for {who:?}: {why}"));
-        }
-        let resolved = targets::resolve(ctx, &plan, &members).await?;
-        let probe_plan = MatrixProbePlan { network, plan: &plan, members: &members, resolved: &resolved };
-        let judged = Trial { ctx, probe_plan }.run().await;
-        let removed = members.remove(ctx).await;
-        judged.and(removed)
+async fn run(ctx: &ScenarioContext, written: Option<&Network>) -> Result<(), Error> {
+    let declared = Declared::read(ctx).await?;
+    // An unconfirmed promise decides no verdict, so the outcome of each unconfirmed row can be reported too.
+    let assumed = written.filter(|it| ctx.is_unconfirmed(it.promise.as_str())).map(Network::assumed);
+    let network = assumed.as_ref().or(written).unwrap_or(&declared.network);
+    // Connections between a store's members can fail even though policies allow them.
+    replication::check(ctx).await?;
+    // Policies that admit other scenarios' clients would also admit other pods, or isolate pods that are open.
+    admission::remove_policies(ctx).await?;
+    let plan = Plan::new(ctx.deployment(), network, &targets::external_hosts(ctx), &declared.additions);
+    ctx.phase(Phase::Control);
+    let members = Members::place(ctx, network, &plan).await?;
+    for (who, why) in &members.missing {
+        ctx.note(format!("no prober for {who:?}: {why}"));
     }
+    let resolved = targets::resolve(ctx, &plan, &members).await?;
+    let probe_plan = MatrixProbePlan { network, plan: &plan, members: &members, resolved: &resolved };
+    let judged = try_claims(ctx, &probe_plan, &declared).await;
+    let removed = members.remove(ctx).await;
+    judged.and(removed)
+}
+
+async fn try_claims(ctx: &ScenarioContext, probe_plan: &MatrixProbePlan<'_>, declared: &Declared) -> Result<(), Error> {
+    let objects = &policies_and_namespaces(ctx).await?;
+    let policies = &Policies::from_objects(objects);
+    let claims = Claims { probe_plan, objects, policies, needs: &declared.needs, stores: &declared.stores };
+    let left_out = declared.needs.iter().filter(|need| !claims.is_probed(need));
+    let left_out: BTreeSet<String> = left_out.map(ToString::to_string).collect();
+    if !left_out.is_empty() {
+        ctx.remark(CallsNotProbed { calls: Vec::from_iter(left_out) });
+    }
+    let cells = &probe_plan.plan.cells;
+    let claims: Vec<Claim> = cells.iter().map(|cell| claims.of(cell)).collect();
+    let claimed = cells.iter().zip(&claims).map(|(cell, it)| Planned { expected: it.expected.clone(), ..cell.clone() });
+    let mut judged: Vec<Planned> = claimed.chain(cells.iter().cloned()).collect();
+    judged.retain(|cell| !matches!(cell.expected, Expected::Open(_)));
+    if judged.is_empty() && claims.iter().all(|claim| claim.meant.is_empty()) {
+        ctx.inapplicable(NothingClaimed);
+        return Ok(());
+    }
+    Trial { ctx, probe_plan, policies, claims: &claims, judged }.run().await
+}
+
+async fn policies_and_namespaces(ctx: &ScenarioContext) -> Result<Vec<Value>, Error> {
+    let client = &ctx.access().client;
+    let policies: Api<NetworkPolicy> = Api::all(client.clone());
+    let namespaces: Api<Namespace> = Api::all(client.clone());
+    let policies = policies.list(&ListParams::default()).await.with_context(|| "cannot list NetworkPolicies")?;
+    let namespaces = namespaces.list(&ListParams::default()).await.with_context(|| "cannot list namespaces")?;
+    Ok(policies.iter().map(|it| json!(it)).chain(namespaces.iter().map(|it| json!(it))).collect())
 }
 
 /// A network matrix in progress.
 struct Trial<'a> {
     ctx: &'a ScenarioContext,
-    probe_plan: MatrixProbePlan<'a>,
+    probe_plan: &'a MatrixProbePlan<'a>,
+    policies: &'a Policies,
+    claims: &'a [Claim],
+    /// The cells of which the deployment expects something, and those of which its contract does.
+    judged: Vec<Planned>,
 }
 
 impl Trial<'_> {
     async fn run(&self) -> Result<(), Error> {
-        let ctx = self.ctx;
+        let Self { ctx, probe_plan, policies, claims, .. } = *self;
         let canary = self.canary()?;
         let control: Control = canary.is_answered(ctx.fault_context()).await.into();
-        let controls = self.probe_plan.controls();
+        let controls = probe_plan.controls(&self.judged);
         let before = self.probe("before", &controls, PROBE_TIMEOUT).await;
 
         let labels = parties::canary_labels();
@@ -122,8 +157,7 @@ impl Trial<'_> {
             if let Some(after) = effect.enforced_after() {
                 ctx.measure(Metric::seconds(names::POLICY_ENFORCEMENT_TIME, after.as_secs_f64()));
             }
-            let sweep = self.sweep().await;
-            Ok((sweep, self.policies().await?))
+            Ok(self.sweep().await)
         };
         // The policy selects only the canary, so the system has nothing to recover from.
         let without_recovery = ctx.without_phases(&[Phase::Recovery]);
@@ -139,19 +173,11 @@ impl Trial<'_> {
             }
             return Ok(());
         };
-        let (sweep, policies) = observed.seen;
         let after = self.probe("after", &controls, PROBE_TIMEOUT).await;
 
         ctx.phase(Phase::Judge);
-        let controls = self.probe_plan.control_probes(&before, &after);
-        let cells = self.probe_plan.plan.cells.iter();
-        let cells = cells.map(|cell| self.probed(cell, &sweep, &controls, enforcement, &policies)).collect();
-        let check = ctx.check(REACHABILITY, self.probe_plan.network.promise.as_str());
-        let is_unconfirmed = ctx.is_unconfirmed(&check.promise);
-        let probes = MatrixProbes { check, enforcement, cells };
-        let matrix = probes.matrix();
-        ctx.check_input(CheckInput::Matrix(probes));
-        ctx.network_matrix(if is_unconfirmed { matrix.unconfirmed() } else { matrix });
+        let controls = probe_plan.control_probes(&before, &after);
+        Judgement { ctx, probe_plan, policies, claims, sweep: observed.seen, controls, enforcement }.record();
         Ok(())
     }
 
@@ -161,20 +187,9 @@ impl Trial<'_> {
         let mut sweep = self.probe("sweep", &self.probe_plan.everything(), PROBE_TIMEOUT).await;
         self.ctx.measure(Metric::new(names::PROBES, sweep.seen.len() as f64, Unit::Probes));
         self.ctx.measure(Metric::seconds(names::PROBE_TIME, started.elapsed().as_secs_f64()));
-        let retried = self.probe("retry", &self.probe_plan.retry_candidates(&sweep), RETRY_TIMEOUT).await;
+        let retried = self.probe("retry", &self.probe_plan.retry_candidates(&self.judged, &sweep), RETRY_TIMEOUT).await;
         sweep.seen.extend(retried.seen);
         sweep
-    }
-
-    async fn policies(&self) -> Result<Policies, Error> {
-        let client = &self.ctx.access().client;
-        let policies: Api<NetworkPolicy> = Api::all(client.clone());
-        let namespaces: Api<Namespace> = Api::all(client.clone());
-        let policies = policies.list(&ListParams::default()).await.with_context(|| "cannot list NetworkPolicies")?;
-        let namespaces = namespaces.list(&ListParams::default()).await.with_context(|| "cannot list namespaces")?;
-        let policies = policies.iter().map(|it| serde_json::json!(it));
-        let objects: Vec<_> = policies.chain(namespaces.iter().map(|it| serde_json::json!(it))).collect();
-        Ok(Policies::from_objects(&objects))
     }
 
     fn canary(&self) -> Result<Canary, Error> {
@@ -195,57 +210,5 @@ impl Trial<'_> {
             self.ctx.note(format!("{what}: {error}"));
         }
         sweep
-    }
-
-    fn probed(
-        &self,
-        cell: &Planned,
-        sweep: &Sweep,
-        controls: &BTreeMap<Target, ControlProbes>,
-        enforcement: Enforcement,
-        policies: &Policies,
-    ) -> ProbedCell {
-        let none = ControlProbes { before: None, after: None };
-        let source = &self.probe_plan.plan.sources[cell.source];
-        let destination = &self.probe_plan.plan.destinations[cell.destination];
-        let probes = self.probe_plan.probes(cell);
-        let results = probes.iter().map(|(prober, member, target, _)| Probed {
-            way: format!("{} → {target}", member.pod),
-            seen: sweep.result(*prober, target),
-            control: controls.get(target).copied().unwrap_or(none),
-        });
-        let mut probed = ProbedCell {
-            from: source.name.clone(),
-            to: destination.name.clone(),
-            port: cell.port,
-            protocol: cell.protocol,
-            expected: cell.expected.clone(),
-            not_probed: self.probe_plan.not_probed(cell),
-            must_listen: must_listen(self.ctx.deployment(), self.ctx.deployed_objects(), &destination.what, cell.port),
-            probes: results.collect(),
-            policies: vec![],
-        };
-        if probed.judged(enforcement).differs()
-            && let Some(place) = judge::probe_to_explain(&probed.expected, &probed.probes)
-        {
-            let (_, member, _, reached) = &probes[place];
-            probed.policies = self.explain(cell, member, *reached, policies);
-        }
-        probed
-    }
-
-    /// The effect of the policies on one probe of a cell.
-    fn explain(
-        &self,
-        cell: &Planned,
-        member: &Member,
-        reached: Option<usize>,
-        policies: &Policies,
-    ) -> Vec<PolicyEffect> {
-        let resolved = &self.probe_plan.resolved[cell.destination];
-        let reached =
-            reached.or(resolved.behind.first().copied()).and_then(|place| self.probe_plan.members.all.get(place));
-        let to = reached.map_or_else(|| resolved.end.clone(), Member::end);
-        policies.explain(&member.end(), &to, cell.port, cell.protocol)
     }
 }

@@ -4,7 +4,7 @@
 use super::enter::{Refused, enter_pods, one_of_each};
 use super::parties::{self, Names, StandInPod};
 use super::plan::{Plan, ProbeIdentity};
-use super::prober::{Member, ProbeSource, Role};
+use super::prober::{Member, ProbeSource, Role, is_opaque};
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
@@ -104,7 +104,7 @@ impl Members {
         peers: Vec<StandInPod>,
     ) -> Result<Vec<(StandInPod, String)>, Error> {
         let mut wanted = peers;
-        for workload in ctx.deployment().listed_workloads().filter(|workload| !workload.kind.is_serving()) {
+        for workload in ctx.deployment().workloads().filter(|workload| !workload.kind.is_serving()) {
             let name = &workload.name.value;
             let namespace = &workload.namespace.value;
             let who = ProbeIdentity::Jobs(name.clone());
@@ -269,6 +269,7 @@ pub fn member(snapshot: &Snapshot, place: &ProbeSource) -> Result<Member, String
         address,
         node: pod.spec.as_ref().and_then(|spec| spec.node_name.clone()).unwrap_or_default(),
         subject: Subject::from_pod(pod),
+        is_opaque: is_opaque(pod),
         role: *role,
     })
 }

@@ -298,7 +298,7 @@ mod tests {
         let contract = crate::systems::load("cordum").unwrap().contract;
         let deployment = contract.deployment(None).unwrap();
         let network = contract.network.as_ref().unwrap();
-        let plan = Plan::new(deployment, network, &[]);
+        let plan = Plan::new(deployment, network, &[], &plan::Additions::default());
         let names = Names::for_run("20260101-000000-4f78");
         let parties = for_plan(deployment, &plan, &names);
         let peers = peers(network, &plan, &names);
@@ -315,7 +315,7 @@ mod tests {
         let contract = crate::systems::load("cordum").unwrap().contract;
         let deployment = contract.deployment(None).unwrap();
         let network = contract.network.as_ref().unwrap();
-        let plan = Plan::new(deployment, network, &[]);
+        let plan = Plan::new(deployment, network, &[], &plan::Additions::default());
         let placed = |run: &str| -> BTreeSet<(String, String)> {
             let names = Names::for_run(run);
             let own = for_plan(deployment, &plan, &names).into_iter().map(|party| (party.namespace, party.name));

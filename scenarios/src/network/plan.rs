@@ -1,11 +1,11 @@
 //! The matrix as a plan: every source, every destination with its ports, and what the contract expects of each cell.
-//! It depends on neither a cluster nor the policies under test.
+//! Those expectations depend on neither a cluster nor the policies under test.
 
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::network::{Expected, Flow, Network, Peer, Protocol};
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::manifests::selector::Labels;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Ports on which no workload of a contract should listen; the first that none documents is probed as the undocumented
 /// one.
@@ -32,8 +32,34 @@ pub enum ProbeIdentity {
     Foreign,
     /// A pod in a harness namespace with the labels of a workload.
     LookAlike(String),
-    /// A pod with the namespace and labels of a peer in the contract.
+    /// A pod with the namespace and labels of a peer in the contract or in a policy.
     Peer(String),
+}
+
+impl ProbeIdentity {
+    /// The workload, if these are its pods.
+    pub fn workload(&self) -> Option<&str> {
+        if let Self::Pods(name) | Self::Jobs(name) = self { Some(name) } else { None }
+    }
+
+    /// Whether the contract's rows were written with it in mind.
+    fn is_listed(&self, deployment: Deployment<'_>) -> bool {
+        let mut listed = deployment.listed_workloads();
+        match self {
+            Self::Pods(name) | Self::Jobs(name) => listed.any(|it| it.name.value == *name),
+            Self::Stranger(namespace) => listed.any(|it| it.namespace.value == *namespace),
+            Self::Foreign | Self::LookAlike(_) | Self::Peer(_) => true,
+        }
+    }
+}
+
+/// What is probed besides what a contract has.
+#[derive(Debug, Clone, Default)]
+pub struct Additions {
+    /// TCP ports, by workload.
+    pub ports: BTreeMap<String, BTreeSet<u16>>,
+    /// Workloads that a foreign pod imitates as a source.
+    pub look_alikes: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -71,6 +97,17 @@ pub struct Destination {
     pub ports: Vec<(u16, Protocol)>,
 }
 
+impl Destination {
+    fn with_ports_of(&self, more: &Additions) -> Self {
+        let mut extended = self.clone();
+        if let DestinationKind::Pods(ProbeIdentity::Pods(workload)) = &self.what {
+            let ports = more.ports.get(workload).into_iter().flatten().map(|port| (*port, Protocol::Tcp));
+            extended.ports.extend(ports.filter(|port| !self.ports.contains(port)));
+        }
+        extended
+    }
+}
+
 /// A host outside the cluster, as the plan needs to know it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExternalHost {
@@ -100,10 +137,11 @@ pub struct Plan {
 
 impl Plan {
     /// The matrix of a deployment, on a cluster that has these hosts outside of it.
-    pub fn new(deployment: Deployment<'_>, network: &Network, beyond: &[ExternalHost]) -> Self {
-        let undocumented = undocumented(deployment);
-        let sources = sources(deployment, network);
-        let destinations = destinations(deployment, network, beyond, undocumented);
+    pub fn new(deployment: Deployment<'_>, network: &Network, beyond: &[ExternalHost], more: &Additions) -> Self {
+        let undocumented = undocumented(deployment, more);
+        let sources = sources(deployment, network, more);
+        let documented = destinations(deployment, network, beyond, undocumented);
+        let destinations: Vec<Destination> = documented.iter().map(|to| to.with_ports_of(more)).collect();
         let mut cells = Vec::new();
         for (source, from) in sources.iter().enumerate() {
             for (destination, to) in destinations.iter().enumerate() {
@@ -114,10 +152,15 @@ impl Plan {
                 ) {
                     continue;
                 }
+                let are_listed = from.who.is_listed(deployment)
+                    && !matches!(&to.what, DestinationKind::Pods(who) if !who.is_listed(deployment));
                 for (port, protocol) in to.ports.iter().copied() {
                     let from = from.known_as.as_deref();
                     let to = to.known_as.as_deref();
-                    let expected = network.expect(Flow { from, to, port, protocol });
+                    let expected = match are_listed && documented[destination].ports.contains(&(port, protocol)) {
+                        true => network.expect(Flow { from, to, port, protocol }),
+                        false => Expected::Open("the contract does not list it".to_owned()),
+                    };
                     cells.push(Planned { source, destination, port, protocol, expected });
                 }
             }
@@ -140,29 +183,35 @@ impl Plan {
     }
 }
 
-fn undocumented(deployment: Deployment<'_>) -> u16 {
-    let documented: BTreeSet<u16> =
-        deployment.listed_workloads().flat_map(|workload| workload.ports.iter().map(|port| port.port.value)).collect();
+fn undocumented(deployment: Deployment<'_>, more: &Additions) -> u16 {
+    let mut documented: BTreeSet<u16> =
+        deployment.workloads().flat_map(|workload| workload.ports.iter().map(|port| port.port.value)).collect();
+    documented.extend(more.ports.values().flatten());
     UNDOCUMENTED.into_iter().find(|port| !documented.contains(port)).unwrap_or(UNDOCUMENTED[0])
 }
 
 /// The namespaces of the deployment's workloads.
 fn namespaces<'a>(deployment: Deployment<'a>) -> BTreeSet<&'a str> {
-    deployment.listed_workloads().map(|workload| workload.namespace.value.as_str()).collect()
+    deployment.workloads().map(|workload| workload.namespace.value.as_str()).collect()
 }
 
 /// Workloads whose labels grant access to a restricted destination, and which a foreign pod therefore imitates.
-fn worth_imitating_as_source<'a>(deployment: Deployment<'a>, network: &Network) -> Vec<&'a WorkloadEntry> {
+fn worth_imitating_as_source<'a>(
+    deployment: Deployment<'a>,
+    network: &Network,
+    more: &Additions,
+) -> Vec<&'a WorkloadEntry> {
     let rules = network.ingress.iter().filter(|rule| rule.to.iter().any(|to| network.restricts_ingress(&to.value)));
-    let names: BTreeSet<&str> = rules.flat_map(|rule| &rule.from).map(|name| name.value.as_str()).collect();
-    deployment.listed_workloads().filter(|workload| names.contains(workload.name.value.as_str())).collect()
+    let mut names: BTreeSet<&str> = rules.flat_map(|rule| &rule.from).map(|name| name.value.as_str()).collect();
+    names.extend(more.look_alikes.iter().map(String::as_str));
+    deployment.workloads().filter(|workload| names.contains(workload.name.value.as_str())).collect()
 }
 
 /// Workloads whose labels a restricted source may reach.
 fn worth_imitating_as_destination<'a>(deployment: Deployment<'a>, network: &Network) -> Vec<&'a WorkloadEntry> {
     let rules = network.egress.iter().filter(|rule| rule.from.iter().any(|from| network.restricts_egress(&from.value)));
     let names: BTreeSet<&str> = rules.flat_map(|rule| &rule.to).map(|name| name.value.as_str()).collect();
-    deployment.listed_workloads().filter(|workload| names.contains(workload.name.value.as_str())).collect()
+    deployment.workloads().filter(|workload| names.contains(workload.name.value.as_str())).collect()
 }
 
 fn look_alike_name(workload: &WorkloadEntry) -> String {
@@ -181,8 +230,8 @@ fn namespace_wide_peer(network: &Network, namespace: &str) -> Option<String> {
 
 const FOREIGN_NAME: &str = "a foreign pod";
 
-fn sources(deployment: Deployment<'_>, network: &Network) -> Vec<Source> {
-    let own = deployment.listed_workloads().map(|workload| {
+fn sources(deployment: Deployment<'_>, network: &Network, more: &Additions) -> Vec<Source> {
+    let own = deployment.workloads().map(|workload| {
         let name = workload.name.value.clone();
         let who = if workload.kind.is_serving() {
             ProbeIdentity::Pods(name.clone())
@@ -197,7 +246,7 @@ fn sources(deployment: Deployment<'_>, network: &Network) -> Vec<Source> {
         ..unknown(stranger_name(namespace), ProbeIdentity::Stranger(namespace.to_owned()))
     });
     let foreign = std::iter::once(unknown(FOREIGN_NAME.to_owned(), ProbeIdentity::Foreign));
-    let imitators = worth_imitating_as_source(deployment, network)
+    let imitators = worth_imitating_as_source(deployment, network, more)
         .into_iter()
         .map(|workload| unknown(look_alike_name(workload), ProbeIdentity::LookAlike(workload.name.value.clone())));
     let peers = network.peers.iter().map(|peer| {
@@ -218,13 +267,14 @@ fn destinations(
         workload.ports.iter().map(|port| tcp(port.port.value)).collect::<Vec<(u16, Protocol)>>()
     };
     let mut all = Vec::new();
-    for workload in deployment.listed_workloads().filter(|workload| workload.kind.is_serving()) {
+    for workload in deployment.workloads().filter(|workload| workload.kind.is_serving()) {
         let name = workload.name.value.clone();
         let known_as = Some(name.clone());
         let ports = documented(workload).into_iter().chain([tcp(undocumented)]).collect();
         let what = DestinationKind::Pods(ProbeIdentity::Pods(name.clone()));
         all.push(Destination { name: name.clone(), known_as: known_as.clone(), what, ports });
-        if let Some(service) = workload.service.clone().filter(|_| !workload.ports.is_empty()) {
+        if let Some(service) = workload.service.clone().filter(|_| !workload.ports.is_empty() && !workload.is_unlisted)
+        {
             let what = DestinationKind::Service { workload: name, service: service.clone() };
             all.push(Destination { name: format!("service {service}"), known_as, what, ports: documented(workload) });
         }
@@ -288,7 +338,12 @@ mod tests {
 
     fn plan() -> Plan {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        Plan::new(contract.deployment(None).unwrap(), contract.network.as_ref().unwrap(), &beyond())
+        Plan::new(
+            contract.deployment(None).unwrap(),
+            contract.network.as_ref().unwrap(),
+            &beyond(),
+            &Additions::default(),
+        )
     }
 
     fn expected(plan: &Plan, from: &str, to: &str, port: u16) -> String {
@@ -304,8 +359,24 @@ mod tests {
     fn private_hosts_are_probed_only_where_the_contract_excludes_them() {
         assert_eq!(expected(&plan(), "cordum-api-gateway", "private-10", 80), "no such cell");
         let contract = crate::systems::load("nexus").unwrap().contract;
-        let plan = Plan::new(contract.deployment(None).unwrap(), contract.network.as_ref().unwrap(), &beyond());
+        let plan = Plan::new(
+            contract.deployment(None).unwrap(),
+            contract.network.as_ref().unwrap(),
+            &beyond(),
+            &Additions::default(),
+        );
         assert_eq!(["outside", "private-10"].map(|to| expected(&plan, "nexus-runtime", to, 80)), ["allowed", "denied"]);
+    }
+
+    #[test]
+    fn the_contract_expects_nothing_of_workloads_and_ports_that_it_does_not_list() {
+        let mut contract = crate::systems::load("cordum").unwrap().contract;
+        contract.workloads.iter_mut().for_each(|it| it.is_unlisted = it.name.value == "cordum-nats");
+        let more = Additions { ports: [("cordum-redis".to_owned(), [7000].into())].into(), ..Additions::default() };
+        let plan = Plan::new(contract.deployment(None).unwrap(), contract.network.as_ref().unwrap(), &[], &more);
+        assert_eq!(expected(&plan, "cordum-nats", "cordum-redis", 6379), "left open");
+        assert_eq!(expected(&plan, "a foreign pod", "cordum-redis", 7000), "left open");
+        assert_eq!(expected(&plan, "a foreign pod", "cordum-redis", 6379), "denied");
     }
 
     #[test]
@@ -350,7 +421,12 @@ mod tests {
         network.peers[0].namespace = "cordum".to_owned();
         network.peers[0].labels.clear();
         let peer_name = network.peers[0].name.value.clone();
-        let plan = Plan::new(contract.deployment(None).unwrap(), contract.network.as_ref().unwrap(), &beyond());
+        let plan = Plan::new(
+            contract.deployment(None).unwrap(),
+            contract.network.as_ref().unwrap(),
+            &beyond(),
+            &Additions::default(),
+        );
         let stranger = plan.sources.iter().find(|source| source.name == "an unlabelled pod in cordum").unwrap();
         assert_eq!(stranger.known_as, Some(peer_name));
     }

@@ -3,6 +3,7 @@
 use super::parties::CONTAINER;
 use super::plan::ProbeIdentity;
 use gauntlet_core::connections::policies::{End, Subject};
+use k8s_openapi::api::core::v1::Pod;
 
 /// A pod that takes part in the matrix, and its identity for policies.
 #[derive(Debug, Clone)]
@@ -15,6 +16,8 @@ pub struct Member {
     pub address: String,
     pub node: String,
     pub subject: Subject,
+    /// See [`is_opaque`].
+    pub is_opaque: bool,
     pub role: Role,
 }
 
@@ -23,6 +26,14 @@ impl Member {
     pub fn end(&self) -> End {
         End { pod: Some(self.subject.clone()), address: self.address.parse().ok() }
     }
+}
+
+/// Whether probes say nothing about a pod's policies: it has the network of its node, or the proxy of a service mesh
+/// accepts all of its connections.
+pub fn is_opaque(pod: &Pod) -> bool {
+    let Some(spec) = &pod.spec else { return false };
+    let mut containers = spec.containers.iter().chain(spec.init_containers.iter().flatten());
+    spec.host_network == Some(true) || containers.any(|it| ["istio-proxy", "linkerd-proxy"].contains(&it.name.as_str()))
 }
 
 /// Whether a member is a source, a destination or both.

@@ -7,6 +7,7 @@ use super::sweeps::{ProbeRequests, Sweep};
 use super::targets::{self, Resolved};
 use gauntlet_cluster::images;
 use gauntlet_cluster::probe::Target;
+use gauntlet_core::connections::policies::End;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::network::{Expected, Network};
 use gauntlet_core::manifests::workload::container_ports;
@@ -36,6 +37,13 @@ impl MatrixProbePlan<'_> {
         probes
     }
 
+    /// The destination of a probe as policies see it. `reached` is its index among the members, if it is one.
+    pub fn end(&self, cell: &Planned, reached: Option<usize>) -> End {
+        let resolved = &self.resolved[cell.destination];
+        let member = reached.or(resolved.behind.first().copied()).and_then(|place| self.members.all.get(place));
+        member.map_or_else(|| resolved.end.clone(), Member::end)
+    }
+
     pub fn everything(&self) -> ProbeRequests {
         let mut wanted = ProbeRequests::new();
         for (prober, _, target, _) in self.plan.cells.iter().flat_map(|cell| self.probes(cell)) {
@@ -46,9 +54,9 @@ impl MatrixProbePlan<'_> {
 
     /// The control probes: from sources allowed to reach a target, from every pod to itself, and from a pod without
     /// policies to targets other than restricted pods.
-    pub fn controls(&self) -> ProbeRequests {
+    pub fn controls(&self, judged: &[Planned]) -> ProbeRequests {
         let mut wanted = ProbeRequests::new();
-        for cell in self.plan.cells.iter().filter(|cell| matches!(cell.expected, Expected::Allowed(_))) {
+        for cell in judged.iter().filter(|cell| matches!(cell.expected, Expected::Allowed(_))) {
             for (prober, _, target, _) in self.probes(cell) {
                 wanted.entry(prober).or_default().insert(target);
             }
@@ -81,9 +89,9 @@ impl MatrixProbePlan<'_> {
 
     /// The probes to retry with a longer timeout: allowed ones that timed out or were refused, since policies admit new
     /// pods with a delay, and those whose name did not resolve.
-    pub fn retry_candidates(&self, sweep: &Sweep) -> ProbeRequests {
+    pub fn retry_candidates(&self, judged: &[Planned], sweep: &Sweep) -> ProbeRequests {
         let mut wanted = ProbeRequests::new();
-        for cell in &self.plan.cells {
+        for cell in judged {
             let retry_on = match cell.expected {
                 Expected::Allowed(_) => {
                     [ProbeResult::Refused, ProbeResult::Timeout, ProbeResult::Unresolved].as_slice()

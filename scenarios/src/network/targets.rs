@@ -84,7 +84,9 @@ async fn one(ctx: &ScenarioContext, destination: &Destination, members: &Members
         }
         // Wherever DNS really runs, policies see it as the pods behind its Service.
         DestinationKind::Dns => {
-            Resolved { end: End { pod: Some(Subject::dns()), address: None }, ..only(dns(ctx).await?) }
+            let host = dns(ctx).await?;
+            let address = host.as_ref().and_then(|host| host.parse().ok());
+            Resolved { end: End { pod: Some(Subject::dns()), address }, ..only(host) }
         }
         DestinationKind::ApiServer => {
             only(get(ctx, "default", "kubernetes").await?.map(|service| host(&service, None)))

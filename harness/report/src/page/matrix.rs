@@ -138,7 +138,8 @@ fn verdict(cell: &Cell) -> (&'static str, &'static str) {
     match cell.outcome {
         Some(Outcome::Held) => ("held", "as expected"),
         Some(Outcome::Broken | Outcome::Accepted) => ("broken", "broken"),
-        Some(Outcome::Unknown | Outcome::Warning | Outcome::NotJudged) => ("unknown", "unknown"),
+        Some(Outcome::Warning) => ("warning", "warning"),
+        Some(Outcome::Unknown | Outcome::NotJudged) => ("unknown", "unknown"),
         Some(Outcome::Unconfirmed) => ("unconfirmed", "differs from an unconfirmed table"),
         None => ("open", "left open"),
     }
@@ -147,7 +148,8 @@ fn verdict(cell: &Cell) -> (&'static str, &'static str) {
 fn sign(cell: &Cell) -> Sign {
     let (class, shape) = match (cell.outcome, &cell.expected) {
         (Some(Outcome::Broken | Outcome::Accepted), _) => ("broken", "✕"),
-        (Some(Outcome::Unknown | Outcome::Warning | Outcome::Unconfirmed | Outcome::NotJudged), _) => ("unknown", "?"),
+        (Some(Outcome::Warning), _) => ("unknown", "!"),
+        (Some(Outcome::Unknown | Outcome::Unconfirmed | Outcome::NotJudged), _) => ("unknown", "?"),
         (Some(Outcome::Held), Expected::Allowed(_)) => ("allowed", "●"),
         (Some(Outcome::Held), _) => ("denied", "·"),
         (None, _) => ("open", "○"),

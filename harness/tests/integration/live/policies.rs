@@ -1,0 +1,45 @@
+//! `network.matrix` without a contract.
+
+use crate::support::Place;
+
+const GUARDED: &str = include_str!("../../../../scenarios/tests/deployments/guarded-redis/deploy/redis.yaml");
+
+/// The output of a run that ends with this code, in one line.
+fn output_of(manifests: &str, options: &[&str], code: i32) -> String {
+    live_test::require_root();
+    let place = Place::new();
+    std::fs::write(place.path("all.yaml"), manifests).expect("the manifests can be written");
+    let ended = place.gauntlet(&[&["run", "all.yaml", "--only", "network.matrix"][..], options].concat());
+    let output = format!("{}{}", ended.stdout, ended.stderr);
+    assert_eq!(ended.code, code, "{output}");
+    output.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+fn blocked_needs_fail_and_likely_mistakes_warn() {
+    let output = output_of(include_str!("policies.yaml"), &[], 1);
+    for expected in [
+        "cart 8080/tcp: expected allowed, seen timeout",
+        "dns 53/udp: expected allowed, seen timeout",
+        "shards 16379/tcp: expected allowed, seen timeout",
+        "admin → cart 8080/tcp is blocked",
+        "NetworkPolicy debugging opens it to everybody",
+        "NetworkPolicy shards lets a stranger reach this store",
+    ] {
+        assert!(output.contains(expected), "{expected:?} is not in the output:\n{output}");
+    }
+    for wrong in ["BROKEN: admin", "BROKEN: cart", "cart → dns"] {
+        assert!(!output.contains(wrong), "{wrong:?} is in the output:\n{output}");
+    }
+}
+
+fn a_guarded_store_passes_without_a_warning() {
+    output_of(GUARDED, &["--strict"], 0);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        #[slow]
+        blocked_needs_fail_and_likely_mistakes_warn,
+        a_guarded_store_passes_without_a_warning,
+    ]
+}

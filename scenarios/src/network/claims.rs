@@ -1,0 +1,161 @@
+//! What the deployment itself claims of each cell, by its policies and its needs. Pure.
+
+use super::needs::{Callee, IfDenied, Need};
+use super::plan::{DestinationKind, Planned, ProbeIdentity};
+use super::probes::MatrixProbePlan;
+use super::restrictions::Opening;
+use super::ruling::Ruling;
+use super::stores::Servers;
+use super::warnings::Concern;
+use gauntlet_core::connections::policies::Policies;
+use gauntlet_core::contract::network::{Expected, Protocol};
+use gauntlet_core::matrix::ConnectionEnd;
+use serde_json::Value;
+
+pub struct Claim {
+    pub expected: Expected,
+    /// One for each probe of the cell. The pods of a workload may differ in their labels.
+    pub rulings: Vec<Ruling>,
+    /// What was probably meant. A cell that differs from it gets a warning.
+    pub meant: Vec<(Concern, Expected)>,
+}
+
+pub struct Claims<'a> {
+    pub probe_plan: &'a MatrixProbePlan<'a>,
+    /// The NetworkPolicies and Namespaces of the cluster.
+    pub objects: &'a [Value],
+    pub policies: &'a Policies,
+    pub needs: &'a [Need],
+    pub stores: &'a [Servers],
+}
+
+impl Claims<'_> {
+    pub fn of(&self, cell: &Planned) -> Claim {
+        let rulings = self.rulings(cell);
+        let needs = self.needs.iter().filter(|need| self.is_for(need, cell));
+        let need = needs.max_by_key(|need| need.if_denied).cloned().or_else(|| self.long_answers(cell));
+        let expected = expect(&rulings, need.as_ref());
+        let is_in_doubt = !matches!(expected, Expected::Allowed(_)) && !rulings.iter().any(Ruling::passes);
+        let call = need.filter(|need| is_in_doubt && need.if_denied > IfDenied::Nothing);
+        let call = call.map(|need| (Concern::Call(need.from), Expected::Allowed(need.why)));
+        let meant = call.into_iter().chain(self.restriction(cell, &rulings)).chain(self.store(cell, &rulings));
+        Claim { expected, meant: meant.collect(), rulings }
+    }
+
+    /// Whether some probe tries this need, or there is nothing to try, as between a pod and itself.
+    pub fn is_probed(&self, need: &Need) -> bool {
+        let plan = self.probe_plan;
+        let mut cells = plan.plan.cells.iter().filter(|cell| self.is_for(need, cell));
+        cells.any(|cell| !plan.probes(cell).is_empty() || plan.not_probed(cell).is_some())
+    }
+
+    fn parties(&self, cell: &Planned) -> (&ProbeIdentity, &DestinationKind) {
+        let plan = self.probe_plan.plan;
+        (&plan.sources[cell.source].who, &plan.destinations[cell.destination].what)
+    }
+
+    fn rulings(&self, cell: &Planned) -> Vec<Ruling> {
+        // Kubernetes does not say how policies treat nodes and rewritten addresses.
+        let (_, to) = self.parties(cell);
+        let is_defined = matches!(to, DestinationKind::Pods(_) | DestinationKind::Dns | DestinationKind::Outside(_));
+        let rulings = self.probe_plan.probes(cell).into_iter().map(|(_, member, _, reached)| {
+            let other = reached.and_then(|place| self.probe_plan.members.all.get(place));
+            if !is_defined || member.is_opaque || other.is_some_and(|it| it.is_opaque) {
+                return Ruling::Unclear;
+            }
+            Ruling::new(self.policies, &member.end(), &self.probe_plan.end(cell, reached), cell.port, cell.protocol)
+        });
+        rulings.collect()
+    }
+
+    fn is_for(&self, need: &Need, cell: &Planned) -> bool {
+        let (from, to) = self.parties(cell);
+        let is_callee = match (&need.to, to) {
+            (Callee::Workload(name), DestinationKind::Pods(ProbeIdentity::Pods(pods))) => {
+                name == pods && need.port.map_or(cell.port != self.probe_plan.plan.undocumented, |it| it == cell.port)
+            }
+            (Callee::Dns, DestinationKind::Dns) => cell.protocol == Protocol::Udp,
+            (Callee::ApiServer, DestinationKind::ApiServer) => true,
+            _ => false,
+        };
+        is_callee && from.workload() == Some(need.from.as_str())
+    }
+
+    /// The need for DNS over TCP, of a workload that has it over UDP.
+    fn long_answers(&self, cell: &Planned) -> Option<Need> {
+        let udp = Planned { protocol: Protocol::Udp, ..cell.clone() };
+        let need = self.needs.iter().find(|need| need.to == Callee::Dns && self.is_for(need, &udp))?;
+        let why = "resolvers ask over TCP when an answer is too long for UDP".to_owned();
+        let has_udp = self.rulings(&udp).iter().all(Ruling::passes);
+        has_udp.then(|| Need { why, if_denied: IfDenied::Warning, ..need.clone() })
+    }
+
+    fn restriction(&self, cell: &Planned, rulings: &[Ruling]) -> Option<(Concern, Expected)> {
+        let (workload, end) = match self.parties(cell) {
+            (ProbeIdentity::Foreign, DestinationKind::Pods(to)) => (to.workload()?, ConnectionEnd::Destination),
+            (from, DestinationKind::Pods(ProbeIdentity::Foreign)) => (from.workload()?, ConnectionEnd::Source),
+            _ => return None,
+        };
+        let probes = self.probe_plan.probes(cell);
+        let ((_, member, _, reached), _) = probes.iter().zip(rulings).find(|(_, it)| it.denial().is_none())?;
+        let from = &member.end();
+        let to = &self.probe_plan.end(cell, *reached);
+        let opening = Opening { from, to, end, port: cell.port, unused_port: self.probe_plan.plan.undocumented };
+        Some((Concern::Restriction(workload.to_owned()), Expected::Denied(opening.void_restriction(self.objects)?)))
+    }
+
+    fn store(&self, cell: &Planned, rulings: &[Ruling]) -> Option<(Concern, Expected)> {
+        use ProbeIdentity::{Foreign, LookAlike, Pods, Stranger};
+        let (Stranger(_) | Foreign | LookAlike(_), DestinationKind::Pods(Pods(to))) = self.parties(cell) else {
+            return None;
+        };
+        let servers = self.stores.iter().find(|it| it.workload == *to && it.ports.contains(&cell.port))?;
+        let why = match rulings.iter().find(|it| it.passes()) {
+            Some(Ruling::Allowed(by)) => format!("{by} lets a stranger reach this store"),
+            Some(_) => "the deployment has NetworkPolicies, but none restricts the ingress of this store".to_owned(),
+            None => "a stranger should not reach a store".to_owned(),
+        };
+        Some((Concern::Store(servers.store.clone()), Expected::Denied(why)))
+    }
+}
+
+/// A denial that is expected concerns only the probes that are denied.
+fn expect(rulings: &[Ruling], need: Option<&Need>) -> Expected {
+    let Some(first) = rulings.first() else { return Expected::Open("there is nothing to probe".to_owned()) };
+    let all_pass = rulings.iter().all(Ruling::passes);
+    let all_denied = rulings.iter().all(|it| it.denial().is_some());
+    if let Some(need) = need.filter(|need| all_pass || (all_denied && need.if_denied == IfDenied::Failure)) {
+        return Expected::Allowed(need.why.clone());
+    }
+    match (rulings.iter().find_map(Ruling::denial), first) {
+        (Some(rules), _) => Expected::Denied(rules.to_owned()),
+        _ if !all_pass => Expected::Open("it depends on the network of the cluster".to_owned()),
+        (None, Ruling::Allowed(by)) => Expected::Allowed(by.clone()),
+        (None, _) => Expected::Open("no policy selects either end".to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn policies_are_the_claim_unless_they_certainly_deny_a_certain_need() {
+        let allowed = || Ruling::Allowed(String::new());
+        let denied = || Ruling::Denied(String::new());
+        let need = |if_denied| Need { from: String::new(), to: Callee::Dns, port: None, why: String::new(), if_denied };
+        for (rulings, if_denied, expected) in [
+            (vec![allowed()], None, "allowed"),
+            (vec![denied()], None, "denied"),
+            (vec![Ruling::Unrestricted], None, "left open"),
+            (vec![Ruling::Unrestricted], Some(IfDenied::Nothing), "allowed"),
+            (vec![denied()], Some(IfDenied::Warning), "denied"),
+            (vec![denied()], Some(IfDenied::Failure), "allowed"),
+            (vec![allowed(), denied()], Some(IfDenied::Failure), "denied"),
+            (vec![Ruling::Unclear], Some(IfDenied::Failure), "left open"),
+            (vec![], Some(IfDenied::Failure), "left open"),
+        ] {
+            assert_eq!(expect(&rulings, if_denied.map(need).as_ref()).word(), expected, "{rulings:?} {if_denied:?}");
+        }
+    }
+}

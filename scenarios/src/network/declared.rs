@@ -1,0 +1,106 @@
+//! What a running deployment adds to its matrix: needs, stores, and the ports and sources that show them.
+
+use super::needs::{self, Callee, IfDenied, Need};
+use super::plan::Additions;
+use super::stores::{self, Servers};
+use gauntlet_core::connections::policies::{End, Policies, Subject};
+use gauntlet_core::contract::network::{Network, Peer, Protocol};
+use gauntlet_core::expectation::ADMITS;
+use gauntlet_core::manifests::selector::Labels;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::matrix::Effect;
+use gauntlet_core::yaml::Located;
+use gauntlet_core::{Capability, Error, findings};
+use gauntlet_engine::ScenarioContext;
+
+findings! {
+    PluginPolicies = "plugin-policies"
+        => "the policies of a network plugin are not evaluated; they may allow more, so a blocked call only warns";
+}
+
+pub struct Declared {
+    pub needs: Vec<Need>,
+    pub stores: Vec<Servers>,
+    pub additions: Additions,
+    /// A table without rows, for a deployment whose contract has none. Its peers are those that policies name.
+    pub network: Network,
+}
+
+impl Declared {
+    /// To be called before any probe, which would look like a call of its pod.
+    ///
+    /// # Errors
+    /// The cluster does not answer.
+    pub async fn read(ctx: &ScenarioContext) -> Result<Self, Error> {
+        let mut graph = ctx.connections();
+        graph.add(ctx.recent_calls().await?.edges().to_vec());
+        let mut all = Manifest::rendered(ctx.deployed_objects());
+        all.extend(Manifest::rendered(ctx.left_out()));
+        let manifests = Manifests::new(&all);
+        let stores = stores::find(ctx, &manifests);
+        let mut needs = needs::find(&graph, &stores, &manifests);
+        if all.iter().any(|it| it.kind().ends_with("NetworkPolicy") && it.group() != "networking.k8s.io") {
+            ctx.remark(PluginPolicies);
+            needs.iter_mut().for_each(|need| need.if_denied = need.if_denied.min(IfDenied::Warning));
+        }
+        let additions = additions(&needs, &stores, &manifests);
+        Ok(Self { needs, stores, additions, network: without_rows(peers(ctx, &manifests)) })
+    }
+}
+
+fn additions(needs: &[Need], stores: &[Servers], manifests: &Manifests<'_>) -> Additions {
+    let mut additions = Additions::default();
+    for workload in &manifests.workloads {
+        let called = needs.iter().filter(|need| matches!(&need.to, Callee::Workload(to) if to == workload.name));
+        let known = manifests.ports(workload).into_iter().map(|(_, port)| port);
+        let ports = additions.ports.entry(workload.name.to_owned()).or_default();
+        ports.extend(known.chain(called.filter_map(|need| need.port)));
+        for servers in stores.iter().filter(|it| it.workload == workload.name) {
+            ports.extend(&servers.ports);
+            additions.look_alikes.extend(look_alike(servers, workload, manifests));
+        }
+    }
+    additions
+}
+
+/// A workload whose labels open a store to a pod of any namespace.
+fn look_alike(servers: &Servers, of: &Workload<'_>, manifests: &Manifests<'_>) -> Option<String> {
+    let policies = Policies::from_objects(manifests.all.iter().map(|it| &it.object));
+    let to = End::from_workload(of);
+    let open_ports = |labels: Labels| {
+        let from = End { pod: Some(Subject { labels, ..Subject::default() }), address: None };
+        let effects = servers.ports.iter().flat_map(|port| policies.explain(&from, &to, *port, Protocol::Tcp));
+        effects.filter(|it| it.effect == Effect::Allowed).count()
+    };
+    let unlabelled = open_ports(Labels::new());
+    let opens = |it: &&Workload<'_>| End::from_workload(it).pod.is_some_and(|pod| open_ports(pod.labels) > unlabelled);
+    manifests.workloads.iter().find(opens).map(|it| it.name.to_owned())
+}
+
+/// Only a cluster that is known to enforce policies is Gauntlet's own. Elsewhere other namespaces are left alone.
+fn peers(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Peer> {
+    let is_own_cluster = ctx.cluster().capabilities().contains(&Capability::EnforcePolicies);
+    let mut peers = gauntlet_proposal::network_peers(manifests);
+    peers.retain(|peer| match ctx.deployment().workloads().any(|it| it.namespace.value == peer.namespace) {
+        // These namespaces get an unlabelled pod anyway.
+        true => !peer.labels.is_empty(),
+        false => is_own_cluster && peer.namespace != "kube-system",
+    });
+    peers
+}
+
+fn without_rows(peers: Vec<Peer>) -> Network {
+    Network {
+        restricted_ingress: vec![],
+        restricted_egress: vec![],
+        excludes_private_ranges: true,
+        peers,
+        ingress: vec![],
+        egress: vec![],
+        open: vec![],
+        promise: Located::nowhere(ADMITS.id.to_owned()),
+        unconfirmed: false,
+        overlays: vec![],
+    }
+}

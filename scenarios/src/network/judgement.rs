@@ -1,0 +1,132 @@
+//! Judges the same probes by the deployment's claims and by the contract's rows, so that a row excuses no failure.
+
+use super::claims::Claim;
+use super::plan::Planned;
+use super::probes::{MatrixProbePlan, must_listen};
+use super::sweeps::Sweep;
+use super::warnings::{self, Concern};
+use gauntlet_cluster::probe::Target;
+use gauntlet_core::checks::CheckInput;
+use gauntlet_core::connections::policies::Policies;
+use gauntlet_core::contract::network::Expected;
+use gauntlet_core::expectation::ADMITS;
+use gauntlet_core::matrix::judge::{self, ControlProbes, Enforcement, Probed};
+use gauntlet_core::matrix::probes::{MatrixProbes, ProbedCell};
+use gauntlet_core::matrix::{Cell, Matrix};
+use gauntlet_core::{Check, Outcome, check_kinds};
+use gauntlet_engine::ScenarioContext;
+use std::collections::BTreeMap;
+
+check_kinds! {
+    AS_DECLARED = "as-declared", "{subject} reaches what it needs, and nothing that policies deny";
+    REACHABILITY = "reachability", "{subject} reaches its allowed destinations and no others";
+}
+
+pub struct Judgement<'a> {
+    pub ctx: &'a ScenarioContext,
+    pub probe_plan: &'a MatrixProbePlan<'a>,
+    pub policies: &'a Policies,
+    /// One for each cell of the plan.
+    pub claims: &'a [Claim],
+    pub sweep: Sweep,
+    pub controls: BTreeMap<Target, ControlProbes>,
+    pub enforcement: Enforcement,
+}
+
+impl Judgement<'_> {
+    /// Records the results, and one matrix that shows them all.
+    pub fn record(&self) {
+        let promised = self.by_contract();
+        let mut shown = self.by_claims();
+        let mut suspects: BTreeMap<Concern, Vec<Cell>> = BTreeMap::new();
+        let cells = self.probe_plan.plan.cells.iter().zip(self.claims);
+        for (((cell, claim), promised), shown) in cells.zip(promised.cells).zip(&mut shown.cells) {
+            // A warning guesses at what was meant, and a confirmed row says it.
+            let is_stated = !matches!(promised.outcome, None | Some(Outcome::Unconfirmed));
+            for (concern, meant) in &claim.meant {
+                let mut judged = self.probed(cell, meant, |_| true).judged(self.enforcement);
+                if judged.outcome == Some(Outcome::Broken) && !is_stated {
+                    judged.outcome = Some(Outcome::Warning);
+                    show_graver(shown, judged.clone());
+                }
+                suspects.entry(concern.clone()).or_default().push(judged);
+            }
+            if promised.outcome.is_some() {
+                show_graver(shown, promised);
+            }
+        }
+        for result in warnings::results(&suspects, |kind, promise| self.ctx.check(kind, promise)) {
+            self.ctx.record(result);
+        }
+        self.ctx.network_matrix(shown);
+    }
+
+    fn by_contract(&self) -> Matrix {
+        let ctx = self.ctx;
+        let plan = self.probe_plan.plan;
+        let cells = plan.cells.iter().map(|cell| {
+            let what = &plan.destinations[cell.destination].what;
+            let must_listen = must_listen(ctx.deployment(), ctx.deployed_objects(), what, cell.port);
+            ProbedCell { must_listen, ..self.probed(cell, &cell.expected, |_| true) }
+        });
+        self.check(ctx.check(REACHABILITY, self.probe_plan.network.promise.as_str()), cells.collect())
+    }
+
+    fn by_claims(&self) -> Matrix {
+        let cells = self.probe_plan.plan.cells.iter().zip(self.claims).map(|(cell, claim)| {
+            let is_denial = matches!(claim.expected, Expected::Denied(_));
+            self.probed(cell, &claim.expected, |probe| !is_denial || claim.rulings[probe].denial().is_some())
+        });
+        self.check(self.ctx.check(AS_DECLARED, ADMITS.id), cells.collect())
+    }
+
+    fn check(&self, check: Check, cells: Vec<ProbedCell>) -> Matrix {
+        let is_unconfirmed = self.ctx.is_unconfirmed(&check.promise);
+        let probes = MatrixProbes { check, enforcement: self.enforcement, cells };
+        let matrix = probes.matrix();
+        if matrix.cells.iter().any(|cell| cell.outcome.is_some()) {
+            self.ctx.check_input(CheckInput::Matrix(probes));
+        }
+        if is_unconfirmed { matrix.unconfirmed() } else { matrix }
+    }
+
+    /// A cell with those of its probes whose index `counts`.
+    fn probed(&self, cell: &Planned, expected: &Expected, counts: impl Fn(usize) -> bool) -> ProbedCell {
+        let none = ControlProbes { before: None, after: None };
+        let probes = self.probe_plan.probes(cell).into_iter().enumerate();
+        let probes: Vec<_> = probes.filter(|(index, _)| counts(*index)).map(|(_, probe)| probe).collect();
+        let results = probes.iter().map(|(prober, member, target, _)| Probed {
+            way: format!("{} → {target}", member.pod),
+            seen: self.sweep.result(*prober, target),
+            control: self.controls.get(target).copied().unwrap_or(none),
+        });
+        let mut probed = ProbedCell {
+            from: self.probe_plan.plan.sources[cell.source].name.clone(),
+            to: self.probe_plan.plan.destinations[cell.destination].name.clone(),
+            port: cell.port,
+            protocol: cell.protocol,
+            expected: expected.clone(),
+            not_probed: self.probe_plan.not_probed(cell),
+            must_listen: false,
+            probes: results.collect(),
+            policies: vec![],
+        };
+        if probed.judged(self.enforcement).differs()
+            && let Some(place) = judge::probe_to_explain(expected, &probed.probes)
+        {
+            let (_, member, _, reached) = &probes[place];
+            let to = self.probe_plan.end(cell, *reached);
+            probed.policies = self.policies.explain(&member.end(), &to, cell.port, cell.protocol);
+        }
+        probed
+    }
+}
+
+/// Of two equally grave cells, the later one is shown.
+fn show_graver(shown: &mut Cell, other: Cell) {
+    let order = [Outcome::Held, Outcome::Unconfirmed, Outcome::Warning, Outcome::Unknown, Outcome::Broken];
+    let gravity = |cell: &Cell| order.iter().position(|it| Some(*it) == cell.outcome);
+    if gravity(&other) >= gravity(shown) {
+        *shown = other;
+    }
+}

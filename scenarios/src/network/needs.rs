@@ -1,0 +1,183 @@
+//! The connections that a deployment needs: the calls of its graph, the peer ports of its stores, and DNS. Pure.
+
+use super::stores::Servers;
+use gauntlet_core::connections::policies::{End, Policies};
+use gauntlet_core::connections::{Edge, Graph, Peer};
+use gauntlet_core::contract::network::Protocol;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifests, is_tcp, list};
+use gauntlet_core::matrix::{ConnectionEnd, Effect};
+use std::fmt;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Callee {
+    Workload(String),
+    Dns,
+    ApiServer,
+    /// What no probe reaches, such as a host outside of the cluster or a UDP port.
+    Other(String),
+}
+
+/// What it means if policies deny the probes of a need.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum IfDenied {
+    /// The graph has no obstacle, so the call differs from the probe, as in its protocol or the labels of its pod.
+    Nothing,
+    /// The program may do without it.
+    Warning,
+    Failure,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Need {
+    /// A workload.
+    pub from: String,
+    pub to: Callee,
+    /// `None` if the address has none.
+    pub port: Option<u16>,
+    pub why: String,
+    pub if_denied: IfDenied,
+}
+
+impl fmt::Display for Need {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let to = match &self.to {
+            Callee::Workload(name) | Callee::Other(name) => name.as_str(),
+            Callee::Dns => "DNS",
+            Callee::ApiServer => "the API server",
+        };
+        write!(f, "{} → {to}{}", self.from, self.port.map(|port| format!(" {port}")).unwrap_or_default())
+    }
+}
+
+pub fn find(graph: &Graph, stores: &[Servers], manifests: &Manifests<'_>) -> Vec<Need> {
+    let policies = Policies::from_objects(manifests.all.iter().map(|it| &it.object));
+    let mut needs: Vec<Need> = stores.iter().flat_map(of_peers).collect();
+    for caller in &manifests.workloads {
+        let peer = Peer::from_manifest(caller.manifest);
+        let edges: Vec<&Edge> = graph.edges().iter().filter(|edge| edge.from == peer).collect();
+        needs.extend(edges.iter().filter(|edge| edge.to != Peer::dns()).map(|edge| of_call(edge, manifests)));
+        needs.extend(of_names(caller, &edges, manifests, &policies));
+    }
+    needs
+}
+
+fn of_peers(servers: &Servers) -> Vec<Need> {
+    let need = |from: &String, port: &u16| Need {
+        from: from.clone(),
+        to: Callee::Workload(servers.workload.clone()),
+        port: Some(*port),
+        why: format!("a peer port of the store {}", servers.store),
+        if_denied: IfDenied::Failure,
+    };
+    servers.peers.iter().flat_map(|from| servers.peer_ports.iter().map(move |port| need(from, port))).collect()
+}
+
+fn callee<'m, 'a>(edge: &Edge, manifests: &'m Manifests<'a>) -> Option<&'m Workload<'a>> {
+    manifests.workloads.iter().find(|it| Peer::from_manifest(it.manifest) == edge.to)
+}
+
+fn is_only_udp(workload: &Workload<'_>, port: u16) -> bool {
+    let ports = workload.all_containers().flat_map(|container| list(container, "ports"));
+    let mut same = ports.filter(|it| it["containerPort"] == port).peekable();
+    same.peek().is_some() && !same.any(is_tcp)
+}
+
+fn of_call(edge: &Edge, manifests: &Manifests<'_>) -> Need {
+    let to = match callee(edge, manifests) {
+        Some(it) if !edge.port.is_some_and(|port| is_only_udp(it, port)) => Callee::Workload(it.name.to_owned()),
+        _ if edge.to == Peer::api_server() => Callee::ApiServer,
+        _ => Callee::Other(edge.to.name.clone()),
+    };
+    let why = match (&edge.setting, edge.is_observed) {
+        (_, true) => "its pods have tried this call".to_owned(),
+        (Some(setting), false) => format!("the address is in its {setting}"),
+        (None, false) => "its ServiceAccount has roles".to_owned(),
+    };
+    // A call to an unknown port may have been meant for an earlier pod with that address.
+    let serves = |it| manifests.ports(it).iter().any(|(_, port)| Some(*port) == edge.port);
+    let is_certain = edge.is_observed && (edge.setting.is_some() || callee(edge, manifests).is_some_and(serves));
+    let if_denied = match (edge.obstacles.is_empty(), is_certain) {
+        (true, _) => IfDenied::Nothing,
+        (false, false) => IfDenied::Warning,
+        (false, true) => IfDenied::Failure,
+    };
+    Need { from: edge.from.name.clone(), to, port: edge.port, why, if_denied }
+}
+
+/// A blocked lookup alone is no failure: many servers look up names that they can do without. It is one if an egress
+/// rule allows a call to a name of the settings, and the workload has not made that call without DNS.
+fn of_names(caller: &Workload<'_>, edges: &[&Edge], manifests: &Manifests<'_>, policies: &Policies) -> Option<Need> {
+    if edges.is_empty() || ["None", "Default"].iter().any(|own| caller.spec()["dnsPolicy"] == *own) {
+        return None;
+    }
+    let from = End::from_workload(caller);
+    let has_rule = |edge: &Edge| {
+        let Some((to, port)) = callee(edge, manifests).zip(edge.port) else { return false };
+        let effects = policies.explain(&from, &End::from_workload(to), port, Protocol::Tcp);
+        effects.iter().any(|it| it.end == ConnectionEnd::Source && it.effect == Effect::Allowed)
+    };
+    let mut meant = edges.iter().filter(|edge| !edge.is_observed && edge.obstacles.is_empty() && has_rule(edge));
+    let setting = meant.find_map(|edge| edge.setting.as_ref());
+    let is_blocked = edges.iter().any(|edge| edge.to == Peer::dns() && !edge.obstacles.is_empty());
+    let if_denied = match (is_blocked, setting) {
+        (false, _) => IfDenied::Nothing,
+        (true, None) => IfDenied::Warning,
+        (true, Some(_)) => IfDenied::Failure,
+    };
+    let why = match setting {
+        Some(setting) => format!("it must resolve the name in its {setting}"),
+        None => "it may have to resolve names".to_owned(),
+    };
+    Some(Need { from: caller.name.to_owned(), to: Callee::Dns, port: None, why, if_denied })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::IfDenied::{Failure, Nothing, Warning};
+    use super::*;
+    use gauntlet_core::connections::declared;
+    use gauntlet_core::manifests::Manifest;
+    use gauntlet_core::yaml;
+
+    const SHOP: &str = "
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec: {template: {metadata: {labels: {app: web}}, spec: {containers: [{name: c, args: ['ADDRESS']}]}}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: cart}
+spec: {template: {metadata: {labels: {app: cart}}, spec: {containers: [{name: c}]}}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: cart}, spec: {selector: {app: cart}, ports: [{port: 80}]}}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: web}
+spec: {podSelector: {matchLabels: {app: web}}, policyTypes: [Egress], egress: [RULES]}
+";
+
+    #[test]
+    fn only_a_call_that_was_tried_and_a_lookup_that_is_needed_can_fail() {
+        let dns = "{ports: [{port: 53, protocol: UDP}]}";
+        let cart = "{ports: [{port: 80}]}";
+        for (address, rules, is_observed, call_and_dns) in [
+            ("none", "", false, &[][..]),
+            ("cart:80", "", false, &[Warning, Warning]),
+            ("cart:80", dns, false, &[Warning, Nothing]),
+            ("cart:80", dns, true, &[Failure, Nothing]),
+            ("cart:80", cart, false, &[Nothing, Failure]),
+            ("cart:80", cart, true, &[Nothing, Warning]),
+        ] {
+            let text = SHOP.replace("ADDRESS", address).replace("RULES", rules);
+            let all = Manifest::rendered(&yaml::parse_all("shop.yaml", &text).unwrap());
+            let manifests = Manifests::new(&all);
+            let mut graph = Graph::default();
+            graph.add(declared::graph(&manifests).edges().iter().map(|edge| Edge { is_observed, ..edge.clone() }));
+            let found: Vec<IfDenied> = find(&graph, &[], &manifests).iter().map(|need| need.if_denied).collect();
+            assert_eq!(found, call_and_dns, "{address} {rules} {is_observed}");
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! Restrictions that a policy spells out and that have no effect. Each is found by evaluating a variant of the policy
+//! alone. Pure.
+
+use gauntlet_core::connections::policies::{End, Policies};
+use gauntlet_core::contract::network::Protocol;
+use gauntlet_core::manifests::list;
+use gauntlet_core::matrix::{ConnectionEnd, Effect};
+use serde_json::{Value, json};
+
+/// A connection that the policies allow, between a workload and a pod that no selector is meant for.
+#[derive(Clone, Copy)]
+pub struct Opening<'a> {
+    pub from: &'a End,
+    pub to: &'a End,
+    /// The end at which the workload is.
+    pub end: ConnectionEnd,
+    pub port: u16,
+    /// A port that only rules for all ports allow.
+    pub unused_port: u16,
+}
+
+impl Opening<'_> {
+    /// Why one of the policies among these objects was meant to deny it.
+    pub fn void_restriction(self, objects: &[Value]) -> Option<String> {
+        let policies = || objects.iter().filter(|it| it["kind"] == "NetworkPolicy");
+        let denies = |policy: &Value| self.effect(policy, objects) == Some(Effect::Denied);
+        let is_ingress = self.end == ConnectionEnd::Destination;
+        let (rules, kind) = if is_ingress { ("ingress", "Ingress") } else { ("egress", "Egress") };
+        let lacks_type = |policy: &&Value| {
+            let mut typed = (*policy).clone();
+            typed["spec"]["policyTypes"] = json!([kind]);
+            list(&policy["spec"], rules).next().is_some() && !denies(policy) && denies(&typed)
+        };
+        if let Some(policy) = policies().find(lacks_type).map(name) {
+            return Some(format!("NetworkPolicy {policy} has {rules} rules, but {kind} is not among its policyTypes"));
+        }
+        // Exempting a workload from the egress rules of its namespace is usual.
+        let open = policies().find(|it| is_ingress && self.effect(it, objects) == Some(Effect::Allowed))?;
+        let opener = name(open);
+        if denies(&with_peers(open, join_selectors)) {
+            return Some(format!(
+                "NetworkPolicy {opener} has `namespaceSelector: {{}}` and a podSelector as two peers, \
+                 and the first admits everybody"
+            ));
+        }
+        let closed = name(policies().find(|it| denies(it) && self.is_meant_by(it, objects))?);
+        Some(format!("NetworkPolicy {closed} restricts it, but NetworkPolicy {opener} opens it to everybody"))
+    }
+
+    /// Opening single ports is how a default denial is meant to be used. It defeats only a rule that names the sources
+    /// of that port, or of that workload.
+    fn is_meant_by(self, policy: &Value, objects: &[Value]) -> bool {
+        let for_everybody = with_peers(policy, Vec::clear);
+        let has_rule = |port| Self { port, ..self }.effect(&for_everybody, objects) == Some(Effect::Allowed);
+        let names_pods = policy["spec"]["podSelector"].as_object().is_some_and(|it| !it.is_empty());
+        self.port == self.unused_port || (has_rule(self.port) && (names_pods || !has_rule(self.unused_port)))
+    }
+
+    fn effect(self, policy: &Value, objects: &[Value]) -> Option<Effect> {
+        let namespaces = objects.iter().filter(|it| it["kind"] == "Namespace");
+        let alone = Policies::from_objects(namespaces.chain([policy]));
+        let effects = alone.explain(self.from, self.to, self.port, Protocol::Tcp);
+        effects.into_iter().find(|it| it.end == self.end).map(|it| it.effect)
+    }
+}
+
+fn name(policy: &Value) -> &str {
+    policy["metadata"]["name"].as_str().unwrap_or_default()
+}
+
+/// The policy with other peers in its ingress rules.
+fn with_peers(policy: &Value, change: fn(&mut Vec<Value>)) -> Value {
+    let mut changed = policy.clone();
+    let rules = changed["spec"]["ingress"].as_array_mut().into_iter().flatten();
+    rules.filter_map(|rule| rule["from"].as_array_mut()).for_each(change);
+    changed
+}
+
+/// Drops the peer for all namespaces where it was meant to be a part of the one beside it.
+fn join_selectors(peers: &mut Vec<Value>) {
+    let names_pods = |peer: &Value| peer["podSelector"].as_object().is_some_and(|it| !it.is_empty());
+    if peers.iter().any(|peer| names_pods(peer) && peer["namespaceSelector"].is_null()) {
+        peers.retain(|peer| *peer != json!({"namespaceSelector": {}}));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::connections::policies::Subject;
+
+    fn void_restriction(specs: &[&str], port: u16) -> Option<String> {
+        let policy = |(number, spec): (usize, &&str)| {
+            let spec = format!("{{{spec}}}").replace("WEB", "podSelector: {matchLabels: {app: web}}");
+            json!({
+                "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy",
+                "metadata": {"name": number.to_string()},
+                "spec": gauntlet_core::yaml::parse::<Value>("spec", &spec).unwrap(),
+            })
+        };
+        let objects: Vec<Value> = specs.iter().enumerate().map(policy).collect();
+        let end = |metadata: Value| End { pod: Some(Subject::from_pod(&json!({"metadata": metadata}))), address: None };
+        let from = &end(json!({"namespace": "other"}));
+        let to = &end(json!({"labels": {"app": "web"}}));
+        Opening { from, to, end: ConnectionEnd::Destination, port, unused_port: 4444 }.void_restriction(&objects)
+    }
+
+    const PUBLIC: &str = "WEB, ingress: [{ports: [{port: 80}]}]";
+
+    #[test]
+    fn a_public_port_beside_other_restrictions_is_no_mistake() {
+        for other in [
+            "podSelector: {}",
+            "podSelector: {}, ingress: [{from: [{podSelector: {}}]}]",
+            "WEB, ingress: [{from: [{WEB}], ports: [{port: 9090}]}]",
+        ] {
+            assert_eq!(void_restriction(&[other, PUBLIC], 80), None, "{other}");
+        }
+    }
+
+    #[test]
+    fn a_restriction_without_effect_is_explained() {
+        let opened = "NetworkPolicy 0 restricts it, but NetworkPolicy 1 opens it";
+        for (specs, port, says) in [
+            (&["WEB, ingress: [{from: [{WEB}]}]", PUBLIC][..], 80, opened),
+            (&["podSelector: {}, ingress: [{from: [{WEB}], ports: [{port: 80}]}]", PUBLIC], 80, opened),
+            (&["podSelector: {}", "WEB, ingress: [{}]"], 4444, opened),
+            (&["WEB, ingress: [{from: [{namespaceSelector: {}}, {WEB}]}]"], 80, "as two peers"),
+            (&["WEB, policyTypes: [Egress], ingress: [{from: [{WEB}]}]"], 80, "Ingress is not among"),
+        ] {
+            let found = void_restriction(specs, port);
+            assert!(found.as_ref().is_some_and(|it| it.contains(says)), "{specs:?}: {found:?}");
+        }
+    }
+}

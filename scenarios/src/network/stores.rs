@@ -1,0 +1,71 @@
+//! The servers of the deployment's stores as the network sees them: their ports, and which of them call each other.
+
+use crate::driver;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::manifests::container::Container;
+use gauntlet_core::manifests::workload::container_ports;
+use gauntlet_core::manifests::{self, Manifests};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::confirmed::Unusable;
+use std::collections::BTreeSet;
+
+/// The pods of one workload of a store.
+#[derive(Debug, Clone, Default)]
+pub struct Servers {
+    pub store: String,
+    pub workload: String,
+    /// The ports of clients and of peers, without those of sidecars.
+    pub ports: BTreeSet<u16>,
+    pub peer_ports: BTreeSet<u16>,
+    /// The workloads that must reach the peer ports.
+    pub peers: BTreeSet<String>,
+}
+
+/// The servers of all stores, also of those that clients cannot use or that have no driver.
+pub fn find(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Servers> {
+    let deployment = ctx.deployment();
+    let mut all = Vec::new();
+    for store in deployment.stores() {
+        let roles_change = !store.managers().is_empty() || deployment.consensus(&store.name).is_some();
+        all.extend(of_store(store, roles_change, manifests));
+    }
+    for (store, _) in ctx.unusable_stores().iter().filter(|(_, why)| matches!(why, Unusable::Untestable(_))) {
+        // They may be unrelated servers, which do not call each other's client port.
+        for mut servers in of_store(store, false, manifests) {
+            servers.peer_ports.remove(&store.port.value);
+            all.push(servers);
+        }
+    }
+    for workload in &manifests.workloads {
+        let was_asked = ctx.unusable_stores().iter().any(|(store, _)| store.runs_in(workload.name));
+        let is_known = was_asked || all.iter().any(|it| it.workload == workload.name);
+        if let Some(found) = manifests::stores::recognise(manifests, workload).filter(|_| !is_known) {
+            let ports = container_ports(found.container).filter(|(name, _)| !name.contains("metrics"));
+            let ports = ports.map(|(_, port)| port).collect();
+            let name = workload.name.to_owned();
+            all.push(Servers { store: name.clone(), workload: name, ports, ..Servers::default() });
+        }
+    }
+    all
+}
+
+fn of_store(store: &Store, roles_change: bool, manifests: &Manifests<'_>) -> Vec<Servers> {
+    let managers: BTreeSet<String> = store.managers().iter().map(|it| it.workload.clone()).collect();
+    let members: BTreeSet<String> = store.workloads().map(str::to_owned).chain(managers.clone()).collect();
+    let mut all = Vec::new();
+    for workload in manifests.workloads.iter().filter(|it| members.contains(it.name)) {
+        let containers = Container::all(manifests, workload);
+        let peer_ports: BTreeSet<u16> = containers.flat_map(|it| driver::for_store(store).peer_ports(&it)).collect();
+        let has_data = store.runs_in(workload.name);
+        let peers = match has_data {
+            false => managers.clone(),
+            true if roles_change || store.workload.value == workload.name => members.clone(),
+            // Nobody calls a replica that stays one.
+            true => BTreeSet::new(),
+        };
+        let ports = peer_ports.iter().copied().chain(has_data.then_some(store.port.value)).collect();
+        let workload = workload.name.to_owned();
+        all.push(Servers { store: store.name.value.clone(), workload, ports, peer_ports, peers });
+    }
+    all
+}
