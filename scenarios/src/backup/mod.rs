@@ -13,7 +13,10 @@
 //! - [`scenario`]: the scenario that each kind of store has
 //! - [`faulty`]: the scenario `backup.faulty`
 //! - `unlisted`: the scenario `backup.jobs`, for CronJobs that are not under `backups`
+//! - `archive`: compressed files and archives
 
+mod archive;
+mod bucket;
 pub mod cycle;
 mod damaged;
 pub mod dataset;

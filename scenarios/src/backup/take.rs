@@ -25,7 +25,7 @@ use std::time::Duration;
 
 check_kinds! {
     pub BACKUP_JOB = "backup-job", "the backup job succeeds{during}", "the backup of {subject} failed: {finding}";
-    BACKUP_NOT_SUSPENDED = "backup-not-suspended", "the backup schedule is not suspended",
+    pub BACKUP_NOT_SUSPENDED = "backup-not-suspended", "the backup schedule is not suspended",
         "for the backup of {subject}, it is not true that {title}: {finding}";
     BACKUP_SCHEDULE = "backup-schedule", "the backup schedule is the promised one",
         "for the backup of {subject}, it is not true that {title}: {finding}";
@@ -53,8 +53,6 @@ pub struct Entry {
     pub path: String,
     pub folder: bool,
     pub size: u64,
-    /// In seconds since 1970.
-    pub changed: i64,
 }
 
 /// A backup, and its store and CronJob in the contract.
@@ -173,14 +171,7 @@ pub async fn remark_on_delays(ctx: &ScenarioContext, namespace: &str, name: &str
 /// # Errors
 /// It cannot be listed.
 pub async fn list(ctx: &ScenarioContext, target: Target<'_>) -> Result<Vec<Entry>, Error> {
-    entries(ctx, &target.claim(ctx).await?).await
-}
-
-/// As [`list`], for any claim.
-///
-/// # Errors
-/// It cannot be listed.
-pub async fn entries(ctx: &ScenarioContext, claim: &Claim) -> Result<Vec<Entry>, Error> {
+    let claim = target.claim(ctx).await?;
     let listed = claim.run_dataset_command(ctx.access(), &["files", MOUNT]).await?;
     serde_json::from_str(&listed).with_context(|| "the claim's list cannot be read")
 }
@@ -232,7 +223,7 @@ mod tests {
     use super::*;
 
     fn entry(path: &str, size: u64) -> Entry {
-        Entry { path: path.into(), folder: false, size, changed: 0 }
+        Entry { path: path.into(), folder: false, size }
     }
 
     fn ended() -> Ended {

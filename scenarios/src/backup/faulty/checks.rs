@@ -128,7 +128,7 @@ mod tests {
     }
 
     fn entry(path: &str, size: u64) -> Entry {
-        Entry { path: path.into(), folder: false, size, changed: 0 }
+        Entry { path: path.into(), folder: false, size }
     }
 
     #[test]

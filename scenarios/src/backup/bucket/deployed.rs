@@ -1,0 +1,65 @@
+//! An S3 server that the deployment brings itself, such as MinIO. It is only read.
+
+use super::settings::{Settings, containers};
+use gauntlet_cluster::ready;
+use gauntlet_cluster::s3::{Login, Server};
+use gauntlet_core::manifests::{Manifest, list, target_port};
+use gauntlet_core::{Capability, Error};
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use serde_json::{Value, json};
+
+/// The ends of the names of variables with an access key and with its secret.
+const PAIRS: [(&str, &str); 3] =
+    [("ROOT_USER", "ROOT_PASSWORD"), ("ACCESS_KEY_ID", "SECRET_ACCESS_KEY"), ("ACCESS_KEY", "SECRET_KEY")];
+
+/// The server behind a port of a Service, with the first login of its own or of the job that lists its objects.
+pub async fn find(
+    ctx: &ScenarioContext,
+    service: &Manifest,
+    port: Option<u16>,
+    job: &Settings,
+) -> Result<Server, Error> {
+    let lacks = |what: &str| Error::harness(format!("the Service {} has no {what}", service.name()));
+    let snapshot = ctx.view().snapshot();
+    let pod = snapshot.pods.iter().find(|pod| serves(pod, service)).ok_or_else(|| lacks("ready pod"))?;
+    let spec = json!(pod.spec);
+    if !ctx.cluster().capabilities().contains(&Capability::DivertHosts) && !is_minio(&spec) {
+        return Err(lacks("MinIO, and another server may pass requests on to a real bucket"));
+    }
+    let port = list(&service.object["spec"], "ports").find(|it| port.is_none_or(|port| it["port"] == port));
+    let port = port.and_then(|it| u16::try_from(ready::port_of(pod, target_port(it))?).ok());
+    let port = port.ok_or_else(|| lacks("port that the job calls"))?;
+    let own = Settings::read(ctx, service.namespace(), &spec).await?;
+    let mut refusal = lacks("access key in the variables of its pods or of the job");
+    for login in [logins(&own), logins(job)].concat() {
+        let server = Server { namespace: service.namespace().to_owned(), pod: pod.name_any(), port, login };
+        match server.objects(ctx.access()).await {
+            Ok(_) => return Ok(server),
+            Err(error) => refusal = error,
+        }
+    }
+    Err(refusal)
+}
+
+fn serves(pod: &Pod, service: &Manifest) -> bool {
+    let labels = json!(pod.labels());
+    let selector = service.object["spec"]["selector"].as_object().filter(|it| !it.is_empty());
+    let is_selected = selector.is_some_and(|it| it.iter().all(|(key, value)| labels[key] == *value));
+    is_selected && pod.namespace().as_deref() == Some(service.namespace()) && ready::is_ready(pod)
+}
+
+fn is_minio(spec: &Value) -> bool {
+    let has = |field: &str, word: &str| containers(spec).iter().any(|it| it[field].to_string().contains(word));
+    has("image", "minio") && !has("command", "gateway") && !has("args", "gateway")
+}
+
+fn logins(Settings { variables, .. }: &Settings) -> Vec<Login> {
+    let region = variables.iter().find(|(name, _)| name.contains("_REGION")).map_or("us-east-1", |(_, it)| it.as_str());
+    let login = |(name, key): (&String, &String)| {
+        let secret = |(own, other): &(&str, &str)| variables.get(&format!("{}{other}", name.strip_suffix(*own)?));
+        Some(Login { key: key.clone(), secret: PAIRS.iter().find_map(secret)?.clone(), region: region.to_owned() })
+    };
+    variables.iter().filter_map(login).collect()
+}

@@ -1,0 +1,154 @@
+//! The S3 endpoints that a job's settings name, and where they are. Pure.
+
+use gauntlet_cluster::s3;
+use gauntlet_core::address::service_names;
+use gauntlet_core::dns;
+use gauntlet_core::manifests::{Manifest, Manifests};
+use std::collections::BTreeSet;
+
+/// The domains that clients use if they are given no endpoint.
+pub const OF_AWS: [&str; 4] =
+    ["s3*.amazonaws.com", "s3*.*.amazonaws.com", "s3*.dualstack.*.amazonaws.com", "s3*.*.amazonaws.com.cn"];
+
+/// Words in the names of settings for other servers.
+const OTHERS: [&str; 10] =
+    ["db", "database", "postgres", "mysql", "redis", "nats", "etcd", "endpoints", "otel", "proxy"];
+
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Endpoint {
+    /// With `*` for what only the running job knows.
+    pub host: String,
+    /// `None` if the client chooses between 80 and 443.
+    pub port: Option<u16>,
+}
+
+pub enum Place<'a> {
+    /// A Service of the deployment.
+    Service(&'a Manifest),
+    /// Not part of the deployment.
+    Outside(Endpoint),
+    /// The pod itself, or a Service that the deployment should have. Nothing may answer in its place.
+    Nowhere,
+}
+
+impl Endpoint {
+    /// Reads a URL, `HOST:PORT` or a host.
+    pub fn parse(word: &str) -> Option<Self> {
+        let (scheme, rest) = word.split_once("://").unwrap_or(("", word));
+        // A secret key may have slashes.
+        let authority = rest.rsplit('@').next()?.split(['/', '?']).next()?;
+        let (host, port) = authority.split_once(':').unwrap_or((authority, ""));
+        let host = host.trim_start_matches("%(bucket)s.").trim_end_matches('.').to_lowercase();
+        let implied = [("http", 80), ("https", 443)].into_iter().find(|(name, _)| *name == scheme).map(|it| it.1);
+        let is_known = host.rsplit('.').take(2).all(|label| !label.contains('*'));
+        let port = port.parse().ok().or(implied);
+        (is_known && dns::is_subdomain(&host.replace('*', "x"))).then_some(Self { host, port })
+    }
+
+    /// For a pod in `namespace`.
+    pub fn place<'a>(&self, manifests: &Manifests<'a>, namespace: &str) -> Place<'a> {
+        let names = service_names(&self.host, namespace);
+        let is_named =
+            |it: &&Manifest| names.iter().any(|of| (of.service, of.namespace) == (it.name(), it.namespace()));
+        if let Some(service) = manifests.by_kind("Service").find(is_named) {
+            return match service.object["spec"]["externalName"].as_str() {
+                Some(host) => Place::Outside(Self { host: host.trim_end_matches('.').to_owned(), port: self.port }),
+                None => Place::Service(service),
+            };
+        }
+        let is_own = |name: &str| name == namespace || manifests.namespaces().contains(name);
+        if self.host.starts_with("127.") || names.last().is_some_and(|it| is_own(it.namespace)) {
+            return Place::Nowhere;
+        }
+        Place::Outside(self.clone())
+    }
+}
+
+pub fn words(statement: &str) -> Vec<&str> {
+    statement.split(|it: char| it.is_whitespace() || "=,\"'`".contains(it)).filter(|it| !it.is_empty()).collect()
+}
+
+pub fn named(statements: &[String]) -> BTreeSet<Endpoint> {
+    statements.iter().flat_map(|it| in_statement(it)).collect()
+}
+
+fn in_statement(statement: &str) -> Vec<Endpoint> {
+    let words = words(statement);
+    let is_signed = statement.contains("sigv4") || statement.contains("AWS");
+    // They also fetch clients, and report to monitors.
+    let is_for_s3 =
+        if words.contains(&"curl") || words.contains(&"wget") { is_signed } else { s3::is_mentioned(statement) };
+    let endpoint = |(before, word): (&str, &str)| {
+        // As restic names a repository.
+        let repository = word.strip_prefix("s3:").filter(|it| it.contains("://") || has_domain(it));
+        let is_url = word.starts_with("http://") || word.starts_with("https://");
+        let is_named = is_key(before) || (before == "--host" && is_for_s3);
+        let is_endpoint = if is_url { is_named || is_for_s3 } else { is_named && !word.contains("://") };
+        Endpoint::parse(repository.or(is_endpoint.then_some(word))?)
+    };
+    std::iter::once("").chain(words.iter().copied()).zip(words.iter().copied()).filter_map(endpoint).collect()
+}
+
+fn has_domain(path: &str) -> bool {
+    path.split('/').next().is_some_and(|host| host.contains('.'))
+}
+
+/// Whether an option or a variable of this name has an endpoint as its value.
+fn is_key(name: &str) -> bool {
+    let name = name.trim_end_matches(':').to_lowercase();
+    let has = |wanted: &[&str]| name.split(['_', '-', '.']).any(|word| wanted.contains(&word));
+    let is_host = has(&["host", "hostname", "server", "url"]) && (s3::is_mentioned(&name) || has(&["bucket"]));
+    let is_other = has(&OTHERS) && !s3::is_mentioned(&name);
+    (has(&["endpoint"]) || name == "host_base" || is_host) && !is_other && !name.contains('/')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn endpoints_are_found_as_each_client_is_told_them() {
+        for (statement, expected) in [
+            ("aws --endpoint-url=https://*.r2.example s3 cp a.gz s3://b", Some(("*.r2.example", Some(443)))),
+            ("MC_HOST_x=http://key:se/cret@minio:9000", Some(("minio", Some(9000)))),
+            ("mc alias set x http://192.168.1.5 key se.cret", Some(("192.168.1.5", Some(80)))),
+            ("endpoint = objects.example", Some(("objects.example", None))),
+            ("host_bucket = %(bucket)s.objects.example", Some(("objects.example", None))),
+            ("RESTIC_REPOSITORY=s3:objects.example/dumps", Some(("objects.example", None))),
+            ("curl --aws-sigv4 aws:amz -T a https://objects.example/b/a", Some(("objects.example", Some(443)))),
+            ("curl -O https://downloads.example/mc", None),
+            ("S3_URL=s3://my.dumps/a", None),
+            ("DB_ENDPOINT=db.example", None),
+            ("aws s3 ls --endpoint-url https://*", None),
+        ] {
+            let expected = expected.map(|(host, port)| Endpoint { host: host.to_owned(), port });
+            assert_eq!(in_statement(statement), Vec::from_iter(expected), "{statement}");
+        }
+    }
+
+    #[test]
+    fn nothing_answers_for_a_misspelt_service() {
+        let service = |name, spec| {
+            let metadata = json!({"name": name, "namespace": "shop"});
+            json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec})
+        };
+        let all =
+            Manifest::rendered(&[service("minio", json!({})), service("far", json!({"externalName": "a.example"}))]);
+        for (host, expected) in [
+            ("minio.shop.svc", "minio"),
+            ("far", "a.example"),
+            ("b.example", "b.example"),
+            ("minio.storage.svc", "minio.storage.svc"),
+            ("mino", ""),
+            ("mino.shop", ""),
+        ] {
+            let found = match Endpoint::parse(host).unwrap().place(&Manifests::new(&all), "shop") {
+                Place::Service(service) => service.name().to_owned(),
+                Place::Outside(endpoint) => endpoint.host,
+                Place::Nowhere => String::new(),
+            };
+            assert_eq!(found, expected, "{host}");
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! Whether a job may write outside of the cluster, and whether its NetworkPolicies can be judged here. Pure.
+
+use super::endpoint::{self, Endpoint, Place};
+use super::settings::containers;
+use gauntlet_cluster::s3;
+use gauntlet_cluster::traffic::diversion;
+use gauntlet_core::address::is_qualified;
+use gauntlet_core::connections::policies::{End, Policies};
+use gauntlet_core::contract::network::Protocol;
+use gauntlet_core::manifests::known_images::is_official;
+use gauntlet_core::manifests::{Manifests, list};
+use serde_json::Value;
+use std::net::{IpAddr, Ipv4Addr};
+
+/// Programs that send files, fetch such programs, or run code that is not read here.
+const SENDERS: &str = "apk apt apt-get aws az azcopy b2 borg curl ftp ftpput gcloud git gsutil kopia kubectl lftp nc \
+                       node perl pgbackrest python python3 restic rsync scp sftp socat ssh wal-g wget";
+
+/// The ends of the names of variables and options whose value is a host.
+const HOST_SETTINGS: [&str; 6] = ["host", "addr", "address", "server", "endpoint", "endpoints"];
+
+const LOCAL_VOLUMES: [&str; 7] =
+    ["configMap", "downwardAPI", "emptyDir", "ephemeral", "persistentVolumeClaim", "projected", "secret"];
+
+/// Why a pod may write outside of the cluster, as the end of a sentence about it.
+pub fn way_out(manifests: &Manifests<'_>, namespace: &str, spec: &Value, statements: &[String]) -> Option<String> {
+    let mut images = containers(spec).into_iter().filter_map(|it| it["image"].as_str());
+    if let Some(image) = images.find(|it| !is_official(it) || s3::is_mentioned(it) || it.contains("aws-cli")) {
+        return Some(format!("runs the image {image}"));
+    }
+    let mut words = statements.iter().flat_map(|it| it.split(|it: char| !it.is_alphanumeric() && it != '-'));
+    if let Some(word) = words.find(|word| SENDERS.split(' ').any(|it| it == *word) || s3::is_mentioned(word)) {
+        return Some(format!("names {word}"));
+    }
+    let is_outside = |it: Endpoint| matches!(it.place(manifests, namespace), Place::Outside(_));
+    if statements.iter().flat_map(|it| hosts(it)).any(is_outside) {
+        return Some("names a host that is not part of the deployment".to_owned());
+    }
+    let is_remote = |spec: &Value| spec["hostPath"].is_null() && spec["local"].is_null();
+    let has_remote = manifests.by_kind("PersistentVolume").any(|it| is_remote(&it.object["spec"]));
+    let may_be_remote = |it: &&Value| {
+        LOCAL_VOLUMES.iter().all(|kind| it[*kind].is_null()) || (has_remote && it["persistentVolumeClaim"].is_object())
+    };
+    list(spec, "volumes").find(may_be_remote).map(|it| format!("mounts the volume {}", it["name"]))
+}
+
+/// The hosts of URLs, and the values of settings for a host.
+fn hosts(statement: &str) -> Vec<Endpoint> {
+    let words = endpoint::words(statement);
+    let names_host = |word: &str| word == "-h" || HOST_SETTINGS.iter().any(|it| word.to_lowercase().ends_with(it));
+    let values = words.windows(2).filter(|pair| names_host(pair[0])).map(|pair| pair[1]);
+    let urls = words.iter().copied().filter(|word| word.contains("://"));
+    let attached = words.iter().filter_map(|word| word.strip_prefix("-h")).filter(|host| host.contains('.'));
+    values.chain(urls).chain(attached).filter_map(Endpoint::parse).collect()
+}
+
+/// The rules that deny the address which the endpoint has here, if they may allow its real one.
+pub fn undecided_rules(objects: &[Value], job: &End, endpoint: &Endpoint) -> Option<String> {
+    if endpoint.host.parse::<IpAddr>().is_ok() {
+        return None;
+    }
+    let policies = Policies::from_objects(objects);
+    let denial = |address: IpAddr| {
+        policies.denial(job, &End { pod: None, address: Some(address) }, endpoint.port.unwrap_or(443), Protocol::Tcp)
+    };
+    let rules = denial(diversion::ADDRESS.into())?;
+    let peers = objects.iter().flat_map(|it| list(&it["spec"], "egress")).flat_map(|rule| list(rule, "to"));
+    let blocks = peers.filter_map(|it| it["ipBlock"]["cidr"].as_str()?.split('/').next()?.parse::<IpAddr>().ok());
+    // A block for the internet may leave out all reserved ranges.
+    let mut addresses = blocks.chain([IpAddr::from(Ipv4Addr::new(1, 0, 0, 0))]);
+    let may_be_pod = is_qualified(&endpoint.host) || endpoint.host.split('.').count() == 2;
+    (may_be_pod || addresses.any(|it| denial(it).is_none())).then_some(rules)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::connections::policies::Subject;
+    use serde_json::json;
+
+    #[test]
+    fn only_known_programs_with_local_hosts_and_volumes_stay_inside() {
+        for (image, statement, volume, may_leave) in [
+            ("postgres:16", "pg_dump -h db -f /dumps/a.sql", "persistentVolumeClaim", false),
+            ("postgres:16", "pg_dump -h db -f /dumps/a.sql", "nfs", true),
+            ("postgres:16", "psql -h standby.example.com", "emptyDir", true),
+            ("postgres:16", "/tools/rclone copy a b:", "emptyDir", true),
+            ("postgres:16", "psql -hstandby.example.com", "emptyDir", true),
+            ("redis:7", "REDIS_ADDR=live.example.com:6379", "emptyDir", true),
+            ("alpine:3", "scp a b:", "emptyDir", true),
+            ("rclone/rclone:1", "copy a b:", "emptyDir", true),
+            ("shop/backup:1", "", "emptyDir", true),
+        ] {
+            let spec = json!({"containers": [{"image": image}], "volumes": [{"name": "v", volume: {}}]});
+            let found = way_out(&Manifests::new(&[]), "shop", &spec, &[statement.to_owned()]);
+            assert_eq!(found.is_some(), may_leave, "{image} {statement} {volume}");
+        }
+    }
+
+    #[test]
+    fn rules_are_undecided_only_if_the_real_address_matters() {
+        let metadata = json!({"name": "backup", "namespace": "shop"});
+        let job = End { pod: Some(Subject::from_pod(&json!({"metadata": metadata}))), address: None };
+        let endpoint = Endpoint::parse("https://s3.example.com").unwrap();
+        for (cidr, port, expected) in
+            [("0.0.0.0/0", 443, false), ("0.0.0.0/0", 80, false), ("203.0.113.0/24", 443, true)]
+        {
+            let rule = json!({"to": [{"ipBlock": {"cidr": cidr}}], "ports": [{"port": port}]});
+            let policy = json!({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata,
+                "spec": {"podSelector": {}, "policyTypes": ["Egress"], "egress": [rule]}});
+            assert_eq!(undecided_rules(&[policy], &job, &endpoint).is_some(), expected, "{cidr} {port}");
+        }
+    }
+}
