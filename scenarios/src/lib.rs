@@ -7,6 +7,7 @@
 //! - `calls`: which workloads call which; [`eviction`]: empties a node
 //! - [`causes`]: what led to a failure
 //! - [`driver`]: what scenarios know of a kind of store; [`stores`]: the kinds, each with its scenarios
+//! - `logins`: the logins and certificates with which a deployment uses its stores
 //! - [`steps`]: runs the steps documented in the contract, in order
 //! - [`deployment`]: the deployment itself, without any fault
 //! - [`replacement`]: pod replacement, by restart or pod loss
@@ -52,6 +53,7 @@ pub mod experiment;
 pub mod ingress;
 mod job_end;
 mod lasting_pods;
+mod logins;
 mod mistake;
 pub mod monitoring;
 pub mod network;

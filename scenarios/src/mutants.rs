@@ -57,8 +57,12 @@ fn every_promise_has_a_mutant() {
 
 /// Checks that never break: three controls, which hold or are unknown, those that only warn,
 /// and the one that names an untested subject.
-const NEVER_BROKEN: [&str; 7] = [
+const NEVER_BROKEN: [&str; 11] = [
+    "needs-no-spare-node",
     "claim-used",
+    "likely-calls",
+    "stays-restricted",
+    "store-closed",
     "stops-in-time",
     "nothing-changes",
     "backup-with-room",

@@ -72,7 +72,7 @@ pub fn all() -> Vec<&'static dyn Scenario> {
 
 /// The sections of the contract beside its kernel.
 pub fn sections() -> Vec<Section> {
-    let mut sections = vec![stores::SECTION];
+    let mut sections = vec![stores::SECTION, Section::new::<crate::logins::section::StoreLogin>()];
     for section in all().into_iter().filter_map(Scenario::section) {
         if sections.iter().all(|known| known.key != section.key) {
             sections.push(section);
@@ -106,7 +106,7 @@ mod tests {
         };
         for (system, filter, needs) in [
             ("cordum", "backup", &[HoldContainer, RestoreData][..]),
-            ("cordum", "drain", &[DrainNodes]),
+            ("cordum", "drain", &[DrainNodes, HoldContainer]),
             ("nexus", "", &[StopNode, StopApi, ShapeNetwork, DrainNodes, EnterPods, LoadPods, ReviewAccess]),
         ] {
             let contract = systems::load(system).unwrap().contract;

@@ -26,7 +26,7 @@ const KEYS: [(&[&str], &[&str]); 4] = [
         &["selector", "podSelector"],
     ),
     (&["replicas-beside-autoscaler"], &["replicas"]),
-    (&["claim-held-in-update"], &["strategy"]),
+    (&["claim-held-in-update", "folder-shared-in-update", "no-place-for-surge"], &["strategy"]),
 ];
 
 /// The fields of the mistakes that a check has listed.
@@ -75,7 +75,8 @@ pub(super) fn matching(broken: &Broken<'_>, accepts: impl Fn(&Mistake<'_>) -> bo
         let field = field_of(manifest, &problem.kind);
         Cause::new(MistakeIn { object, mistake: problem.kind }, field)
     };
-    gauntlet_lint::check(broken.failure.manifests, &[]).mistakes.into_iter().filter(accepts).map(cause).collect()
+    let found = gauntlet_lint::check(broken.failure.manifests, &[], crate::stores::needs);
+    found.mistakes.into_iter().filter(accepts).map(cause).collect()
 }
 
 /// The field that the mistake names, or that has one of its values. Without one, the whole object.

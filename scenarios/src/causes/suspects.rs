@@ -47,7 +47,7 @@ impl<'a> Broken<'a> {
             Some(Subject::Pod(name)) => pods_of(workload, &facts.before).any(|pod| pod.name_any() == *name),
             Some(Subject::Client(name) | Subject::Store(name)) => {
                 match (deployment.store(name), deployment.pipelines().find(|it| it.name.value == *name)) {
-                    (Some(store), _) => store.workload.value == workload.name,
+                    (Some(store), _) => store.involves(workload.name),
                     (None, Some(pipeline)) => pipeline.involves(workload.name),
                     (None, None) => self
                         .manifests

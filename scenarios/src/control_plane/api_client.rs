@@ -95,6 +95,7 @@ impl ApiClient {
 fn writer(ctx: &ScenarioContext, promise: &str) -> Writer {
     let data = StoreData {
         workload: workload_key("kube-system", "etcd"),
+        members: [].into(),
         model: Model::Writes,
         tolerance: Tolerance { persistence: Persistence::SyncedWithin(Duration::ZERO), replicas: None, share: None },
         confirms_by_replica: false,

@@ -81,7 +81,7 @@ fn without_roles<'a>(deployment: Deployment<'_>, entry: &'a Schedule) -> Option<
     let conditions = entry.steps.iter().flat_map(|step| &step.faults).flat_map(|timed| timed.conditions());
     let awaited = conditions.filter(|it| matches!(it, Condition::NewPrimary(_))).filter_map(Condition::workload);
     roles.filter_map(Target::workload).chain(awaited).map(without_namespace).find(|name| {
-        let mut stores = deployment.stores().filter(|store| store.workload.value == *name);
+        let mut stores = deployment.stores().filter(|store| store.runs_in(name));
         let is_replicated = deployment.workload(name).is_some_and(|workload| deployment.replicas(workload) > 1);
         is_replicated
             && !stores.any(|it| driver::for_store(it).votes() || driver::for_store(it).leadership(it).is_some())

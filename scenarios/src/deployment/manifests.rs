@@ -57,7 +57,7 @@ impl Scenario for Manifests {
         let mut manifests = Manifest::rendered(objects);
         manifests.extend(deployment.claims().map(claim));
         let Findings { mistakes, unchecked } =
-            gauntlet_lint::check(&manifests, refusals.as_deref().unwrap_or_default());
+            gauntlet_lint::check(&manifests, refusals.as_deref().unwrap_or_default(), crate::stores::needs);
         let (warnings, mistakes): (Vec<_>, Vec<_>) = mistakes.into_iter().partition(|it| it.problem.is_warning);
         let results = |expected: Expectation| {
             let promise = deployment.contract.promise_of(expected.id);

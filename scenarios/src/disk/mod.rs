@@ -5,6 +5,7 @@ mod writes;
 
 use crate::calls;
 use crate::clients::{Load, now_us};
+use crate::driver::survey::may_appear;
 use crate::experiment::faults::volumes;
 use crate::experiment::victims::name_of;
 use crate::experiment::{Clients, Experiment, Observer, Stage, Terms};
@@ -57,6 +58,10 @@ impl Scenario for DiskFull {
         }
     }
 
+    fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
+        may_appear(deployment)
+    }
+
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         if deployment.stores().all(|store| store.is_cache()) && deployment.records().next().is_none() {
             return Err(NothingWrites.into());
@@ -85,7 +90,7 @@ async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
 }
 
 fn is_store(ctx: &ScenarioContext, workload: &WorkloadRef) -> bool {
-    ctx.deployment().stores().any(|store| !store.is_cache() && store.workload.value == workload.name)
+    ctx.deployment().stores().any(|store| !store.is_cache() && store.runs_in(&workload.name))
 }
 
 struct Full {
@@ -110,8 +115,7 @@ impl Observer for Full {
         let workload = &self.workloads[step];
         let since_us = now_us();
         // The clients of other stores say nothing of this one.
-        let is_other =
-            |name: &str| ctx.deployment().store(name).is_some_and(|store| store.workload.value != workload.name);
+        let is_other = |name: &str| ctx.deployment().store(name).is_some_and(|store| !store.runs_in(&workload.name));
         let failures = async || {
             let histories = stage.peek().await?;
             Ok::<_, Error>(Failures::from_histories(

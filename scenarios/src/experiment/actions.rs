@@ -48,7 +48,8 @@ pub(super) async fn take(
 
 /// Says so if fewer than these `pods` are ready, by default all of the workload's current template.
 pub(super) fn lacking(workload: &WorkloadRef, pods: Option<usize>, snapshot: &Snapshot) -> Option<String> {
-    let (current, all) = workload.counts(snapshot).map_or((0, 1), |(ready, all)| (ready as usize, all as usize));
+    let unknown = (usize::from(workload.kind == "Pod"), 1);
+    let (current, all) = workload.counts(snapshot).map_or(unknown, |(ready, all)| (ready as usize, all as usize));
     let ready = workload.pods(snapshot).filter(|pod| is_ready(pod)).count();
     let (ready, wanted) = pods.map_or((ready.min(current), all), |wanted| (ready, wanted));
     (ready < wanted).then(|| format!("{ready} of {wanted} are ready"))

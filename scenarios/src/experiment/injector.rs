@@ -105,13 +105,16 @@ impl<'a> LiveInjector<'a> {
         Aim::new(self.stage.ctx, fault, victims, other_side)
     }
 
-    /// The pods with these names among those of the fault's workloads.
+    /// The pods with these names among those of the fault's workloads and their stores.
     fn named(&self, fault: &Fault, names: &[String]) -> Result<Vec<Victim>, Error> {
         let ctx = self.stage.ctx;
-        let mut found = Vec::new();
+        let mut workloads = Vec::new();
         for name in fault.workloads() {
-            found.extend(victims::pods(ctx, &victims::workload(ctx, name)?));
+            workloads.extend(victims::members(ctx, &victims::workload(ctx, name)?));
         }
+        workloads.sort();
+        workloads.dedup();
+        let mut found: Vec<Victim> = workloads.iter().flat_map(|workload| victims::pods(ctx, workload)).collect();
         found.retain(|victim| names.contains(&victim.pod.name_any()));
         if found.len() < names.len() {
             return Err(Error::harness(format!("one of {} was gone before its fault", names.join(", "))));

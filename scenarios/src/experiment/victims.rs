@@ -5,6 +5,7 @@ use crate::driver::{self, Members};
 use crate::schedule::Target;
 use gauntlet_cluster::ready::{is_finished, is_ready};
 use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::contract::store::Store;
 use gauntlet_core::{Error, Seed};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
@@ -66,6 +67,21 @@ pub fn workload(ctx: &ScenarioContext, name: &str) -> Result<WorkloadRef, Error>
     found.ok_or_else(|| Error::input(format!("this overlay has no workload {name}")))
 }
 
+/// The store whose data the workload's pods have.
+pub fn store_of<'a>(ctx: &'a ScenarioContext, workload: &WorkloadRef) -> Option<&'a Store> {
+    let deployment = ctx.deployment();
+    deployment.workload(&workload.name).filter(|entry| entry.namespace.value == workload.namespace)?;
+    deployment.stores().find(|store| store.runs_in(&workload.name))
+}
+
+/// The workload, and the others of its store.
+pub(super) fn members(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<WorkloadRef> {
+    let entries = store_of(ctx, workload).into_iter().flat_map(|store| ctx.deployment().workloads_of(store));
+    let others = entries.filter(|entry| entry.name.value != workload.name);
+    let others = others.map(|it| WorkloadRef::new(it.kind.as_str(), it.namespace.as_str(), it.name.as_str()));
+    std::iter::once(workload.clone()).chain(others).collect()
+}
+
 /// The pods of a workload that are not terminating. Names of replicas are random, so they are sorted by ordinal or
 /// else by node.
 pub(super) fn pods(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<Victim> {
@@ -82,10 +98,16 @@ pub(super) fn pods(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<Victim>
 /// The members do not say.
 pub(super) async fn primaries(stage: &Stage<'_>, workload: &WorkloadRef) -> Result<Vec<String>, String> {
     let ctx = stage.ctx;
-    if workload.counts(&ctx.view().snapshot()).is_some_and(|(_, wanted)| wanted == 1) {
-        return Ok(pods(ctx, workload).iter().map(|it| it.pod.name_any()).collect());
+    let store = store_of(ctx, workload);
+    // Where nothing changes the roles, the primary stays in the store's first workload.
+    let is_fixed = |it: &Store| !driver::for_store(it).votes() && driver::for_store(it).leadership(it).is_none();
+    let mut eligible = members(ctx, workload);
+    eligible.retain(|it| store.is_none_or(|store| !is_fixed(store) || store.workload.value == it.name));
+    if let [only] = &eligible[..]
+        && only.counts(&ctx.view().snapshot()).map_or(only.kind == "Pod", |(_, wanted)| wanted == 1)
+    {
+        return Ok(pods(ctx, only).iter().map(|it| it.pod.name_any()).collect());
     }
-    let store = ctx.deployment().stores().find(|store| store.workload.value == workload.name);
     let store = store.ok_or_else(|| format!("{} runs no store that clients can use", workload.name))?;
     let driver = driver::for_store(store);
     let found = match driver.leadership(store) {
@@ -116,8 +138,11 @@ impl Search<'_> {
     pub async fn find(&self, target: &Target) -> Result<Vec<Victim>, String> {
         let ctx = self.stage.ctx;
         let workload = target.workload().map(|name| workload(ctx, name)).transpose().map_err(|error| error.message)?;
-        let all = ctx.current_workloads();
-        let workloads = workload.as_ref().map_or(&all[..], std::slice::from_ref);
+        let workloads = match (target, &workload) {
+            (Target::Primary(_) | Target::Replica(_) | Target::Majority(_), Some(workload)) => members(ctx, workload),
+            (_, Some(workload)) => vec![workload.clone()],
+            (_, None) => ctx.current_workloads().to_vec(),
+        };
         let mut candidates: Vec<Victim> = workloads.iter().flat_map(|it| pods(ctx, it)).collect();
         let majority = candidates.len().div_ceil(2);
         match (target, &workload) {

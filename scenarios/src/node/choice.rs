@@ -53,13 +53,16 @@ impl Placement {
         };
         let services = ctx.endpoints.iter().filter(|endpoint| endpoint.replicas > 1);
         let serving = ctx.workloads.iter().filter(|workload| workload.is_serving());
-        let members = deployment.stores().filter_map(|store| deployment.workload(&store.workload.value));
+        let members = deployment.stores().map(|store| {
+            let workloads = deployment.workloads_of(store).into_iter();
+            workloads.flat_map(|workload| ready::pods_of(workload, &snapshot)).collect::<Vec<_>>()
+        });
         Self {
             irreplaceable: nodes_of(pods().filter(|pod| is_irreplaceable(pod))),
             services: services.map(|endpoint| nodes_of(pods().filter(|pod| is_behind(endpoint, pod)))).collect(),
             workloads: serving.map(|it| nodes_of(it.pods(&snapshot))).filter(|nodes| nodes.len() > 1).collect(),
             bound: nodes_of(bound_pods(deployment, &snapshot).iter().map(|(.., pod)| pod)),
-            stores: members.map(|workload| nodes_of(ready::pods_of(workload, &snapshot).iter())).collect(),
+            stores: members.map(|pods| nodes_of(pods.iter())).collect(),
             all: nodes_of(pods()),
         }
     }

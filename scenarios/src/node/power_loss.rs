@@ -136,8 +136,8 @@ impl StoreOnDisk<'_> {
 /// The stores that have to write to disk and whose members have persistent volumes.
 fn on_disks<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<StoreOnDisk<'a>> {
     let on_disk = |store: &'a Store| {
-        let workload = deployment.workload(&store.workload.value)?;
-        let pods = ready::pods_of(workload, snapshot);
+        let workloads = deployment.workloads_of(store).into_iter();
+        let pods: Vec<Arc<Pod>> = workloads.flat_map(|workload| ready::pods_of(workload, snapshot)).collect();
         let client = Client::Store(store);
         Some(StoreOnDisk {
             store,
@@ -272,7 +272,8 @@ impl Observer for Trial<'_> {
 impl Trial<'_> {
     async fn run(&mut self) -> Result<(), Error> {
         let ctx = self.ctx;
-        let members = self.stores.iter().map(|it| name_in(ctx, &it.claim.0, &it.store.workload));
+        let members =
+            self.stores.iter().flat_map(|it| it.store.workloads().map(|name| name_in(ctx, &it.claim.0, name)));
         let members: BTreeSet<String> = members.collect();
         let cut = Step::new([Fault::StopNodeOf(members.into_iter().map(Target::All).collect())]);
         let clients = Clients::OfData(Load { looks_up: true, ..Load::every_ms(50) });

@@ -69,7 +69,7 @@ fn has_driver(ctx: &ScenarioContext, workload: &str) -> bool {
     let open = ctx.unusable_stores().iter().filter(|(store, why)| {
         matches!(why, Unusable::Untestable(_)) && !ctx.accepts_untested(Subject::store(&store.name.value))
     });
-    ctx.deployment().stores().chain(open.map(|(store, _)| store)).any(|store| store.workload.value == workload)
+    ctx.deployment().stores().chain(open.map(|(store, _)| store)).any(|store| store.involves(workload))
 }
 
 /// Where a container of this pod may write to claims.

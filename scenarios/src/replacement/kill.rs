@@ -4,7 +4,7 @@
 use super::batches;
 use super::claims::Claims;
 use crate::clients::Client;
-use crate::experiment::victims::name_of;
+use crate::experiment::victims::{name_of, store_of};
 use crate::experiment::{Experiment, Observer, Stage, Terms};
 use crate::lasting_pods::has_lasting_pods;
 use crate::schedule::{Action, Condition, Fault, Step, Target, TimedFault, Timing};
@@ -17,6 +17,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Error, Finding, Info, Situation, expectation};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use serde_json::json;
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -62,7 +63,7 @@ impl PodKill {
         let crashing: Vec<String> =
             workloads.iter().filter(|it| does_work(ctx, it)).map(|it| name_of(ctx, it)).collect();
         let mut steps: Vec<Step> = crashing.iter().map(|name| crashes(ctx, name)).collect();
-        for batch in batches::split(ctx, workloads.into_iter().cloned().collect(), |_| 1) {
+        for batch in rounds(ctx, &workloads).into_iter().flat_map(|round| batches::split(ctx, round, |_| 1)) {
             let kill = Fault::Kill(batch.iter().map(|workload| Target::One(name_of(ctx, workload))).collect());
             steps.push(Step::new([kill]).meanwhile(Action::AwaitSteady));
         }
@@ -77,6 +78,16 @@ impl PodKill {
     }
 }
 
+/// A store loses one member at a time, however many workloads it has.
+fn rounds(ctx: &ScenarioContext, workloads: &[&WorkloadRef]) -> Vec<Vec<WorkloadRef>> {
+    let mut rounds: BTreeMap<usize, Vec<WorkloadRef>> = BTreeMap::new();
+    for &workload in workloads {
+        let place = store_of(ctx, workload).and_then(|store| store.workloads().position(|it| it == workload.name));
+        rounds.entry(place.unwrap_or(0)).or_default().push(workload.clone());
+    }
+    rounds.into_values().collect()
+}
+
 /// Whether its real program may have records or jobs in flight. Stores have scenarios of their own.
 fn does_work(ctx: &ScenarioContext, workload: &WorkloadRef) -> bool {
     let deployment = ctx.deployment();
@@ -84,7 +95,7 @@ fn does_work(ctx: &ScenarioContext, workload: &WorkloadRef) -> bool {
     let mut containers = workload.pods(&snapshot).flat_map(|pod| &pod.spec).flat_map(|spec| &spec.containers);
     !Client::for_application(deployment).is_empty()
         && workload.kind != "Pod"
-        && deployment.stores().all(|store| store.workload.value != workload.name)
+        && deployment.stores().all(|store| !store.involves(&workload.name))
         && !containers.any(|container| is_substitute(&json!(container), &deployment.contract.images))
 }
 

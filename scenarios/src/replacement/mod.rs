@@ -38,7 +38,7 @@ pub(crate) use stale::StaleSettings;
 pub(crate) use termination::FailedWhileTerminating;
 pub use upgrade::ReleaseUpgrade;
 
-use crate::drain::quorum::check_quorum;
+use crate::drain::floor::Floor;
 use crate::drain::watch::Watcher;
 use gauntlet_core::{Error, check_kinds};
 use gauntlet_engine::ScenarioContext;
@@ -53,15 +53,13 @@ async fn keeping_quorums(
     workloads: &[String],
     rollout: impl Future<Output = Result<(), Error>>,
 ) -> Result<(), Error> {
-    let watcher = Watcher::new();
+    let deployment = ctx.deployment();
+    let quorums = deployment.quorums().filter(|it| it.during_rollouts && workloads.contains(&it.workload.value));
+    let watcher = Watcher::new(quorums.filter_map(|quorum| Floor::from_contract(deployment, quorum)).collect());
     tokio::select! {
-        () = watcher.run(ctx.deployment(), ctx.view()) => {}
+        () = watcher.run(ctx.view()) => {}
         done = rollout => done?,
     }
-    for quorum in ctx.deployment().quorums() {
-        if quorum.during_rollouts && workloads.contains(&quorum.workload.value) {
-            check_quorum(ctx, &watcher, quorum, QUORUM_DURING_ROLLOUT);
-        }
-    }
+    watcher.check(ctx, QUORUM_DURING_ROLLOUT);
     Ok(())
 }

@@ -4,6 +4,7 @@
 use super::termination::GONE_WITHIN;
 use super::{batches, keeping_quorums, termination};
 use crate::clients::Client;
+use crate::eviction::spare_node;
 use crate::experiment::victims::name_of;
 use crate::experiment::{Experiment, Observer, Stage, Terms};
 use crate::lasting_pods::has_lasting_pods;
@@ -62,7 +63,10 @@ impl ReleaseRestart {
         let restart = |group: Vec<WorkloadRef>| Step::new([restart_of(ctx, &group)]).meanwhile(Action::AwaitSteady);
         let experiment =
             Experiment::new(expectation::RESTARTS.id, Situation::Restarted, groups.into_iter().map(restart));
-        termination::observed(ctx, Box::pin(keeping_quorums(ctx, &restarted, experiment.run(ctx, &mut OldPods)))).await
+        termination::observed(ctx, Box::pin(keeping_quorums(ctx, &restarted, experiment.run(ctx, &mut OldPods))))
+            .await?;
+        spare_node::check_rollouts(ctx, &snapshot);
+        Ok(())
     }
 }
 
@@ -104,7 +108,7 @@ fn in_order(ctx: &ScenarioContext, workloads: Vec<WorkloadRef>, snapshot: &Snaps
             .find(|it| it.namespace().as_ref() == Some(&workload.namespace) && it.name_any() == workload.name);
         workload.kind == "StatefulSet"
             || object.and_then(|it| it.spec.as_ref()?.strategy.as_ref()?.type_.as_deref()) == Some("Recreate")
-            || deployment.stores().any(|store| store.workload.value == workload.name)
+            || deployment.stores().any(|store| store.involves(&workload.name))
     };
     let (later, first) = workloads.into_iter().partition(|workload| has_real_requests && may_be_down(workload));
     [first, later]

@@ -18,6 +18,8 @@ pub enum Fault {
     Stop(Targets),
     /// Kills the main container of these pods, and keeps it down.
     Hold(Targets),
+    /// Kills another container of some pods, and keeps it down.
+    HoldSidecar(Sidecar),
     /// Pauses one process with SIGSTOP.
     Pause(Pause),
     /// Kills these members of a StatefulSet, which return with empty volumes.
@@ -72,6 +74,17 @@ pub enum Fault {
     FailMigrations,
     /// Starts a Job from this CronJob, and waits for its end.
     StartCronJob(String),
+}
+
+/// One container in each of some pods.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "HeldSidecar")]
+pub struct Sidecar {
+    /// The pods.
+    pub of: Targets,
+    /// The name of the container.
+    pub container: String,
 }
 
 /// One process in each of some pods.
@@ -165,6 +178,7 @@ impl Fault {
             Self::Kill(of) | Self::Stop(of) | Self::Hold(of) | Self::LoseVolumeOf(of) => Some(of),
             Self::CutFromPeers(of) | Self::CutFromClients(of) | Self::ApiOutageAfterKill(of) => Some(of),
             Self::Pause(Pause { of, .. }) | Self::Cut(Cut { of, .. }) => Some(of),
+            Self::HoldSidecar(sidecar) => Some(&sidecar.of),
             _ => self.nodes(),
         }
     }

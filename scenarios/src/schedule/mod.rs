@@ -18,7 +18,7 @@ pub mod timeline;
 mod timing;
 mod validation;
 
-pub use fault::{BadRelease, Calls, CallsAre, Cut, Fault, NodeTraffic, Pause};
+pub use fault::{BadRelease, Calls, CallsAre, Cut, Fault, NodeTraffic, Pause, Sidecar};
 pub use printing::print;
 pub use set_up::SetUp;
 pub use step::{Action, Limits, Step};

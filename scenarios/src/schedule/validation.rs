@@ -136,7 +136,7 @@ fn awaits_held_pod(step: &Step, index: usize) -> bool {
     let Some(Condition::Ready(workload)) = &step.faults[index].timing.after else { return false };
     let Some(Began(before)) = step.trigger(index) else { return false };
     let fault = &step.faults[before].fault;
-    matches!(fault, Fault::Hold(_))
+    matches!(fault, Fault::Hold(_) | Fault::HoldSidecar(_))
         && fault.targets().any(|target| target.workload() == Some(workload.as_str()))
         && step.precedes(Began(index), Ended(before))
 }

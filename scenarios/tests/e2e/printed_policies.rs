@@ -30,7 +30,8 @@ fn blocks_only(system: &str, expected: &[(&str, u16)]) -> Result<(), Failed> {
     let judged = run_one(&case, find_scenario("network.matrix")?, Embedded::default())?;
     judged.expect(judged.verdict == Verdict::Failed, "a failure")?;
     let mut blocked = BTreeSet::new();
-    for result in judged.observations.checks.iter().filter(|result| result.is_broken()) {
+    for result in judged.observations.checks.iter().filter(|it| it.is_broken() && it.check.id.name() == "reachability")
+    {
         if let Some(Reached { unexpected, .. }) = result.finding.read() {
             blocked.extend(unexpected.into_iter().map(|cell| (cell.from, cell.port)));
         }

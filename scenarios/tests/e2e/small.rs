@@ -56,7 +56,7 @@ const EXPERIMENTS: &[Experiment] = &[
         scenario: "network.matrix",
         system: "guarded-redis",
         overlay: "guarded",
-        checks: &["reachability"],
+        checks: &["reachability", "as-declared", "store-closed"],
         mutant: "open-to-all",
     },
 ];

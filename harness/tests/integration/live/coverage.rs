@@ -26,7 +26,7 @@ fn locked() -> String {
     server("locked", "redis:7", 6379, &format!("exec {REDIS} --user default on nopass +@all -@write"))
 }
 
-fn assert_ends(manifests: &str, options: &str, code: i32, says: &[&str]) {
+pub(super) fn assert_ends(manifests: &str, options: &str, code: i32, says: &[&str]) {
     let place = Place::new();
     std::fs::write(place.path("shop.yaml"), manifests).unwrap();
     let arguments = format!("run shop.yaml --nodes 1 --ideal --parallel 1 {options}");
@@ -66,9 +66,8 @@ fn the_table_tells_verified_data_from_files_and_gaps() {
         "writes, probes verified kill-pods",
         "connections files only kill-pods",
         "warning: ledger writes to /books, which is on no volume claim, while its claim at /claim stays empty",
-        "gap: replica is not tested: it is read-only",
         "gap: locked is not tested (accepted: later)",
-        "PASSED: 1 passed, 1 warning, 3 gaps",
+        "PASSED: 1 passed, 1 warning, 2 gaps",
     ];
     assert_ends(&manifests.concat(), "--only pod.kill --accept coverage.complete=later", 0, &says);
 }

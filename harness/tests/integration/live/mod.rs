@@ -1,17 +1,22 @@
 //! End-to-end runs, most of them on embedded clusters.
 
+mod backups;
 mod claims;
 mod coverage;
 mod diagnostics_secrets;
+mod drains;
 mod existing_cluster;
 mod images;
 mod init;
+mod logins;
 mod manifests;
 mod operators;
 mod ordinary_user;
 mod outside;
+mod policies;
 mod procedures;
 mod remarks;
+mod replicas;
 mod setup_fails;
 
 pub fn tests() -> Vec<live_test::Test> {
@@ -22,12 +27,17 @@ pub fn tests() -> Vec<live_test::Test> {
         existing_cluster::tests(),
         procedures::tests(),
         images::tests(),
+        backups::tests(),
         claims::tests(),
         coverage::tests(),
+        drains::tests(),
+        logins::tests(),
         manifests::tests(),
         outside::tests(),
+        policies::tests(),
         diagnostics_secrets::tests(),
         remarks::tests(),
+        replicas::tests(),
         setup_fails::tests(),
     ])
 }

@@ -148,8 +148,31 @@ fn helm_installs_a_chart_whose_rule_and_webhooks_are_enforced() {
     assert_says(&crate::support::ended(output.unwrap()), 1, &says);
 }
 
+const STORE_OPERATOR: &str = include_str!("store-operator.yaml");
+
+fn run_store_operator(manifests: &str, only: &str) -> Ended {
+    live_test::require_root();
+    tokio::runtime::Runtime::new().unwrap().block_on(apt::install(&["curl"])).unwrap();
+    let arguments = ["run", "all.yaml", "--pull", "never", "--nodes", "1", "--parallel", "1", "--only", only];
+    with_files(&[("all.yaml", manifests)], &arguments)
+}
+
+fn single_pods_of_an_operator_are_one_store_and_get_its_scenario() {
+    let ended = run_store_operator(STORE_OPERATOR, "nats.peer-loss,etcd.member");
+    assert_says(&ended, 0, &["nats.peer-loss passed", "1 passed, 1 skipped"]);
+}
+
+fn a_store_of_an_operator_that_writes_beside_its_claim_fails() {
+    let ended = run_store_operator(&STORE_OPERATOR.replace("--dir, /claim", "--dir, /tmp"), "pod.kill");
+    assert_says(&ended, 1, &["pod.kill failed", "writes lost (carts)"]);
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
+        #[slow]
+        single_pods_of_an_operator_are_one_store_and_get_its_scenario,
+        #[slow]
+        a_store_of_an_operator_that_writes_beside_its_claim_fails,
         #[slow]
         what_an_operator_creates_is_drained_and_requested_through_the_deployments_traefik,
         #[slow]

@@ -54,7 +54,7 @@ pub fn needs(fault: &Fault) -> Option<Capability> {
         Fault::Kill(_) | Fault::Stop(_) | Fault::Restart(_) | Fault::Reapply | Fault::Upgrade => None,
         Fault::StartCronJob(_) => Some(StartCronJob::NEEDS),
         Fault::BadRelease(_) | Fault::InterruptMigrations | Fault::FailMigrations => None,
-        Fault::Hold(_) => Some(HoldContainer::NEEDS),
+        Fault::Hold(_) | Fault::HoldSidecar(_) => Some(HoldContainer::NEEDS),
         Fault::Pause(_) => Some(PauseProcess::NEEDS),
         Fault::LoseVolumeOf(_) => Some(LoseMemberVolume::NEEDS),
         Fault::FillVolumesOf(_) => Some(VolumesFull::NEEDS),
@@ -132,7 +132,8 @@ pub(super) async fn build(stage: &Stage<'_>, fault: &Fault, aim: &Aim) -> Result
     let parts = match fault {
         Fault::Kill(_) => boxed([KillPods::new(aim.pods())]),
         Fault::Stop(_) => boxed([StopPods::new(aim.pods())]),
-        Fault::Hold(_) => boxed(aim.victims.iter().map(|victim| hold(ctx, victim))),
+        Fault::Hold(_) => boxed(aim.victims.iter().map(|victim| hold(victim, &main_container(ctx, victim)))),
+        Fault::HoldSidecar(sidecar) => boxed(aim.victims.iter().map(|victim| hold(victim, &sidecar.container))),
         Fault::Pause(settings) => boxed(aim.victims.iter().map(|victim| pause(ctx, victim, settings))),
         Fault::LoseVolumeOf(_) => boxed(aim.pods().into_iter().map(LoseMemberVolume::new)),
         Fault::FillVolumesOf(_) => boxed(volumes::filled(ctx, &aim.workloads).await?),
@@ -201,8 +202,8 @@ fn start_cron_job(ctx: &ScenarioContext, name: &str) -> Result<(Parts, Option<Wo
     Ok((boxed([start]), Some(work)))
 }
 
-fn hold(ctx: &ScenarioContext, victim: &Victim) -> HoldContainer {
-    HoldContainer::new(&victim.workload.namespace, victim.pod.name_any(), main_container(ctx, victim))
+fn hold(victim: &Victim, container: &str) -> HoldContainer {
+    HoldContainer::new(&victim.workload.namespace, victim.pod.name_any(), container)
 }
 
 fn pause(ctx: &ScenarioContext, victim: &Victim, settings: &Pause) -> PauseProcess {

@@ -31,14 +31,24 @@ pub(super) fn cut(ctx: &ScenarioContext, sides: &Cut, aim: &Aim) -> Result<Distu
     Ok(cut.following(followed(ctx, &sides.of, &aim.other_side)?, followed(ctx, &sides.from, &aim.victims)?))
 }
 
+/// The workloads of the victims, and those of the other members and the managers of their stores.
+fn with_peers(ctx: &ScenarioContext, victims: &[Victim]) -> BTreeSet<WorkloadRef> {
+    let is_peer = |other: &WorkloadRef, own: &WorkloadRef| {
+        other.namespace == own.namespace && victims::store_of(ctx, own).is_some_and(|store| store.involves(&other.name))
+    };
+    let all = ctx.current_workloads();
+    let peers = all.iter().filter(|it| it.is_serving() && victims.iter().any(|victim| is_peer(it, &victim.workload)));
+    peers.chain(victims.iter().map(|victim| &victim.workload)).cloned().collect()
+}
+
 /// Peers are the other members, and what they call, such as the etcd that holds the lease of a primary.
 pub(super) async fn cut_from_peers(ctx: &ScenarioContext, victims: &[Victim]) -> Result<DisturbTraffic, Error> {
     let dependencies = calls::find(ctx).await?;
-    let own: BTreeSet<&WorkloadRef> = victims.iter().map(|victim| &victim.workload).collect();
+    let own = with_peers(ctx, victims);
     let outgoing = dependencies.into_iter().filter(|it| own.contains(&it.caller) && !own.contains(&it.callee));
     let callees: Vec<WorkloadRef> = outgoing.map(|dependency| dependency.callee).collect();
     let cut_off = parties(victims);
-    let pods = own.into_iter().chain(&callees).flat_map(|workload| parties(&victims::pods(ctx, workload)));
+    let pods = own.iter().chain(&callees).flat_map(|workload| parties(&victims::pods(ctx, workload)));
     let peers = pods.filter(|pod| !cut_off.contains(pod)).collect();
     Ok(CutTraffic::between(cut_off, peers).following(vec![], callees))
 }
@@ -46,7 +56,8 @@ pub(super) async fn cut_from_peers(ctx: &ScenarioContext, victims: &[Victim]) ->
 /// Clients are those of the run, and the pods of all other long-running workloads.
 pub(super) fn cut_from_clients(stage: &Stage<'_>, victims: &[Victim]) -> DisturbTraffic {
     let ctx = stage.ctx;
-    let is_other = |it: &&WorkloadRef| it.is_serving() && victims.iter().all(|victim| victim.workload != **it);
+    let peers = with_peers(ctx, victims);
+    let is_other = |it: &&WorkloadRef| it.is_serving() && !peers.contains(*it);
     let others: Vec<WorkloadRef> = ctx.current_workloads().iter().filter(is_other).cloned().collect();
     let own = std::iter::once(&stage.fleet).chain(&stage.writers).flat_map(|fleet| fleet.pods());
     let own = own.map(|(_, pod, namespace)| Party::pod(namespace, pod));

@@ -1,13 +1,9 @@
 //! What some faults do after their injection. Such a fault does not end before its work.
 
-use crate::eviction::{DRAIN_COMPLETES, empty_node};
+use crate::eviction::{DRAIN_COMPLETES, EMPTY_WITHIN, empty_node, spare_node};
 use crate::job_end::await_end;
 use gauntlet_core::{Check, Error};
 use gauntlet_engine::ScenarioContext;
-use std::time::Duration;
-
-/// Drain timeout: the usual one for `kubectl drain` during an upgrade.
-const EMPTY_WITHIN: Duration = Duration::from_secs(120);
 
 pub enum Work {
     /// These cordoned nodes are emptied.
@@ -34,7 +30,10 @@ impl Work {
             Self::Release => return ctx.check_release(ctx.deployed_release(), steady).await,
             Self::Upgrade => {
                 ctx.adopt_next_release()?;
-                return ctx.check_release(ctx.next_release()?, steady).await;
+                let before = ctx.view().snapshot();
+                let is_up = ctx.check_release(ctx.next_release()?, steady).await?;
+                spare_node::check_rollouts(ctx, &before);
+                return Ok(is_up);
             }
             Self::Job { namespace, name } => {
                 let within = ctx.deployment().contract.steady_state.within.0;

@@ -36,6 +36,9 @@ stores:
   - {name: db, kind: etcd, workload: db, port: 2379, endpoints: ["db-0.db.shop.svc:2379"]}
   - {name: carts, kind: {redis-sentinel: {replicas: 2, appendOnly: true}}, workload: carts, port: 6379, endpoints: ["carts.shop.svc:26379"]}
 
+logins:
+  - {workload: carts, user: shop, password: {secret: carts-users, key: shop}, clientTls: carts-client, overlays: [production]}
+
 access:
   - account: web
     namespace: shop
@@ -160,6 +163,7 @@ experiments:
       - faults: [{cut: {of: {majority: db}, from: {all: web}}}, {cut-from-clients: {one: db}}]
       - faults: [{drain-node-of: {node: node-1}}, {start-cron-job: backup}, {fill-volumes-of: db}]
       - faults: [{cordon-node-of: web}, {cpu-load: web}, {renew-certificate: web-tls}]
+      - faults: [{hold-sidecar: {of: web, container: proxy}}]
       - faults: [{node-traffic: {of: db, is: {delayed: 200ms}}}]
       - faults: [{mistake: {kind: ConfigMap, name: settings, namespace: shop, data: {DATABASE_URL: null}, restarts: web}}]
       - faults: [{control-plane-member-outage, for: 30s}]
