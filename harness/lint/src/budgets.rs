@@ -43,7 +43,7 @@ impl<'a> Lint<'a, '_> {
         });
         let mut found = Vec::new();
         for workload in workloads.iter().filter(|workload| workload.is_serving()) {
-            let mistake = without_quorum(self, workload);
+            let mistake = without_quorum(self, workload, &workloads);
             found.extend(mistake.map(|mistake| (SERVES, Problem::new(workload.name, mistake))));
         }
         if replicas > 0 && allows_no_eviction(spec, replicas) {
@@ -96,7 +96,8 @@ fn allows_no_eviction(spec: &Value, replicas: u64) -> bool {
 }
 
 /// Why a known store loses its quorum once its budgets are exhausted; `None` if it does not, or has no budget.
-fn without_quorum(lint: &Lint<'_, '_>, workload: &Workload<'_>) -> Option<Finding> {
+/// Those of its kind among the workloads that the budget has `selected` count as further members.
+fn without_quorum<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>, selected: &[&Workload<'a>]) -> Option<Finding> {
     let manifests = lint.manifests;
     let voter = lint.servers.iter().find(|it| it.runs_in(workload) && it.needs.siblings == Siblings::Voting);
     let (known, name) = match recognise(manifests, workload) {
@@ -104,9 +105,18 @@ fn without_quorum(lint: &Lint<'_, '_>, workload: &Workload<'_>) -> Option<Findin
         Some(found) if found.known != Known::Redis || voter.is_none() => (found.known, program(found.container)),
         _ => (Known::Voting, voter?.needs.program),
     };
+    let is_alike = |it: &Workload<'a>| {
+        recognise(manifests, it).is_some_and(|it| it.known == known && program(it.container) == name)
+    };
+    let further = selected.iter().filter(|it| it.name != workload.name && is_alike(it));
+    let further = further.map(|it| it.replicas()).fold(0, u64::saturating_add);
     let replicas = workload.replicas();
-    let (enough, least, because) = quorum(&known, replicas, name);
-    let floor = budget::minimum_available(manifests, workload).filter(|floor| *floor < least && replicas >= enough)?;
+    let members = replicas.saturating_add(further);
+    let (enough, least, because) = quorum(&known, members, name);
+    let floor = budget::minimum_available(manifests, workload)?;
+    if members < enough || floor.saturating_add(further) >= least {
+        return None;
+    }
     let workload = workload.name.to_owned();
     Some(Finding::from(NoQuorum { workload, leaving: replicas - floor, replicas, because }))
 }

@@ -3,6 +3,7 @@
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::list;
 use regex::Regex;
+use std::path::Path;
 
 /// Files, variables and command lines, in the order in which they override each other. Comments are left out.
 pub struct Stated(String);
@@ -32,7 +33,7 @@ impl Stated {
 
     /// Whether the first pod of the server's own StatefulSet is named, which by convention is the primary.
     pub fn names_first_pod(&self, server: &Container<'_>) -> bool {
-        self.has(&format!(r"[^\w-]{}-0\.", regex::escape(server.workload.name)))
+        self.has(&format!(r"(?:[^\w-]|:-){}-0\.", regex::escape(server.workload.name)))
     }
 
     /// The first group of the last match of a regular expression.
@@ -73,6 +74,12 @@ fn files<'a>(server: &Container<'a>) -> Vec<(&'a str, &'a str)> {
         }
     }
     files
+}
+
+/// The data folder of a server's image: that of the official one, unless a volume is mounted for Bitnami's.
+pub fn usual_folder<'a>(server: &Container<'_>, official: &'a str, of_bitnami: &[&'a str]) -> &'a str {
+    let mounts = || list(server.spec, "volumeMounts").filter_map(|mount| mount["mountPath"].as_str());
+    of_bitnami.iter().find(|folder| mounts().any(|it| Path::new(folder).starts_with(it))).unwrap_or(&official)
 }
 
 /// The port at the end of an address, or a port alone.

@@ -95,7 +95,10 @@ fn two_servers_never_share_a_folder() {
         ("image: redis", "/data", "/data"),
         ("image: redis", "/data, subPathExpr: $(POD)", ""),
         ("image: redis, command: [sleep, 1d]", "/data", ""),
-        ("image: nats, args: [-js, -sd, /a]", "/a", "/a"),
+        ("image: nats, args: [-js, -sd, /a]", "/a", "/a/jetstream"),
+        ("image: redis, args: [--dir, ./]", "/data", "/data"),
+        ("image: redis, command: [sh, -c, 'cd $HOSTNAME; exec redis-server']", "/data", ""),
+        ("image: bitnami/postgresql", "/bitnami/postgresql", "/bitnami/postgresql/data"),
         ("image: own, command: [etcd, --data-dir=/a]", "/a", "/a"),
     ] {
         let container = format!("{container}, volumeMounts: [{{name: data, mountPath: {mount}}}]");
@@ -105,6 +108,21 @@ fn two_servers_never_share_a_folder() {
         assert_eq!(found(&db("replicas: 2"), "folder-shared", "folder"), folder, "{container}");
         let both = db(RECREATE) + &server("second", RECREATE, &container);
         assert_eq!(found(&both, "folder-shared", "folder"), folder, "{container}");
+    }
+}
+
+#[test]
+fn a_shared_budget_may_grant_all_its_evictions_to_the_voters() {
+    let budget = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: b}, \
+                  spec: {minAvailable: 3, selector: {}}}";
+    for (container, other, expected) in [
+        ("image: etcd", "image: tools", "db"),
+        ("image: etcd", "image: etcd", ""),
+        ("image: etcd, command: [etcd, grpc-proxy, start]", "image: tools", ""),
+        ("image: kafka, command: [zookeeper-server-start.sh]", "image: tools", "db"),
+    ] {
+        let text = server("other", "replicas: 2", other) + &server("db", "replicas: 3", container) + budget;
+        assert_eq!(found(&text, "no-quorum", "workload"), expected, "{container} {other}");
     }
 }
 

@@ -17,12 +17,16 @@ pub fn allowance(budget: &Manifest, replicas: u64) -> Option<(&'static str, u64)
 }
 
 /// The minimum number of pods that a workload's budgets keep available; `None` without a budget.
+/// All evictions that a shared budget grants may hit this workload.
 pub fn minimum_available(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<u64> {
     let budgets = manifests.by_kind("PodDisruptionBudget");
-    let mine = budgets.filter(|budget| subjects(manifests, budget).next().is_some_and(|w| w.name == workload.name));
+    let mine =
+        budgets.filter(|budget| subjects(manifests, budget).any(|it| std::ptr::eq(it.manifest, workload.manifest)));
     let floors = mine.filter_map(|budget| {
-        let (word, amount) = allowance(budget, workload.replicas())?;
-        Some(if word == "minAvailable" { amount } else { workload.replicas().saturating_sub(amount) })
+        let all = subjects(manifests, budget).map(Workload::replicas).fold(0, u64::saturating_add);
+        let (word, amount) = allowance(budget, all)?;
+        let evictions = if word == "minAvailable" { all.saturating_sub(amount) } else { amount };
+        Some(workload.replicas().saturating_sub(evictions))
     });
     floors.min()
 }

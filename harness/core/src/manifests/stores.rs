@@ -85,7 +85,8 @@ pub fn recognise<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Opti
     for (place, container) in workload.containers().enumerate() {
         // An application's cache sidecar is not a store of the system.
         let is_asked = place == 0 || workload.kind == "StatefulSet" || is_reached(manifests, workload, container);
-        if let Some(known) = is_asked.then(|| recognise_container(workload, container, &settings)).flatten() {
+        let server = Container { manifests, workload, spec: container };
+        if let Some(known) = is_asked.then(|| recognise_container(&server, &settings)).flatten() {
             found.push(Found { known, container });
         }
     }
@@ -128,8 +129,11 @@ fn is_reached<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, container:
     container_ports(container).any(|(_, port)| sent.contains(&port))
 }
 
-fn recognise_container(workload: &Workload<'_>, container: &Value, settings: &Settings) -> Option<Known> {
+fn recognise_container(server: &Container<'_>, settings: &Settings) -> Option<Known> {
+    let Container { workload, spec: container, .. } = *server;
     match program(container) {
+        _ if server.starts(&VOTING_PROGRAMS) => Some(Known::Voting),
+        _ if is_proxy(server) => None,
         "redis-sentinel" | "valkey-sentinel" => Some(Known::Sentinels),
         "redis" | "valkey" if is_sentinel(container) => Some(Known::Sentinels),
         "redis" | "redis-cluster" | "valkey" if settings.text.contains("cluster-enabled yes") => {
@@ -145,6 +149,17 @@ fn recognise_container(workload: &Workload<'_>, container: &Value, settings: &Se
         name if COPIES.contains(&name) => Some(Known::Copies),
         _ => None,
     }
+}
+
+/// Whether the image of a store only passes requests on to its servers.
+fn is_proxy(container: &Container<'_>) -> bool {
+    let subcommands: &[&str] = match container.image() {
+        "etcd" => &["grpc-proxy", "gateway"],
+        "vault" => &["agent", "proxy"],
+        _ => &[],
+    };
+    let mut words = container.arguments().flat_map(str::split_whitespace);
+    container.starts(&["mongos"]) || words.any(|word| subcommands.contains(&word))
 }
 
 /// Whether a container runs a server of a known store.

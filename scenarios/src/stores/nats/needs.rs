@@ -26,8 +26,12 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
         },
         follows: None,
         shutdown: lame_duck(server, &stated).map(|time| (time, "lame_duck_duration")),
-        folder: stated.folder("store_dir|sd", "/tmp/nats").filter(|_| has_streams),
+        folder: stated.folder("store_dir|sd", "/tmp/nats").filter(|_| has_streams).map(|it| streams_folder(&it)),
     })
+}
+
+fn streams_folder(store_dir: &str) -> String {
+    format!("{}/jetstream", store_dir.trim_end_matches('/'))
 }
 
 /// For how long a server hands its clients over, which includes `lame_duck_grace_period`. SIGTERM ends it at once.

@@ -2,7 +2,7 @@
 
 use super::patroni;
 use super::recognition::SIGNS;
-use crate::driver::stated::Stated;
+use crate::driver::stated::{Stated, usual_folder};
 use gauntlet_core::manifests::container::Container;
 use gauntlet_lint::{Needs, Siblings};
 
@@ -12,12 +12,13 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
     let replicates = patroni::elects_primary(server.workload, server.spec)
         || (stated.has("pg_basebackup|primary_conninfo") && stated.names_first_pod(server));
     let primary = stated.last(r#"pg_basebackup(?:.|\\\n)*?\s(?:-h|--host)[ =]["']?([\w.-]+)"#);
+    let usual = usual_folder(server, "/var/lib/postgresql/data", &["/bitnami/postgresql/data"]);
     Some(Needs {
         program: "PostgreSQL",
         peer_ports: vec![port],
         siblings: if replicates { Siblings::Connected } else { Siblings::Unrelated },
         follows: primary.map(|host| (host.to_owned(), port)),
         shutdown: None,
-        folder: stated.folder("PGDATA|data_directory|PATRONI_POSTGRESQL_DATA_DIR", "/var/lib/postgresql/data"),
+        folder: stated.folder("PGDATA|data_directory|PATRONI_POSTGRESQL_DATA_DIR", usual),
     })
 }

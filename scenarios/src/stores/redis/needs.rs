@@ -1,10 +1,11 @@
 //! What a server of Redis or Sentinel needs from its manifests.
 
 use super::recognition::{SENTINEL, SERVER, is_sentinel};
-use crate::driver::stated::Stated;
+use crate::driver::stated::{Stated, usual_folder};
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::workload::container_ports;
 use gauntlet_lint::{Needs, Siblings};
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// The cluster bus is this far above the port of clients, unless `cluster-port` is set.
@@ -48,8 +49,17 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
         },
         follows: address_after(&stated, "(?:replicaof|slaveof)"),
         shutdown: timeout.map(|seconds| (Duration::from_secs(seconds), "shutdown-timeout")),
-        folder: stated.folder("dir", "/data"),
+        folder: folder(server, &stated),
     })
+}
+
+/// `dir` is relative to the working directory, which a script may change.
+fn folder(server: &Container<'_>, stated: &Stated) -> Option<String> {
+    let dir = stated.folder("dir", ".").filter(|it| it.starts_with('/') || !server.starts(&["cd"]))?;
+    let usual = usual_folder(server, "/data", &["/bitnami/redis/data", "/bitnami/valkey/data"]);
+    let folder: PathBuf =
+        Path::new(server.spec["workingDir"].as_str().unwrap_or(usual)).join(dir).components().collect();
+    Some(folder.display().to_string())
 }
 
 fn address_after(stated: &Stated, directive: &str) -> Option<(String, u16)> {
