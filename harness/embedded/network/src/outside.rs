@@ -75,7 +75,7 @@ async fn listen(listener: TcpListener, name: &'static str, port: u16) {
     }
 }
 
-/// Answers any HTTP request with the host's name.
+/// Answers with the host's name. The metadata service has only its root, so clients find no cloud identity there.
 async fn answer(mut stream: TcpStream, name: &'static str) -> io::Result<()> {
     let mut request = Vec::new();
     while !request.windows(4).any(|bytes| bytes == b"\r\n\r\n") && request.len() < LONGEST {
@@ -83,7 +83,9 @@ async fn answer(mut stream: TcpStream, name: &'static str) -> io::Result<()> {
             return Ok(());
         }
     }
-    let head = "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nConnection: close";
+    let is_missing = stream.local_addr()?.ip() == METADATA && !request.starts_with(b"GET / ");
+    let status = if is_missing { "404 Not Found" } else { "200 OK" };
+    let head = format!("HTTP/1.1 {status}\r\nContent-Type: text/plain\r\nConnection: close");
     let text = format!("{head}\r\nContent-Length: {}\r\n\r\n{name}\n", name.len() + 1);
     stream.write_all(text.as_bytes()).await?;
     stream.shutdown().await

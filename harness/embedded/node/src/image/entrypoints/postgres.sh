@@ -7,6 +7,8 @@ mkdir -p "$PGDATA" || exit 1
 as_postgres=
 if [ "$(id -u)" = 0 ]; then
   # The server refuses to run as root.
+  # A standby looks for its client certificate there, and cannot read the home of root.
+  export HOME=/var/lib/postgresql
   as_postgres="setpriv --reuid=postgres --regid=postgres --clear-groups"
   chown -R postgres:postgres "$PGDATA" || exit 1
 fi
