@@ -43,9 +43,9 @@ use serde_json::{Value, json};
 use crate::output;
 use api::{Api, refusal};
 
-/// The hint for an unimplemented command or option.
-pub(crate) const SUBSET_HINT: &str = "on an embedded cluster `nats` supports only a subset of its commands and \
-    options; `--cluster kind` runs the real one";
+/// The hint for an unimplemented command or option. It has the words of a shell, which make a failure inconclusive.
+pub(crate) const SUBSET_HINT: &str = "option or command not found: on an embedded cluster `nats` supports only a \
+    subset of its commands and options; `--cluster kind` runs the real one";
 
 /// The two files of a backup.
 const META: &str = "backup.json";
@@ -109,7 +109,12 @@ enum AccountCommand {
     /// Print the account's JetStream information, as JSON.
     Info,
     /// Save every stream into a folder of its own within `folder`.
-    Backup { folder: PathBuf },
+    Backup {
+        folder: PathBuf,
+        /// Has no effect, since there is no confirmation prompt.
+        #[arg(short, long)]
+        force: bool,
+    },
     /// Restore every stream that is saved within `folder`.
     Restore { folder: PathBuf },
 }
@@ -180,7 +185,7 @@ impl AccountCommand {
     async fn run(self, api: &Api) -> Result<()> {
         match self {
             Self::Info => return output::json(&api.call("INFO", json!(null)).await?),
-            Self::Backup { folder } => {
+            Self::Backup { folder, force: _ } => {
                 for name in api.names("STREAM.NAMES", "streams").await? {
                     snapshot::save(&api.client, &name, &folder.join(&name), false, api.timeout).await?;
                 }

@@ -9,6 +9,7 @@ use gauntlet_core::dataset::streams::{Consumer, OWN, StreamsDump};
 
 use super::dataset::{CONSUMER, connect, fill_stream};
 use super::dump;
+use super::link::ensure_stream;
 use crate::output;
 use crate::stores::login::prefixed;
 
@@ -38,7 +39,7 @@ fn takes_dataset(config: &Config) -> bool {
 pub async fn seed(cycle: u32) -> Result<()> {
     let (settings, js) = connect().await?;
     let own = settings.stream(OWN, &prefixed("gauntlet-kept.own")?);
-    js.get_or_create_stream(own).await.context("the stream cannot be created")?;
+    ensure_stream(&js, own).await.context("the stream cannot be created")?;
     for stream in streams(&js).await? {
         let consumers: Vec<String> = stream.consumer_names().try_collect().await?;
         if takes_dataset(&stream.cached_info().config) && consumers.iter().all(|name| name.starts_with(CONSUMER)) {

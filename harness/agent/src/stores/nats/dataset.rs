@@ -18,7 +18,7 @@ use crate::lifecycle;
 use crate::output;
 use crate::settings::env;
 use crate::stores::login::prefixed;
-use crate::stores::nats::link::{NatsSettings, stored};
+use crate::stores::nats::link::{NatsSettings, ensure_stream, stored};
 
 /// Messages of a cycle in each stream.
 const EACH: usize = 30;
@@ -158,7 +158,7 @@ pub async fn probe() -> Result<()> {
     let (settings, js) = connect().await?;
     let name = "GAUNTLET_PROBE";
     let subject = prefixed("gauntlet.probe")?;
-    let made = js.get_or_create_stream(settings.stream(name, &subject)).await;
+    let made = ensure_stream(&js, settings.stream(name, &subject)).await;
     made.context("the stream cannot be created")?;
     let sent = js.publish(subject, "probe".into()).await.context("a message cannot be published")?;
     stored(sent.await.context("the message was not acknowledged")?)?;

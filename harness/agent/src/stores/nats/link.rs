@@ -5,8 +5,10 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use async_nats::jetstream::context::CreateStreamErrorKind;
 use async_nats::jetstream::publish::PublishAck;
-use async_nats::jetstream::stream::{Config, DiscardPolicy, RetentionPolicy, StorageType};
+use async_nats::jetstream::stream::{Config, DiscardPolicy, RetentionPolicy, StorageType, Stream};
+use async_nats::jetstream::{self, ErrorCode};
 use async_nats::{Client, ConnectOptions, Event, ReconnectToServer, Server, ServerAddr, ServerInfo};
 use gauntlet_core::login::{Login, is_nkey_seed};
 
@@ -116,6 +118,23 @@ impl NatsSettings {
             ..Config::default()
         }
     }
+}
+
+/// The size of a stream in an account that requires one. The account reserves it for each replica.
+const BOUNDED_BYTES: i64 = 8 << 20;
+
+/// Creates a stream unless it exists.
+pub(super) async fn ensure_stream(js: &jetstream::Context, config: Config) -> Result<Stream> {
+    let needs_size = |kind| match kind {
+        CreateStreamErrorKind::JetStream(error) => error.error_code() == ErrorCode::STREAM_MAX_BYTES_REQUIRED,
+        _ => false,
+    };
+    Ok(match js.get_or_create_stream(config.clone()).await {
+        Err(error) if needs_size(error.kind()) => {
+            js.create_stream(Config { max_bytes: BOUNDED_BYTES, ..config }).await?
+        }
+        stream => stream?,
+    })
 }
 
 /// The options with which a client presents a login.

@@ -8,6 +8,7 @@ use anyhow::{Context, Result};
 use serde_json::Value;
 
 use super::dataset::connect;
+use super::link::ensure_stream;
 use crate::output;
 use crate::stores::login::prefixed;
 
@@ -17,7 +18,7 @@ const STREAM_NOT_FOUND: u64 = 10059;
 /// Prints the names of the streams that it has created. Recording ends once there are none, unless it is to `begin`.
 pub async fn supply(begin: bool) -> Result<()> {
     let (settings, js) = connect().await?;
-    let recorded = js.get_or_create_stream(settings.stream(REQUESTS, "$JS.EVENT.ADVISORY.API")).await;
+    let recorded = ensure_stream(&js, settings.stream(REQUESTS, "$JS.EVENT.ADVISORY.API")).await;
     let recorded = recorded.context("requests cannot be recorded")?;
     let state = &recorded.cached_info().state;
     let mut names = BTreeSet::new();
@@ -25,7 +26,7 @@ pub async fn supply(begin: bool) -> Result<()> {
         names.extend(missed(&recorded.get_raw_message(sequence).await?.payload));
     }
     for name in &names {
-        let created = js.create_stream(settings.stream(name, &prefixed(&format!("gauntlet-kept.for.{name}"))?)).await;
+        let created = ensure_stream(&js, settings.stream(name, &prefixed(&format!("gauntlet-kept.for.{name}"))?)).await;
         created.with_context(|| format!("stream {name} cannot be created"))?;
     }
     if begin || !names.is_empty() {

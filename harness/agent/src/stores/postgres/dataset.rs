@@ -95,8 +95,11 @@ pub async fn wipe() -> Result<()> {
 /// Checks that a table can be created and accepts a row.
 pub async fn probe() -> Result<()> {
     let table = format!("{OWN}_probe");
-    let attempt =
-        format!("BEGIN; CREATE TABLE {table} (id int); INSERT INTO {table} VALUES (1); DROP TABLE {table}; COMMIT;");
+    // A commit must not wait for synchronous replicas: scenarios report those that are missing.
+    let attempt = format!(
+        "BEGIN; SET LOCAL synchronous_commit = local;
+        CREATE TABLE {table} (id int); INSERT INTO {table} VALUES (1); DROP TABLE {table}; COMMIT;"
+    );
     connect().await?.batch_execute(&attempt).await.map_err(with_cause)?;
     output::line("a new table accepts a row")
 }

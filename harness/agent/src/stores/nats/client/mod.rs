@@ -25,7 +25,7 @@ use crate::client::{Client, Workers};
 use crate::lifecycle;
 use crate::settings::env;
 use crate::stores::login::prefixed;
-use crate::stores::nats::link::{NatsSettings, stored};
+use crate::stores::nats::link::{NatsSettings, ensure_stream, stored};
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -115,7 +115,7 @@ impl Client for NatsClient {
         let js = lifecycle::retry_until_reached("nats", timeout, &running, || async {
             let js = self.jetstream().await?;
             let stream = self.settings.stream(&self.config.stream, &self.config.subject);
-            js.get_or_create_stream(stream)
+            ensure_stream(&js, stream)
                 .await
                 .with_context(|| format!("stream {} could neither be found nor created", self.config.stream))?;
             Ok::<_, anyhow::Error>(js)
