@@ -4,6 +4,7 @@ use super::stores::Servers;
 use gauntlet_core::connections::policies::{End, Policies};
 use gauntlet_core::connections::{Edge, Graph, Peer};
 use gauntlet_core::contract::network::Protocol;
+use gauntlet_core::manifests::stores::is_store;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifests, is_tcp, list};
 use gauntlet_core::matrix::{ConnectionEnd, Effect};
@@ -105,31 +106,52 @@ fn of_call(edge: &Edge, manifests: &Manifests<'_>) -> Need {
     Need { from: edge.from.name.clone(), to, port: edge.port, why, if_denied }
 }
 
-/// A blocked lookup alone is no failure: many servers look up names that they can do without. It is one if an egress
-/// rule allows a call to a name of the settings, and the workload has not made that call without DNS.
+/// A blocked lookup alone is no failure: many servers look up names that they can do without.
 fn of_names(caller: &Workload<'_>, edges: &[&Edge], manifests: &Manifests<'_>, policies: &Policies) -> Option<Need> {
     if edges.is_empty() || ["None", "Default"].iter().any(|own| caller.spec()["dnsPolicy"] == *own) {
         return None;
     }
-    let from = End::from_workload(caller);
-    let has_rule = |edge: &Edge| {
-        let Some((to, port)) = callee(edge, manifests).zip(edge.port) else { return false };
-        let effects = policies.explain(&from, &End::from_workload(to), port, Protocol::Tcp);
-        effects.iter().any(|it| it.end == ConnectionEnd::Source && it.effect == Effect::Allowed)
-    };
-    let mut meant = edges.iter().filter(|edge| !edge.is_observed && edge.obstacles.is_empty() && has_rule(edge));
-    let setting = meant.find_map(|edge| edge.setting.as_ref());
     let is_blocked = edges.iter().any(|edge| edge.to == Peer::dns() && !edge.obstacles.is_empty());
-    let if_denied = match (is_blocked, setting) {
+    let needed = why_names_are_needed(caller, edges, manifests, policies);
+    let if_denied = match (is_blocked, &needed) {
         (false, _) => IfDenied::Nothing,
         (true, None) => IfDenied::Warning,
         (true, Some(_)) => IfDenied::Failure,
     };
-    let why = match setting {
-        Some(setting) => format!("it must resolve the name in its {setting}"),
-        None => "it may have to resolve names".to_owned(),
-    };
+    let why = needed.unwrap_or_else(|| "it may have to resolve names".to_owned());
     Some(Need { from: caller.name.to_owned(), to: Callee::Dns, port: None, why, if_denied })
+}
+
+/// A call that was never made needs DNS by two of three signs: its name is in the settings, an egress rule allows it,
+/// and the pods have tried lookups.
+fn why_names_are_needed(
+    caller: &Workload<'_>,
+    edges: &[&Edge],
+    manifests: &Manifests<'_>,
+    policies: &Policies,
+) -> Option<String> {
+    let from = End::from_workload(caller);
+    let has_rule = |to: &Workload<'_>, port: u16| {
+        let effects = policies.explain(&from, &End::from_workload(to), port, Protocol::Tcp);
+        effects.iter().any(|it| it.end == ConnectionEnd::Source && it.effect == Effect::Allowed)
+    };
+    let (lookups, calls): (Vec<&Edge>, Vec<&Edge>) = edges.iter().partition(|edge| edge.to == Peer::dns());
+    let has_looked_up = lookups.iter().any(|edge| edge.is_observed);
+    let is_meant = |edge: &&&Edge| {
+        let Some(to) = callee(edge, manifests).filter(|_| !edge.is_observed) else { return false };
+        let is_allowed = edge.obstacles.is_empty() && edge.port.is_some_and(|port| has_rule(to, port));
+        is_allowed || (has_looked_up && edge.to != edge.from)
+    };
+    if let Some(setting) = calls.iter().filter(is_meant).find_map(|edge| edge.setting.as_ref()) {
+        return Some(format!("it must resolve the name in its {setting}"));
+    }
+    if !has_looked_up || calls.iter().any(|edge| edge.is_observed) || caller.containers().any(is_store) {
+        return None;
+    }
+    // A rule for all ports says nothing of one call.
+    let is_aim = |to: &&Workload<'_>| !has_rule(to, 1) && manifests.ports(to).iter().any(|(_, it)| has_rule(to, *it));
+    let aim = manifests.workloads.iter().filter(|it| it.name != caller.name).find(is_aim)?;
+    Some(format!("its pods have tried lookups, and never the call to {} that an egress rule allows", aim.name))
 }
 
 #[cfg(test)]
@@ -158,6 +180,23 @@ kind: NetworkPolicy
 metadata: {name: web}
 spec: {podSelector: {matchLabels: {app: web}}, policyTypes: [Egress], egress: [RULES]}
 ";
+
+    #[test]
+    fn a_dropped_lookup_fails_if_a_setting_or_a_rule_shows_what_it_was_for() {
+        for (address, rules, expected) in [
+            ("cart:80", "", Failure),
+            ("none", "{ports: [{port: 80}]}", Failure),
+            ("none", "{to: [{podSelector: {}}]}", Warning),
+        ] {
+            let text = SHOP.replace("ADDRESS", address).replace("RULES", rules);
+            let all = Manifest::rendered(&yaml::parse_all("shop.yaml", &text).unwrap());
+            let manifests = Manifests::new(&all);
+            let tried = |edge: &Edge| Edge { is_observed: edge.to == Peer::dns(), ..edge.clone() };
+            let mut graph = Graph::default();
+            graph.add(declared::graph(&manifests).edges().iter().map(tried));
+            assert_eq!(find(&graph, &[], &manifests).pop().unwrap().if_denied, expected, "{address} {rules}");
+        }
+    }
 
     #[test]
     fn only_a_call_that_was_tried_and_a_lookup_that_is_needed_can_fail() {
