@@ -12,6 +12,11 @@ static URL: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is valid")
 });
 
+/// The database of a URL that leaves its login to other settings, as those of JDBC do.
+static DATABASE_URL: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"(?:postgres|postgresql|mysql|mariadb)://[^[:space:]/@"']+/([[:word:]-]+)"#).expect("it is valid")
+});
+
 /// `NAME: VALUE`, `NAME=VALUE` or `--NAME VALUE`, from the end of the name on.
 static VALUE: LazyLock<Regex> = LazyLock::new(|| {
     let value = r#""[^"\n]*"|'[^'\n]*'|\$\([^)\n]*\)|\$\{[^}\n]*\}|[^[:space:],;&{}\[\]"']+"#;
@@ -84,6 +89,28 @@ pub fn logins(given: &Given) -> Vec<Found> {
         all.extend(in_urls(&origin, &given.expanded(&text)));
         all.extend(paired(&origin, &in_text(given, &text)));
     }
+    let databases = databases_of_urls(given);
+    all.into_iter().flat_map(|found| with_databases(found, &databases)).collect()
+}
+
+fn databases_of_urls(given: &Given) -> Vec<String> {
+    let mut databases = Vec::new();
+    for (_, text) in given.texts() {
+        databases.extend(DATABASE_URL.captures_iter(&given.expanded(&text)).map(|url| url[1].to_owned()));
+    }
+    databases
+}
+
+/// A user without a database is first tried with each of these.
+fn with_databases(found: Found, databases: &[String]) -> Vec<Found> {
+    let is_open = found.login.user.is_some() && found.login.database.is_none();
+    let with = |database: &String| Found {
+        login: Login { database: Some(database.clone()), ..found.login.clone() },
+        label: found.label.clone(),
+        is_specific: found.is_specific,
+    };
+    let mut all: Vec<Found> = databases.iter().filter(|_| is_open).map(with).collect();
+    all.push(found);
     all
 }
 
@@ -148,6 +175,14 @@ fn paired(origin: &str, settings: &[Setting]) -> Vec<Found> {
 mod tests {
     use super::super::given::Relation;
     use super::*;
+
+    #[test]
+    fn a_url_without_a_login_names_the_database_of_one() {
+        let items = ["SOURCE_URL=jdbc:postgresql://db:5432/bills?ssl=true", "SOURCE_USER=app", "SOURCE_PASSWORD=safe"];
+        let found = logins(&Given::from_items(Relation::Caller, &items));
+        let login = found.into_iter().map(|it| it.login).find(|it| it.password.is_some()).unwrap();
+        assert_eq!(login.database.as_deref(), Some("bills"));
+    }
 
     #[test]
     fn a_login_is_found_wherever_a_program_may_take_it() {
