@@ -5,6 +5,7 @@ use super::fields::{spec_field, with_value};
 use super::suspects::Broken;
 use crate::clients::checks::SERVICE_ANSWERS;
 use crate::deployment::InManifests;
+use crate::drain::floor::QUORUM_KEPT;
 use crate::eviction::DRAIN_COMPLETES;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::expectation::DRAINS;
@@ -42,8 +43,12 @@ pub(super) fn in_manifests(broken: &Broken<'_>) -> Vec<Cause> {
     broken.manifests.all.iter().flat_map(causes_for).collect()
 }
 
-/// The budget that has refused a drain.
+/// The budget that has refused a drain, or has given up a quorum.
 pub(super) fn budget_causes(broken: &Broken<'_>) -> Vec<Cause> {
+    if broken.result.check.is(QUORUM_KEPT) {
+        let is_member = |name: &str| broken.result.check.subject_name().split(", ").any(|it| it == name);
+        return matching(broken, |it| it.problem.kind.code == "no-quorum" && is_member(&it.problem.about));
+    }
     if !broken.result.check.is(DRAIN_COMPLETES) {
         return vec![];
     }

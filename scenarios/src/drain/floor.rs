@@ -12,6 +12,7 @@ use gauntlet_core::expectation::SERVES;
 use gauntlet_core::{Error, Finding, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,6 +23,10 @@ check_kinds! {
 findings! {
     QuorumUnknown { why: String } = "quorum-unknown" => format!("its members do not say how many it needs: {why}");
     NoneToSpare { need: String } = "none-to-spare" => format!("no budget can keep its quorum: {need}");
+    BudgetIgnoresRoles { budget: String, allowed: usize } = "budget-ignores-roles" => format!(
+        "the disruption budget {budget} lets {allowed} pods go at once: they may be a whole shard, or too many \
+         primaries for a failover"
+    ) => "{finding}";
     NoBudgetForQuorum { need: String } = "no-budget-for-quorum"
         => format!("no disruption budget selects its pods, so drains may evict all of them at once: {need}");
 }
@@ -110,12 +115,25 @@ fn demanded<'a>(ctx: &'a ScenarioContext, quorum: &quorum::Quorum) -> Option<Flo
         ctx.record(check.warning(Finding::from(NoBudgetForQuorum { need }).hint(&hint)));
         return None;
     }
+    if let Some(finding) = beyond_critical(quorum, &ctx.view().snapshot()) {
+        ctx.record(check.warning(finding));
+    }
     ctx.note(format!(
         "{}: {need}{}",
         floor.name(),
         if has_budget { "" } else { "; no disruption budget selects them" }
     ));
     Some(floor)
+}
+
+/// A budget counts pods, so it may keep a quorum and still let the wrong members go together.
+fn beyond_critical(quorum: &quorum::Quorum, snapshot: &Snapshot) -> Option<Finding> {
+    let critical = quorum.critical.filter(|pods| *pods > 1)?;
+    let budget = snapshot.budgets.iter().find(|it| quorum.pods.iter().all(|pod| selects(it, pod)))?;
+    let allowed = usize::try_from(budget.status.as_ref()?.disruptions_allowed?).ok()?;
+    let finding = Finding::from(BudgetIgnoresRoles { budget: budget.name_any(), allowed });
+    let keeps_quorum = allowed + quorum.needed <= quorum.pods.len();
+    (keeps_quorum && allowed >= critical).then(|| finding.hint(&format!("set maxUnavailable: {}", critical - 1)))
 }
 
 /// Adds a floor, unless one of the same pods is at least as high.
@@ -128,6 +146,18 @@ fn add<'a>(floors: &mut Vec<Floor<'a>>, floor: Floor<'a>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_budget_that_keeps_the_majority_may_still_give_up_a_shard() {
+        let majority = quorum::Quorum::from_majority(vec![Arc::default(); 6], 6, "");
+        let quorum = quorum::Quorum { critical: Some(2), ..majority };
+        for (allowed, warns) in [(1, false), (2, true), (3, false)] {
+            let budget = serde_json::json!({"spec": {"selector": {}}, "status": {"disruptionsAllowed": allowed}});
+            let budgets = vec![Arc::new(serde_json::from_value(budget).unwrap())];
+            let snapshot = Snapshot { budgets, ..Snapshot::default() };
+            assert_eq!(beyond_critical(&quorum, &snapshot).is_some(), warns, "{allowed}");
+        }
+    }
 
     #[test]
     fn a_contract_cannot_lower_the_quorum_of_a_store() {

@@ -16,12 +16,14 @@ pub struct Quorum {
     pub because: String,
     /// Whether the pods form one cluster that stops without their majority, so that they must have a disruption budget.
     pub needs_budget: bool,
+    /// The fewest pods whose loss stops the store if they have the wrong roles, where that is less than a quorum spares.
+    pub critical: Option<usize>,
 }
 
 impl Quorum {
     /// That of pods that are the `voters` of a cluster.
     pub fn from_majority(pods: Vec<Arc<Pod>>, voters: usize, because: &str) -> Self {
-        Self { pods, needed: voters / 2 + 1, because: because.to_owned(), needs_budget: true }
+        Self { pods, needed: voters / 2 + 1, because: because.to_owned(), needs_budget: true, critical: None }
     }
 }
 

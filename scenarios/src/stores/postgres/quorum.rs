@@ -15,6 +15,6 @@ impl Quorums for Postgres {
             return Err("no server streams from a primary".to_owned());
         }
         let because = "one server has to be the primary".to_owned();
-        Ok(vec![Quorum { pods: members.pods(), needed: 1, because, needs_budget: false }])
+        Ok(vec![Quorum { pods: members.pods(), needed: 1, because, needs_budget: false, critical: None }])
     }
 }

@@ -15,7 +15,9 @@ impl Quorums for Cluster {
         let view = nodes.topology().await.map_err(|error| error.message)?;
         let voters = view.nodes.iter().filter(|node| !node.is_failing).count();
         let because = "a failover takes a majority (pods are counted, not their roles)";
-        Ok(vec![Quorum::from_majority(members.pods(), voters, because)])
+        let shard = self.replicas_per_primary.saturating_add(1);
+        let critical = Some(shard.min(self.primaries.div_ceil(2)) as usize);
+        Ok(vec![Quorum { critical, ..Quorum::from_majority(members.pods(), voters, because) }])
     }
 }
 
@@ -27,10 +29,17 @@ impl Quorums for Sentinel {
             0 => "one server has to be the primary".to_owned(),
             _ => format!("its primary has a min-replicas-to-write of at least {replicas}"),
         };
-        let of_data = Quorum { pods: members.pods(), needed: replicas.saturating_add(1), because, needs_budget: false };
+        let of_data = Quorum {
+            pods: members.pods(),
+            needed: replicas.saturating_add(1),
+            because,
+            needs_budget: false,
+            critical: None,
+        };
         let pods = Sentinels(members).pods();
         let because = "so many Sentinels have to agree on a failover".to_owned();
-        let of_sentinels = Quorum { needed: self.needed(pods.len()), pods, because, needs_budget: false };
+        let of_sentinels =
+            Quorum { needed: self.needed(pods.len()), pods, because, needs_budget: false, critical: None };
         Ok([of_sentinels, of_data].into_iter().filter(|quorum| !quorum.pods.is_empty()).collect())
     }
 }
