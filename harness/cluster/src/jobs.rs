@@ -10,7 +10,7 @@ use kube::runtime::conditions::is_deleted;
 use kube::runtime::wait::await_condition;
 use kube::{Resource, ResourceExt};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// How long a deleted Job may take to be gone.
@@ -187,6 +187,27 @@ pub fn ended(snapshot: &Snapshot, namespace: &str, name: &str) -> Result<Ended, 
         started: text(&status["startTime"]),
         ended: text(&end["lastTransitionTime"]),
     })
+}
+
+/// The annotation of a CronJob that Gauntlet has suspended.
+const SUSPENDED: &str = "gauntlet.test/suspended";
+
+/// The objects, in which the CronJobs with these names start no Job by their schedules.
+pub fn suspended(mut objects: Vec<Value>, names: &BTreeSet<String>) -> Vec<Value> {
+    let is_meant =
+        |it: &&mut Value| it["kind"] == "CronJob" && names.iter().any(|name| it["metadata"]["name"] == *name);
+    for object in objects.iter_mut().filter(is_meant).filter(|it| it["spec"]["suspend"] != true) {
+        let mut annotations = object["metadata"]["annotations"].as_object().cloned().unwrap_or_default();
+        annotations.insert(SUSPENDED.to_owned(), "true".into());
+        object["metadata"]["annotations"] = annotations.into();
+        object["spec"]["suspend"] = true.into();
+    }
+    objects
+}
+
+/// Whether a CronJob is suspended in its manifest, and not by [`suspended`].
+pub fn is_suspended_by_author(cron_job: &Value) -> bool {
+    cron_job["spec"]["suspend"] == true && cron_job["metadata"]["annotations"][SUSPENDED].is_null()
 }
 
 #[cfg(test)]

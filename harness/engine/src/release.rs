@@ -5,7 +5,7 @@ use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::chart::{Package, hooks};
 use gauntlet_cluster::images::{has_stand_in, listens_on};
 use gauntlet_cluster::startup::{Created, WorkloadRef, workloads};
-use gauntlet_cluster::{Provider, tokens};
+use gauntlet_cluster::{Provider, jobs, tokens};
 use gauntlet_core::Error;
 use gauntlet_core::contract::{Deployment, objective};
 use gauntlet_core::manifests::custom;
@@ -165,7 +165,7 @@ fn awaiting_only(awaited: &[&str], workloads: &[WorkloadRef]) -> Arc<[WorkloadRe
 
 /// A system's objects adapted to the provider's clusters, with token verifiers configured to trust this process's keys.
 pub(crate) fn adapted(provider: &dyn Provider, objects: Vec<Value>, system: &System) -> Vec<Value> {
-    let objects = provider.adapt(objects, &system.contract.images);
+    let objects = provider.adapt(jobs::suspended(objects, &system.suspended), &system.contract.images);
     match (system.deployment(), tokens::own()) {
         (Some(deployment), Ok(keys)) => tokens::with_jwks(objects, deployment, &keys.published()),
         // A scenario that needs a token reports why there is none.

@@ -58,6 +58,8 @@ pub struct System {
     pub selection: Vec<String>,
     /// The share of requests that may fail in planned disruptions, if the command line sets one.
     pub errors_at_most: Option<Percent>,
+    /// The names of the CronJobs that are deployed as suspended.
+    pub suspended: BTreeSet<String>,
     /// Custom resources that are not applied because their CRD is missing.
     pub left_out: Vec<Value>,
     /// The objects as they were read, where Gauntlet has added to them or left some out.
@@ -105,6 +107,7 @@ impl System {
             is_strict: false,
             selection: Vec::new(),
             errors_at_most: None,
+            suspended: BTreeSet::new(),
             left_out,
             previous: None,
             is_previous_implied: false,

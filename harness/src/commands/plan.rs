@@ -47,7 +47,11 @@ impl RunPlan {
         {
             system = deployment::with_migration(system, arguments, pulls_images).await?;
         }
-        let system = deployment::images::replaced(system, &arguments.image).await?;
+        let mut system = deployment::images::replaced(system, &arguments.image).await?;
+        // Only there can no pod reach a real bucket.
+        if arguments.cluster.cluster != "embedded" {
+            scenarios::backup::suspend_schedules(&mut system).await?;
+        }
         let of_all_shards = planned.iter().map(Planned::name).collect();
         let scenarios = schedule::select_shard(arguments.shard, planned, &system);
         Ok(Self { system, scenarios, of_all_shards })

@@ -91,6 +91,11 @@ pub trait Restores: Sync {
         None
     }
 
+    /// The words with which a script asks for tables without their rows.
+    fn row_options(&self) -> &'static [&'static str] {
+        &[]
+    }
+
     /// Whether a backup names parts that only the application creates, and the agent's `supply` can do so instead.
     fn supplies_parts(&self) -> bool {
         false

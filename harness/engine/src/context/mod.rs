@@ -40,7 +40,7 @@ use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::scenario::Info;
 use gauntlet_core::timeline::{self, Action};
-use gauntlet_core::{Contract, Error, Finding, Observations, Redactor, Seed};
+use gauntlet_core::{CheckResult, Contract, Error, Finding, Observations, Redactor, Seed};
 use gauntlet_histories::history::History;
 use gauntlet_histories::history::OperationGroup;
 use k8s_openapi::jiff::Timestamp;
@@ -385,6 +385,11 @@ impl ScenarioContext {
     /// may terminate them.
     pub fn long_running_workloads(&self) -> Vec<WorkloadRef> {
         self.current_workloads().iter().filter(|workload| !workload.may_run_on).cloned().collect()
+    }
+
+    /// What the scenario has recorded so far, also for earlier subjects.
+    pub fn results(&self) -> Vec<CheckResult> {
+        self.observe(|seen| seen.checks.clone())
     }
 
     pub(crate) fn observe<T>(&self, change: impl FnOnce(&mut Observations) -> T) -> T {

@@ -5,8 +5,10 @@ use gauntlet_core::{Finding, findings};
 findings! {
     NeedsCloudIdentity = "needs-cloud-identity"
         => "the job has no access key, and may rely on an identity that only its cloud can give it\n\
-            hint: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the overlay or the values under test; \
-            on an embedded cluster any value will do";
+            hint: let a contract name an overlay, or values, that set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; \
+            on an embedded cluster any value will do:\n    \
+            overlays:\n      \
+            with-keys: {path: FOLDER, values: [FILE]}  # `values` only for a chart";
     BucketNotTrusted = "bucket-not-trusted"
         => "the job does not trust the certificate of the S3 server that answers for its endpoint\n\
             hint: let its client read SSL_CERT_FILE, or give it an http:// endpoint in the overlay under test";

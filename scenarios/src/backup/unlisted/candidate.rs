@@ -1,8 +1,9 @@
 //! What the manifests say of a CronJob. It decides whether the CronJob is run, and never what it has produced.
 
 use super::script::Script;
-use crate::driver;
-use gauntlet_cluster::images;
+use super::volumes;
+use crate::driver::{self, Members};
+use gauntlet_cluster::{images, jobs};
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::manifests::image::without_tag;
@@ -62,10 +63,12 @@ pub struct Candidate<'a> {
     pub evidence: Evidence,
     /// The stores that it may save, also those that clients cannot use.
     pub stores: Vec<&'a Store>,
-    /// Whether it names a Service of each of them.
+    /// Whether it names a Service of each of them, or may copy the files of its claim.
     pub names_stores: bool,
-    /// Whether another CronJob dumps one of them, and may save what this one leaves out.
-    pub has_siblings: bool,
+    /// The other CronJobs that dump one of them, each with that store. They may save what this one leaves out.
+    pub siblings: Vec<(String, &'a Store)>,
+    /// Whether it asks for tables without their rows, or has a script that cannot be read.
+    pub may_omit_rows: bool,
     pub may_upload: bool,
     pub is_suspended: bool,
     pub is_stand_in: bool,
@@ -85,10 +88,13 @@ impl<'a> Candidate<'a> {
         let is_own = |it: &&Workload<'_>| it.name == workload.name.value && it.namespace == workload.namespace.value;
         let (own, others): (Vec<_>, Vec<_>) = all.filter(|it| it.kind == "CronJob").partition(is_own);
         let mut candidate = Self::from_job(ctx, workload, &manifests, own.first()?)?;
-        let others = others.into_iter().filter_map(|job| Self::from_job(ctx, workload, &manifests, &job));
-        let mut dumped =
-            others.filter(|it| it.evidence == Evidence::Program && !it.is_suspended).flat_map(|it| it.stores);
-        candidate.has_siblings = dumped.any(|other| candidate.stores.iter().any(|it| std::ptr::eq(*it, other)));
+        for job in others {
+            let other = Self::from_job(ctx, workload, &manifests, &job);
+            let Some(other) = other.filter(|it| it.evidence == Evidence::Program && !it.is_suspended) else { continue };
+            let shared =
+                other.stores.into_iter().filter(|store| candidate.stores.iter().any(|it| it.name == store.name));
+            candidate.siblings.extend(shared.map(|store| (job.name.to_owned(), store)));
+        }
         Some(candidate)
     }
 
@@ -104,7 +110,7 @@ impl<'a> Candidate<'a> {
         let untestable = ctx.unusable_stores().iter().filter(|(_, why)| matches!(why, Unusable::Untestable(_)));
         let mut stores: Vec<&Store> = ctx.deployment().stores().chain(untestable.map(|(store, _)| store)).collect();
         let runs_dump = narrow(&mut stores, |it| script.runs_any(driver::for_store(it).dump_commands()));
-        let names_stores = narrow(&mut stores, |it| servers(it).any(is_called));
+        let names_stores = narrow(&mut stores, |it| servers(it).any(is_called) || copies_files(ctx, job, &script, it));
         let of_servers = stores.iter().flat_map(|it| servers(it)).flat_map(|it| images::names(&it.manifest.object));
         let of_servers: Vec<&str> = of_servers.map(without_tag).collect();
         let has_other_image = images::names(&job.manifest.object).any(|it| !of_servers.contains(&without_tag(it)));
@@ -115,13 +121,18 @@ impl<'a> Candidate<'a> {
             workload,
             evidence: evidence(job, runs_dump, names_stores)?,
             names_stores,
-            has_siblings: false,
+            siblings: Vec::new(),
+            may_omit_rows: !runs_dump || stores.iter().any(|store| omits_rows(&script, store)),
             may_upload: has_other_image || script.runs_any(UPLOADS),
-            is_suspended: job.manifest.object["spec"]["suspend"] == true,
+            is_suspended: jobs::is_suspended_by_author(&job.manifest.object),
             is_stand_in: is_stand_in(job),
             calls_stand_in: manifests.workloads.iter().any(|it| is_stand_in(it) && is_called(it) && !is_saved(it)),
             stores,
         })
+    }
+
+    pub fn siblings_for(&self, store: &str) -> Vec<String> {
+        self.siblings.iter().filter(|(_, it)| it.name.value == store).map(|(name, _)| name.clone()).collect()
     }
 
     /// Whether it is a backup of a store even if no dump is recognised.
@@ -138,6 +149,19 @@ impl<'a> Candidate<'a> {
     pub fn subject(&self) -> Subject {
         Subject::store(self.saves())
     }
+}
+
+fn omits_rows(script: &Script, store: &Store) -> bool {
+    driver::for_store(store).restores().is_some_and(|it| it.row_options().iter().any(|word| script.mentions(word)))
+}
+
+/// Whether the job has a claim of the store, and another place for what it reads there.
+fn copies_files(ctx: &ScenarioContext, job: &Workload<'_>, script: &Script, store: &Store) -> bool {
+    let members = Members::new(ctx, store).ok().filter(|members| members.namespace() == job.namespace);
+    let claims = list(job.spec(), "volumes").filter(|it| it["persistentVolumeClaim"].is_object());
+    let (of_store, others): (Vec<_>, Vec<_>) =
+        claims.partition(|volume| members.is_some_and(|it| volumes::is_mounted_by(&it, volume)));
+    !of_store.is_empty() && (!others.is_empty() || script.runs_any(UPLOADS))
 }
 
 /// Keeps the stores that fit, if any does. Returns whether one does.

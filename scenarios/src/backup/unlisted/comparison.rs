@@ -16,6 +16,8 @@ pub struct Origin {
     pub used: Vec<String>,
     /// Whether other CronJobs may save the databases, shards and streams that this one leaves out.
     pub has_siblings: bool,
+    /// Whether the job may have asked for tables without their rows.
+    pub may_omit_rows: bool,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -73,12 +75,15 @@ impl Origin {
                 false => Pairing::Nothing,
             };
         }
+        if self.has_siblings && self.may_omit_rows && saved.values().all(has_only_definitions) {
+            return Pairing::Nothing;
+        }
         if !saved.keys().any(is_wanted) {
             return Pairing::OtherDatabases(saved.into_keys().collect());
         }
         let unsaved = self.before.iter().filter(|(name, _)| !saved.contains_key(*name));
         let unsaved = unsaved.filter(|(name, held)| self.used.contains(name) || has_tables(held));
-        let mut left_out: Vec<String> = unsaved.map(|(name, _)| format!("the database {name}")).collect();
+        let mut left_out: Vec<String> = unsaved.map(|(name, _)| database_part(name)).collect();
         let compared = match [&self.before, &self.after, &saved].map(|it| joined(it, &saved)) {
             [Snapshot::Keys(before), Snapshot::Keys(after), Snapshot::Keys(now)] => {
                 self.keys(before, &after, now, &mut left_out)
@@ -142,7 +147,7 @@ impl Origin {
     ) -> Option<Compared> {
         let saved = || now.relations.values().filter(|it| !it.in_dataset);
         let chooses_tables = self.has_siblings || saved().next().is_some();
-        let chooses_rows = saved().any(|it| rows(it) > 0);
+        let chooses_rows = self.may_omit_rows && saved().any(|it| rows(it) > 0);
         before.relations.retain(|name, table| {
             let Some(later) = after.relations.get(name) else { return false };
             let is_unchanged = later == table;
@@ -163,6 +168,20 @@ impl Origin {
         });
         before.relations.values().any(|it| rows(it) > 0).then_some(Compared::Tables { before, now })
     }
+}
+
+/// How a database is named among what a dump leaves out.
+pub fn database_part(name: &str) -> String {
+    format!("the database {name}")
+}
+
+/// Whether a dump has some of the dataset, which is new for each backup.
+pub fn shows_age(compared: &Compared) -> bool {
+    !matches!(compared, Compared::Tables { now, .. } if now.dataset_len() == 0)
+}
+
+fn has_only_definitions(database: &Snapshot) -> bool {
+    matches!(database, Snapshot::Tables(dump) if dump.relations.values().all(|table| rows(table) == 0))
 }
 
 fn rows(table: &Relation) -> u64 {
@@ -226,7 +245,13 @@ mod tests {
 
     fn unnamed(before: Snapshot, after: Snapshot, has_siblings: bool) -> Origin {
         let only = |it| [(String::new(), it)].into();
-        Origin { before: only(before), after: only(after), used: vec![String::new()], has_siblings }
+        Origin {
+            before: only(before),
+            after: only(after),
+            used: vec![String::new()],
+            has_siblings,
+            may_omit_rows: false,
+        }
     }
 
     #[test]
@@ -237,6 +262,7 @@ mod tests {
             after: server("own=7 still=5 busy=9 void=0"),
             used: vec!["shop".to_owned()],
             has_siblings: false,
+            may_omit_rows: true,
         };
         for (restored, expected) in [
             ("own=7 still=5 busy=4 void=0", ""),
@@ -254,6 +280,10 @@ mod tests {
         ] {
             assert_eq!(outcome(&origin, &[database(restored)]), expected, "{restored}");
         }
+        let beside_another = Origin { has_siblings: true, ..origin };
+        assert_eq!(outcome(&beside_another, &[database("own=0 still=0")]), "Nothing");
+        let unasked = Origin { may_omit_rows: false, ..beside_another };
+        assert_eq!(outcome(&unasked, &[database("own=7 still=5 busy=0 void=0")]), "differs");
     }
 
     #[test]

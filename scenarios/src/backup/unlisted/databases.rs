@@ -7,19 +7,39 @@ use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::{Manifests, list};
 use std::collections::BTreeSet;
 
-/// What may be names of databases in the variables of the workloads beside a store.
+/// What may be names of databases in the variables of a store's callers. If it has none, as behind a proxy, those of
+/// all other workloads.
 pub fn named(manifests: &Manifests<'_>, store: &Store) -> BTreeSet<String> {
-    let mut names = BTreeSet::new();
-    let others = manifests.workloads.iter().filter(|it| it.is_serving() && !store.runs_in(it.name));
-    for container in others.flat_map(|it| Container::all(manifests, it)) {
-        let plain = manifests.environment(container.workload.namespace, container.spec);
-        let listed = list(container.spec, "env").filter_map(|it| it["name"].as_str());
-        for variable in listed.chain(plain.keys().map(String::as_str)).chain(["DATABASE_URL"]) {
-            let value = container.variable(&[variable]).and_then(|it| it.text);
-            names.extend(value.and_then(|value| database_in(variable, &value).map(str::to_owned)));
+    let serving = manifests.workloads.iter().filter(|it| it.is_serving());
+    let (members, others): (Vec<_>, Vec<_>) = serving.partition(|it| store.runs_in(it.name));
+    let hosts: Vec<&str> = members.into_iter().flat_map(|it| manifests.services(it)).map(|it| it.name()).collect();
+    let containers = others.into_iter().flat_map(|it| Container::all(manifests, it));
+    named_for(&hosts, &containers.map(|it| variables(&it)).collect::<Vec<_>>())
+}
+
+fn variables(container: &Container<'_>) -> Vec<(String, String)> {
+    let plain = container.manifests.environment(container.workload.namespace, container.spec);
+    let listed = list(container.spec, "env").filter_map(|it| it["name"].as_str());
+    let names = listed.chain(plain.keys().map(String::as_str)).chain(["DATABASE_URL"]);
+    names.filter_map(|name| Some((name.to_owned(), container.variable(&[name])?.text?))).collect()
+}
+
+fn named_for(hosts: &[&str], containers: &[Vec<(String, String)>]) -> BTreeSet<String> {
+    let has_host =
+        |value: &str| value.split(|it: char| !it.is_alphanumeric() && it != '-').any(|it| hosts.contains(&it));
+    let mut of_callers = BTreeSet::new();
+    let mut of_all = BTreeSet::new();
+    for variables in containers {
+        let is_caller = variables.iter().any(|(_, value)| has_host(value));
+        for (variable, value) in variables {
+            let Some(name) = database_in(variable, value) else { continue };
+            of_all.insert(name.to_owned());
+            if has_host(value) || (is_caller && !value.contains("://")) {
+                of_callers.insert(name.to_owned());
+            }
         }
     }
-    names
+    if of_callers.is_empty() { of_all } else { of_callers }
 }
 
 fn database_in<'a>(variable: &str, value: &'a str) -> Option<&'a str> {
@@ -52,6 +72,16 @@ pub fn used(held: &Contents, known: Databases<'_>, named: &BTreeSet<String>) -> 
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn the_databases_of_other_servers_count_only_if_no_caller_is_known() {
+        let variable = |name: &str, value: &str| (name.to_owned(), value.to_owned());
+        let containers =
+            [vec![variable("DB_HOST", "one"), variable("DB_NAME", "shop")], vec![variable("DSN", "mysql://two/money")]];
+        for (host, expected) in [("one", &["shop"][..]), ("two", &["money"]), ("three", &["money", "shop"])] {
+            assert_eq!(Vec::from_iter(named_for(&[host], &containers)), expected, "{host}");
+        }
+    }
 
     #[test]
     fn a_database_is_named_by_an_address_or_by_a_variable_for_it() {

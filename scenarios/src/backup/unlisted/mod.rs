@@ -6,19 +6,24 @@
 //! - `source`: a store that it may save; `databases`: those that the application uses
 //! - `pod`, `empty_server`: where a dump is restored; `comparison`: what it is compared with
 //! - `round`: one backup and its restore; `outage`: a backup without its store
+//! - `omissions`: what all CronJobs of a store leave out; `suspension`: schedules on clusters that reach real buckets
 
 mod candidate;
 mod comparison;
 mod databases;
 mod empty_server;
 mod files;
+mod omissions;
 mod outage;
 mod pod;
 mod round;
 mod script;
 mod source;
+mod suspension;
 mod trial;
 mod volumes;
+
+pub use suspension::suspend_schedules;
 
 use super::section::Backup;
 use super::take::{BACKUP_JOB, BACKUP_NOT_SUSPENDED};
@@ -39,7 +44,8 @@ use trial::Trial;
 findings! {
     NoUnlistedCronJob = "no-unlisted-cron-job"
         => "this overlay has no CronJob that may be a backup, beside those under `backups`";
-    CronJobSuspended { cron_job: String } = "cron-job-suspended" => format!("the CronJob {cron_job} is suspended");
+    CronJobSuspended { cron_job: String } = "cron-job-suspended" => format!("the CronJob {cron_job} is suspended")
+        => "{finding}";
     DumpByStandIn { cron_job: String } = "dump-by-stand-in" => format!("a stand-in runs in the CronJob {cron_job}");
 }
 
@@ -84,7 +90,7 @@ async fn run(ctx: &ScenarioContext, workload: &WorkloadEntry) -> Result<(), Erro
     let may_try_any = ctx.is_named || ctx.cluster().capabilities().contains(&Capability::DivertHosts);
     match Candidate::new(ctx, workload).filter(|it| may_try_any || it.evidence != Evidence::Access) {
         None => ctx.inapplicable(NoDump { cron_job }),
-        Some(it) if it.is_suspended && it.evidence == Evidence::Program && !it.has_siblings => {
+        Some(it) if it.is_suspended && it.evidence == Evidence::Program && it.siblings.is_empty() => {
             let check = ctx.check(BACKUP_NOT_SUSPENDED, expectation::DUMPS.id).about(it.subject());
             ctx.without_fault();
             ctx.record(check.when(Situation::NoFault).warning(CronJobSuspended { cron_job: cron_job.clone() }));

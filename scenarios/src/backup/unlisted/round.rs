@@ -1,7 +1,8 @@
 //! One backup: the stores get new data, the Job runs, and what it leaves is restored and compared.
 
 use super::candidate::{Evidence, NoDump};
-use super::comparison::{Origin, Pairing};
+use super::comparison::{Origin, Pairing, database_part, shows_age};
+use super::omissions::{self, DumpOfNothing, InNoDump, NotInDump};
 use super::source::Source;
 use super::trial::{DumpSucceeded, RETRIES, Trial, UPLOADED};
 use super::{databases, empty_server, files};
@@ -23,21 +24,20 @@ check_kinds! {
 }
 
 findings! {
-    FilesWritten { files: Vec<String> } = "files-written" => match files.is_empty() {
-        true => "the job left no file in a bucket or on a volume that outlasts its pod".to_owned(),
-        false => format!("the job left {}", words::list(files)),
+    FilesWritten { cron_job: String, files: Vec<String> } = "files-written" => match files.is_empty() {
+        true => format!("a job of {cron_job} left no file in a bucket or on a volume that outlasts its pod"),
+        false => format!("a job of {cron_job} left {}", words::list(files)),
     };
     MayBeUploaded = "may-be-uploaded" => "the job left no dump on a volume, but may have sent it elsewhere";
     NoDumpUploaded { cron_job: String } = "no-dump-uploaded"
-        => format!("{cron_job} left no dump that Gauntlet recognises in its bucket; the one on its volume is restored");
+        => format!("{cron_job} left no dump that Gauntlet recognises in its bucket; the one on its volume is restored")
+        => "{finding}";
     DumpUnknown { files: Vec<String> } = "dump-unknown"
         => format!("the job left {}, which may be encrypted: Gauntlet recognises no dump", words::list(files));
     DumpedStoreUnusable = "dumped-store-unusable" => "its store cannot be read, so there is nothing to compare with";
     DumpDamaged { path: String, why: String } = "dump-damaged" => format!("{path} is damaged: {why}");
     DumpNotRestored { path: String, why: String } = "dump-not-restored"
         => format!("{path} cannot be restored into an empty server: {why}");
-    DumpOfNothing { cron_job: String } = "dump-of-nothing"
-        => format!("the dump of {cron_job} has none of the data that the store held when the job began");
     DumpOfOtherDatabase { cron_job: String, saved: Vec<String>, used: Vec<String> } = "dump-of-other-database"
         => format!(
             "{cron_job} dumps the database {}, but the application uses {}",
@@ -46,8 +46,12 @@ findings! {
         );
     DumpOfUnseenData = "dump-of-unseen-data" => "its dump is of data that Gauntlet's login does not see in the store";
     DumpOfEmptyParts = "dump-of-empty-parts" => "what it saves was empty, and Gauntlet cannot write there";
-    NotInDump { cron_job: String, parts: Vec<String> } = "not-in-dump"
-        => format!("the dump of {cron_job} leaves out {}", words::list(parts));
+    DumpDiffers { cron_job: String, is_first: bool } = "dump-differs" => match is_first {
+        true => format!("the dump of {cron_job} differs from what its store held"),
+        false => format!("the first dump of {cron_job} was whole, and the second one not: it may be an old copy"),
+    };
+    AgeUnknown { cron_job: String } = "age-unknown"
+        => format!("{cron_job} saves no table that Gauntlet writes to, so an old copy of its dump would pass too");
     SecondJobFailed { cron_job: String } = "second-job-failed"
         => format!("a second job of {cron_job} failed right after the first: it may work only once, or once a day");
     NoSecondDump { cron_job: String } = "no-second-dump"
@@ -144,7 +148,11 @@ impl<'a> Round<'a> {
             return self.without_dump(written, &unpacked);
         }
         if self.is_first {
-            trial.ctx.record(trial.check(BACKUP_NOT_EMPTY).held(FilesWritten { files: files::named(written) }));
+            trial.ctx.record(
+                trial
+                    .check(BACKUP_NOT_EMPTY)
+                    .held(FilesWritten { cron_job: trial.name(), files: files::named(written) }),
+            );
             self.name_unsaved(&unpacked.files);
         }
         shown.extend(all.iter().filter_map(|restored| self.compare(restored, &all, &unpacked)));
@@ -205,7 +213,9 @@ impl<'a> Round<'a> {
             Some(known) => databases::used(&before, known, &named),
             None => before.keys().cloned().collect(),
         };
-        Origin { before, after, used, has_siblings: self.trial.candidate.has_siblings }
+        let candidate = &self.trial.candidate;
+        let has_siblings = !candidate.siblings_for(source.name()).is_empty();
+        Origin { before, after, used, has_siblings, may_omit_rows: candidate.may_omit_rows }
     }
 
     /// `None` if the dumps are of other stores of the same kind.
@@ -225,15 +235,31 @@ impl<'a> Round<'a> {
         Some(match origin.pair(&own) {
             Pairing::Paired { compared, left_out } => {
                 if self.is_first && !left_out.is_empty() {
-                    ctx.record(check.not_judged(NotInDump { cron_job, parts: left_out }));
+                    ctx.record(check.not_judged(NotInDump { cron_job, parts: left_out.clone() }));
+                    if let Some(unsaved) = self.unsaved_by_all(restored, &check, left_out) {
+                        return Some(self.broken(&check, unsaved));
+                    }
                 }
-                if is_restored(ctx, check, Read::Compared(compared)) { Shown::Restored } else { Shown::Defect }
+                if !self.is_first && !shows_age(&compared) {
+                    ctx.record(check.not_judged(AgeUnknown { cron_job: self.trial.name() }));
+                }
+                if is_restored(ctx, check, Read::Compared(compared)) {
+                    return Some(Shown::Restored);
+                }
+                ctx.remark(DumpDiffers { cron_job: self.trial.name(), is_first: self.is_first });
+                Shown::Defect
             }
-            Pairing::Nothing if !foreign.is_empty() => return None,
+            Pairing::Nothing if !foreign.is_empty() => {
+                // Its variables may name more stores than it is meant to save.
+                if self.trial.candidate.names_stores && !origin.has_siblings && !source.members.store.is_cache() {
+                    ctx.record(check.warning(DumpOfNothing { cron_job }));
+                }
+                return None;
+            }
             Pairing::Nothing if origin.has_siblings && source.restores.databases().is_some() => {
-                // Users and their rights often have a CronJob of their own.
+                // Users and definitions often have a CronJob of their own.
                 ctx.record(check.warning(DumpOfNothing { cron_job }));
-                Shown::Nothing
+                self.unsaved_by_all(restored, &check, vec![]).map_or(Shown::Nothing, |it| self.broken(&check, it))
             }
             Pairing::Nothing if has_opaque_file(source, &unpacked.files) => {
                 self.needs_contract(DumpUnknown { files: files::named(&unpacked.files) })
@@ -245,6 +271,20 @@ impl<'a> Round<'a> {
             Pairing::Unrelated => self.needs_contract(DumpOfUnseenData),
             Pairing::Vacuous => self.needs_contract(DumpOfEmptyParts),
         })
+    }
+
+    /// Together, the CronJobs of a store need each shard and stream, or one of the application's databases.
+    fn unsaved_by_all(&self, restored: &Restored<'_>, check: &Check, left_out: Vec<String>) -> Option<InNoDump> {
+        let Restored { source, origin, .. } = restored;
+        let mut cron_jobs = self.trial.candidate.siblings_for(source.name());
+        cron_jobs.push(self.trial.name());
+        let of_store = self.trial.ctx.results().into_iter().filter(|it| it.check.subject == check.subject);
+        let found: Vec<Finding> = of_store.map(|it| it.finding).collect();
+        let has_databases = source.restores.databases().is_some();
+        let needed = if has_databases { origin.used.iter().map(|it| database_part(it)).collect() } else { left_out };
+        let parts = omissions::common(needed, &cron_jobs, &found);
+        let is_any_saved = has_databases && parts.len() < origin.used.len();
+        (!parts.is_empty() && !is_any_saved).then_some(InNoDump { cron_jobs, parts })
     }
 
     /// Reports the worst refusal, if there is any.
@@ -273,7 +313,7 @@ impl<'a> Round<'a> {
         let is_all_seen = trial.bucket.is_watched() || !candidate.may_upload;
         if !files::have_content(&unpacked.files) {
             if is_all_seen && candidate.evidence == Evidence::Program {
-                return self.broken(&trial.check(BACKUP_NOT_EMPTY), FilesWritten { files });
+                return self.broken(&trial.check(BACKUP_NOT_EMPTY), FilesWritten { cron_job: trial.name(), files });
             }
             return self.needs_contract(MayBeUploaded);
         }

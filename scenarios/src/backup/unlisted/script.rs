@@ -29,6 +29,10 @@ impl Script {
         commands.iter().any(|command| command.split(' ').all(|word| self.words.contains(word)))
     }
 
+    pub fn words(&self) -> impl Iterator<Item = &str> {
+        self.words.iter().chain(&self.of_variables).map(String::as_str)
+    }
+
     pub fn mentions(&self, name: &str) -> bool {
         self.words.contains(name) || self.of_variables.contains(name)
     }

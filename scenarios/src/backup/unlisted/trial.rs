@@ -14,7 +14,7 @@ use gauntlet_cluster::startup::{self, Existing, problems};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::store::five_minutes;
 use gauntlet_core::startup::StartupCause;
-use gauntlet_core::{Check, CheckKind, Error, Finding, Situation, Subject, expectation, findings, words};
+use gauntlet_core::{Check, CheckKind, CheckResult, Error, Finding, Situation, Subject, expectation, findings, words};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::batch::v1::CronJob;
 use kube::ResourceExt;
@@ -189,7 +189,8 @@ impl<'a> Trial<'a> {
             ctx.record(check.not_judged(FailedBesideStandIn { seen: result.finding }));
         } else if result.is_broken() {
             take::remark_on_delays(ctx, self.namespace(), job).await;
-            ctx.record(result);
+            let hint = format!("{job} was made from the CronJob {}", self.name());
+            ctx.record(CheckResult { finding: result.finding.hint(&hint), ..result });
         } else {
             self.cannot_test(result.finding);
         }

@@ -13,6 +13,10 @@ impl Restores for Mysql {
         Dump::of_each(files, "script", |bytes| opens_with(bytes, OPENINGS))
     }
 
+    fn row_options(&self) -> &'static [&'static str] {
+        &["--ignore-table-data", "--no-data", "-d", "--where", "-w"]
+    }
+
     fn databases(&self) -> Option<Databases<'_>> {
         Some(Databases { configured: &self.database, built_in: "mysql" })
     }

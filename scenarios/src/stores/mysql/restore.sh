@@ -19,7 +19,7 @@ else
 fi > log 2>&1 || fail
 "$server" "$@" --bind-address=127.0.0.1 --socket=/work/socket --pid-file=/work/pid --secure-file-priv=/work/dump \
   --performance-schema=OFF --loose-mysqlx=OFF --max-allowed-packet=256M < /dev/null > log 2>&1 &
-sql() { "$client" --no-defaults --socket=/work/socket --user=root "$@"; }
+sql() { "$client" --no-defaults --socket=/work/socket --user=root --default-character-set=utf8mb4 "$@"; }
 until sql --execute='CREATE DATABASE gauntlet_restored' 2> /dev/null; do
   kill -0 $! 2> /dev/null || fail
   sleep 0.1

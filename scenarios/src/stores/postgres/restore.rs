@@ -31,8 +31,23 @@ impl Restores for Postgres {
             }
         }
         dumps.extend(Dump::of_each(&rest, "archive", |bytes| bytes.starts_with(ARCHIVE)));
-        dumps.extend(Dump::of_each(&rest, "script", |bytes| opens_with(bytes, &["-- PostgreSQL database "])));
+        let scripts = Dump::of_each(&rest, "script", |bytes| opens_with(bytes, &["-- PostgreSQL database "]));
+        dumps.extend(with_definitions(scripts));
         dumps
+    }
+
+    /// A base backup has no rows of unlogged tables.
+    fn row_options(&self) -> &'static [&'static str] {
+        &[
+            "--exclude-table-data",
+            "--exclude-table-data-and-children",
+            "--no-unlogged-table-data",
+            "--filter",
+            "--schema-only",
+            "--section",
+            "-s",
+            "pg_basebackup",
+        ]
     }
 
     fn databases(&self) -> Option<Databases<'_>> {
@@ -54,6 +69,23 @@ impl Restores for Postgres {
     }
 }
 
+/// Gives each script that has only rows the one that has only definitions, if there is exactly one.
+fn with_definitions(mut scripts: Vec<Dump>) -> Vec<Dump> {
+    let has = |dump: &Dump, start: &str| {
+        dump.files.values().flat_map(|it| it.split(|byte| *byte == b'\n')).any(|it| it.starts_with(start.as_bytes()))
+    };
+    let has_rows = |dump: &Dump| has(dump, "-- Data for Name: ");
+    let has_tables = |dump: &Dump| has(dump, "CREATE TABLE ");
+    let definitions = scripts.iter().filter(|it| has_tables(it) && !has_rows(it));
+    let definitions: Vec<Vec<u8>> = definitions.flat_map(|it| it.files.values().cloned()).collect();
+    if let [only] = &definitions[..] {
+        for dump in scripts.iter_mut().filter(|it| has_rows(it) && !has_tables(it)) {
+            dump.files.insert("definitions".to_owned(), only.clone());
+        }
+    }
+    scripts
+}
+
 /// Removes the files of a folder, and returns them in another one.
 fn take(files: &mut Files, folder: &str, into: &str) -> Files {
     let (taken, rest): (Files, Files) = std::mem::take(files).into_iter().partition(|(it, _)| it.starts_with(folder));
@@ -64,6 +96,19 @@ fn take(files: &mut Files, folder: &str, into: &str) -> Files {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn rows_get_their_definitions_only_if_those_are_unambiguous() {
+        for (scripts, expected) in [
+            (&["-- Data for Name: a", "CREATE TABLE a"][..], true),
+            (&["-- Data for Name: a", "CREATE TABLE a", "CREATE TABLE b"], false),
+            (&["CREATE TABLE b\n-- Data for Name: b", "CREATE TABLE a"], false),
+        ] {
+            let files = scripts.iter().enumerate().map(|(n, it)| (n.to_string(), it.as_bytes().to_vec())).collect();
+            let dumps = with_definitions(Dump::of_each(&files, "script", |_| true));
+            assert_eq!(dumps[0].files.contains_key("definitions"), expected, "{scripts:?}");
+        }
+    }
 
     #[test]
     fn dumps_are_recognised_by_content_and_folders_are_kept_together() {

@@ -38,6 +38,11 @@ initdb --username=gauntlet --auth=trust --encoding=UTF8 --no-locale --no-sync > 
 configure
 start
 createdb gauntlet_restored || exit
+if [ -e dump/definitions ]; then
+  psql --no-psqlrc --quiet --dbname=gauntlet_restored < dump/definitions > /dev/null 2> log || fail
+  # Triggers and foreign keys exist already.
+  export PGOPTIONS='-c session_replication_role=replica'
+fi
 # Statements about users and about what is to be dropped fail in an empty server, and cost no data.
 psql --no-psqlrc --quiet --echo-errors --dbname=gauntlet_restored < dump/script > /dev/null 2> log || fail
 awk '/ERROR: / { error = $0 }

@@ -24,9 +24,9 @@ fn assert_ends(manifests: &[&str], code: i32, expected: &[(Outcome, &str)]) {
     assert_eq!(ended.code, code, "{found:#?}");
 }
 
-fn a_dump_without_rows_or_of_another_database_or_cut_short_fails() {
+fn a_dump_of_another_database_or_cut_short_fails_and_one_without_rows_beside_them_warns() {
     let expected = [
-        (Outcome::Broken, "number of rows is 0"),
+        (Outcome::Warning, "the dump of without-rows has none of the data"),
         (Outcome::Broken, "dumps the database postgres, but the application uses shop"),
         (Outcome::Broken, "dumps/short is damaged"),
     ];
@@ -43,15 +43,24 @@ fn chosen_tables_and_base_backups_are_restored_and_an_encrypted_dump_is_inconclu
     assert_ends(&[POSTGRES, include_str!("formats.yaml")], 3, &expected);
 }
 
+fn two_cron_jobs_that_both_save_only_users_fail() {
+    let first = include_str!("wrong.yaml").split("---\n").next().unwrap();
+    let of_users = first.replace("pg_dump --schema-only shop", "pg_dumpall --globals-only");
+    let [daily, weekly] = ["daily", "weekly"].map(|name| of_users.replace("without-rows", name));
+    assert_ends(&[POSTGRES, &daily, &weekly], 1, &[(Outcome::Broken, "all leave out the database shop")]);
+}
+
 fn a_snapshot_of_etcd_is_restored() {
     assert_ends(&[include_str!("etcd.yaml")], 0, &[(Outcome::Held, "all of 180 keys")]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
-        a_dump_without_rows_or_of_another_database_or_cut_short_fails,
+        a_dump_of_another_database_or_cut_short_fails_and_one_without_rows_beside_them_warns,
         #[slow]
         chosen_tables_and_base_backups_are_restored_and_an_encrypted_dump_is_inconclusive,
+        #[slow]
+        two_cron_jobs_that_both_save_only_users_fail,
         #[slow]
         a_snapshot_of_etcd_is_restored,
     ]
