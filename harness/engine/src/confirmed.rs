@@ -24,7 +24,7 @@ impl Confirmed {
     pub(crate) fn by_workload(&self) -> Contract {
         let mut contract = self.with_unusable();
         for store in contract.stores.clone() {
-            for part in store.inferred.iter().flat_map(|inferred| &inferred.others) {
+            for part in &store.others {
                 let mut own = Store { cli: part.cli.clone(), ..store.clone() };
                 own.workload.value.clone_from(&part.workload);
                 own.inferred.get_or_insert_default().login.clone_from(&part.login);
@@ -40,7 +40,7 @@ impl Confirmed {
 pub enum Unusable {
     /// No server of that kind runs there.
     Absent(Finding),
-    /// It only has a copy of the data of another store, such as one that the contract lists.
+    /// It only has a copy of the data of another store, of which it is no known member.
     Replica(Finding),
     /// It is such a store, and its data cannot be tested.
     Untestable(Finding),

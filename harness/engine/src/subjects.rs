@@ -104,7 +104,12 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &ScenarioContext, ct
 /// Whether the scenario awaits the answers of this store and of the others of its kind that cannot be tested.
 fn might_be_subject(scenario: &dyn Scenario, ctx: &ScenarioContext, store: &Store) -> bool {
     let open = ctx.unusable_stores().iter().filter(|(other, why)| {
-        matches!(why, Unusable::Untestable(_)) && other.kind.image == store.kind.image && !other.is_cache()
+        let counts = match why {
+            Unusable::Untestable(_) => !other.is_cache(),
+            Unusable::Replica(_) => true,
+            Unusable::Absent(_) => false,
+        };
+        counts && other.kind.image == store.kind.image
     });
     let mut contract = ctx.deployment().contract.clone();
     contract.stores = open.map(|(other, _)| other.clone()).collect();

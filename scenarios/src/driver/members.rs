@@ -57,8 +57,7 @@ impl<'a> Members<'a> {
 
     /// `None` for a pod of the first workload.
     fn part(&self, pod: &str) -> Option<&'a Part> {
-        let others = &self.store.inferred.as_ref()?.others;
-        others.iter().find(|part| self.pods_of(&part.workload).iter().any(|it| it.name_any() == pod))
+        self.store.others.iter().find(|part| self.pods_of(&part.workload).iter().any(|it| it.name_any() == pod))
     }
 
     /// The command that queries the server in this pod.

@@ -33,7 +33,7 @@ fn promised(ctx: &ScenarioContext) -> Vec<(&Store, &dyn Replication, &str)> {
     let stores = deployment.stores().filter(|it| !it.cli.is_empty() && super::tolerance::members(deployment, it) > 1);
     let promised = stores.filter_map(|store| {
         let of_failover = deployment.failover(&store.name.value).map(|it| it.promise.as_str());
-        let promise = of_failover.or(store.is_inferred().then(|| super::durability(store)))?;
+        let promise = of_failover.or(store.has_observed_members().then(|| super::durability(store)))?;
         Some((store, super::for_store(store).replication()?, promise))
     });
     promised.collect()

@@ -30,8 +30,9 @@ pub fn with_consensus(deployment: Deployment<'_>, store: &Store, voters: u32) ->
 pub fn with_primary(deployment: Deployment<'_>, store: &Store) -> Tolerance {
     let keeps_all = store.durability().map(|it| Share { allowance: Allowance::NONE, promise: it.value.clone() });
     // Where no manager was seen and no operator can be one, the primary must return with all its data.
-    let is_fixed =
-        store.is_inferred() && deployment.failover(&store.name).is_none() && !deployment.contract.origin.has_operators;
+    let is_fixed = store.has_observed_members()
+        && deployment.failover(&store.name).is_none()
+        && !deployment.contract.origin.has_operators;
     Tolerance {
         replicas: (members(deployment, store) > 1 && !is_fixed).then(|| asynchronous(deployment, store, DETECTS_AFTER)),
         share: failover_share(deployment, store).or(keeps_all),

@@ -98,6 +98,14 @@ fn recognised(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Result<Vec<St
     Ok(contract.stores)
 }
 
+/// The host of the server that a candidate's manifests say to replicate.
+pub(super) fn followed_host(ctx: &ScenarioContext, candidate: &Store) -> Option<String> {
+    let deployed = Manifest::rendered(ctx.deployed_objects());
+    let manifests = Manifests::new(&deployed);
+    let (host, _) = driver::for_store(candidate).needs(&inferred::server(&manifests, candidate)?)?.follows?;
+    Some(host)
+}
+
 /// Names the servers in pods of operators that are no workloads.
 pub(super) fn remark_on_transient(ctx: &ScenarioContext) {
     let namespaces = &ctx.deployment().contract.prerequisites.namespaces;

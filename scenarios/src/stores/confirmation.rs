@@ -3,6 +3,7 @@
 
 use super::access::{causes, explained, log_in};
 use super::candidates::{self, ANSWERS_WITHIN, STARTS_WITHIN, is_manager, is_same_protocol};
+use super::detached;
 use super::joining::{self, StoreReadOnly};
 use crate::clients::tool::ToolPod;
 use crate::clients::{Client, inferred};
@@ -48,12 +49,19 @@ pub fn confirm(ctx: &ScenarioContext) -> BoxFuture<'_, Result<Confirmed, Error>>
         contract.objectives.consensus.retain(|it| is_listed(&it.store));
         let services = services(ctx, &suggested).await?;
         let (servers, mut unusable) = survey(ctx, suggested, &services).await?;
-        let groups = joining::with_strays(joining::groups(servers, &services), &ctx.view().snapshot().pods, &services);
+        let pods = ctx.view().snapshot().pods;
+        let mut groups = joining::with_strays(joining::groups(servers, &services), &pods, &services);
+        for listed in &mut contract.stores {
+            let replicas: Vec<_> = groups.extract_if(.., |group| are_replicas(ctx, group, listed, &services)).collect();
+            listed.others = joining::parts(replicas.iter().flatten());
+        }
         let tried: Vec<_> = groups.iter().map(|group| confirmed(ctx, group, &services, &unusable)).collect();
         let tried = try_join_all(tried).await?;
         for (group, found) in groups.iter().zip(tried) {
             match found {
-                Ok((store, redundancy)) => {
+                Ok((mut store, redundancy)) => {
+                    store.inferred.get_or_insert_default().stated_primary =
+                        detached::stated_primary(ctx, &store, &services);
                     let added = redundancy.map(|it| add_default_objective(&mut contract, &store.name, &it));
                     added.transpose().map_err(|problems| Error::harness(problems.to_string()))?;
                     contract.stores.push(store);
@@ -65,6 +73,15 @@ pub fn confirm(ctx: &ScenarioContext) -> BoxFuture<'_, Result<Confirmed, Error>>
         unusable.iter_mut().for_each(|(store, why)| *why = or_replica(why.clone(), store, &contract.stores));
         Ok(Confirmed { contract: Arc::new(contract), unusable })
     })
+}
+
+/// Whether the servers follow a store that the contract lists as a single server.
+fn are_replicas(ctx: &ScenarioContext, group: &[Server], listed: &Store, services: &[Service]) -> bool {
+    let own = Members::new(ctx, listed).map(|members| members.pods());
+    let is_replica = |it: &Server| it.answer.role == Role::Replica && is_same_protocol(&it.store, listed);
+    ctx.deployment().listed_stores().any(|it| it.name == listed.name)
+        && group.iter().all(is_replica)
+        && own.is_ok_and(|pods| pods.len() == 1 && joining::follows_another(group, &pods, services))
 }
 
 /// A replica may not say whom it follows.

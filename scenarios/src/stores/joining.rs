@@ -67,7 +67,7 @@ fn is_outside(group: &[Server], pod: &Pod) -> bool {
     group.iter().all(|server| server.pod.name_any() != pod.name_any())
 }
 
-/// Whether they are all replicas of one of the `pods` that has not answered, such as that of a listed store.
+/// Whether they are all replicas of one of the `pods` that has not answered.
 pub(super) fn follows_another(group: &[Server], pods: &[Arc<Pod>], services: &[Service]) -> bool {
     let is_followed = |pod: &Pod| is_outside(group, pod) && group.iter().any(|server| server.names(pod, services));
     group.iter().all(|server| server.answer.role != Role::Primary) && pods.iter().any(|pod| is_followed(pod))
@@ -104,20 +104,28 @@ pub(super) fn joined(group: &Group<'_>) -> Store {
     signs.is_cache |= group.is_cache();
     signs.is_manager = false;
     signs.obstacle = None;
-    for Server { store: own, answer, .. } in group.servers.iter().filter(|it| it.store.name.value != store.name.value) {
+    let further = || group.servers.iter().copied().filter(|it| it.store.name.value != store.name.value);
+    signs.managers = parts(further().filter(|it| it.answer.role == Role::Manager));
+    store.others = parts(further().filter(|it| it.answer.role != Role::Manager));
+    store
+}
+
+/// The containers in which these servers run.
+pub(super) fn parts<'a>(servers: impl IntoIterator<Item = &'a Server>) -> Vec<Part> {
+    let mut parts = Vec::new();
+    for Server { store, .. } in servers {
         let part = Part {
-            workload: own.workload.value.clone(),
-            container: own.inferred.as_ref().map(|it| it.container.clone()).unwrap_or_default(),
-            port: own.port.value,
-            cli: own.cli.clone(),
-            login: own.inferred.as_ref().and_then(|it| it.login.clone()),
+            workload: store.workload.value.clone(),
+            container: store.inferred.as_ref().map(|it| it.container.clone()).unwrap_or_default(),
+            port: store.port.value,
+            cli: store.cli.clone(),
+            login: store.inferred.as_ref().and_then(|it| it.login.clone()),
         };
-        let parts = if answer.role == Role::Manager { &mut signs.managers } else { &mut signs.others };
         if !parts.contains(&part) {
             parts.push(part);
         }
     }
-    store
+    parts
 }
 
 /// The store that the servers are, with its default objective.

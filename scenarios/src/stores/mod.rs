@@ -14,6 +14,7 @@ mod candidates;
 mod confirmation;
 mod consensus;
 mod described;
+mod detached;
 pub mod etcd;
 mod failover;
 mod joining;
@@ -81,7 +82,21 @@ impl From<Kind> for StoreKind {
 /// The stores that a container may be the server of.
 fn recognise(server: &Container<'_>) -> Vec<Candidate> {
     let kinds = [redis::recognise, nats::recognise, etcd::recognise, postgres::recognise, mysql::recognise];
-    kinds.into_iter().filter_map(|recognise| recognise(server)).collect()
+    let mut candidates: Vec<Candidate> = kinds.into_iter().filter_map(|recognise| recognise(server)).collect();
+    for candidate in candidates.iter_mut().filter(|it| it.redundancy.is_none()) {
+        if let Some(primary) = primary_elsewhere(server) {
+            candidate.doubt = Some(format!("it replicates {primary}, with which a run tests it"));
+        }
+    }
+    candidates
+}
+
+/// The host that a server is set up to follow, unless that is a Service of its own workload.
+fn primary_elsewhere(server: &Container<'_>) -> Option<String> {
+    let (host, _) = needs(server)?.follows?;
+    let mut services = server.manifests.services(server.workload);
+    let is_own = services.any(|service| host.split('.').any(|label| label == service.name()));
+    (!is_own).then_some(host)
 }
 
 /// What a container needs from its manifests, if it is the server of a store.

@@ -55,6 +55,9 @@ pub struct Store {
     /// Set if no contract names the store.
     #[serde(skip)]
     pub inferred: Option<Inferred>,
+    /// The members that have answered beyond those of `workload`, in the same namespace.
+    #[serde(skip)]
+    pub others: Vec<Part>,
 }
 
 /// What the manifests show of a store that was recognised in them, and where its servers have said that it runs.
@@ -74,8 +77,8 @@ pub struct Inferred {
     pub obstacle: Option<String>,
     /// Whether the candidate has no data, and only chooses the primary among other servers.
     pub is_manager: bool,
-    /// Its members beyond those of [`Store::workload`], in the same namespace.
-    pub others: Vec<Part>,
+    /// The server of another workload that its manifests make it a replica of, although it answers as a primary.
+    pub stated_primary: Option<String>,
     /// The servers that choose its primary. They may share their pods with members.
     pub managers: Vec<Part>,
     /// The Services of its namespace, as the cluster has them.
@@ -97,8 +100,7 @@ pub struct Part {
 impl Store {
     /// The names of the workloads whose pods have its data, [`Self::workload`] first.
     pub fn workloads(&self) -> impl Iterator<Item = &str> {
-        let others = self.inferred.iter().flat_map(|inferred| &inferred.others);
-        std::iter::once(self.workload.as_str()).chain(others.map(|part| part.workload.as_str()))
+        std::iter::once(self.workload.as_str()).chain(self.others.iter().map(|part| part.workload.as_str()))
     }
 
     /// Whether the pods of this workload have its data.
@@ -118,15 +120,20 @@ impl Store {
 
     /// The variable and its secret value that a command needs, if it begins with a `cli` of this store.
     pub fn secret_for(&self, command: &[&str]) -> Option<(&'static str, &str)> {
-        let inferred = self.inferred.as_ref()?;
-        let parts = inferred.others.iter().chain(&inferred.managers).map(|part| (&part.cli, &part.login));
-        let mut all = std::iter::once((&self.cli, &inferred.login)).chain(parts);
+        let own = self.inferred.as_ref().map(|inferred| (&self.cli, &inferred.login));
+        let parts = self.others.iter().chain(self.managers()).map(|part| (&part.cli, &part.login));
+        let mut all = own.into_iter().chain(parts);
         let (_, granted) = all.find(|(cli, _)| cli.iter().eq(command.iter().take(cli.len())))?;
         Some((login::VARIABLE, granted.as_ref()?.cli_input.as_deref()?))
     }
 
     pub fn is_inferred(&self) -> bool {
         self.inferred.is_some()
+    }
+
+    /// Whether the answers of servers have shown who its members are, and not a contract alone.
+    pub fn has_observed_members(&self) -> bool {
+        self.is_inferred() || !self.others.is_empty()
     }
 
     /// Whether it is inferred, and not meant to keep its data.

@@ -21,11 +21,13 @@ pub(super) fn add(
     observed.stores.retain(|store| store.inferred.as_ref().is_some_and(|signs| !signs.is_manager));
     let listed = |workload: &str| written.stores().find(|store| store.workload.value == workload);
     let contract = &mut model.contract;
-    for store in observed.stores {
+    for store in observed.stores.clone() {
         match listed(&store.workload) {
             Some(listed) if is_same_kind(listed, &store) && !has_obstacle(&store) => {
                 add_objectives(contract, written, listed, &observed.objectives);
-                if observed.objectives.failover.iter().any(|it| it.store.value == store.name.value) {
+                let fails_over = observed.objectives.failover.iter().any(|it| it.store.value == store.name.value);
+                let may_have_replicas = observed.stores.iter().filter(|it| is_same_kind(it, &store)).count() > 1;
+                if fails_over || may_have_replicas {
                     add_cli(contract, listed, &store);
                 }
             }

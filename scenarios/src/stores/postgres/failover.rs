@@ -10,6 +10,7 @@ use crate::clients::{Histories, Load};
 use crate::driver::checks::{NoFailover, NoMemberAnswered, ONE_PRIMARY, Primaries, REPLICA_TAKEOVER, TakenOver};
 use crate::driver::{self, Members, survey, tolerance};
 use crate::experiment::Stage;
+use crate::stores::detached;
 use crate::stores::failover::{Failover, Loss, MIN_SUCCESSES, Roles};
 use crate::stores::replicas::{self, IN_SYNC_WITHIN};
 use crate::stores::unmanaged;
@@ -135,7 +136,10 @@ impl Scenario for PostgresFailover {
             let run = move |ctx| async move { unmanaged::run(&Servers(Members::new(ctx, store)?)).await };
             Plan::new(run).about(Subject::store(&store.name.value)).judges([driver::durability(store)])
         });
-        any_of(plans.chain(returns), NoFailover { store_type: "PostgreSQL" })
+        any_of(
+            plans.chain(returns).chain(detached::plans(deployment, "postgres")),
+            NoFailover { store_type: "PostgreSQL" },
+        )
     }
 
     fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {

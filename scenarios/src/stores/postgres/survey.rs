@@ -1,9 +1,10 @@
 //! Tells from its servers whether a PostgreSQL has replicas, and whether a manager chooses its primary.
 
 use super::recognition::managed_failover;
-use super::servers::{ANSWERS_WITHIN, Servers};
+use super::servers::Servers;
 use crate::driver::Members;
 use crate::driver::survey::{Answer, Group, Role, Shape, Survey};
+use crate::stores::candidates::ANSWERS_WITHIN;
 use async_trait::async_trait;
 use gauntlet_core::findings;
 use gauntlet_engine::confirmed::Unusable;

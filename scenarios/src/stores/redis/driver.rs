@@ -181,6 +181,13 @@ impl Replication for OnePrimary {
     }
 }
 
+impl Single {
+    /// Those of a listed store are known only as its further members.
+    pub(super) fn has_replicas(&self, store: &Store) -> bool {
+        self.replicas > 0 || (!store.is_inferred() && !store.others.is_empty())
+    }
+}
+
 impl Driver for Single {
     fn protocol(&self) -> &'static str {
         "redis"
@@ -254,11 +261,11 @@ impl Driver for Single {
     }
 
     fn replication(&self) -> Option<&dyn Replication> {
-        (self.replicas > 0).then_some(&OnePrimary)
+        (self.replicas > 0 || !self.is_sharded).then_some(&OnePrimary)
     }
 
-    fn redundancy(&self, _: &Store) -> Option<&dyn Redundancy> {
-        (self.replicas > 0).then_some(&OnePrimary)
+    fn redundancy(&self, store: &Store) -> Option<&dyn Redundancy> {
+        self.has_replicas(store).then_some(&OnePrimary)
     }
 }
 

@@ -11,7 +11,7 @@ use crate::driver::checks::{NoCli, NoFailover, NoMemberAnswered, REPLICA_TAKEOVE
 use crate::driver::{self, Members, survey};
 use crate::experiment::Stage;
 use crate::stores::failover::{Failover, Loss, MIN_SUCCESSES, Roles};
-use crate::stores::{replicas, unmanaged};
+use crate::stores::{detached, replicas, unmanaged};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::checks::kinds::SLOTS_SERVED;
 use gauntlet_core::contract::Deployment;
@@ -49,7 +49,8 @@ impl Scenario for RedisFailover {
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        any_of(deployment.stores().flat_map(|store| plans(deployment, store)), NoFailover { store_type: "Redis" })
+        let failovers = deployment.stores().flat_map(|store| plans(deployment, store));
+        any_of(failovers.chain(detached::plans(deployment, "redis")), NoFailover { store_type: "Redis" })
     }
 
     fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
@@ -78,7 +79,7 @@ fn plans<'a>(deployment: Deployment<'a>, store: &'a Store) -> Vec<Plan<'a>> {
 /// For several servers whose answers show that none takes over from another.
 fn without_failover(store: &Store) -> Option<Plan<'_>> {
     let single = driver::downcast::<Single>(store);
-    if single.is_some_and(|it| it.replicas > 0) {
+    if single.is_some_and(|it| it.has_replicas(store)) {
         let run = move |ctx| async move { unmanaged::run(&Nodes(Members::new(ctx, store)?)).await };
         return Some(Plan::new(run).judges([driver::durability(store)]));
     }

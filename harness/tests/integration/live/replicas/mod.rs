@@ -1,6 +1,7 @@
 //! Replicated stores without a contract, each with twins that are broken in one place.
 
 use super::coverage::assert_ends;
+use crate::support::Place;
 
 const VALKEY: &str = include_str!("valkey.yaml");
 const SENTINEL: &str = include_str!("sentinel.yaml");
@@ -21,6 +22,19 @@ fn a_valkey_without_sentinel_passes_if_its_replica_attaches() {
     assert_ends(VALKEY, REDIS_FAILOVER, 0, &["not tested: a failover of cart"]);
     let broken = VALKEY.replace("cart 6379", "cart 6380");
     assert_ends(&broken, REDIS_FAILOVER, 1, &["cart-replica-0 does not replicate"]);
+    let detached = VALKEY.replace("cart 6379", "cart 6379 --replicaof no one");
+    assert_ends(&detached, "--only redis.failover --strict", 1, &["cart-replica is set up from cart"]);
+}
+
+fn a_contract_that_lists_only_the_primary_keeps_its_replica_tested() {
+    live_test::require_root();
+    let place = Place::new();
+    std::fs::write(place.path("system.yaml"), include_str!("listed.yaml")).unwrap();
+    std::fs::write(place.path("shop.yaml"), VALKEY.replace("cart 6379", "cart 6380")).unwrap();
+    let ended = place.gauntlet(&["run", ".", "--nodes", "1", "--ideal", "--only", "redis.failover"]);
+    let words = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert_eq!(ended.code, 1, "{words}{}", ended.stderr);
+    assert!(words.contains("cart-replica-0 does not replicate"), "{words}");
 }
 
 fn sentinels_in_a_workload_of_their_own_must_promote_a_replica() {
@@ -46,6 +60,8 @@ pub fn tests() -> Vec<live_test::Test> {
         an_empty_primary_that_wipes_its_replica_fails,
         #[slow]
         a_valkey_without_sentinel_passes_if_its_replica_attaches,
+        #[slow]
+        a_contract_that_lists_only_the_primary_keeps_its_replica_tested,
         #[slow]
         sentinels_in_a_workload_of_their_own_must_promote_a_replica,
         #[slow]
