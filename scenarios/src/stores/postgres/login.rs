@@ -8,6 +8,14 @@ use gauntlet_core::manifests::container::Container;
 /// The usual superuser, and the database that every server has.
 const POSTGRES: &str = "postgres";
 
+/// libpq reads a key only from a regular file that others cannot read. Every container can write to `/dev/shm`.
+const PRIVATE_FILES: &str = r#"if [ -n "$key" ]; then
+  umask 077; own=$(mktemp -d /dev/shm/gauntlet.XXXXXX) || exit
+  trap 'rm -r "$own"' EXIT
+  cat "$certificate" > "$own/certificate"; cat "$key" > "$own/key"
+  certificate=$own/certificate key=$own/key
+fi"#;
+
 impl LoginRules for Postgres {
     fn names(&self) -> &'static [&'static str] {
         &["postgres", "pg", "patroni", "database", "datasource", "db"]
@@ -41,7 +49,7 @@ impl LoginRules for Postgres {
         ];
         let commands = ways.map(|(password, options)| {
             let variables = format!(r#"PGPASSWORD="{password}" PGSSLCERT="$certificate" PGSSLKEY="$key""#);
-            format!(r#"export {variables}; exec psql -w -p {port} {options} "$@""#)
+            format!(r#"{PRIVATE_FILES}; {variables} psql -w -p {port} {options} "$@""#)
         });
         Some(CliScripts { commands: commands.into(), question: &["-XAtqc", "SELECT 'asked'"], answer: "asked" })
     }
