@@ -16,7 +16,7 @@ pub struct Quorum {
     pub because: String,
     /// Whether the pods form one cluster that stops without their majority, so that they must have a disruption budget.
     pub needs_budget: bool,
-    /// The fewest pods whose loss stops the store if they have the wrong roles, where that is less than a quorum spares.
+    /// The fewest pods whose loss stops the store if they have the wrong roles. `None` if roles do not matter.
     pub critical: Option<usize>,
 }
 

@@ -9,7 +9,7 @@ use gauntlet_histories::checkers::{Counted, Shortfall};
 use serde::{Deserialize, Serialize};
 
 check_kinds! {
-    EVICTED_PODS_RETURN = "evicted-pods-return", "evicted pods of {subject} become ready again",
+    pub EVICTED_PODS_RETURN = "evicted-pods-return", "evicted pods of {subject} become ready again",
         "not all pods of {subject} were ready again after the evictions: {finding}";
     EVICTION_GRANTED = "eviction-granted", "an eviction that the disruption budget of {subject} allows is granted";
     EVICTION_REFUSED = "eviction-refused",
