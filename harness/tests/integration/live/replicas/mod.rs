@@ -41,7 +41,7 @@ fn sentinels_in_a_workload_of_their_own_must_promote_a_replica() {
     live_test::require_root();
     assert_ends(SENTINEL, REDIS_FAILOVER, 0, &["failover time"]);
     let broken = SENTINEL.replace("--replicaof", "--replica-priority 0 --replicaof");
-    assert_ends(&broken, REDIS_FAILOVER, 1, &["no replica took over from queue-0"]);
+    assert_ends(&broken, REDIS_FAILOVER, 1, &["Sentinel has promoted no replica"]);
 }
 
 fn a_postgres_without_a_manager_must_replicate_and_return_with_its_data() {
