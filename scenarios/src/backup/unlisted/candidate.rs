@@ -152,7 +152,9 @@ impl<'a> Candidate<'a> {
 }
 
 fn omits_rows(script: &Script, store: &Store) -> bool {
-    driver::for_store(store).restores().is_some_and(|it| it.row_options().iter().any(|word| script.mentions(word)))
+    let driver = driver::for_store(store);
+    let options = driver.restores().map_or(&[][..], |it| it.row_options());
+    options.iter().any(|option| script.passes(driver.dump_commands(), option))
 }
 
 /// Whether the job has a claim of the store, and another place for what it reads there.

@@ -252,13 +252,13 @@ impl<'a> Round<'a> {
             Pairing::Nothing if !foreign.is_empty() => {
                 // Its variables may name more stores than it is meant to save.
                 if self.trial.candidate.names_stores && !origin.has_siblings && !source.members.store.is_cache() {
-                    ctx.record(check.warning(DumpOfNothing { cron_job }));
+                    ctx.record(check.named(BACKUP_NOT_EMPTY).warning(DumpOfNothing { cron_job }));
                 }
                 return None;
             }
             Pairing::Nothing if origin.has_siblings && source.restores.databases().is_some() => {
                 // Users and definitions often have a CronJob of their own.
-                ctx.record(check.warning(DumpOfNothing { cron_job }));
+                ctx.record(check.named(BACKUP_NOT_EMPTY).warning(DumpOfNothing { cron_job }));
                 self.unsaved_by_all(restored, &check, vec![]).map_or(Shown::Nothing, |it| self.broken(&check, it))
             }
             Pairing::Nothing if has_opaque_file(source, &unpacked.files) => {
@@ -283,8 +283,10 @@ impl<'a> Round<'a> {
         let has_databases = source.restores.databases().is_some();
         let needed = if has_databases { origin.used.iter().map(|it| database_part(it)).collect() } else { left_out };
         let parts = omissions::common(needed, &cron_jobs, &found);
-        let is_any_saved = has_databases && parts.len() < origin.used.len();
-        (!parts.is_empty() && !is_any_saved).then_some(InNoDump { cron_jobs, parts })
+        // An empty dump may have been meant for what is missing.
+        let is_choice =
+            has_databases && parts.len() < origin.used.len() && !found.iter().any(Finding::is::<DumpOfNothing>);
+        (!parts.is_empty() && !is_choice).then_some(InNoDump { cron_jobs, parts })
     }
 
     /// Reports the worst refusal, if there is any.

@@ -9,6 +9,8 @@ use std::collections::BTreeSet;
 /// The words of the commands, scripts and variables, without comments.
 pub struct Script {
     words: BTreeSet<String>,
+    /// The words of each command of the shell.
+    commands: Vec<BTreeSet<String>>,
     of_variables: BTreeSet<String>,
 }
 
@@ -21,7 +23,8 @@ impl Script {
             text = format!("{text}\n{}", without_comments(files.swap_remove(at).1));
         }
         let values = job.all_containers().flat_map(|it| manifests.environment(job.namespace, it).into_values());
-        Self { words: words(&text), of_variables: values.flat_map(|value| words(&value)).collect() }
+        let commands = text.replace("\\\n", " ").split(['\n', ';', '|', '&']).map(words).collect();
+        Self { words: words(&text), commands, of_variables: values.flat_map(|value| words(&value)).collect() }
     }
 
     /// Whether it has all words of one of these commands.
@@ -29,8 +32,11 @@ impl Script {
         commands.iter().any(|command| command.split(' ').all(|word| self.words.contains(word)))
     }
 
-    pub fn words(&self) -> impl Iterator<Item = &str> {
-        self.words.iter().chain(&self.of_variables).map(String::as_str)
+    /// Whether one of these programs may get this option. A short one means something else in other commands.
+    pub fn passes(&self, programs: &[&str], option: &str) -> bool {
+        let is_its = |command: &BTreeSet<String>| programs.iter().any(|it| command.contains(*it));
+        self.of_variables.contains(option)
+            || self.commands.iter().any(|command| command.contains(option) && (option.len() > 2 || is_its(command)))
     }
 
     pub fn mentions(&self, name: &str) -> bool {
@@ -78,6 +84,20 @@ mod tests {
     use super::*;
     use gauntlet_core::manifests::Manifest;
     use serde_json::json;
+
+    #[test]
+    fn a_short_option_counts_only_for_its_own_program() {
+        for (command, expected) in [
+            (json!(["pg_dump", "-s"]), true),
+            (json!(["sh", "-c", "pg_dump \\\n -s"]), true),
+            (json!(["sh", "-c", "pg_dump > a && [ -s a ]"]), false),
+        ] {
+            let spec = json!({"containers": [{"command": command}]});
+            let pod = Manifest::rendered(&[json!({"kind": "Pod", "metadata": {"name": "a"}, "spec": spec})]);
+            let script = Script::from_job(&Manifests::new(&[]), &Workload::from_pod(&pod[0]).unwrap());
+            assert_eq!(script.passes(&["pg_dump"], "-s"), expected, "{command}");
+        }
+    }
 
     #[test]
     fn a_dump_is_found_in_commands_and_in_the_scripts_that_they_reach() {

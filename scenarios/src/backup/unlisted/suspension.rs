@@ -20,6 +20,22 @@ findings! {
     );
 }
 
+/// Programs that send files to other storage than S3.
+const UPLOADERS: &[&str] = &[
+    "az storage",
+    "azcopy",
+    "b2",
+    "borg",
+    "gcloud storage",
+    "gsutil",
+    "kopia",
+    "lftp",
+    "restic",
+    "rsync",
+    "scp",
+    "sftp",
+];
+
 /// Has the CronJobs that may be backups deployed as suspended, also those of the previous release.
 /// Those under `backups` are left as they are.
 ///
@@ -49,10 +65,12 @@ async fn backups(system: &System) -> Result<BTreeSet<String>, Error> {
 
 fn is_unlisted_backup(deployment: Deployment<'_>, manifests: &Manifests<'_>, job: &Workload<'_>) -> bool {
     let script = Script::from_job(manifests, job);
+    let settings = manifests.by_kind("ConfigMap").chain(manifests.by_kind("Secret"));
+    let objects: Vec<_> = settings.chain([job.manifest]).map(|it| it.object.clone()).collect();
     let may_be_backup = images::names(&job.manifest.object).chain([job.name]).any(is_named_backup)
         || deployment.stores().any(|store| script.runs_any(driver::for_store(store).dump_commands()))
-        || s3::is_mentioned(&job.spec().to_string())
-        || script.words().any(s3::is_mentioned);
+        || script.runs_any(UPLOADERS)
+        || s3::may_be_used_by_cron_job(&objects);
     may_be_backup && !deployment.entries::<Backup>().any(|backup| backup.runs(job.name))
 }
 
@@ -67,6 +85,7 @@ mod tests {
         for (name, command, expected) in [
             ("nightly", "redis-cli --rdb a", true),
             ("nightly", "aws s3 cp a s3://b", true),
+            ("nightly", "tar c . | gsutil cp - gs://b", true),
             ("files-backup", "save", true),
             ("reminders", "send", false),
             ("cordum-redis-backup", "redis-cli --rdb a", false),
