@@ -96,7 +96,8 @@ fn allows_no_eviction(spec: &Value, replicas: u64) -> bool {
 }
 
 /// Why a known store loses its quorum once its budgets are exhausted; `None` if it does not, or has no budget.
-/// Those of its kind among the workloads that the budget has `selected` count as further members.
+/// Those of its kind among the workloads that the budget has `selected` count as further members, unless both are
+/// large enough to be a cluster.
 fn without_quorum<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>, selected: &[&Workload<'a>]) -> Option<Finding> {
     let manifests = lint.manifests;
     let voter = lint.servers.iter().find(|it| it.runs_in(workload) && it.needs.siblings == Siblings::Voting);
@@ -108,7 +109,9 @@ fn without_quorum<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>, selected: &[
     let is_alike = |it: &Workload<'a>| {
         recognise(manifests, it).is_some_and(|it| it.known == known && program(it.container) == name)
     };
-    let further = selected.iter().filter(|it| it.name != workload.name && is_alike(it));
+    let further = selected
+        .iter()
+        .filter(|it| it.name != workload.name && is_alike(it) && it.replicas().min(workload.replicas()) < 3);
     let further = further.map(|it| it.replicas()).fold(0, u64::saturating_add);
     let replicas = workload.replicas();
     let members = replicas.saturating_add(further);

@@ -124,6 +124,8 @@ fn a_shared_budget_may_grant_all_its_evictions_to_the_voters() {
         let text = server("other", "replicas: 2", other) + &server("db", "replicas: 3", container) + budget;
         assert_eq!(found(&text, "no-quorum", "workload"), expected, "{container} {other}");
     }
+    let clusters = ["a", "b"].map(|name| server(name, "replicas: 3", "image: etcd")).concat() + budget;
+    assert_eq!(found(&clusters, "no-quorum", "workload"), "a b");
 }
 
 #[test]
