@@ -136,7 +136,10 @@ fn why_names_are_needed(
         effects.iter().any(|it| it.end == ConnectionEnd::Source && it.effect == Effect::Allowed)
     };
     let (lookups, calls): (Vec<&Edge>, Vec<&Edge>) = edges.iter().partition(|edge| edge.to == Peer::dns());
-    let has_looked_up = lookups.iter().any(|edge| edge.is_observed);
+    // Servers look up names for their own sake, and a pod that makes calls does without.
+    let has_looked_up = lookups.iter().any(|edge| edge.is_observed)
+        && !calls.iter().any(|edge| edge.is_observed)
+        && !caller.containers().any(is_store);
     let is_meant = |edge: &&&Edge| {
         let Some(to) = callee(edge, manifests).filter(|_| !edge.is_observed) else { return false };
         let is_allowed = edge.obstacles.is_empty() && edge.port.is_some_and(|port| has_rule(to, port));
@@ -145,7 +148,7 @@ fn why_names_are_needed(
     if let Some(setting) = calls.iter().filter(is_meant).find_map(|edge| edge.setting.as_ref()) {
         return Some(format!("it must resolve the name in its {setting}"));
     }
-    if !has_looked_up || calls.iter().any(|edge| edge.is_observed) || caller.containers().any(is_store) {
+    if !has_looked_up {
         return None;
     }
     // A rule for all ports says nothing of one call.
