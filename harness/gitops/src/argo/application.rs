@@ -1,0 +1,117 @@
+//! Argo CD's `Application`.
+
+use super::environment::Environment;
+use super::{directory, helm, kustomize};
+use crate::checkout::inside;
+use crate::resolution::{Context, Location, NotRead, Resolution, Source};
+use crate::shape::Shape::{self, Any, Keys, List, Map, Text};
+use crate::shape::{entries, merge, stated, text};
+use gauntlet_core::Error;
+use gauntlet_core::manifests::{Manifest, list};
+use serde_json::{Value, json};
+use std::path::Path;
+
+const SOURCE: Shape = Keys(&[
+    ("repoURL path chart targetRevision ref name", Text),
+    ("helm", helm::OPTIONS),
+    ("kustomize", kustomize::OPTIONS),
+    ("directory", directory::OPTIONS),
+    ("plugin", Map),
+]);
+
+const SYNC_POLICY: Shape = Keys(&[
+    ("syncOptions", List(&Text)),
+    ("managedNamespaceMetadata", Keys(&[("labels annotations", Map)])),
+    ("automated retry", Any),
+]);
+
+const SPEC: Shape = Keys(&[
+    ("source", SOURCE),
+    ("sources", List(&SOURCE)),
+    ("destination", Keys(&[("server name namespace", Text)])),
+    ("syncPolicy", SYNC_POLICY),
+    ("project ignoreDifferences info revisionHistoryLimit", Any),
+]);
+
+pub fn sources(
+    application: &Manifest,
+    context: &Context<'_>,
+    resolution: &mut Resolution,
+) -> Result<Vec<Source>, NotRead> {
+    let spec = &application.object["spec"];
+    resolution.check_keys(application, &SPEC);
+    resolution.namespace = stated(&spec["destination"]["namespace"]).map(str::to_owned);
+    if list(&spec["syncPolicy"], "syncOptions").any(|option| option == "CreateNamespace=true") {
+        let mut metadata = json!({"name": resolution.namespace});
+        entries(&spec["syncPolicy"]["managedNamespaceMetadata"]).for_each(|(key, it)| metadata[key] = it.clone());
+        let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata});
+        resolution.created = Some(Manifest { object, file: application.file.clone() });
+    }
+    let mut written: Vec<&Value> = list(spec, "sources").collect();
+    if written.is_empty() {
+        written.push(&spec["source"]);
+    }
+    written.retain(|source| stated(&source["path"]).or(stated(&source["chart"])).is_some());
+    if written.is_empty() {
+        return Err(Error::input("it has no source with a path or a chart").hint("add spec.source.path").into());
+    }
+    written.into_iter().map(|source| resolved(Environment { application, source }, context, resolution)).collect()
+}
+
+fn resolved(own: Environment<'_>, context: &Context<'_>, resolution: &mut Resolution) -> Result<Source, NotRead> {
+    let url = text(&own.source["repoURL"]);
+    let revision = stated(&own.source["targetRevision"]);
+    if let Some(name) = stated(&own.source["chart"]) {
+        let repository = if url.contains("://") { url } else { format!("oci://{url}") };
+        let location = Location::Remote { repository, name: name.to_owned(), version: revision.map(str::to_owned) };
+        return helm::source(location, own, context, resolution);
+    }
+    let folder = inside(Path::new(""), &text(&own.source["path"]))?;
+    resolution.use_checkout(&url, revision.unwrap_or_default(), context).map_err(|why| {
+        NotRead::Unavailable(why.error().clone().doing(format!("cannot read the path {}", text(&own.source["path"]))))
+    })?;
+    let folder = resolution.folder(context.checkout, folder)?;
+    let source = &overridden(&folder, own, context, resolution)?;
+    let own = Environment { source, ..own };
+    match source_type(&folder, source, context)? {
+        "helm" => helm::source(Location::Local(folder), own, context, resolution),
+        "kustomize" => Ok(kustomize::source(folder, own, context, resolution)?),
+        "plugin" => Ok(Source::Plugin { folder, application: own.application.name().to_owned() }),
+        _ => Ok(directory::source(folder, &source["directory"], context.checkout)?),
+    }
+}
+
+/// The source with the options of its folder's `.argocd-source` files.
+fn overridden(
+    folder: &Path,
+    own: Environment<'_>,
+    context: &Context<'_>,
+    resolution: &mut Resolution,
+) -> Result<Value, Error> {
+    let mut source = own.source.clone();
+    for name in [".argocd-source.yaml".to_owned(), format!(".argocd-source-{}.yaml", own.application.name())] {
+        let file = inside(folder, &name)?;
+        if context.checkout.exists(&file) {
+            let options = context.checkout.mapping(&file)?;
+            SOURCE.misfits("", &options).iter().for_each(|key| resolution.not_understood(&format!("{key} of {name}")));
+            merge(&mut source, &options);
+        }
+    }
+    Ok(source)
+}
+
+/// The type whose options are set, or else the one that the files show.
+fn source_type(folder: &Path, source: &Value, context: &Context<'_>) -> Result<&'static str, Error> {
+    let is_set = |value: &Value| ![json!(null), json!(false), json!(""), json!([]), json!({})].contains(value);
+    let has_options = |key: &&str| entries(&source[key]).any(|(_, value)| is_set(value));
+    let plugin = source["plugin"].is_object().then_some("plugin");
+    match ["helm", "kustomize", "directory"].into_iter().filter(has_options).chain(plugin).collect::<Vec<_>>()[..] {
+        [one] => Ok(one),
+        [one, other, ..] => {
+            Err(Error::input(format!("its source has both `{one}` and `{other}`")).hint("remove one of them"))
+        }
+        [] if context.checkout.kustomization(folder).is_some() => Ok("kustomize"),
+        [] if context.checkout.exists(&folder.join("Chart.yaml")) => Ok("helm"),
+        [] => Ok("directory"),
+    }
+}

@@ -1,0 +1,59 @@
+//! The files that Argo CD reads in a folder of plain manifests.
+
+use crate::checkout::{Checkout, has_extension};
+use crate::resolution::Source;
+use crate::shape::Shape::{self, Any, Flag, Keys, Text};
+use crate::shape::stated;
+use gauntlet_core::Error;
+use glob::Pattern;
+use serde_json::Value;
+use std::path::{Path, PathBuf};
+
+pub const OPTIONS: Shape = Keys(&[("recurse", Flag), ("include exclude", Text), ("jsonnet", Any)]);
+
+/// Argo CD skips a file that has this text.
+const SKIP: &str = "+argocd:skip-file-rendering";
+
+/// How many patterns the braces of one option may stand for.
+const ALTERNATIVES: usize = 1000;
+
+pub fn source(folder: PathBuf, options: &Value, checkout: &dyn Checkout) -> Result<Source, Error> {
+    let include = patterns(stated(&options["include"]).unwrap_or("*"))?;
+    let exclude = patterns(stated(&options["exclude"]).unwrap_or_default())?;
+    let is_read = |file: &Path| {
+        let matches = |pattern: &Pattern| pattern.matches_path(file);
+        has_extension(file, &["yaml", "yml", "json", "jsonnet"])
+            && (options["recurse"] == true || file.iter().count() == 1)
+            && include.iter().any(matches)
+            && !exclude.iter().any(matches)
+    };
+    let mut files = Vec::new();
+    for file in checkout.files(&folder)?.into_iter().filter(|file| file.strip_prefix(&folder).is_ok_and(is_read)) {
+        if has_extension(&file, &["jsonnet"]) {
+            return Ok(Source::Jsonnet(file));
+        }
+        if !checkout.text(&file)?.contains(SKIP) {
+            files.push(file);
+        }
+    }
+    if files.is_empty() {
+        let error = Error::harness(format!("it selects no manifests in {}", Path::new(".").join(folder).display()));
+        return Err(error.hint("check directory.recurse, include and exclude, and that submodules are checked out"));
+    }
+    Ok(Source::Files { folder, files })
+}
+
+/// One pattern for each alternative in braces. `*` matches slashes too, so `**` means the same.
+fn patterns(option: &str) -> Result<Vec<Pattern>, Error> {
+    let invalid = || Error::harness(format!("the pattern {option} is not understood"));
+    let mut open = vec![option.replace("**", "*")];
+    let mut patterns = Vec::new();
+    while let Some(text) = open.pop() {
+        match text.split_once('}').and_then(|(start, end)| Some((start.rsplit_once('{')?, end))) {
+            Some(((start, inner), end)) => open.extend(inner.split(',').map(|part| format!("{start}{part}{end}"))),
+            None if patterns.len() < ALTERNATIVES => patterns.push(Pattern::new(&text).map_err(|_| invalid())?),
+            None => return Err(invalid()),
+        }
+    }
+    Ok(patterns)
+}

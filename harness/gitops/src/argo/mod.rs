@@ -1,0 +1,46 @@
+//! Argo CD's objects. Source: <https://argo-cd.readthedocs.io/en/stable/user-guide/application-specification/>
+//!
+//! - [`application`]: its sources; `helm`, `kustomize`, `directory`: the options for each type of source
+//! - `environment`: the variables in those options
+//! - [`set`]: the Applications of an ApplicationSet; `template`: its placeholders
+
+pub mod application;
+mod directory;
+mod environment;
+mod helm;
+mod kustomize;
+pub mod set;
+mod template;
+#[cfg(test)]
+mod tests;
+
+use crate::checkout::inside;
+use crate::identity::Mention;
+use crate::shape::{entries, stated, text};
+use gauntlet_core::manifests::list;
+use serde_json::Value;
+use std::path::Path;
+
+/// The annotation that orders the objects of an application.
+pub const WAVE: &str = "argocd.argoproj.io/sync-wave";
+
+/// The paths beside each `repoURL` in a value, up to their first wildcard or placeholder.
+pub fn mentions(value: &Value) -> Vec<Mention> {
+    let mention = |source: &Value, path: &str| {
+        let fixed = path.split_once(['*', '{']).map_or(Some(path), |(start, _)| Some(start.rsplit_once('/')?.0))?;
+        let url = stated(&source["repoURL"]).filter(|url| !url.contains("{{"))?.to_owned();
+        Some(Mention { url: Some(url), path: inside(Path::new(""), fixed).ok()?, is_bootstrap: false })
+    };
+    let own = [value].into_iter().chain(list(value, "directories")).chain(list(value, "files"));
+    let own = own.filter_map(|it| mention(value, stated(&it["path"])?));
+    let files = list(value, "sources").flat_map(|source| list(&source["helm"], "valueFiles"));
+    let referred = files.filter_map(|file| referred(value, &text(file)).and_then(|(it, path)| mention(it, path)));
+    let below = entries(value).map(|(_, it)| it).chain(value.as_array().into_iter().flatten());
+    own.chain(referred).chain(below.flat_map(mentions)).collect()
+}
+
+/// The source and the path that `$REF/PATH` means.
+fn referred<'a, 'b>(spec: &'a Value, file: &'b str) -> Option<(&'a Value, &'b str)> {
+    let (name, path) = file.strip_prefix('$')?.split_once('/')?;
+    Some((list(spec, "sources").find(|source| source["ref"] == name)?, path))
+}

@@ -1,0 +1,91 @@
+//! The files of a repository, and paths that stay inside of it.
+
+use gauntlet_core::{Error, yaml};
+use serde_json::{Value, json};
+use std::path::{Component, Path, PathBuf};
+
+/// Read access to a repository. All paths are relative to its top, which is the empty path.
+pub trait Checkout: Sync {
+    fn exists(&self, path: &Path) -> bool;
+
+    /// Whether the top is a guess, and a folder above it has the path.
+    fn may_be_above(&self, path: &Path) -> bool;
+
+    /// The files in and below a folder, sorted.
+    ///
+    /// # Errors
+    /// It cannot be read, or a link leads out of the repository.
+    fn files(&self, folder: &Path) -> Result<Vec<PathBuf>, Error>;
+
+    /// # Errors
+    /// As [`Self::files`].
+    fn text(&self, file: &Path) -> Result<String, Error>;
+
+    /// The file that makes a folder a kustomization.
+    fn kustomization(&self, folder: &Path) -> Option<PathBuf> {
+        let files = ["kustomization.yaml", "kustomization.yml", "Kustomization"].map(|name| folder.join(name));
+        files.into_iter().find(|file| self.exists(file))
+    }
+
+    /// The mapping in a YAML file.
+    ///
+    /// # Errors
+    /// It cannot be read, or has something else.
+    fn mapping(&self, file: &Path) -> Result<Value, Error> {
+        mapping(&file.display().to_string(), &self.text(file)?)
+    }
+}
+
+/// The mapping in a text, which may be empty. `name` is what messages call the text.
+pub(crate) fn mapping(name: &str, text: &str) -> Result<Value, Error> {
+    let documents = yaml::parse_all(name, text).map_err(|problem| Error::input(problem.to_string()))?;
+    let first = documents.into_iter().next().unwrap_or_else(|| json!({}));
+    if first.is_object() { Ok(first) } else { Err(Error::input(format!("{name} is not a YAML mapping"))) }
+}
+
+/// A path that is written in `folder`, from the top. One with a leading slash begins at the top.
+pub(crate) fn inside(folder: &Path, path: &str) -> Result<PathBuf, Error> {
+    let mut joined = folder.to_owned();
+    for component in Path::new(path).components() {
+        match component {
+            Component::Normal(name) => joined.push(name),
+            Component::CurDir => {}
+            Component::ParentDir if joined.pop() => {}
+            Component::ParentDir => return Err(outside(path)),
+            Component::RootDir | Component::Prefix(_) => joined.clear(),
+        }
+    }
+    Ok(joined)
+}
+
+/// The error for a path that leaves the repository.
+pub fn outside(path: impl std::fmt::Display) -> Error {
+    Error::input(format!("the path {path} leads outside of the repository"))
+        .hint("move the files into the repository; without .git, run Gauntlet at its top")
+}
+
+pub(crate) fn existing(checkout: &dyn Checkout, path: PathBuf) -> Result<PathBuf, Error> {
+    if checkout.exists(&path) {
+        return Ok(path);
+    }
+    Err(Error::input(format!("the path {} does not exist in the repository", path.display()))
+        .hint("correct the path, or add its files"))
+}
+
+pub fn has_extension(file: &Path, extensions: &[&str]) -> bool {
+    file.extension().is_some_and(|own| extensions.iter().any(|extension| own == *extension))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn paths_stay_inside() {
+        for (path, expected) in
+            [("./b/", Some("a/b")), ("..", Some("")), ("/etc", Some("etc")), ("../../a", None), ("/../a", None)]
+        {
+            assert_eq!(inside(Path::new("a"), path).ok(), expected.map(PathBuf::from), "{path}");
+        }
+    }
+}

@@ -1,0 +1,76 @@
+//! What the object that declares an application says, whichever controller it is for.
+
+use crate::identity::Mention;
+use crate::kinds::Tool;
+use crate::objects::{Objects, Reference};
+use crate::resolution::{Context, NotRead, Resolution, Source};
+use crate::shape::{stated, text};
+use crate::{argo, flux};
+use gauntlet_core::manifests::{Manifest, list};
+
+/// The declarations that an object stands for: those that an ApplicationSet generates, or else itself.
+/// Each generator that cannot be evaluated gives an error.
+pub fn expanded(declaration: &Manifest, context: &Context<'_>) -> Vec<Result<Manifest, NotRead>> {
+    match declaration.kind() {
+        "ApplicationSet" => argo::set::applications(declaration, context),
+        _ => vec![Ok(declaration.clone())],
+    }
+}
+
+/// What has to be rendered. Of an object that several sources have, the last one counts.
+pub fn resolve(declaration: &Manifest, context: &Context<'_>) -> (Resolution, Result<Vec<Source>, NotRead>) {
+    let mut resolution = Resolution::default();
+    if declaration.object["spec"]["suspend"] == true {
+        resolution.remark("it is suspended, and is read as if it were resumed".to_owned());
+    }
+    if destination(declaration).is_some() {
+        resolution.remark("the cluster that it names is not contacted".to_owned());
+    }
+    let sources = match declaration.group() {
+        "kustomize.toolkit.fluxcd.io" => {
+            flux::kustomization::source(declaration, context, &mut resolution).map(|it| vec![it])
+        }
+        "helm.toolkit.fluxcd.io" => flux::release::source(declaration, context, &mut resolution).map(|it| vec![it]),
+        "argoproj.io" => argo::application::sources(declaration, context, &mut resolution),
+        group => Err(NotRead::unavailable(format!("the kind {} of {group} is not understood", declaration.kind()))),
+    };
+    (resolution, sources)
+}
+
+/// The objects that [`resolve`] looks up, which another application may have.
+pub fn references(declaration: &Manifest) -> Vec<Reference> {
+    let spec = &declaration.object["spec"];
+    let sources = [&spec["sourceRef"], &spec["chartRef"], &spec["chart"]["spec"]["sourceRef"]];
+    let sources = sources.into_iter().filter(|it| it.is_object() && it["name"] != flux::source::BOOTSTRAP);
+    let all = sources.chain(list(spec, "valuesFrom")).chain(list(&spec["postBuild"], "substituteFrom"));
+    all.map(|it| Reference::written(it, declaration)).collect()
+}
+
+/// The declarations that Flux waits for.
+pub fn dependencies(declaration: &Manifest) -> Vec<Reference> {
+    list(&declaration.object["spec"], "dependsOn").map(|it| Reference::written(it, declaration)).collect()
+}
+
+/// The wave of an Application among those of its parent.
+pub fn wave(declaration: &Manifest) -> i64 {
+    text(&declaration.object["metadata"]["annotations"][argo::WAVE]).trim().parse().unwrap_or(0)
+}
+
+/// A name for the cluster that it deploys to, if that is not the controller's own. It only tells siblings apart.
+pub fn destination(declaration: &Manifest) -> Option<String> {
+    let spec = &declaration.object["spec"];
+    let named = [&spec["destination"], &spec["kubeConfig"]["secretRef"], &spec["kubeConfig"]["configMapRef"]];
+    let server = stated(&spec["destination"]["server"]).and_then(|url| url.rsplit("://").next()?.rsplit('@').next());
+    let name = named.into_iter().find_map(|it| stated(&it["name"])).or(server)?;
+    (name != "in-cluster" && !name.starts_with("kubernetes.default")).then(|| name.trim_end_matches('/').to_owned())
+}
+
+/// The paths in Git repositories that the declarations among these manifests read.
+pub fn mentions(manifests: &[Manifest], objects: &Objects) -> Vec<Mention> {
+    let of_one = |manifest: &Manifest| match Tool::of(manifest) {
+        Some(Tool::ArgoCd) => argo::mentions(&manifest.object["spec"]),
+        Some(_) => flux::source::mention(manifest, objects).into_iter().collect(),
+        None => vec![],
+    };
+    manifests.iter().flat_map(of_one).collect()
+}

@@ -1,0 +1,93 @@
+//! Flux's `Kustomization`.
+
+use super::{patches, source};
+use crate::checkout::{Checkout, has_extension, inside};
+use crate::edits;
+use crate::ignore::Ignore;
+use crate::objects::Reference;
+use crate::resolution::{Context, NotRead, Resolution, Source};
+use crate::shape::Shape::{self, Any, Flag, Keys, List, Map, Text};
+use crate::shape::{stated, text};
+use crate::variables::Variables;
+use gauntlet_core::Error;
+use gauntlet_core::manifests::Manifest;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+const POST_BUILD: Shape =
+    Keys(&[("substitute", Map), ("substituteFrom", List(&Keys(&[("kind name", Text), ("optional", Flag)])))]);
+
+const SPEC: Shape = Keys(&[
+    ("path targetNamespace namePrefix nameSuffix", Text),
+    ("sourceRef", source::REFERENCE),
+    (patches::KEYS, List(&Map)),
+    ("dependsOn", List(&Map)),
+    ("components", List(&Text)),
+    ("ignoreMissingComponents suspend", Flag),
+    ("commonMetadata", patches::METADATA),
+    ("postBuild", POST_BUILD),
+    ("interval retryInterval timeout prune deletionPolicy force wait healthChecks healthCheckExprs", Any),
+    ("decryption kubeConfig serviceAccountName validation", Any),
+]);
+
+/// The YAML files among Flux's default exclusions.
+const EXCLUDED: &str = ".github/\n.circleci/\n.travis.yml\n.gitlab-ci.yml\nappveyor.yml\n.drone.yml\ncloudbuild.yaml\n\
+    codeship-*.yml\n.goreleaser.yml\n.sops.yaml\n.flux.yaml";
+
+const SOURCE_IGNORE: &str = ".sourceignore";
+
+pub fn source(declaration: &Manifest, context: &Context<'_>, resolution: &mut Resolution) -> Result<Source, NotRead> {
+    let spec = &declaration.object["spec"];
+    resolution.check_keys(declaration, &SPEC);
+    resolution.namespace = stated(&spec["targetNamespace"]).map(str::to_owned);
+    resolution.variables = Variables::new(declaration, context.objects);
+    let reference = Reference::written(&spec["sourceRef"], declaration);
+    let path = inside(Path::new(""), &text(&spec["path"]))?;
+    let top = source::top(&reference, &path, context, resolution)?;
+    let folder = resolution.folder(context.checkout, top.join(path))?;
+    let mut files = context.checkout.files(&folder)?;
+    let mut ignore = exclusions(&folder, &files, context.checkout)?;
+    if let Some(source) = context.objects.source(&reference) {
+        ignore.add(Path::new(""), &text(&source.object["spec"]["ignore"]));
+    }
+
+    files.retain(|file| !ignore.excludes(file));
+    if files.is_empty() {
+        let error = Error::input(format!("{reference} excludes all files of {}", folder.display()));
+        return Err(error.hint("correct .sourceignore, or the source's `ignore`").into());
+    }
+    let mut content = match context.checkout.kustomization(&folder) {
+        Some(file) => context.checkout.mapping(&file)?,
+        None => generated(&folder, &files, context.checkout),
+    };
+    for (key, own) in [("namespace", "targetNamespace"), ("namePrefix", "namePrefix"), ("nameSuffix", "nameSuffix")] {
+        edits::set(&mut content, key, &spec[own]);
+    }
+    patches::add(&mut content, spec);
+    edits::append(&mut content, "components", context.components(&folder, spec)?);
+    edits::append(&mut content, "transformers", patches::common_metadata(spec));
+    Ok(Source::Kustomization { folder, content, ignore })
+}
+
+/// The rules of the files above, in and below a folder.
+fn exclusions(folder: &Path, files: &[PathBuf], checkout: &dyn Checkout) -> Result<Ignore, Error> {
+    let mut ignore = Ignore::default();
+    ignore.add(Path::new(""), EXCLUDED);
+    let below = files.iter().filter(|file| file.ends_with(SOURCE_IGNORE)).filter_map(|file| file.parent());
+    let above = folder.ancestors().filter(|folder| checkout.exists(&folder.join(SOURCE_IGNORE)));
+    for folder in above.chain(below).collect::<BTreeSet<&Path>>() {
+        ignore.add(folder, &checkout.text(&folder.join(SOURCE_IGNORE))?);
+    }
+    Ok(ignore)
+}
+
+/// The kustomization of a folder that has none: all YAML files, and subfolders with a kustomization as a whole.
+fn generated(folder: &Path, files: &[PathBuf], checkout: &dyn Checkout) -> Value {
+    let resource = |file: &PathBuf| {
+        let own = file.strip_prefix(folder).ok()?;
+        let base = own.ancestors().skip(1).filter(|it| checkout.kustomization(&folder.join(it)).is_some()).last();
+        base.or(has_extension(own, &["yaml", "yml"]).then_some(own)).map(|path| format!("./{}", path.display()))
+    };
+    json!({"resources": files.iter().filter_map(resource).collect::<BTreeSet<String>>()})
+}

@@ -1,0 +1,111 @@
+//! Finds the files of a Flux source in the checkout.
+
+use crate::checkout::inside;
+use crate::identity::{Mention, address};
+use crate::objects::{Objects, Reference};
+use crate::resolution::{Context, NotRead, Resolution};
+use crate::shape::Shape::{self, Any, Keys, Text};
+use crate::shape::{stated, text};
+use gauntlet_core::Error;
+use gauntlet_core::manifests::{Manifest, list};
+use serde_json::Value;
+use std::path::{Path, PathBuf};
+
+/// The name of the source that `flux bootstrap` creates.
+pub const BOOTSTRAP: &str = "flux-system";
+
+pub const REFERENCE: Shape = Keys(&[("apiVersion kind name namespace", Text)]);
+
+const GIT: Shape = Keys(&[
+    ("url ignore", Text),
+    ("ref interval timeout suspend secretRef proxySecretRef serviceAccountName provider verify", Any),
+    ("recurseSubmodules sparseCheckout gitImplementation accessFrom", Any),
+]);
+
+/// The folder of the checkout that is the top of a source. `path` is what is wanted of it.
+pub fn top(
+    reference: &Reference,
+    path: &Path,
+    context: &Context<'_>,
+    resolution: &mut Resolution,
+) -> Result<PathBuf, NotRead> {
+    let is_here = || path.file_name().is_some() && context.checkout.exists(path);
+    match (reference.kind.as_str(), context.objects.source(reference)) {
+        ("ExternalArtifact", Some(generator)) => {
+            let layout = || NotRead::unavailable(format!("the layout of {reference} is not understood"));
+            let (origin, folder) = copied(generator, &reference.name).ok_or_else(layout)?;
+            top(&origin, &folder, context, resolution)?;
+            return Ok(folder);
+        }
+        ("GitRepository", Some(source)) => {
+            let spec = &source.object["spec"];
+            let revision = ["commit", "name", "semver", "tag", "branch"].iter().find_map(|it| stated(&spec["ref"][it]));
+            resolution.use_checkout(&text(&spec["url"]), revision.unwrap_or_default(), context)?;
+            resolution.check_keys(source, &GIT);
+        }
+        (_, None) if is_in_wrong_namespace(reference, context.objects) => return Err(absent(reference)),
+        ("GitRepository", None) if reference.name == BOOTSTRAP => {}
+        (kind, _) if is_here() && (reference.name == BOOTSTRAP || is_only_source(kind, context.objects)) => {
+            resolution.remark(format!("{reference} is taken for this repository, which has its path"));
+        }
+        (_, Some(source)) => {
+            let url = stated(&source.object["spec"]["url"]).map(|url| format!(" at {}", address(url)));
+            return Err(NotRead::unavailable(format!(
+                "its source {reference}{} is not fetched",
+                url.unwrap_or_default()
+            )));
+        }
+        (_, None) => return Err(absent(reference)),
+    }
+    Ok(PathBuf::new())
+}
+
+/// An object without a namespace may get the right one when it is applied.
+fn is_in_wrong_namespace(reference: &Reference, objects: &Objects) -> bool {
+    reference.namespace != "default" && objects.has(&Reference { namespace: BOOTSTRAP.to_owned(), ..reference.clone() })
+}
+
+fn is_only_source(kind: &str, objects: &Objects) -> bool {
+    kind == "GitRepository" && !objects.has_git_source()
+}
+
+pub fn absent(reference: &Reference) -> NotRead {
+    if reference.name.is_empty() {
+        return Error::input("it names no source").hint("add a sourceRef").into();
+    }
+    let error = Error::harness(format!("its source {reference} is not in the manifests"));
+    NotRead::Unavailable(error.hint("correct its name or its namespace, or name a folder that has the source too"))
+}
+
+/// The Git source and its folder, if a generated artifact has parts of one folder in their places.
+fn copied(generator: &Manifest, name: &str) -> Option<(Reference, PathBuf)> {
+    let spec = &generator.object["spec"];
+    let origin = |copy: &Value| {
+        let (alias, from) = copy["from"].as_str()?.strip_prefix('@')?.strip_suffix("**")?.split_once('/')?;
+        let folder = from.strip_suffix(copy["to"].as_str()?.strip_prefix("@artifact/")?)?;
+        let source = list(spec, "sources").find(|it| it["alias"] == alias && it["kind"] == "GitRepository")?;
+        let is_plain = copy.as_object()?.len() == 2 && !folder.contains('*');
+        is_plain.then_some((Reference::written(source, generator), inside(Path::new(""), folder).ok()?))
+    };
+    let mut origins = list(list(spec, "artifacts").find(|it| it["name"] == name)?, "copy").map(origin);
+    let first = origins.next()?;
+    if origins.all(|other| other == first) { first } else { None }
+}
+
+/// The path that a Kustomization or a HelmRelease reads in a Git repository.
+pub fn mention(declaration: &Manifest, objects: &Objects) -> Option<Mention> {
+    let spec = &declaration.object["spec"];
+    let chart = objects.source(&Reference::written(&spec["chartRef"], declaration));
+    let (owner, spec, key) = match (declaration.kind(), chart) {
+        ("HelmRelease", Some(chart)) => (chart, &chart.object["spec"], "chart"),
+        ("HelmRelease", None) => (declaration, &spec["chart"]["spec"], "chart"),
+        _ => (declaration, spec, "path"),
+    };
+    let reference = Reference::written(&spec["sourceRef"], owner);
+    let (reference, top) = match reference.kind.as_str() {
+        "GitRepository" => (reference, PathBuf::new()),
+        _ => copied(objects.source(&reference)?, &reference.name)?,
+    };
+    let url = objects.source(&reference).map(|source| text(&source.object["spec"]["url"]));
+    Some(Mention { url, path: inside(&top, &text(&spec[key])).ok()?, is_bootstrap: reference.name == BOOTSTRAP })
+}

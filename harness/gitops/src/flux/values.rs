@@ -1,0 +1,81 @@
+//! The values of a `HelmRelease`.
+
+use crate::checkout::{Checkout, existing, mapping};
+use crate::objects::{Objects, Reference};
+use crate::resolution::{Chart, Resolution};
+use crate::shape::{entries, merge, stated};
+use crate::unknown::{Unknown, placeholder};
+use gauntlet_core::Error;
+use gauntlet_core::manifests::{Manifest, list, sops};
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+/// Adds `valuesFrom` in their order, then `values`. An entry with a `targetPath` overrides both.
+pub fn add(chart: &mut Chart, release: &Manifest, objects: &Objects, resolution: &mut Resolution) -> Result<(), Error> {
+    let spec = &release.object["spec"];
+    for entry in list(spec, "valuesFrom") {
+        let reference = Reference::written(entry, release);
+        let key = stated(&entry["valuesKey"]).unwrap_or("values.yaml");
+        let value = match objects.data(&reference).map(|data| (data.values.get(key), data.is_complete)) {
+            Some((Some(Some(value)), _)) => Ok(value),
+            None | Some((None, true)) if entry["optional"] == true => continue,
+            Some((None, true)) => {
+                let error = Error::input(format!("valuesFrom needs the key {key}, which {reference} lacks"));
+                return Err(error.hint("correct valuesKey, or add the key"));
+            }
+            Some(_) => Err(format!("valuesFrom names {key} of {reference}, which is encrypted or kept elsewhere")),
+            None => Err(format!("valuesFrom names {reference}, which is not in the manifests")),
+        };
+        match (value, stated(&entry["targetPath"])) {
+            (Ok(value), Some(path)) => set(chart, path, value),
+            // The parser's message could quote a secret.
+            (Ok(value), None) => chart.values.push(
+                mapping("", value).map_err(|_| Error::input(format!("{key} of {reference} is not a YAML mapping")))?,
+            ),
+            (Err(setting), Some(path)) => {
+                set(chart, path, &placeholder(path));
+                resolution.unknowns.push(Unknown::of_value(setting, path));
+            }
+            (Err(setting), None) => resolution.unknowns.push(Unknown::new(setting)),
+        }
+    }
+    if sops::is_encrypted(&spec["values"].to_string()) {
+        resolution.unknowns.push(Unknown::new("spec.values has encrypted values".to_owned()));
+    }
+    chart.values.extend(spec.get("values").filter(|it| it.is_object()).cloned());
+    Ok(())
+}
+
+/// The value has the syntax of `--set`, and is a string if it is quoted.
+fn set(chart: &mut Chart, path: &str, value: &str) {
+    match ['"', '\''].into_iter().find_map(|quote| value.strip_prefix(quote)?.strip_suffix(quote)) {
+        Some(text) => chart.set_string.push(format!("{path}={text}")),
+        None => chart.set.push(format!("{path}={value}")),
+    }
+}
+
+/// The values that make these files replace the `values.yaml` of a chart's folder. Subcharts keep their defaults.
+pub fn in_place_of_defaults(chart: &Path, files: Vec<PathBuf>, checkout: &dyn Checkout) -> Result<Vec<Value>, Error> {
+    if files.is_empty() {
+        return Ok(vec![]);
+    }
+    let mut values = json!({});
+    for file in files {
+        merge(&mut values, &checkout.mapping(&existing(checkout, file)?)?);
+    }
+    let defaults = chart.join("values.yaml");
+    if checkout.exists(&defaults) {
+        let metadata = checkout.mapping(&chart.join("Chart.yaml"))?;
+        let is_subchart = |key: &str| list(&metadata, "dependencies").any(|it| it["name"] == key || it["alias"] == key);
+        let defaults = checkout.mapping(&defaults)?;
+        entries(&defaults).filter(|(key, _)| !is_subchart(key)).for_each(|(key, it)| unset(&mut values[key], it));
+    }
+    Ok(vec![values])
+}
+
+/// Adds null, by which Helm drops a default, for each key that only the defaults have.
+fn unset(values: &mut Value, defaults: &Value) {
+    if let Some(values) = values.as_object_mut() {
+        entries(defaults).for_each(|(key, default)| unset(values.entry(key).or_insert(Value::Null), default));
+    }
+}

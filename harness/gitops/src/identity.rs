@@ -1,0 +1,81 @@
+//! Which Git URLs mean the repository of the checkout.
+
+use crate::checkout::Checkout;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+/// A path that a declaration reads in a Git repository.
+pub struct Mention {
+    /// `None` if its source is not in the manifests.
+    pub url: Option<String>,
+    pub path: PathBuf,
+    /// Whether the source is the one that `flux bootstrap` makes for the repository that it writes to.
+    pub is_bootstrap: bool,
+}
+
+impl Mention {
+    /// Whether the checkout has the path. Every repository has a top, so that counts only with something to render.
+    pub fn fits(&self, checkout: &dyn Checkout) -> bool {
+        match self.path.file_name() {
+            Some(_) => checkout.exists(&self.path),
+            None => checkout.kustomization(&self.path).is_some() || checkout.exists(Path::new("Chart.yaml")),
+        }
+    }
+}
+
+/// The addresses of the repository.
+#[derive(Default)]
+pub struct Identity {
+    certain: BTreeSet<String>,
+    assumed: BTreeSet<String>,
+}
+
+impl Identity {
+    /// From the URLs of the checkout's remotes. Folders of this machine say nothing.
+    pub fn from_remotes<'a>(urls: impl Iterator<Item = &'a str>) -> Self {
+        let urls = urls.filter(|url| url.contains(':') && !url.starts_with("file:"));
+        Self { certain: urls.map(address).collect(), assumed: BTreeSet::new() }
+    }
+
+    /// As long as no mention is of a known address, assumes the one with the most paths in the checkout. With remotes
+    /// it must have the name of one of them, as the origin of a fork has.
+    pub fn learn(&mut self, mentions: &[Mention], checkout: &dyn Checkout) {
+        let addressed = || mentions.iter().filter_map(|it| Some((address(it.url.as_ref()?), it)));
+        self.certain.extend(addressed().filter(|(_, it)| it.is_bootstrap).map(|(address, _)| address));
+        if addressed().any(|(address, _)| self.certain.contains(&address)) {
+            self.assumed.clone_from(&self.certain);
+        }
+        if !self.assumed.is_empty() {
+            return;
+        }
+        let may_be_own = |address: &str| {
+            self.certain.is_empty() || self.certain.iter().any(|it| it.rsplit('/').next() == address.rsplit('/').next())
+        };
+        let mut paths: BTreeMap<String, BTreeSet<&Path>> = BTreeMap::new();
+        for (address, mention) in addressed().filter(|(address, it)| may_be_own(address) && it.fits(checkout)) {
+            paths.entry(address).or_default().insert(&mention.path);
+        }
+        let most = paths.values().map(BTreeSet::len).max();
+        paths.retain(|_, own| Some(own.len()) == most);
+        let is_undisputed = |own: &BTreeSet<&Path>| paths.values().filter(|it| !it.is_disjoint(own)).count() == 1;
+        self.assumed = paths.iter().filter(|(_, own)| is_undisputed(own)).map(|(it, _)| it.clone()).collect();
+    }
+
+    pub(crate) fn is_certain(&self, url: &str) -> bool {
+        self.certain.contains(&address(url))
+    }
+
+    pub(crate) fn is_own(&self, url: &str) -> bool {
+        self.is_certain(url) || self.assumed.contains(&address(url))
+    }
+}
+
+/// Host and path of a URL, which are the same for HTTPS and SSH. It has no login, so messages may show it.
+pub(crate) fn address(url: &str) -> String {
+    let (rest, separator) = url.split_once("://").map_or((url, ':'), |(_, rest)| (rest, '/'));
+    let rest = rest.rsplit_once('@').map_or(rest, |(_, rest)| rest);
+    let rest = rest.split_once('?').map_or(rest, |(rest, _)| rest);
+    let (host, path) = rest.split_once(separator).unwrap_or((rest, ""));
+    let host = host.split_once(':').map_or(host, |(host, _)| host);
+    format!("{host}/{}", path.trim_matches('/').trim_end_matches(".git")).to_lowercase()
+}

@@ -1,0 +1,52 @@
+//! The kinds of Flux and Argo CD.
+
+use gauntlet_core::manifests::Manifest;
+use std::fmt;
+
+/// What deploys an application.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Tool {
+    /// A kustomization, a chart or a folder that no object declares.
+    Overlay,
+    FluxKustomization,
+    HelmRelease,
+    ArgoCd,
+}
+
+impl Tool {
+    /// `None` if the object declares no application.
+    pub fn of(manifest: &Manifest) -> Option<Self> {
+        match (manifest.group(), manifest.kind()) {
+            ("kustomize.toolkit.fluxcd.io", "Kustomization") | ("fluxcd.controlplane.io", "ResourceSet") => {
+                Some(Self::FluxKustomization)
+            }
+            ("helm.toolkit.fluxcd.io" | "helm.fluxcd.io", "HelmRelease") | ("helm.cattle.io", "HelmChart") => {
+                Some(Self::HelmRelease)
+            }
+            ("argoproj.io", "Application" | "ApplicationSet") => Some(Self::ArgoCd),
+            _ => None,
+        }
+    }
+}
+
+impl fmt::Display for Tool {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Overlay => "overlay",
+            Self::FluxKustomization => "Flux Kustomization",
+            Self::HelmRelease => "HelmRelease",
+            Self::ArgoCd => "Argo CD Application",
+        })
+    }
+}
+
+/// Whether the object tells Flux where files or charts are.
+pub fn is_source(manifest: &Manifest) -> bool {
+    ["source.toolkit.fluxcd.io", "source.extensions.fluxcd.io"].contains(&manifest.group())
+}
+
+/// Whether only Flux or Argo CD reads the object.
+pub fn is_of_controller(manifest: &Manifest) -> bool {
+    let is_project = manifest.group() == "argoproj.io" && manifest.kind() == "AppProject";
+    is_project || manifest.group().ends_with(".fluxcd.io") || Tool::of(manifest).is_some()
+}

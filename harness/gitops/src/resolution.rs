@@ -1,0 +1,238 @@
+//! What has to be rendered for an application, in terms of no controller.
+
+use crate::checkout::{Checkout, existing, inside};
+use crate::identity::{Identity, address};
+use crate::ignore::Ignore;
+use crate::objects::Objects;
+use crate::shape::{Shape, text};
+use crate::unknown::Unknown;
+use crate::variables::Variables;
+use gauntlet_core::manifests::namespace::with_default_namespace;
+use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_core::{Error, words};
+use serde_json::Value;
+use std::path::{Path, PathBuf};
+
+/// Why an application has no manifests.
+#[derive(Debug, Clone, PartialEq)]
+pub enum NotRead {
+    /// Something cannot be had or is not understood. That says nothing about the application.
+    Unavailable(Error),
+    /// It takes a program other than kustomize and Helm.
+    OtherTool(Error),
+    /// Its controller would fail too.
+    Mistake(Error),
+}
+
+impl NotRead {
+    pub fn error(&self) -> &Error {
+        let (Self::Unavailable(error) | Self::OtherTool(error) | Self::Mistake(error)) = self;
+        error
+    }
+
+    /// One that the user gets around by rendering.
+    pub fn unavailable(message: String) -> Self {
+        Self::Unavailable(Error::harness(message).hint("render its manifests yourself, and name the result"))
+    }
+}
+
+impl From<Error> for NotRead {
+    fn from(error: Error) -> Self {
+        match error.kind {
+            gauntlet_core::error::ErrorKind::Input => Self::Mistake(error),
+            gauntlet_core::error::ErrorKind::Harness => Self::Unavailable(error),
+        }
+    }
+}
+
+/// What a declaration is resolved against.
+pub struct Context<'a> {
+    pub checkout: &'a dyn Checkout,
+    pub identity: &'a Identity,
+    pub objects: &'a Objects,
+}
+
+impl Context<'_> {
+    /// Refuses the URL of another repository.
+    pub(crate) fn check_own(&self, url: &str) -> Result<(), NotRead> {
+        if self.identity.is_own(url) {
+            return Ok(());
+        }
+        let error = Error::harness(format!("its source {} is not known to be this repository", address(url)));
+        Err(NotRead::Unavailable(
+            error.hint("check that repository too; if it is this one, add it with `git remote add`"),
+        ))
+    }
+
+    /// The `components` of these settings, which both controllers name alike.
+    pub(crate) fn components(&self, folder: &Path, settings: &Value) -> Result<Vec<Value>, Error> {
+        let mut components = Vec::new();
+        for component in list(settings, "components") {
+            let exists = self.checkout.exists(&inside(folder, &text(component))?);
+            components.extend((exists || settings["ignoreMissingComponents"] != true).then(|| component.clone()));
+        }
+        Ok(components)
+    }
+}
+
+/// One thing to render. Paths are relative to the top of the repository.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Source {
+    /// A folder, as if its kustomization had this content.
+    Kustomization {
+        folder: PathBuf,
+        content: Value,
+        ignore: Ignore,
+    },
+    /// Files whose documents are manifests, if they look like ones.
+    Files {
+        folder: PathBuf,
+        files: Vec<PathBuf>,
+    },
+    Chart(Location, Box<Chart>),
+    Jsonnet(PathBuf),
+    /// A folder that a plugin of Argo CD renders for this application.
+    Plugin {
+        folder: PathBuf,
+        application: String,
+    },
+}
+
+impl Source {
+    /// `None` for a remote chart.
+    pub fn path(&self) -> Option<&Path> {
+        match self {
+            Self::Kustomization { folder, .. } | Self::Files { folder, .. } | Self::Plugin { folder, .. } => {
+                Some(folder)
+            }
+            Self::Chart(Location::Local(path), _) | Self::Jsonnet(path) => Some(path),
+            Self::Chart(Location::Remote { .. }, _) => None,
+        }
+    }
+}
+
+/// Where a chart is.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Location {
+    Local(PathBuf),
+    Remote { repository: String, name: String, version: Option<String> },
+}
+
+/// Helm's options.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Chart {
+    pub release_name: String,
+    pub namespace: Option<String>,
+    /// Later ones override earlier ones.
+    pub values: Vec<Value>,
+    pub set: Vec<String>,
+    pub set_string: Vec<String>,
+    pub api_versions: Vec<String>,
+    pub kube_version: Option<String>,
+    pub skip_crds: bool,
+    pub skip_schema_validation: bool,
+    /// Kustomizations without resources, which are applied in turn to Helm's output.
+    pub post_renderers: Vec<Value>,
+    /// Whether Helm installs it. Otherwise Helm only renders, and the controller runs the hooks.
+    pub is_release: bool,
+}
+
+/// What a declaration says beyond its sources. It is known even if those cannot be read.
+#[derive(Default)]
+pub struct Resolution {
+    /// For objects that name none.
+    pub namespace: Option<String>,
+    pub unknowns: Vec<Unknown>,
+    pub remarks: Vec<String>,
+    /// The Namespace that the controller creates.
+    pub(crate) created: Option<Manifest>,
+    pub(crate) variables: Variables,
+    /// Whether the checkout is read in place of another revision.
+    is_pinned: bool,
+}
+
+impl Resolution {
+    /// Does what the controller does to the rendered objects.
+    ///
+    /// # Errors
+    /// Variables cannot be substituted.
+    pub fn finish(&mut self, mut manifests: Vec<Manifest>) -> Result<Vec<Manifest>, Error> {
+        let (unknowns, unset) = self.variables.substitute(&mut manifests)?;
+        self.unknowns.iter_mut().for_each(|unknown| unknown.narrow(&manifests));
+        self.unknowns.extend(unknowns);
+        if !unset.is_empty() {
+            let names: Vec<String> = unset.iter().map(|name| format!("${{{name}}}")).collect();
+            self.remark(format!("variables that are set nowhere become empty: {}", words::list(&names)));
+        }
+        Ok(with_default_namespace(manifests, self.namespace.as_deref()))
+    }
+
+    /// The Namespace that the controller creates unless it exists.
+    pub fn created_namespace(&self) -> Option<&Manifest> {
+        self.created.as_ref().filter(|it| !it.name().is_empty())
+    }
+
+    /// A failure is no mistake if an unknown setting may be its cause.
+    pub fn excused(&self, why: NotRead) -> NotRead {
+        match why {
+            NotRead::Mistake(error) if self.unknowns.iter().any(Unknown::affects_all) => NotRead::Unavailable(error),
+            why => why,
+        }
+    }
+
+    pub(crate) fn remark(&mut self, remark: String) {
+        if !self.remarks.contains(&remark) {
+            self.remarks.push(remark);
+        }
+    }
+
+    /// Records the keys of an object's `spec` that are not understood.
+    pub(crate) fn check_keys(&mut self, owner: &Manifest, shape: &Shape) {
+        for path in shape.misfits("spec", &owner.object["spec"]) {
+            self.not_understood(&format!("{path} of {} {}", owner.kind(), owner.name()));
+        }
+    }
+
+    pub(crate) fn not_understood(&mut self, setting: &str) {
+        self.unknowns.push(Unknown::new(format!("{setting} is not understood")));
+    }
+
+    /// Accepts the checkout for a revision of a Git repository, and records what that assumes.
+    pub(crate) fn use_checkout(&mut self, url: &str, revision: &str, context: &Context<'_>) -> Result<(), NotRead> {
+        context.check_own(url)?;
+        if !context.identity.is_certain(url) {
+            self.remark(format!("{} is taken for this repository, which has its paths", address(url)));
+        }
+        if !["", "HEAD", "main", "master"].contains(&revision.trim_start_matches("refs/heads/")) {
+            self.is_pinned = true;
+            self.remark(format!("the checkout is read in place of the revision {revision}"));
+        }
+        Ok(())
+    }
+
+    /// The folder of a source. That the checkout lacks it is no mistake if the real source may have it.
+    pub(crate) fn folder(&self, checkout: &dyn Checkout, path: PathBuf) -> Result<PathBuf, NotRead> {
+        if self.is_pinned && !checkout.exists(&path) {
+            let error =
+                Error::harness(format!("the checkout has no {}, and its revision is not fetched", path.display()));
+            return Err(NotRead::Unavailable(error.hint("check that revision too")));
+        }
+        if !checkout.exists(&path) && checkout.may_be_above(&path) {
+            let error = Error::harness(format!("the path {} exists only above the assumed top", path.display()));
+            return Err(error.hint("without .git, run Gauntlet at the top of the repository").into());
+        }
+        let nearest = path.ancestors().find(|it| checkout.exists(it)).unwrap_or(&path);
+        if checkout.files(nearest).is_ok_and(|files| files.is_empty()) {
+            let error = Error::harness(format!("the folder {} is empty", nearest.display()));
+            return Err(error.hint("if it is a submodule, check it out").into());
+        }
+        Ok(existing(checkout, path)?)
+    }
+
+    /// Records a file of values that is inside of a packaged chart. The default one is read anyway.
+    pub(crate) fn packaged_values(&mut self, file: &str) {
+        if file.trim_start_matches("./") != "values.yaml" {
+            self.unknowns.push(Unknown::new(format!("the values in {file} of a remote chart are not read")));
+        }
+    }
+}

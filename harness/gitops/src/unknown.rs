@@ -1,0 +1,153 @@
+//! A setting whose effect is not known, and the objects that it can affect.
+
+use crate::shape::entries;
+use base64::prelude::{BASE64_STANDARD, Engine};
+use gauntlet_core::manifests::Manifest;
+use serde_json::Value;
+
+/// Keys by which objects find each other. An unknown value below one of them can affect any object.
+const LINKS: [&str; 5] = ["labels", "selector", "matchLabels", "ports", "namespace"];
+
+/// Keys below which any text is valid, or is quoted by the mistake that it causes.
+const TEXTS: [&str; 9] =
+    ["value", "args", "command", "image", "annotations", "stringData", "host", "hosts", "hostnames"];
+
+/// What it affects is not judged.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Unknown {
+    /// A sentence that names the setting.
+    pub setting: String,
+    /// The text that is rendered in place of a single value.
+    placeholder: Option<String>,
+    /// Kinds and names; `None` for all objects of the application.
+    objects: Option<Vec<[String; 2]>>,
+    /// Whether the placeholder stands only in texts, such as the value of an environment variable.
+    is_only_text: bool,
+}
+
+impl Unknown {
+    /// One that can affect the whole application.
+    pub fn new(setting: String) -> Self {
+        Self { setting, placeholder: None, objects: None, is_only_text: false }
+    }
+
+    /// One that changes no object.
+    pub fn without_objects(setting: String) -> Self {
+        Self { objects: Some(vec![]), ..Self::new(setting) }
+    }
+
+    /// One for the value with this name, which is rendered as its [`placeholder`].
+    pub(crate) fn of_value(setting: String, name: &str) -> Self {
+        Self { placeholder: Some(placeholder(name)), ..Self::new(setting) }
+    }
+
+    pub fn affects(&self, manifest: &Manifest) -> bool {
+        let is_it = |[kind, name]: &[String; 2]| kind == manifest.kind() && name == manifest.name();
+        self.objects.as_ref().is_none_or(|objects| objects.iter().any(is_it))
+    }
+
+    /// Whether it can be the cause of a mistake with this message, in an object that it [affects](Self::affects).
+    pub fn may_cause(&self, message: &str) -> bool {
+        !self.is_only_text || self.placeholder.as_ref().is_some_and(|placeholder| message.contains(placeholder))
+    }
+
+    /// Whether even the set of objects may be another one.
+    pub fn affects_all(&self) -> bool {
+        self.objects.is_none()
+    }
+
+    /// The same setting, for an application whose declaration it affects.
+    pub fn inherited(&self) -> Self {
+        Self { objects: None, is_only_text: false, ..self.clone() }
+    }
+
+    /// Limits it to the objects that show its placeholder. If none does, a template may have branched on the value.
+    pub(crate) fn narrow(&mut self, all: &[Manifest]) {
+        let Some(placeholder) = &self.placeholder else { return };
+        let encoded = BASE64_STANDARD.encode(placeholder);
+        let shows = |it: &&Manifest| has_text(&it.object, &|text| text.contains(placeholder) || text == encoded);
+        let showing: Vec<&Manifest> = all.iter().filter(shows).collect();
+        if !showing.is_empty() {
+            self.limit(&showing, all);
+        }
+    }
+
+    /// Limits it to the objects that have the value, and to the readers of ConfigMaps among them.
+    pub(crate) fn limit(&mut self, having: &[&Manifest], all: &[Manifest]) {
+        let Some(placeholder) = &self.placeholder else { return };
+        if having.iter().any(|it| it.name().contains(placeholder) || is_in_link(&it.object, placeholder)) {
+            return;
+        }
+        self.is_only_text = having.iter().all(|it| {
+            has_text(&it.object, &|text| text.contains(placeholder))
+                && (it.kind() == "ConfigMap" || !is_outside_of_texts(&it.object, placeholder))
+        });
+        let is_map = |name: &str| having.iter().any(|it| it.kind() == "ConfigMap" && it.name() == name);
+        let readers = all.iter().filter(|it| has_text(&it.object["spec"], &is_map));
+        let affected = having.iter().copied().chain(readers);
+        self.objects = Some(affected.map(|it| [it.kind(), it.name()].map(str::to_owned)).collect());
+    }
+}
+
+/// What stands for the unknown value with this name. It is valid in names and hosts.
+pub(crate) fn placeholder(name: &str) -> String {
+    let words = name.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+    ["unknown"].into_iter().chain(words).collect::<Vec<&str>>().join("-").to_lowercase()
+}
+
+fn has_text(value: &Value, is_wanted: &dyn Fn(&str) -> bool) -> bool {
+    match value {
+        Value::String(text) => is_wanted(text),
+        Value::Array(items) => items.iter().any(|item| has_text(item, is_wanted)),
+        _ => entries(value).any(|(_, value)| has_text(value, is_wanted)),
+    }
+}
+
+fn is_outside_of_texts(value: &Value, placeholder: &str) -> bool {
+    match value {
+        Value::String(text) => text.contains(placeholder),
+        Value::Array(items) => items.iter().any(|item| is_outside_of_texts(item, placeholder)),
+        _ => entries(value).any(|(key, it)| !TEXTS.contains(&key.as_str()) && is_outside_of_texts(it, placeholder)),
+    }
+}
+
+fn is_in_link(value: &Value, placeholder: &str) -> bool {
+    let is_below = |(key, value): (&String, &Value)| match LINKS.contains(&key.as_str()) {
+        true => has_text(value, &|text| text.contains(placeholder)),
+        false => is_in_link(value, placeholder),
+    };
+    entries(value).any(is_below) || value.as_array().into_iter().flatten().any(|it| is_in_link(it, placeholder))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_value_in_a_text_causes_only_mistakes_that_quote_it() {
+        for (key, expected) in [("value", [true, false]), ("replicas", [true, true])] {
+            let mut unknown = Unknown::of_value(String::new(), "A");
+            unknown.narrow(&Manifest::rendered(&[json!({"spec": {key: "unknown-a"}})]));
+            assert_eq!(["it calls unknown-a", "it is refused"].map(|it| unknown.may_cause(it)), expected);
+        }
+    }
+
+    #[test]
+    fn a_value_affects_the_objects_that_have_it_unless_others_find_them_by_it() {
+        for (labels, host, expected) in [
+            ("web", "db.unknown-zone", [true, true, false]),
+            ("unknown-zone", "db", [true; 3]),
+            ("web", "db", [true; 3]),
+        ] {
+            let all = Manifest::rendered(&[
+                json!({"kind": "ConfigMap", "metadata": {"name": "a", "labels": {"a": labels}}, "data": {"a": host}}),
+                json!({"kind": "Pod", "metadata": {"name": "b"}, "spec": {"volumes": [{"configMap": {"name": "a"}}]}}),
+                json!({"kind": "Pod", "metadata": {"name": "c"}}),
+            ]);
+            let mut unknown = Unknown::of_value(String::new(), "ZONE");
+            unknown.narrow(&all);
+            assert_eq!([0, 1, 2].map(|n| unknown.affects(&all[n])), expected, "{labels} {host}");
+        }
+    }
+}

@@ -1,0 +1,230 @@
+//! Flux's substitution of `${NAME}` in rendered objects.
+//!
+//! Source: <https://fluxcd.io/flux/components/kustomize/kustomizations/#post-build-variable-substitution>
+
+use crate::checkout::mapping;
+use crate::objects::{Objects, Reference};
+use crate::shape::{entries, map_texts, text};
+use crate::unknown::{Unknown, placeholder};
+use gauntlet_core::Error;
+use gauntlet_core::manifests::{Manifest, list};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The label or annotation that exempts an object.
+const SWITCH: &str = "kustomize.toolkit.fluxcd.io/substitute";
+
+/// How deep defaults may nest.
+const DEPTH: u8 = 8;
+
+/// The length in bytes beyond which no object can be stored.
+const LONGEST: usize = 3 << 20;
+
+#[derive(Default)]
+pub(crate) struct Variables {
+    /// Each value, or the object that hides it.
+    values: BTreeMap<String, Result<String, Reference>>,
+    /// An object with unknown keys, which may set any further variable.
+    open: Option<Reference>,
+}
+
+/// The variables that had no value.
+#[derive(Default)]
+struct Gaps {
+    /// Names, each with a sentence.
+    unknown: BTreeSet<(String, String)>,
+    unset: BTreeSet<String>,
+}
+
+impl Variables {
+    /// Those of a Kustomization. Later objects override earlier ones, and `substitute` overrides all.
+    pub fn new(declaration: &Manifest, objects: &Objects) -> Self {
+        let settings = &declaration.object["spec"]["postBuild"];
+        let mut variables = Self::default();
+        for entry in list(settings, "substituteFrom") {
+            let reference = Reference::written(entry, declaration);
+            let data = objects.data(&reference);
+            for (name, value) in data.into_iter().flat_map(|data| &data.values) {
+                variables.values.insert(name.clone(), value.clone().ok_or_else(|| reference.clone()));
+            }
+            if data.map_or(entry["optional"] != true, |data| !data.is_complete) {
+                variables.open = Some(reference);
+            }
+        }
+        variables.values.extend(entries(&settings["substitute"]).map(|(name, it)| (name.clone(), Ok(text(it)))));
+        variables
+    }
+
+    /// Returns the variables with unknown values, and the names of those that are set nowhere.
+    /// Without any variable Flux substitutes nothing, not even defaults.
+    pub fn substitute(&self, manifests: &mut [Manifest]) -> Result<(Vec<Unknown>, BTreeSet<String>), Error> {
+        let is_active = !self.values.is_empty() || self.open.is_some();
+        let mut gaps = Gaps::default();
+        let mut users: BTreeMap<(String, String), Vec<usize>> = BTreeMap::new();
+        for (index, manifest) in manifests.iter_mut().enumerate().filter(|(_, it)| is_active && !is_exempt(it)) {
+            let changed = map_texts(&manifest.object, &mut |text| self.scalar(text, &mut gaps));
+            manifest.object = changed.map_err(|error| {
+                error
+                    .doing(format!("cannot substitute variables in {}", manifest.origin()))
+                    .hint(format!("write `$${{` for a literal `${{`, or annotate the object with `{SWITCH}: disabled`"))
+            })?;
+            std::mem::take(&mut gaps.unknown).into_iter().for_each(|it| users.entry(it).or_default().push(index));
+        }
+        let unknown = |((name, setting), users): ((String, String), Vec<usize>)| {
+            let mut unknown = Unknown::of_value(setting, &name);
+            unknown.limit(&users.into_iter().map(|index| &manifests[index]).collect::<Vec<_>>(), manifests);
+            unknown
+        };
+        Ok((users.into_iter().map(unknown).collect(), gaps.unset))
+    }
+
+    /// Flux substitutes in YAML that has quotes only where they are needed, so the result may have another type.
+    fn scalar(&self, text: &str, gaps: &mut Gaps) -> Result<Value, Error> {
+        let expanded = self.expanded(text, DEPTH, gaps)?;
+        if expanded == text || needs_quotes(text) {
+            return Ok(expanded.into());
+        }
+        // The parser's message could quote a secret.
+        let parsed = mapping("", &format!("value: {expanded}"));
+        Ok(parsed.map_err(|_| Error::input("a value is no longer valid YAML"))?["value"].take())
+    }
+
+    fn expanded(&self, mut rest: &str, depth: u8, gaps: &mut Gaps) -> Result<String, Error> {
+        let mut result = String::new();
+        while let Some((before, after)) = rest.split_once('$') {
+            result.push_str(before);
+            if let Some(inner) = after.strip_prefix('{') {
+                let end = closing_brace(inner).ok_or_else(|| Error::input("a `${` has no closing brace"))?;
+                result.push_str(&self.evaluated(&inner[..end], depth, gaps)?);
+                rest = &inner[end + 1..];
+            } else {
+                result.push('$');
+                rest = after.strip_prefix('$').unwrap_or(after);
+            }
+            if result.len() > LONGEST {
+                return Err(Error::input("a value becomes too large"));
+            }
+        }
+        Ok(result + rest)
+    }
+
+    /// The value of what stands between braces.
+    fn evaluated(&self, expression: &str, depth: u8, gaps: &mut Gaps) -> Result<String, Error> {
+        let end = expression.find(|letter: char| !letter.is_alphanumeric() && letter != '_');
+        let (name, operation) = expression.split_at(end.unwrap_or(expression.len()));
+        let default = [":=", ":-", "="].iter().find_map(|sign| operation.strip_prefix(sign)).filter(|_| depth > 0);
+        let mut unknown = |why: String| {
+            gaps.unknown.insert((name.to_owned(), format!("the variable ${{{name}}} {why}")));
+            placeholder(name)
+        };
+        let value = match (self.values.get(name), &self.open) {
+            (Some(Ok(value)), _) => value.replace('\n', ""),
+            (Some(Err(owner)), _) => return Ok(unknown(format!("is in {owner}, whose values cannot be read"))),
+            (None, Some(owner)) => {
+                let placeholder = unknown(format!("may be in {owner}, whose keys are not in the manifests"));
+                return default.map_or(Ok(placeholder), |default| self.expanded(default, depth - 1, gaps));
+            }
+            (None, None) => {
+                gaps.unset.extend(operation.is_empty().then(|| name.to_owned()));
+                String::new()
+            }
+        };
+        match default {
+            Some(default) if value.is_empty() => self.expanded(default, depth - 1, gaps),
+            Some(_) => Ok(value),
+            None => Ok(operated(&value, operation)
+                .unwrap_or_else(|| unknown("has an operation that is not understood".to_owned()))),
+        }
+    }
+}
+
+/// A value after `:position:length`, `/old/new`, `//old/new` or a change of case. `None` for other operations.
+fn operated(value: &str, operation: &str) -> Option<String> {
+    if operation.contains(['$', '\\', '#', '%']) {
+        return None;
+    }
+    if let Some(range) = operation.strip_prefix(':') {
+        let mut numbers = range.split(':').map(|number| number.parse().ok());
+        return Some(value.chars().skip(numbers.next()??).take(numbers.next().unwrap_or(Some(usize::MAX))?).collect());
+    }
+    match operation.split('/').collect::<Vec<&str>>()[..] {
+        [""] => Some(value.to_owned()),
+        ["^^"] => Some(value.to_uppercase()),
+        [",,"] => Some(value.to_lowercase()),
+        ["", "", old, new] if value.len() * new.len() <= LONGEST => Some(value.replace(old, new)),
+        ["", old, new] if !old.is_empty() => Some(value.replacen(old, new, 1)),
+        _ => None,
+    }
+}
+
+fn closing_brace(text: &str) -> Option<usize> {
+    let mut open = 1;
+    let closes = |(at, brace): &(usize, &str)| {
+        open += if *brace == "}" { -1 } else { i32::from(text[..*at].ends_with('$')) };
+        open == 0
+    };
+    text.match_indices(['{', '}']).find(closes).map(|(at, _)| at)
+}
+
+fn needs_quotes(text: &str) -> bool {
+    text.starts_with(|letter| " #,[]{}&*!|>'\"%@`".contains(letter))
+        || ["- ", "? ", "---", "..."].iter().any(|start| text.starts_with(start))
+        || text.ends_with([' ', ':'])
+        || ["\n", "\t", ": ", " #"].iter().any(|part| text.contains(part))
+}
+
+fn is_exempt(manifest: &Manifest) -> bool {
+    ["labels", "annotations"].iter().any(|key| manifest.object["metadata"][key][SWITCH] == "disabled")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn substituted(settings: &Value, object: Value) -> (Value, usize) {
+        let encrypted = "ENC[AES256_GCM,data:YQ==,iv:YQ==,tag:YQ==,type:str]";
+        let known = Manifest::rendered(&[
+            json!({"spec": {"postBuild": settings}}),
+            json!({"kind": "Secret", "metadata": {"name": "a"}, "data": {"N": "MQ==", "B": "Yg==", "KEY": encrypted}}),
+        ]);
+        let mut objects = Objects::default();
+        objects.add(&known);
+        let mut all = Manifest::rendered(&[object]);
+        let (unknowns, _) = Variables::new(&known[0], &objects).substitute(&mut all).unwrap();
+        (all[0].object["spec"].take(), unknowns.len())
+    }
+
+    #[test]
+    fn expressions_get_their_values_and_types() {
+        let inline = json!({"N": "3", "ZONE": "eu-west-1", "q": "\""});
+        let settings = json!({"substitute": inline, "substituteFrom": [{"kind": "Secret", "name": "a"}]});
+        for (text, expected, unknowns) in [
+            ("${N}", json!(3), 0),
+            ("${q}${N}${q}", json!("3"), 0),
+            ("a: ${N}", json!("a: 3"), 0),
+            ("${NONE}", json!(null), 0),
+            ("${NONE:=${B}}-${N:-4}", json!("b-3"), 0),
+            ("$N $${N} $(N)", json!("$N ${N} $(N)"), 0),
+            ("${ZONE:3:4} ${ZONE/-/.} ${ZONE//-/}", json!("west eu.west-1 euwest1"), 0),
+            ("${KEY:=a}", json!("unknown-key"), 1),
+            ("${ZONE%-*}", json!("unknown-zone"), 1),
+        ] {
+            assert_eq!(substituted(&settings, json!({"spec": text})), (expected, unknowns), "{text}");
+        }
+    }
+
+    #[test]
+    fn an_absent_object_may_set_any_variable_unless_it_is_optional() {
+        for (optional, expected, unknowns) in [(false, "unknown-a b", 2), (true, "${A} ${B:=b}", 0)] {
+            let settings = json!({"substituteFrom": [{"kind": "Secret", "name": "absent", "optional": optional}]});
+            assert_eq!(substituted(&settings, json!({"spec": "${A} ${B:=b}"})), (expected.into(), unknowns));
+        }
+    }
+
+    #[test]
+    fn an_annotation_exempts_an_object() {
+        let object = json!({"metadata": {"annotations": {SWITCH: "disabled"}}, "spec": "${A}"});
+        assert_eq!(substituted(&json!({"substitute": {"A": "a"}}), object).0, "${A}");
+    }
+}
