@@ -1,7 +1,9 @@
 //! Formats of the Kubernetes API that both the harness and the embedded cluster read: pure functions.
 //!
 //! - [`quantity`]: amounts such as `100m` and `20Gi`
+//! - [`replacement`]: Services that replace hosts outside of the cluster
 //! - [`selector`]: label selectors
 
 pub mod quantity;
+pub mod replacement;
 pub mod selector;

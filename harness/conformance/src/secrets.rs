@@ -19,10 +19,16 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
         let listing = Listed { keys, is_required: !secret.optional };
         listed.insert((secret.namespace.as_str(), secret.name.as_str()), listing);
     }
-    for certificate in deployment.certificates() {
+    // Those with aliases are invented, and not of the document.
+    for certificate in deployment.certificates().filter(|it| it.aliases.is_empty()) {
         let keys = certificate.keys.iter().map(|key| key.name()).collect();
         let listing = Listed { keys, is_required: true };
         listed.insert((certificate.namespace.as_str(), certificate.secret.as_str()), listing);
+    }
+    for sourced in &prerequisites.sourced {
+        if let Some(listing) = listed.get_mut(&(sourced.namespace.as_str(), sourced.name.as_str())) {
+            listing.keys.extend(sourced.values.keys().map(String::as_str));
+        }
     }
     let promise = prerequisites.promise.as_ref();
     let results = listed.iter().filter_map(|((namespace, name), listing)| {

@@ -155,8 +155,8 @@ fn invented_hint(values: &[String]) -> String {
         return String::new();
     }
     format!(
-        "\nhint: the cause may be what Gauntlet invented for Secrets that the manifests lack: {}; add them to the \
-         manifests, or give their values in a contract (gauntlet init)",
+        "\nhint: the cause may be what Gauntlet invented for Secrets that the manifests lack: {}; name plain test \
+         Secrets as a further input, or give their values in a contract (gauntlet init)",
         list(values)
     )
 }

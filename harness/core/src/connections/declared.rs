@@ -10,7 +10,7 @@ use crate::findings;
 use crate::manifests::pod_template::service_account;
 use crate::manifests::selector::service_selects;
 use crate::manifests::workload::Workload;
-use crate::manifests::{Manifest, Manifests, is_tcp, list, target_port};
+use crate::manifests::{Manifest, Manifests, is_tcp, list, replacement, target_port};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -18,12 +18,13 @@ findings! {
     #[derive(Deserialize)]
     pub NoService { call: String, service: String, namespace: String } = "no-service"
         => format!("it calls {call}, but the manifests have no Service {service} in namespace {namespace}");
-    NoServicePort { call: String, service: String, ports: Vec<String> } = "no-service-port"
+    pub NoServicePort { call: String, service: String, ports: Vec<String> } = "no-service-port"
         => format!("it calls {call}, but Service {service} has only port {}", ports.join(", "));
     NotTranslated { call: String, service: String, port: u16 } = "port-not-translated"
         => format!("it calls {call}, but Service {service} is headless and does not forward to its pods' port {port}");
-    NoPodName { call: String, set: String } = "no-pod-name"
+    pub NoPodName { call: String, set: String } = "no-pod-name"
         => format!("it calls {call}, but that Service is not the serviceName of StatefulSet {set}");
+    #[derive(Deserialize)]
     pub CallBlocked { call: String, by: String } = "call-blocked"
         => format!("it calls {call}, which is blocked by {by}");
 }
@@ -33,9 +34,18 @@ pub fn workloads<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
     manifests.all.iter().filter_map(|it| Workload::from_manifest(it).or_else(|| Workload::from_pod(it))).collect()
 }
 
+/// The calls that follow from one address: an edge for each workload that may answer.
+pub fn edges<'a>(manifests: &Manifests<'a>, caller: &Workload<'a>, mention: &Mention) -> Vec<Edge> {
+    Calls::new(manifests).edges(caller, mention)
+}
+
+/// The lookups of a workload, if policies keep them from the cluster's DNS.
+pub fn blocked_dns<'a>(manifests: &Manifests<'a>, caller: &Workload<'a>) -> Option<Edge> {
+    Calls::new(manifests).blocked_dns(caller)
+}
+
 pub fn graph(manifests: &Manifests<'_>) -> Graph {
-    let policies = Policies::from_objects(manifests.all.iter().map(|manifest| &manifest.object));
-    let calls = Calls { manifests, workloads: workloads(manifests), policies };
+    let calls = Calls::new(manifests);
     let mut graph = Graph::default();
     let mut shared = Vec::new();
     for caller in &calls.workloads {
@@ -64,7 +74,12 @@ struct Calls<'a, 'm> {
     policies: Policies,
 }
 
-impl<'a> Calls<'a, '_> {
+impl<'a, 'm> Calls<'a, 'm> {
+    fn new(manifests: &'m Manifests<'a>) -> Self {
+        let policies = Policies::from_objects(manifests.all.iter().map(|manifest| &manifest.object));
+        Self { manifests, workloads: workloads(manifests), policies }
+    }
+
     fn edges(&self, caller: &Workload<'a>, mention: &Mention) -> Vec<Edge> {
         let names = address::service_names(&mention.host, caller.namespace);
         let mut aliases = list(caller.spec(), "hostAliases").flat_map(|alias| list(alias, "hostnames"));
@@ -72,9 +87,12 @@ impl<'a> Calls<'a, '_> {
         if aliases.any(|alias| *alias == mention.host) || names.iter().any(is_api) {
             return vec![];
         }
-        let edges = match names.iter().find_map(|name| Some((self.service(name, &mention.host)?, name.pod))) {
+        let named = names.iter().find_map(|name| Some((self.service(name, &mention.host)?, name.pod)));
+        let outside = named.map_or(Some(mention.host.as_str()), |(it, _)| it.object["spec"]["externalName"].as_str());
+        let replacing = outside.and_then(|host| replacement::service_for(self.manifests, host));
+        let edges = match replacing.map(|service| (service, None)).or(named) {
             Some((service, pod)) => self.through(caller, mention, service, pod),
-            None if mention.is_certain => {
+            None if mention.is_certain && !self.is_pod_name(caller, mention) => {
                 let missing = names.iter().find(|name| self.is_expected(caller, name, &mention.host)).map(|name| {
                     let service = name.service.to_owned();
                     let namespace = name.namespace.to_owned();
@@ -100,6 +118,18 @@ impl<'a> Calls<'a, '_> {
     fn set_of(&self, pod: &str) -> Option<&Workload<'a>> {
         let (set, _) = pod.rsplit_once('-').filter(|(_, ordinal)| ordinal.parse::<u32>().is_ok())?;
         self.workloads.iter().find(|it| (it.kind, it.name) == ("StatefulSet", set))
+    }
+
+    /// Whether a word needs no Service: a pod resolves its own name, and the members of a StatefulSet are listed, and
+    /// know each other, by the names of their pods.
+    fn is_pod_name(&self, caller: &Workload<'a>, mention: &Mention) -> bool {
+        let Some(set) = self.set_of(&mention.host) else { return caller.spec()["hostname"] == mention.host };
+        let is_own = std::ptr::eq(set.manifest, caller.manifest);
+        let is_list = mention.setting.to_lowercase().ends_with("hosts");
+        match mention.port {
+            Some(_) => is_own && set.replicas() == 1,
+            None => is_list || caller.containers().any(|own| set.containers().any(|it| it["image"] == own["image"])),
+        }
     }
 
     /// Whether the name is meant for a Service of these manifests, not for one of another deployment or
@@ -161,11 +191,28 @@ impl<'a> Calls<'a, '_> {
             }
             // A workload often knows its own address without calling it.
             let is_own = std::ptr::eq(caller.manifest, callee.manifest) && !(is_direct && caller.replicas() > 1);
-            let obstacle = self.blocked(caller, &End::from_workload(callee), &targets, &call(mention));
+            let obstacle = match replacement::hosts(&service.object).is_empty() {
+                true => self.blocked(caller, &End::from_workload(callee), &targets, &call(mention)),
+                false => self.blocked_outside(caller, mention, service, &ports),
+            };
             let port = targets.first().filter(|_| targets.len() == 1).map(|(port, _)| *port);
             (!is_own).then(|| edge(caller, Peer::from_manifest(callee.manifest), port, obstacle))
         };
         behind.into_iter().filter_map(to).collect()
+    }
+
+    /// The obstacle if policies deny the host that a Service replaces. A call by its own name is not meant for that.
+    fn blocked_outside(
+        &self,
+        caller: &Workload<'a>,
+        mention: &Mention,
+        service: &Manifest,
+        ports: &[&Value],
+    ) -> Option<Finding> {
+        let names = address::service_names(&mention.host, caller.namespace);
+        let is_own_name = names.iter().any(|it| (it.service, it.namespace) == (service.name(), service.namespace()));
+        let by = replacement::denial(self.manifests, caller, ports).filter(|_| !is_own_name)?;
+        Some(CallBlocked { call: call(mention), by }.into())
     }
 
     /// The obstacle if policies deny all of these ports.

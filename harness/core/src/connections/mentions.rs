@@ -1,5 +1,6 @@
 //! The addresses in a workload's variables, arguments and mounted ConfigMaps. Secrets are not read.
 
+use super::separate_ports::SeparatePorts;
 use crate::address::{self, Address};
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifests, list};
@@ -55,7 +56,7 @@ const LOWEST_PORT: u16 = 21;
 
 /// What may be an address.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Mention {
+pub struct Mention {
     pub host: String,
     pub port: Option<u16>,
     /// Where it stands, such as `variable DB_HOST`.
@@ -66,18 +67,25 @@ pub(super) struct Mention {
     pub may_be_shared: bool,
 }
 
-pub(super) fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Mention> {
+/// Everything in the settings of a workload that may be an address that it calls.
+pub fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Mention> {
     let mut found = Vec::new();
+    let files = files(manifests, workload);
+    let spec = workload.spec().to_string().replace("\\\"", "");
+    let ports = SeparatePorts::from_texts(files.iter().map(|(_, text)| *text).chain([spec.as_str()]));
     for container in workload.all_containers() {
         let mut variables = manifests.environment(workload.namespace, container);
         let is_namespace = |it: &&Value| it["valueFrom"]["fieldRef"]["fieldPath"] == "metadata.namespace";
         let names = list(container, "env").filter(is_namespace).filter_map(|it| it["name"].as_str());
         variables.extend(names.map(|name| (name.to_owned(), workload.namespace.to_owned())));
+        let own = list(container, "env").filter_map(|it| it["name"].as_str());
+        let beside: Vec<&str> = own.chain(variables.keys().map(String::as_str)).filter(|it| *it != "PORT").collect();
         for (name, value) in variables.iter().filter(|(name, _)| !is_disabled(name, &variables)) {
             let may_be_shared = !list(container, "env").any(|it| it["name"] == *name);
             let setting = format!("variable {name}");
             let value = expanded(value, &variables);
-            let mut mentions = in_line(name, &value, port_beside(name, &variables), &setting);
+            let mut mentions =
+                in_line(name, &value, port_beside(name, &variables), &setting, &|key| ports.of(key, &beside));
             if let Some((host, port)) = in_connection_string(&value).filter(|_| may_be_called(&name.to_lowercase())) {
                 mentions.retain(|it| it.host != host || it.port.is_some());
                 mentions.extend(mention(host, Some(port), true, true, &setting));
@@ -86,14 +94,15 @@ pub(super) fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) ->
         }
         let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(Value::as_str);
         let command = expanded(&words.collect::<Vec<&str>>().join(" "), &variables);
-        found.extend(in_text(&command, &format!("command of {}", container["name"].as_str().unwrap_or_default())));
+        let setting = format!("command of {}", container["name"].as_str().unwrap_or_default());
+        found.extend(in_text(&command, &setting, &ports));
     }
-    for (setting, text) in files(manifests, workload) {
+    for (setting, text) in files {
         // A file may define short names of its own, such as nginx's upstreams, which have no port.
         let is_host = |it: &Mention| {
             it.host.contains('.') || it.port.is_none_or(|port| text.contains(&format!("{}:{port}", it.host)))
         };
-        found.extend(in_text(text, &setting).into_iter().filter(is_host).map(|it| {
+        found.extend(in_text(text, &setting, &ports).into_iter().filter(is_host).map(|it| {
             let is_certain = it.is_certain
                 && (address::is_qualified(&it.host) || it.port.is_some_and(|it| ![80, 443].contains(&it)));
             Mention { is_certain, may_be_shared: true, ..it }
@@ -158,17 +167,35 @@ fn is_disabled(name: &str, variables: &BTreeMap<String, String>) -> bool {
     stems.any(|stem| name.strip_prefix(stem).is_some_and(|rest| rest.starts_with('_')))
 }
 
-fn in_text(text: &str, setting: &str) -> Vec<Mention> {
+fn in_text(text: &str, setting: &str, ports: &SeparatePorts) -> Vec<Mention> {
     let lines = text.lines().map(str::trim).filter(|line| !["#", "//", ";"].iter().any(|it| line.starts_with(it)));
-    lines.flat_map(|line| in_line("", line.split(" # ").next().unwrap_or(line), None, setting)).collect()
+    let lines: Vec<&str> = lines.map(|line| line.split(" # ").next().unwrap_or(line)).collect();
+    let mut found = Vec::new();
+    // The variable that a `map` block of nginx sets.
+    let mut mapped = None;
+    for (at, line) in lines.iter().enumerate() {
+        mapped = line.strip_prefix("map ").and_then(|rest| rest.split_whitespace().nth(1)).or(mapped);
+        let beside = &lines[at.saturating_sub(1)..lines.len().min(at + 2)];
+        found.extend(in_line("", line, None, setting, &|key| ports.of(mapped.unwrap_or(key), beside)));
+        mapped = mapped.filter(|_| !line.ends_with('}'));
+    }
+    found
 }
 
 /// The addresses in the value of the setting `name`. Options and keys within it name the words that follow them.
-fn in_line(name: &str, line: &str, port: Option<u16>, setting: &str) -> Vec<Mention> {
+/// `separate_port` is [`SeparatePorts::of`] the word before a URL.
+fn in_line(
+    name: &str,
+    line: &str,
+    port: Option<u16>,
+    setting: &str,
+    separate_port: &dyn Fn(&str) -> Option<Option<u16>>,
+) -> Vec<Mention> {
     let mut key = name.to_lowercase();
     let mut is_first = true;
     let mut found = Vec::new();
     let line = line.replace("\":", ":").replace(" = ", "=");
+    let mut before = name;
     for word in address::words(&line) {
         let (named, value) = match word.split("://").next().and_then(|start| start.rfind('=')) {
             Some(at) => word.split_at(at + 1),
@@ -177,12 +204,17 @@ fn in_line(name: &str, line: &str, port: Option<u16>, setting: &str) -> Vec<Ment
         };
         if !named.is_empty() {
             (key, is_first) = (format!("{name} {named}").to_lowercase(), true);
+            before = named;
         }
         if !value.is_empty() && may_be_called(&key) {
             let has = |endings: &[&str]| endings.iter().any(|it| key.trim_end_matches(['=', ':']).ends_with(it));
             let is_host = std::mem::take(&mut is_first) && (has(&OF_HOSTS) || port.is_some());
-            found.extend(mention(value, port, is_host, has(&OF_HOSTS) || has(&OF_ADDRESSES), setting));
+            let ends_with_host = value.split_once("://").is_some_and(|(_, rest)| !rest.contains([':', '/']));
+            let separate = if ends_with_host && port.is_none() { separate_port(before) } else { None };
+            let mention = mention(value, port, is_host, has(&OF_HOSTS) || has(&OF_ADDRESSES), setting);
+            found.extend(mention.map(|it| Mention { port: separate.unwrap_or(it.port), ..it }));
         }
+        before = word;
     }
     found
 }

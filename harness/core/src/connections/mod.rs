@@ -1,12 +1,13 @@
 //! The graph of who calls whom. Scenarios get it from their context.
 //!
-//! - `mentions`: the addresses in a workload's variables, arguments and ConfigMaps
+//! - [`mentions`]: the addresses in a workload's variables, arguments and ConfigMaps
 //! - [`declared`]: the calls that follow from them
 //! - [`policies`]: what NetworkPolicies do to one connection
 
 pub mod declared;
-mod mentions;
+pub mod mentions;
 pub mod policies;
+mod separate_ports;
 
 use crate::finding::Finding;
 use crate::manifests::Manifest;

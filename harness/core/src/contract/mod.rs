@@ -127,6 +127,8 @@ impl Contract {
             lists_prerequisites: document.has(&["prerequisites"]),
             limits_startup: document.has(&["steadyState", "within"]),
             has_operators: false,
+            twins: vec![],
+            accepted_findings: vec![],
         };
         Ok(Self { origin, ..document.read().map_err(only)? })
     }

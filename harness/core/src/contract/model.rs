@@ -147,6 +147,10 @@ pub struct Origin {
     pub limits_startup: bool,
     /// The manifests have custom resources, so that only a cluster shows all workloads.
     pub has_operators: bool,
+    /// All definitions of the objects that one input defines in different ways. Only the last of each is deployed.
+    pub twins: Vec<serde_json::Value>,
+    /// The ids of the findings in the manifests that are accepted one by one.
+    pub accepted_findings: Vec<String>,
 }
 
 /// A name in a section that stands for something in the manifests.

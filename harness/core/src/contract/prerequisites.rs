@@ -32,6 +32,9 @@ pub struct Prerequisites {
     /// PersistentVolumeClaims that the manifests use and do not contain.
     #[serde(default)]
     pub claims: Vec<Claim>,
+    /// The Secrets that a model has in place of their sources.
+    #[serde(skip)]
+    pub sourced: Vec<SourcedSecret>,
 }
 
 /// A file of CustomResourceDefinitions.
@@ -141,6 +144,36 @@ pub enum SecretValue {
     RandomHex(u16),
     /// A fixed, non-secret value.
     Literal(String),
+}
+
+/// A Secret in place of its [source](crate::manifests::secret_source). Entries of `secrets` and `certificates` with
+/// its name have further keys.
+#[derive(Debug, Clone)]
+pub struct SourcedSecret {
+    pub namespace: String,
+    pub name: String,
+    /// Such as `Opaque`.
+    pub secret_type: String,
+    pub labels: BTreeMap<String, String>,
+    pub values: BTreeMap<String, Vec<Piece>>,
+}
+
+/// A piece of a value of a [`SourcedSecret`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Piece {
+    /// Text of the manifests, which may be secret.
+    Given(String),
+    /// Pieces with the same `id` get the same text.
+    Invented { id: String, value: SecretValue },
+}
+
+impl Piece {
+    pub fn invented(&self) -> Option<&SecretValue> {
+        match self {
+            Self::Given(_) => None,
+            Self::Invented { value, .. } => Some(value),
+        }
+    }
 }
 
 /// A PersistentVolumeClaim.

@@ -2,7 +2,7 @@
 //! Secrets and ConfigMaps.
 
 use super::workload::Workload;
-use super::{Manifest, Manifests, image, list};
+use super::{Manifest, Manifests, image, list, sops};
 use crate::bytes;
 use regex::Regex;
 use serde_json::Value;
@@ -18,7 +18,7 @@ pub struct Container<'a> {
 /// A value that a container is given. It has no `Debug`, since it may be a password.
 #[derive(Clone, Default)]
 pub struct ConfigValue {
-    /// `None` if it is in an object that the manifests lack.
+    /// `None` if it is in an object that the manifests lack, or encrypted.
     pub text: Option<String>,
     pub source: Source,
     /// A word with which a shell in the container gets the value, without naming one that is secret.
@@ -235,7 +235,10 @@ impl<'a> Container<'a> {
     }
 
     fn entry(&self, kind: &str, name: &str, key: &str) -> ConfigValue {
-        let under = |field: &str| Some(self.object(kind, name)?.object[field][key].as_str()?.to_owned());
+        let under = |field: &str| {
+            let entry = &self.object(kind, name)?.object[field][key];
+            entry.as_str().filter(|_| !sops::is_ciphertext(entry)).map(str::to_owned)
+        };
         if kind != "Secret" {
             return ConfigValue { text: under("data"), ..ConfigValue::default() };
         }

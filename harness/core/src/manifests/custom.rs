@@ -1,7 +1,7 @@
 //! Custom resources, and the objects that operators create for them.
 
 use super::autoscaler::KEDA;
-use super::{Manifest, is_of_kubernetes, list};
+use super::{Manifest, bare_pods, is_of_kubernetes, list};
 use serde_json::Value;
 
 /// Groups for routing, scaling, certificates and Secrets. A ScaledJob has its pod template in its manifest.
@@ -47,41 +47,49 @@ pub fn has_custom_owner(object: &Value) -> bool {
     versions.any(|(group, _)| !is_of_kubernetes(group))
 }
 
-/// Whether it is a pod that its operator is expected to bring back under the same name, as a StatefulSet would: it is
-/// always restarted, and its name ends with an ordinal. Such a pod is a workload of its own.
+/// Whether it is a pod that its controller is expected to bring back. Such a pod is a workload of its own.
 pub fn is_kept_pod(object: &Value) -> bool {
-    let ending = object["metadata"]["name"].as_str().and_then(|name| name.rsplit('-').next());
-    object["kind"] == "Pod"
-        && object["spec"]["restartPolicy"] == "Always"
-        && ending.is_some_and(|ordinal| ordinal.parse::<u8>().is_ok())
-        && has_custom_owner(object)
+    bare_pods::is_lasting(object)
+        && (has_custom_owner(object) || object["metadata"]["annotations"][bare_pods::KEPT].is_string())
 }
 
-/// Whether a created object comes and goes under a name of its operator's choice.
+/// Whether a created object runs to completion.
 pub fn is_transient(object: &Value) -> bool {
-    object["kind"] == "Job" || (object["kind"] == "Pod" && !is_kept_pod(object))
+    object["kind"] == "Job" || (object["kind"] == "Pod" && !bare_pods::is_lasting(object))
 }
 
-/// Whether an operator has created a live object: it is in no manifest, and no object of Kubernetes' own kinds owns it.
-/// Not every operator sets owners, so one without any counts if it is in one of the deployment's `namespaces`.
-pub fn is_created(live: &Manifest, manifests: &[Manifest], namespaces: &[&str]) -> bool {
+/// Whether a controller of the deployment has created a new object: it is in no manifest, and is none of those that
+/// Kubernetes creates for others.
+pub fn is_created(live: &Manifest, manifests: &[Manifest]) -> bool {
     let is_applied =
         |it: &Manifest| (it.kind(), it.namespace(), it.name()) == (live.kind(), live.namespace(), live.name());
-    let is_ownerless = owners(&live.object).next().is_none()
-        && namespaces.contains(&live.namespace())
-        && !live.namespace().starts_with("kube-")
-        && !["kubernetes", "kube-root-ca.crt"].contains(&live.name());
-    (is_ownerless || has_custom_owner(&live.object)) && !manifests.iter().any(is_applied)
+    let managers: &[&str] = match live.kind() {
+        "Pod" => &bare_pods::MANAGED_BY,
+        "ReplicaSet" => &["Deployment"],
+        "Job" => &["CronJob"],
+        _ => &[],
+    };
+    let is_managed = owners(&live.object).any(|owner| managers.iter().any(|kind| owner["kind"] == *kind));
+    // The claims of StatefulSets have no owner.
+    let is_of_cluster = is_managed || live.kind() == "PersistentVolumeClaim" || live.name() == "kube-root-ca.crt";
+    (!is_of_cluster || has_custom_owner(&live.object)) && !manifests.iter().any(is_applied)
 }
 
-/// Whether a created object belongs to a custom resource: by its owner, or else by its name, since the owner may be
-/// absent or a further resource of the operator.
+/// Whether a created object belongs to a custom resource: by its owner, or else by its name, a label or an annotation,
+/// since the owner may be absent or a further resource of the operator.
 pub fn is_for(created: &Manifest, custom: &Manifest) -> bool {
+    let marks = ["labels", "annotations"].into_iter().filter_map(|key| created.object["metadata"][key].as_object());
+    // As in `NAME`, `NAMESPACE/NAME`, and Argo CD's `NAME:GROUP/KIND:NAMESPACE/OBJECT`.
+    let mut names = marks.flatten().filter_map(|(_, it)| it.as_str()?.split(':').next()?.rsplit(['/', '_']).next());
+    let is_marked = names.any(|name| name == custom.name());
     let is_near = custom.stated_namespace().is_none_or(|namespace| namespace == created.namespace());
     let is_named = format!("-{}-", created.name()).contains(&format!("-{}-", custom.name()));
     let is_it = |owner: &Value| owner["kind"] == custom.kind() && owner["name"] == custom.name();
     let has_sibling_as_owner = owners(&created.object).any(|owner| owner["kind"] == custom.kind());
-    is_near && (owners(&created.object).any(is_it) || (is_named && !has_sibling_as_owner))
+    match has_sibling_as_owner {
+        true => is_near && owners(&created.object).any(is_it),
+        false => is_marked || (is_near && is_named),
+    }
 }
 
 #[cfg(test)]
@@ -101,25 +109,26 @@ mod tests {
     #[test]
     fn an_operator_has_created_what_no_manifest_and_no_controller_of_kubernetes_has() {
         let manifests = [object("apps/v1", "Deployment", "operator", None)];
-        for (live, namespaces, expected) in [
-            (object("apps/v1", "Deployment", "operator", None), ["shop"], false),
-            (object("apps/v1", "StatefulSet", "db", Some(["example.com/v1", "Db", "db"])), ["other"], true),
-            (object("apps/v1", "StatefulSet", "db", None), ["shop"], true),
-            (object("apps/v1", "StatefulSet", "db", None), ["other"], false),
-            (object("v1", "Pod", "db-0", Some(["apps/v1", "StatefulSet", "db"])), ["shop"], false),
-            (object("v1", "ConfigMap", "kube-root-ca.crt", None), ["shop"], false),
+        for (live, expected) in [
+            (object("apps/v1", "Deployment", "operator", None), false),
+            (object("apps/v1", "StatefulSet", "db", Some(["example.com/v1", "Db", "db"])), true),
+            (object("apps/v1", "StatefulSet", "db", None), true),
+            (object("v1", "Pod", "db", Some(["v1", "ConfigMap", "db"])), true),
+            (object("v1", "Pod", "db-0", Some(["example.com/v1", "StatefulSet", "db"])), true),
+            (object("v1", "Pod", "db-0", Some(["apps/v1", "StatefulSet", "db"])), false),
+            (object("v1", "ConfigMap", "kube-root-ca.crt", None), false),
         ] {
-            assert_eq!(is_created(&live, &manifests, &namespaces), expected, "{}", live.object);
+            assert_eq!(is_created(&live, &manifests), expected, "{}", live.object);
         }
     }
 
     #[test]
-    fn only_a_lasting_pod_with_an_ordinal_is_expected_back() {
+    fn only_a_lasting_pod_of_a_controller_is_expected_back() {
         let custom = Some(["example.com/v1", "Db", "db"]);
         for (name, owner, policy, expected) in [
             ("db-1", custom, "Always", true),
             ("db-1", custom, "Never", false),
-            ("db-24567", custom, "Always", false),
+            ("db-24567", custom, "Always", true),
             ("db-1", None, "Always", false),
         ] {
             let mut pod = object("v1", "Pod", name, owner).object;

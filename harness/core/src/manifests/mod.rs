@@ -4,12 +4,16 @@
 //! Other modules and crates take Kubernetes objects apart with [`workload`], [`pod_template`], [`image`],
 //! [`quantity`] and [`selector`], and have no parsers of their own.
 
+pub mod absent;
 pub mod apart;
 pub mod autoscaler;
+pub mod bare_pods;
 pub mod budget;
 pub mod certificate;
 pub mod container;
+pub mod controllers;
 pub mod custom;
+pub mod deadlock;
 pub mod endpoint;
 pub mod entrance;
 pub mod field;
@@ -20,13 +24,17 @@ pub mod lines;
 pub mod namespace;
 pub mod placement;
 pub mod pod_template;
+pub mod replacement;
 pub mod rights;
 pub mod rollout;
 pub mod room;
+pub mod secret_source;
 pub mod served_ports;
 pub mod settings;
 pub mod shell;
+pub mod sops;
 pub mod stores;
+pub mod sync;
 pub mod undeclared;
 pub mod workload;
 
@@ -279,7 +287,9 @@ impl<'a> Manifests<'a> {
     /// The labels that a workload's pods keep. Those in which the pods of one custom resource differ may be roles.
     pub fn lasting_labels(&self, workload: &Workload<'a>) -> selector::Labels {
         let owners = |it: &Workload<'a>| &it.manifest.object["metadata"]["ownerReferences"];
-        let is_sibling = |it: &&Workload<'a>| [it.kind, workload.kind] == ["Pod"; 2] && owners(it) == owners(workload);
+        let is_sibling = |it: &&Workload<'a>| {
+            [it.kind, workload.kind] == ["Pod"; 2] && !owners(it).is_null() && owners(it) == owners(workload)
+        };
         let mut common = workload.labels();
         for sibling in self.workloads.iter().filter(is_sibling) {
             common.retain(|key, value| sibling.labels().get(key) == Some(&*value));

@@ -4,7 +4,7 @@ use super::{Manifest, OWN_GROUPS};
 use serde_json::Value;
 
 /// Built-in cluster-scoped kinds: `kubectl api-resources --namespaced=false`.
-const CLUSTER_SCOPED: [&str; 27] = [
+pub const CLUSTER_SCOPED: [&str; 27] = [
     "APIService",
     "CSIDriver",
     "CSINode",

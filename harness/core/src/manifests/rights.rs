@@ -4,7 +4,7 @@ use super::{Manifest, Manifests, is_of_kubernetes, list};
 use serde_json::Value;
 
 /// An account that can create one of these can run pods with other permissions.
-const RUN_PODS: [&str; 8] =
+pub(super) const RUN_PODS: [&str; 8] =
     ["pods", "jobs", "cronjobs", "deployments", "statefulsets", "daemonsets", "replicasets", "replicationcontrollers"];
 
 /// Verbs that allow privilege escalation; the next list has the resources that they apply to.
@@ -55,8 +55,39 @@ pub fn may_watch(manifests: &Manifests<'_>, (namespace, account): (&str, &str), 
     })
 }
 
+/// Whether a rule for an account names this API group, or `*` if that is asked for. A ClusterRole whose rules are not
+/// in the manifests counts as `*`, unless it is a limited one that every cluster has.
+pub(super) fn names_group(manifests: &Manifests<'_>, (namespace, account): (&str, &str), group: &str) -> bool {
+    let is_limited = |name: &str| name.starts_with("system:") || ["admin", "edit", "view"].contains(&name);
+    bindings(manifests, namespace, account).into_iter().any(|binding| match role(manifests, binding) {
+        Some(role) => list(role, "rules").flat_map(|rule| list(rule, "apiGroups")).any(|it| it == group),
+        None => {
+            let named = &binding.object["roleRef"];
+            group == "*" && named["kind"] == "ClusterRole" && !named["name"].as_str().is_some_and(is_limited)
+        }
+    })
+}
+
+/// Whether an account has one of these verbs on one of these resources in any namespace. A role whose rules are not in
+/// the manifests may allow everything, unless it is one that Kubernetes has for readers or for its own components.
+pub(super) fn may_use(
+    manifests: &Manifests<'_>,
+    (namespace, account): (&str, &str),
+    verbs: &[&str],
+    resources: &[&str],
+) -> bool {
+    let has = |rule: &Value, key: &str, wanted: &[&str]| {
+        list(rule, key).filter_map(Value::as_str).any(|word| word == "*" || wanted.contains(&word))
+    };
+    let is_limited = |name: &str| name == "view" || name.starts_with("system:") || name.ends_with("-reader");
+    bindings(manifests, namespace, account).into_iter().any(|binding| match role(manifests, binding) {
+        Some(role) => list(role, "rules").any(|rule| has(rule, "verbs", verbs) && has(rule, "resources", resources)),
+        None => !binding.object["roleRef"]["name"].as_str().is_some_and(is_limited),
+    })
+}
+
 /// The role that a binding grants, if the manifests define its rules.
-fn role<'a>(manifests: &Manifests<'a>, binding: &Manifest) -> Option<&'a Value> {
+pub fn role<'a>(manifests: &Manifests<'a>, binding: &Manifest) -> Option<&'a Value> {
     let named = &binding.object["roleRef"];
     let kind = named["kind"].as_str()?;
     let name = named["name"].as_str()?;

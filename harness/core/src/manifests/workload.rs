@@ -124,7 +124,7 @@ impl<'a> Workload<'a> {
 
     pub fn stated_replicas(&self) -> u64 {
         match self.kind {
-            "Deployment" | "StatefulSet" => count(&self.manifest.object["spec"]["replicas"]).unwrap_or(1),
+            "Deployment" | "StatefulSet" | "Pod" => count(&self.manifest.object["spec"]["replicas"]).unwrap_or(1),
             _ => 1,
         }
     }
@@ -212,9 +212,11 @@ impl<'a> Workload<'a> {
             let name = source[field].as_str().filter(|name| !name.is_empty());
             needs.extend(name.map(|name| (RequiredObject { kind, name, key }, source["optional"] == true)));
         };
-        for volume in list(self.spec(), "volumes") {
+        let volumes = || list(self.spec(), "volumes");
+        let projected = volumes().flat_map(|volume| list(&volume["projected"], "sources"));
+        for (volume, secret_name) in volumes().map(|it| (it, "secretName")).chain(projected.map(|it| (it, "name"))) {
             for (kind, source, field) in [
-                ("Secret", &volume["secret"], "secretName"),
+                ("Secret", &volume["secret"], secret_name),
                 ("ConfigMap", &volume["configMap"], "name"),
                 ("PersistentVolumeClaim", &volume["persistentVolumeClaim"], "claimName"),
             ] {

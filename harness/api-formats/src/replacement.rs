@@ -1,0 +1,48 @@
+//! The annotation with which a Service replaces hosts outside of the cluster.
+
+use serde_json::Value;
+
+/// Its value has domains as [`subdomain`] reads them, separated by commas or white space.
+pub const ANNOTATION: &str = "gauntlet.test/replaces";
+
+/// The domains that a Service replaces, in lower case and without a final dot.
+pub fn hosts(service: &Value) -> Vec<String> {
+    let text = service["metadata"]["annotations"][ANNOTATION].as_str().unwrap_or_default();
+    let words = text.split(|it: char| it == ',' || it.is_whitespace()).filter(|word| !word.is_empty());
+    words.map(|word| word.trim_end_matches('.').to_lowercase()).collect()
+}
+
+/// How closely a Service's domains fit a name; `None` if none covers it. The Service with the highest value answers.
+pub fn closeness(service: &Value, name: &str) -> Option<usize> {
+    let name = name.trim_end_matches('.').to_lowercase();
+    let covering = hosts(service).into_iter().filter(|domain| subdomain(&name, domain).is_some());
+    covering.map(|domain| domain.replace('*', "").len()).max()
+}
+
+/// What `name` has before `domain`: nothing for the domain itself, and `None` for a name outside of it.
+/// A `*` in the domain stands for the rest of its label.
+pub fn subdomain<'a>(name: &'a str, domain: &str) -> Option<&'a str> {
+    domain.rsplit('.').try_fold(name, |name, wanted| {
+        let (rest, label) = name.rsplit_once('.').unwrap_or(("", name));
+        let fits = wanted.split_once('*').map_or(label == wanted, |(start, _)| label.starts_with(start));
+        (fits && !label.is_empty()).then_some(rest)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_domain_is_compared_label_by_label() {
+        for (name, expected) in [
+            ("s3.north.example", Some("")),
+            ("my.dumps.s3-fips.north.example", Some("my.dumps")),
+            ("db.north.example", None),
+            ("north.example", None),
+            ("s3.north.example.svc.cluster.local", None),
+        ] {
+            assert_eq!(subdomain(name, "s3*.*.example"), expected, "{name}");
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! Custom resources whose operator is not among the manifests.
+
+use super::pod_template::service_account;
+use super::workload::Workload;
+use super::{Manifest, Manifests, is_of_kubernetes, rights};
+use std::collections::BTreeSet;
+
+/// The custom resources without a definition, and those of which no workload may be the operator.
+pub fn resources<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
+    let kind = |it: &'a Manifest| (it.group(), it.kind());
+    let undefined: BTreeSet<(&str, &str)> = manifests.undefined().map(kind).collect();
+    let custom = || manifests.all.iter().copied().filter(|it| !is_of_kubernetes(it.group()));
+    let has_operator = |kind: (&str, &str)| {
+        let mut workloads = manifests.all.iter().filter_map(|it| Workload::started_by(it));
+        workloads.any(|it| may_operate(manifests, &it, kind))
+    };
+    let mut kinds: BTreeSet<(&str, &str)> = custom().map(kind).collect();
+    kinds.retain(|kind| undefined.contains(kind) || !has_operator(*kind));
+    custom().filter(|it| kinds.contains(&kind(it))).collect()
+}
+
+/// Dashboards and backup tools have permissions in all groups, so with those a workload must also look the part.
+fn may_operate(manifests: &Manifests<'_>, workload: &Workload<'_>, (group, kind): (&str, &str)) -> bool {
+    let has =
+        |group: &str| rights::names_group(manifests, (workload.namespace, service_account(workload.spec())), group);
+    let is_related = || {
+        let text = workload.manifest.object.to_string();
+        let mut words = group.rsplit('.').skip(1).filter(|word| word.len() > "k8s".len());
+        text.contains(group)
+            || words.any(|word| text.contains(word))
+            || ["operator", kind].iter().any(|word| workload.name.contains(&word.to_lowercase()))
+    };
+    has(group) || (has("*") && is_related())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::yaml;
+
+    const SHOP: &str = "
+{apiVersion: db.example/v1, kind: Database, metadata: {name: orders}}
+---
+{kind: CustomResourceDefinition, metadata: {name: a}, spec: {group: db.example, names: {kind: Database}}}
+---
+{kind: Deployment, metadata: {name: operator}, spec: {replicas: 1}}
+---
+{kind: Role, metadata: {name: a}, rules: [{apiGroups: [db.example]}]}
+---
+{kind: RoleBinding, metadata: {name: a}, roleRef: {kind: Role, name: a}, subjects: [{kind: ServiceAccount, name: default}]}
+";
+
+    #[test]
+    fn an_unrelated_workload_with_all_permissions_is_no_operator() {
+        let text = SHOP.replace("[db.example]", "['*']").replace("name: operator", "name: dashboard");
+        let all = Manifest::rendered(&yaml::parse_all("a", &text).unwrap());
+        assert_eq!(resources(&Manifests::new(&all)).len(), 1);
+    }
+
+    #[test]
+    fn an_operator_is_a_definition_and_a_workload_with_permissions_in_its_group() {
+        for (old, new, absent) in [
+            ("", "", 0),
+            ("kind: Role, name: a", "kind: ClusterRole, name: cluster-admin", 0),
+            ("kind: Role, name: a", "kind: ClusterRole, name: view", 1),
+            ("[db.example]", "[apps]", 1),
+            ("replicas: 1", "replicas: 0", 1),
+            ("names: {kind: Database}", "names: {kind: Other}", 1),
+        ] {
+            let all = Manifest::rendered(&yaml::parse_all("a", &SHOP.replace(old, new)).unwrap());
+            assert_eq!(resources(&Manifests::new(&all)).len(), absent, "{new}");
+        }
+    }
+}

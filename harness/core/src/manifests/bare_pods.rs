@@ -1,0 +1,96 @@
+//! Pods that a controller of the deployment creates directly, and the workloads that they make up.
+
+use super::list;
+use serde_json::Value;
+
+/// The annotation by which [`as_workloads`] marks its pods. No object on a cluster gets it.
+pub(super) const KEPT: &str = "gauntlet.test/kept";
+
+/// The kinds of owners for which Kubernetes itself creates pods.
+pub const MANAGED_BY: [&str; 6] = ["DaemonSet", "Job", "Node", "ReplicaSet", "ReplicationController", "StatefulSet"];
+
+/// Whether it is a pod that is meant to stay: it is always restarted, or it reports when it can serve.
+pub fn is_lasting(object: &Value) -> bool {
+    let spec = &object["spec"];
+    object["kind"] == "Pod"
+        && (spec["restartPolicy"] == "Always" || list(spec, "containers").any(|it| it["readinessProbe"].is_object()))
+}
+
+/// The name of the workload of all pods whose names are generated like this one, such as `web-pods` for `web-x7k2p`.
+/// `prefix` is the pod's `generateName`. `None` for a pod that is expected back under its own name.
+pub fn group_name(name: &str, prefix: Option<&str>) -> Option<String> {
+    let is_generated = |part: &str| match part.contains(|it: char| it.is_ascii_digit()) {
+        true => part.len() >= 3 && part.parse::<u8>().is_err(),
+        // Kubernetes' random names have no vowels.
+        false => part.len() >= 5 && !part.contains(['a', 'e', 'i', 'o', 'u', 'y']),
+    };
+    let mut stem = prefix.map_or(name, |prefix| prefix.trim_end_matches(['-', '.']));
+    while let Some((start, _)) = stem.rsplit_once('-').filter(|(_, last)| prefix.is_none() && is_generated(last)) {
+        stem = start;
+    }
+    (stem != name).then(|| format!("{stem}-pods"))
+}
+
+/// [`group_name`] of an object.
+pub fn group_of(pod: &Value) -> Option<String> {
+    group_name(pod["metadata"]["name"].as_str()?, pod["metadata"]["generateName"].as_str())
+}
+
+/// Created objects in which lasting pods are workloads. Those of one group become one pod that has the group's name,
+/// their common labels, and their number as `spec.replicas`.
+pub fn as_workloads(created: Vec<Value>) -> Vec<Value> {
+    let (pods, others): (Vec<Value>, Vec<Value>) = created.into_iter().partition(is_lasting);
+    let mut workloads: Vec<Value> = Vec::new();
+    for mut pod in pods {
+        pod["metadata"]["annotations"][KEPT] = "true".into();
+        if let Some(name) = group_of(&pod) {
+            pod["metadata"]["name"] = name.into();
+            pod["spec"]["replicas"] = 1.into();
+        }
+        let is_same = |it: &Value| ["namespace", "name"].iter().all(|key| it["metadata"][key] == pod["metadata"][key]);
+        match workloads.iter().position(is_same) {
+            Some(at) => join(&mut workloads[at], &pod),
+            None => workloads.push(pod),
+        }
+    }
+    [others, workloads].concat()
+}
+
+fn join(group: &mut Value, pod: &Value) {
+    group["spec"]["replicas"] = (group["spec"]["replicas"].as_u64().unwrap_or(1) + 1).into();
+    if let Some(labels) = group["metadata"]["labels"].as_object_mut() {
+        labels.retain(|key, value| pod["metadata"]["labels"][key] == *value);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn only_generated_names_make_a_group() {
+        for (name, prefix, expected) in [
+            ("db-1", None, None),
+            ("shop-cache", None, None),
+            ("shop-mysql", None, None),
+            ("db-24567", None, Some("db-pods")),
+            ("db-5f6d-xkcdz", None, Some("db-pods")),
+            ("dbxkcdz", Some("db"), Some("db-pods")),
+        ] {
+            assert_eq!(group_name(name, prefix).as_deref(), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn lasting_pods_of_a_group_are_its_replicas() {
+        let pods = [("web-x7k2p", "Always"), ("web-b4n9q", "Always"), ("web-c5d6f", "Never")].map(|(name, policy)| {
+            let metadata = json!({"name": name, "labels": {"app": "web", "own": name}});
+            json!({"kind": "Pod", "metadata": metadata, "spec": {"restartPolicy": policy}})
+        });
+        let [ending, group] = &as_workloads(pods.to_vec())[..] else { panic!("two workloads are expected") };
+        assert_eq!(*ending, pods[2]);
+        assert_eq!(group["spec"]["replicas"], 2);
+        assert_eq!(group["metadata"]["labels"], json!({"app": "web"}));
+    }
+}

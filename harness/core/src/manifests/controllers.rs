@@ -1,0 +1,107 @@
+//! What to expect of a deployment's controllers, by their rights and by the status of their custom resources.
+
+use super::pod_template::service_account;
+use super::workload::Workload;
+use super::{Manifest, Manifests, list, rights};
+use serde_json::Value;
+
+const ARGO: &str = "argoproj.io";
+
+/// The workloads that may create further ones.
+pub fn find<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
+    entitled(manifests, &["create"], &rights::RUN_PODS)
+}
+
+fn entitled<'a>(manifests: &Manifests<'a>, verbs: &[&str], resources: &[&str]) -> Vec<Workload<'a>> {
+    let all = manifests.all.iter().filter_map(|it| Workload::started_by(it).or_else(|| Workload::from_manifest(it)));
+    let running = all.filter(|it| it.initial_replicas() > 0);
+    running
+        .filter(|it| rights::may_use(manifests, (it.namespace, service_account(it.spec())), verbs, resources))
+        .collect()
+}
+
+/// Whether a custom resource is only settings: a workload may read it, and is not meant to report on it.
+pub fn is_settings(manifests: &Manifests<'_>, resource: &Manifest) -> bool {
+    if (resource.group(), resource.kind()) == (ARGO, "AppProject") {
+        return true;
+    }
+    let mut definitions = manifests.by_kind("CustomResourceDefinition").map(|it| &it.object["spec"]);
+    let is_its = |it: &&Value| it["group"] == resource.group() && it["names"]["kind"] == resource.kind();
+    let Some(definition) = definitions.find(is_its) else { return false };
+    let plural = definition["names"]["plural"].as_str().unwrap_or_default();
+    if entitled(manifests, &["get", "list", "watch"], &[plural]).is_empty() {
+        return false;
+    }
+    let has = |path: &str| list(definition, "versions").any(|it| it.pointer(path).is_some_and(|it| *it != false));
+    let is_written = !entitled(manifests, &["update", "patch"], &[plural, &format!("{plural}/status")]).is_empty();
+    if has("/subresources/status") || has("/schema/openAPIV3Schema/properties/status") {
+        return !is_written && find(manifests).is_empty();
+    }
+    !is_written || !has("/schema/openAPIV3Schema/x-kubernetes-preserve-unknown-fields")
+}
+
+/// Whether the status of a custom resource says that its controller is done; `None` if it does not say.
+///
+/// Sources: the conditions of kstatus, and the status of Argo CD's Applications.
+pub fn is_done(live: &Manifest) -> Option<bool> {
+    let status = &live.object["status"];
+    if (live.group(), live.kind()) == (ARGO, "Application") {
+        let mut conditions = list(status, "conditions").filter_map(|it| it["type"].as_str());
+        let has_ended = status["operationState"]["phase"].as_str().is_none_or(|phase| phase == "Succeeded");
+        return Some(has_ended && status["sync"]["status"] == "Synced" && !conditions.any(|it| it.ends_with("Error")));
+    }
+    let is_true = |name: &str| Some(list(status, "conditions").find(|it| it["type"] == name)?["status"] == "True");
+    let is_open = ["Reconciling", "Stalled"].iter().any(|name| is_true(name) == Some(true));
+    if is_open { Some(false) } else { is_true("Ready") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_resource_is_settings_if_it_is_read_and_gets_no_status() {
+        let closed = json!({});
+        let open = json!({"schema": {"openAPIV3Schema": {"x-kubernetes-preserve-unknown-fields": true}}});
+        let with_status = json!({"subresources": {"status": {}}});
+        for (version, verb, expected) in [
+            (&closed, "*", true),
+            (&closed, "delete", false),
+            (&open, "watch", true),
+            (&open, "*", false),
+            (&with_status, "watch", true),
+            (&with_status, "*", false),
+        ] {
+            let objects = [
+                json!({"apiVersion": "example.com/v1", "kind": "Flag"}),
+                json!({"kind": "CustomResourceDefinition", "spec": {"group": "example.com",
+                    "names": {"kind": "Flag", "plural": "flags"}, "versions": [version]}}),
+                json!({"kind": "Deployment"}),
+                json!({"kind": "Role", "rules": [{"resources": ["flags"], "verbs": [verb]}]}),
+                json!({"kind": "RoleBinding", "roleRef": {"kind": "Role", "name": "a"},
+                    "subjects": [{"kind": "ServiceAccount", "name": "default"}]}),
+            ];
+            let mut all = Manifest::rendered(&objects);
+            all.iter_mut().for_each(|it| it.object["metadata"]["name"] = "a".into());
+            assert_eq!(is_settings(&Manifests::new(&all), &all[0]), expected, "{version} {verb}");
+        }
+    }
+
+    #[test]
+    fn a_status_may_say_whether_its_controller_is_done() {
+        let synced = json!({"status": "Synced"});
+        for (kind, status, expected) in [
+            ("Db", json!({"synced": true}), None),
+            ("Db", json!({"conditions": [{"type": "Ready", "status": "True"}]}), Some(true)),
+            ("Db", json!({"conditions": [{"type": "Ready", "status": "Unknown"}]}), Some(false)),
+            ("Application", json!(null), Some(false)),
+            ("Application", json!({"sync": synced}), Some(true)),
+            ("Application", json!({"sync": synced, "conditions": [{"type": "ComparisonError"}]}), Some(false)),
+            ("Application", json!({"sync": synced, "operationState": {"phase": "Running"}}), Some(false)),
+        ] {
+            let live = Manifest::rendered(&[json!({"apiVersion": "argoproj.io/v1", "kind": kind, "status": status})]);
+            assert_eq!(is_done(&live[0]), expected, "{status}");
+        }
+    }
+}

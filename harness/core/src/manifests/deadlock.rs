@@ -1,0 +1,67 @@
+//! Pods that need an object which is applied only once they are up. The first sync then never ends.
+
+use super::pod_template::service_account;
+use super::workload::Workload;
+use super::{Manifest, Manifests, secret_source, sync};
+use std::collections::BTreeSet;
+
+pub struct Deadlock<'a> {
+    pub workload: Workload<'a>,
+    /// What its pods need, such as `Secret db`.
+    pub object: String,
+    /// The definitions of that object, or its sources, such as a SealedSecret.
+    pub definitions: Vec<&'a Manifest>,
+}
+
+/// What the pods of `earlier` need of `later`.
+pub fn between<'a>(earlier: &'a [Manifest], later: &'a [Manifest]) -> Vec<Deadlock<'a>> {
+    let sources = secret_source::sources(&Manifests::new(later));
+    let mut found = Vec::new();
+    for workload in earlier.iter().filter_map(Workload::started_by).filter(|it| it.initial_replicas() > 0) {
+        let account = Some(("ServiceAccount", service_account(workload.spec()))).filter(|(_, it)| *it != "default");
+        for (kind, name) in BTreeSet::from_iter(workload.needs().iter().map(|it| (it.kind, it.name)).chain(account)) {
+            let wanted = [kind, workload.namespace, name];
+            let plain = later.iter().filter(|it| [it.kind(), it.namespace(), it.name()] == wanted);
+            let hidden = sources.iter().filter(|it| ["Secret", it.namespace, it.name] == wanted).map(|it| it.manifest);
+            let definitions: Vec<&Manifest> = plain.chain(hidden).collect();
+            if !definitions.is_empty() {
+                found.push(Deadlock { workload, object: format!("{kind} {name}"), definitions });
+            }
+        }
+    }
+    found
+}
+
+/// The deadlocks among the objects of one sync of Argo CD. A Secret that it skips is usually created by hand.
+pub fn in_waves(manifests: &[Manifest]) -> Vec<Deadlock<'_>> {
+    let first_step = |it: &Manifest| sync::steps(&it.object).pop_first();
+    let mut found = between(manifests, manifests);
+    found.retain(|Deadlock { workload, definitions, .. }| {
+        let Some(own) = first_step(workload.manifest) else { return false };
+        definitions.iter().all(|it| first_step(it).map_or(it.kind() != "Secret", |step| step > own))
+    });
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_hook_can_use_only_what_comes_no_later() {
+        let metadata = |hook: &str| json!({"name": "db", "annotations": {"argocd.argoproj.io/hook": hook}});
+        for (version, kind, hook, expected) in [
+            ("v1", "ConfigMap", "PreSync", 0),
+            ("v1", "ConfigMap", "Sync", 1),
+            ("v1", "ConfigMap", "Skip", 1),
+            ("v1", "Secret", "Skip", 0),
+            ("bitnami.com/v1alpha1", "SealedSecret", "Sync", 1),
+        ] {
+            let container = json!({"envFrom": [{"configMapRef": {"name": "db"}}, {"secretRef": {"name": "db"}}]});
+            let pod = json!({"kind": "Pod", "metadata": metadata("PreSync"), "spec": {"containers": [container]}});
+            let needed = json!({"apiVersion": version, "kind": kind, "metadata": metadata(hook)});
+            assert_eq!(in_waves(&Manifest::rendered(&[pod, needed])).len(), expected, "{kind} {hook}");
+        }
+    }
+}

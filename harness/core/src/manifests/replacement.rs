@@ -1,0 +1,188 @@
+//! Services that replace hosts outside of the cluster, and what NetworkPolicies mean for them.
+
+pub use gauntlet_api_formats::replacement::{ANNOTATION, hosts};
+
+use super::workload::Workload;
+use super::{Manifest, Manifests, list, target_port};
+use crate::{address, dns};
+use gauntlet_api_formats::replacement::closeness;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// The Services that replace a host.
+pub fn services<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
+    manifests.by_kind("Service").filter(|it| !hosts(&it.object).is_empty()).collect()
+}
+
+/// The Service that answers for a name outside of the cluster.
+pub fn service_for<'a>(manifests: &Manifests<'a>, name: &str) -> Option<&'a Manifest> {
+    let covering = manifests.by_kind("Service").filter_map(|it| Some((closeness(&it.object, name)?, it)));
+    covering.max_by_key(|(closeness, _)| *closeness).map(|(_, service)| service)
+}
+
+/// The Service with which a workload replaces a host.
+pub fn service_of<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<&'a Manifest> {
+    manifests.services(workload).find(|it| !hosts(&it.object).is_empty())
+}
+
+/// Advice for a deployment that needs a host outside of the cluster.
+pub fn hint(host: &str) -> String {
+    format!(
+        "to replace it, deploy a server as a further input, and annotate its Service with \
+         `{ANNOTATION}: {host}`"
+    )
+}
+
+/// # Errors
+/// An annotation would have no effect, or an ambiguous one. The message names its object.
+pub fn check(manifests: &Manifests<'_>) -> Result<(), String> {
+    let mut taken = BTreeSet::new();
+    for manifest in manifests.all.iter().filter(|it| !it.object["metadata"]["annotations"][ANNOTATION].is_null()) {
+        let hosts = hosts(&manifest.object);
+        let has_selector = manifest.object["spec"]["selector"].as_object().is_some_and(|it| !it.is_empty());
+        let problem = if manifest.kind() != "Service" || !has_selector {
+            "belongs on a Service with a selector".to_owned()
+        } else if hosts.is_empty() || !hosts.iter().all(|host| is_outside(host)) {
+            // The value may be a URL with a password.
+            "takes names outside of the cluster, such as db.example.com: no URL, port or IP address".to_owned()
+        } else if let Some(host) = hosts.into_iter().find(|host| !taken.insert(host.clone())) {
+            format!("names {host}, which is replaced already")
+        } else {
+            continue;
+        };
+        let object = format!("{} {}/{}", manifest.kind(), manifest.namespace(), manifest.name());
+        return Err(format!("{object}: the annotation {ANNOTATION} {problem}"));
+    }
+    Ok(())
+}
+
+/// Whether it is a domain that a Service can replace.
+pub fn is_outside(host: &str) -> bool {
+    let is_top_level = |label: &str| label.starts_with(char::is_alphabetic) && !label.contains('*');
+    dns::is_subdomain(&host.replace('*', "x"))
+        && host.rsplit_once('.').is_some_and(|(_, last)| is_top_level(last))
+        && !address::is_qualified(host)
+        && !["cluster.local", "*.local"].iter().any(|zone| host.ends_with(zone))
+}
+
+/// The NetworkPolicies that treat replacements as the hosts that they stand for. No policy of their namespace
+/// restricts them, and an egress rule for any `ipBlock` covers them on its ports.
+pub fn policies(manifests: &Manifests<'_>) -> Vec<Value> {
+    let given: Vec<&Manifest> =
+        manifests.by_kind("NetworkPolicy").filter(|it| it.group() == "networking.k8s.io").collect();
+    let mut specs = Vec::new();
+    for service in services(manifests) {
+        let pods = json!({"matchLabels": service.object["spec"]["selector"]});
+        if given.iter().any(|it| it.namespace() == service.namespace()) {
+            specs.push((service.namespace(), json!({"podSelector": pods, "ingress": [{}], "egress": [{}]})));
+        }
+        let namespace = json!({"matchLabels": {"kubernetes.io/metadata.name": service.namespace()}});
+        for policy in &given {
+            let spec = &policy.object["spec"];
+            let open = list(&service.object["spec"], "ports").filter(|port| lets_out(spec, port));
+            let ports: Vec<Value> = open.map(|it| json!({"port": target_port(it), "protocol": protocol(it)})).collect();
+            if !ports.is_empty() {
+                let rule = json!({"to": [{"namespaceSelector": namespace, "podSelector": pods}], "ports": ports});
+                let callers = spec["podSelector"].as_object().cloned().unwrap_or_default();
+                let spec = json!({"podSelector": callers, "policyTypes": ["Egress"], "egress": [rule]});
+                specs.push((policy.namespace(), spec));
+            }
+        }
+    }
+    let policy = |(number, (namespace, spec)): (usize, (&str, Value))| {
+        let metadata = json!({"name": format!("gauntlet-replacement-{number}"), "namespace": namespace});
+        json!({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata, "spec": spec})
+    };
+    specs.into_iter().enumerate().map(policy).collect()
+}
+
+/// The rules that keep a workload from all of these ports of a Service at every address outside of the cluster, such
+/// as `the egress rules of NetworkPolicy web`.
+pub fn denial(manifests: &Manifests<'_>, caller: &Workload<'_>, ports: &[&Value]) -> Option<String> {
+    let restricts = |it: &&Manifest| {
+        (it.group(), it.namespace()) == ("networking.k8s.io", caller.namespace)
+            && restricts_egress(&it.object["spec"])
+            && caller.is_selected(&it.object["spec"]["podSelector"])
+    };
+    let own: Vec<&Manifest> = manifests.by_kind("NetworkPolicy").filter(restricts).collect();
+    let is_open = own.is_empty()
+        || ports.is_empty()
+        || caller.spec()["hostNetwork"] == true
+        || own.iter().any(|it| ports.iter().any(|port| lets_out(&it.object["spec"], port)));
+    let names: Vec<&str> = own.iter().map(|it| it.name()).collect();
+    (!is_open).then(|| format!("the egress rules of NetworkPolicy {}", names.join(", ")))
+}
+
+fn restricts_egress(policy: &Value) -> bool {
+    match list(policy, "policyTypes").next() {
+        Some(_) => list(policy, "policyTypes").any(|it| it == "Egress"),
+        None => list(policy, "egress").next().is_some(),
+    }
+}
+
+/// Whether the spec of a policy opens the port of a Service for some address outside of the cluster.
+fn lets_out(policy: &Value, port: &Value) -> bool {
+    let is_it = |it: &Value| {
+        let last = it["endPort"].as_u64().or(it["port"].as_u64());
+        let has_number = it["port"].is_null() || (it["port"].as_u64()..=last).contains(&port["port"].as_u64());
+        has_number && protocol(it) == protocol(port)
+    };
+    let opens = |rule: &Value| {
+        (list(rule, "to").next().is_none() || list(rule, "to").any(|peer| peer["ipBlock"].is_object()))
+            && (list(rule, "ports").next().is_none() || list(rule, "ports").any(is_it))
+    };
+    restricts_egress(policy) && list(policy, "egress").any(opens)
+}
+
+fn protocol(port: &Value) -> &str {
+    port["protocol"].as_str().unwrap_or("TCP")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn service(name: &str, hosts: &str) -> Value {
+        json!({"kind": "Service", "metadata": {"name": name, "namespace": "other", "annotations": {ANNOTATION: hosts}},
+            "spec": {"selector": {"app": name}, "ports": [{"port": 443, "targetPort": 9000}]}})
+    }
+
+    #[test]
+    fn the_closest_domain_answers_also_for_buckets_below_it() {
+        let all = Manifest::rendered(&[service("db", "DB.example.com."), service("files", "a.example, example.com")]);
+        for (name, expected) in [("db.example.com", Some("db")), ("my.s3.example.com", Some("files")), ("com", None)] {
+            assert_eq!(service_for(&Manifests::new(&all), name).map(Manifest::name), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn an_annotation_without_a_clear_effect_is_refused() {
+        let checked = |hosts: &str| check(&Manifests::new(&Manifest::rendered(&[service("db", hosts)])));
+        assert_eq!(checked("db.example.com s3.*.example.com"), Ok(()));
+        for hosts in ["", "db", "*.*", "10.0.0.1", "db.example:5432", "db.shop.svc", "a.example, a.example"] {
+            assert!(checked(hosts).is_err(), "{hosts}");
+        }
+    }
+
+    #[test]
+    fn only_a_rule_that_leads_outside_on_the_called_port_reaches_a_replacement() {
+        let block = json!([{"ipBlock": {"cidr": "172.20.0.0/24"}}]);
+        for (rule, is_open) in [
+            (json!({"to": block, "ports": [{"port": 443}]}), true),
+            (json!({"ports": [{"port": 400, "endPort": 500}]}), true),
+            (json!({"to": block, "ports": [{"port": 9000}, {"port": "https"}, {"protocol": "UDP"}]}), false),
+            (json!({"to": [{"namespaceSelector": {}}]}), false),
+        ] {
+            let all = Manifest::rendered(&[
+                service("files", "s3.example.com"),
+                json!({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "out"},
+                    "spec": {"podSelector": {}, "egress": [rule]}}),
+                json!({"kind": "Job", "metadata": {"name": "upload"}}),
+            ]);
+            let manifests = Manifests::new(&all);
+            let is_added = policies(&manifests).iter().any(|it| it["spec"]["egress"][0]["ports"][0]["port"] == 9000);
+            let denied = denial(&manifests, &manifests.workloads[0], &[&all[0].object["spec"]["ports"][0]]);
+            assert_eq!([is_added, denied.is_none()], [is_open; 2], "{rule}");
+        }
+    }
+}

@@ -1,0 +1,96 @@
+//! The Secrets of the External Secrets Operator: <https://external-secrets.io/latest/api/externalsecret/>.
+
+use super::{Part, SecretSource, entries, template};
+use crate::manifests::selector::selects;
+use crate::manifests::{Manifest, Manifests, absent, list};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The Secrets that an object of the operator's group asks for.
+pub(super) fn sources<'a>(manifests: &Manifests<'a>, manifest: &'a Manifest) -> Vec<SecretSource<'a>> {
+    let spec = &manifest.object["spec"];
+    match manifest.kind() {
+        "ExternalSecret" => Vec::from_iter(source(manifest, spec, manifest.namespace(), manifest.name())),
+        "ClusterExternalSecret" => {
+            let name = text(&spec["externalSecretName"]).unwrap_or(manifest.name());
+            let in_namespace = |namespace| source(manifest, &spec["externalSecretSpec"], namespace, name);
+            namespaces(manifests, spec).into_iter().filter_map(in_namespace).collect()
+        }
+        _ => vec![],
+    }
+}
+
+fn source<'a>(manifest: &'a Manifest, spec: &'a Value, namespace: &'a str, name: &'a str) -> Option<SecretSource<'a>> {
+    let target = &spec["target"];
+    if target["creationPolicy"] == "None" || target["manifest"].is_object() {
+        return None;
+    }
+    let name = text(&target["name"]).unwrap_or(name);
+    let extracted = list(spec, "dataFrom").filter_map(|it| text(&it["extract"]["key"])).last();
+    let source = SecretSource {
+        namespace,
+        name,
+        keys: list(spec, "data").filter_map(key).collect(),
+        is_complete: spec["dataFrom"][0].is_null(),
+        place: extracted.unwrap_or(name).to_owned(),
+        is_addition: target["creationPolicy"] == "Merge",
+        ..SecretSource::new(manifest, &target["template"])
+    };
+    Some(with_template(source))
+}
+
+fn key(entry: &Value) -> Option<(String, Vec<Part>)> {
+    let key = text(&entry["secretKey"])?;
+    let remote = &entry["remoteRef"];
+    let value = Part::hidden(text(&remote["key"]).unwrap_or(key), text(&remote["property"]).unwrap_or_default());
+    Some((key.to_owned(), vec![value]))
+}
+
+/// The keys of a template replace those that were fetched, unless its `mergePolicy` is `Merge`.
+fn with_template(mut source: SecretSource<'_>) -> SecretSource<'_> {
+    let own = template::keys(&source);
+    let has_further =
+        !source.template["templateFrom"][0].is_null() || own.len() < entries(&source.template["data"]).count();
+    if !own.is_empty() && source.template["mergePolicy"] != "Merge" {
+        source.keys.clear();
+        source.is_complete = true;
+    }
+    source.keys.extend(own);
+    source.is_complete &= !has_further;
+    source
+}
+
+/// The namespaces of the manifests that a ClusterExternalSecret names or selects.
+fn namespaces<'a>(manifests: &Manifests<'a>, spec: &Value) -> BTreeSet<&'a str> {
+    let is_meant = |name: &&str| {
+        let declared = manifests.by_kind("Namespace").filter(|it| it.name() == *name);
+        let labels = declared.flat_map(|it| entries(&it.object["metadata"]["labels"]));
+        let labels = labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
+        let labels: BTreeMap<&str, &str> = labels.chain([("kubernetes.io/metadata.name", *name)]).collect();
+        let mut selectors = list(spec, "namespaceSelectors").chain([&spec["namespaceSelector"]]);
+        list(spec, "namespaces").any(|it| it == *name) || selectors.any(|it| it.is_object() && selects(it, &labels))
+    };
+    manifests.namespaces().into_iter().filter(is_meant).collect()
+}
+
+/// Whether it is an ExternalSecret whose operator is in the manifests, and whose values are generated passwords or in
+/// the manifest of a store.
+pub(super) fn is_self_contained(manifests: &Manifests<'_>, manifest: &Manifest) -> bool {
+    let spec = &manifest.object["spec"];
+    let is_local = |entry: &Value| {
+        if let Some(generator) = text(&entry["sourceRef"]["generatorRef"]["kind"]) {
+            return ["Fake", "Password", "UUID"].contains(&generator);
+        }
+        let named = entry["sourceRef"].get("storeRef").unwrap_or(&spec["secretStoreRef"]);
+        let stores = manifests.by_kind(text(&named["kind"]).unwrap_or("SecretStore"));
+        let mut providers = stores.filter(|it| named["name"] == it.name()).map(|it| &it.object["spec"]["provider"]);
+        providers.any(|provider| provider["fake"].is_object())
+    };
+    manifest.kind() == "ExternalSecret"
+        && list(spec, "data").chain(list(spec, "dataFrom")).all(is_local)
+        && !absent::resources(manifests).into_iter().any(|it| std::ptr::eq(it, manifest))
+}
+
+fn text(value: &Value) -> Option<&str> {
+    value.as_str().filter(|text| !text.is_empty())
+}

@@ -1,0 +1,164 @@
+//! Objects that say which keys a Secret has, but not their values: Secrets that SOPS has encrypted, SealedSecrets and
+//! ExternalSecrets.
+//!
+//! - `external`: ExternalSecrets and ClusterExternalSecrets
+//! - `template`: values that are put together from others
+
+mod external;
+mod template;
+#[cfg(test)]
+mod tests;
+
+use super::{Manifest, Manifests, sops};
+use crate::bytes;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// What the manifests say about one Secret. It has no `Debug`, since it may have passwords.
+pub struct SecretSource<'a> {
+    /// The first object that supplies it.
+    pub manifest: &'a Manifest,
+    /// Further objects that write to the same Secret, and a plain Secret of its name.
+    pub merged: Vec<&'a Manifest>,
+    pub namespace: &'a str,
+    pub name: &'a str,
+    /// What has the Secret's `type` and `metadata`; null if nothing states them.
+    pub template: &'a Value,
+    pub keys: BTreeMap<String, Vec<Part>>,
+    /// Whether the Secret has no other keys.
+    pub is_complete: bool,
+    /// Where the values of other keys are kept.
+    place: String,
+    /// It only adds to a Secret that something else creates.
+    is_addition: bool,
+}
+
+/// A part of a value.
+#[derive(Clone, PartialEq, Eq)]
+pub enum Part {
+    Plain(String),
+    Hidden(Hidden),
+}
+
+/// Identifies a value that the manifests do not show. Equal ones stand for the same value.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Hidden {
+    /// A key of a vault, or the name of a Secret.
+    pub place: String,
+    /// A property of that key, or a key of that Secret. It may be empty.
+    pub name: String,
+}
+
+impl Part {
+    fn hidden(place: &str, name: &str) -> Self {
+        Self::Hidden(Hidden { place: place.to_owned(), name: name.to_owned() })
+    }
+}
+
+/// One source for each Secret that has any, by namespace and name.
+pub fn sources<'a>(manifests: &Manifests<'a>) -> Vec<SecretSource<'a>> {
+    let of_object = |manifest: &&'a Manifest| match (manifest.group(), manifest.kind()) {
+        ("", "Secret") if sops::has_ciphertext(&manifest.object) => vec![SecretSource::from_secret(manifest)],
+        ("bitnami.com", "SealedSecret") => vec![SecretSource::from_sealed(manifest)],
+        ("external-secrets.io", _) => external::sources(manifests, manifest),
+        _ => vec![],
+    };
+    let mut all: BTreeMap<(&str, &str), SecretSource<'a>> = BTreeMap::new();
+    for source in manifests.all.iter().flat_map(of_object) {
+        match all.get_mut(&(source.namespace, source.name)) {
+            Some(known) => known.merge(source),
+            None => drop(all.insert((source.namespace, source.name), source)),
+        }
+    }
+    for secret in manifests.by_kind("Secret") {
+        let source = all.get_mut(&(secret.namespace(), secret.name()));
+        if let Some(source) = source.filter(|_| !sops::has_ciphertext(&secret.object)) {
+            source.merge(SecretSource::from_secret(secret));
+        }
+    }
+    all.into_values().map(|it| SecretSource { is_complete: it.is_complete && !it.is_addition, ..it }).collect()
+}
+
+impl<'a> SecretSource<'a> {
+    fn new(manifest: &'a Manifest, template: &'a Value) -> Self {
+        Self {
+            manifest,
+            merged: vec![],
+            namespace: manifest.namespace(),
+            name: manifest.name(),
+            template,
+            keys: BTreeMap::new(),
+            is_complete: true,
+            place: manifest.name().to_owned(),
+            is_addition: false,
+        }
+    }
+
+    fn from_secret(manifest: &'a Manifest) -> Self {
+        let mut source = Self::new(manifest, &manifest.object);
+        for field in ["data", "stringData"] {
+            for (key, entry) in entries(&manifest.object[field]).filter(|(key, _)| !sops::is_metadata(key)) {
+                let text = entry.as_str().filter(|_| !sops::is_ciphertext(entry)).and_then(|text| match field {
+                    "data" => String::from_utf8(bytes::decode(text).ok()?).ok(),
+                    _ => Some(text.to_owned()),
+                });
+                source.keys.insert(key.clone(), vec![text.map_or_else(|| source.hidden(key), Part::Plain)]);
+            }
+        }
+        source
+    }
+
+    /// The controller gives the Secret the name and the namespace of the SealedSecret, whatever its template says.
+    fn from_sealed(manifest: &'a Manifest) -> Self {
+        let spec = &manifest.object["spec"];
+        let mut source = Self::new(manifest, &spec["template"]);
+        source.keys = entries(&spec["encryptedData"]).map(|(key, _)| (key.clone(), vec![source.hidden(key)])).collect();
+        source.keys.extend(template::keys(&source));
+        // The oldest format encrypts the whole Secret.
+        source.is_complete = spec["data"].is_null();
+        source.is_addition = [&manifest.object, source.template]
+            .iter()
+            .any(|it| it["metadata"]["annotations"]["sealedsecrets.bitnami.com/patch"] == "true");
+        source
+    }
+
+    /// The values of an addition count, and otherwise those of `other` that are not empty.
+    fn merge(&mut self, other: Self) {
+        for (key, parts) in other.keys {
+            let is_weaker = self.is_addition || parts == [Part::Plain(String::new())];
+            if !is_weaker || !self.keys.contains_key(&key) {
+                self.keys.insert(key, parts);
+            }
+        }
+        if self.is_addition {
+            self.template = other.template;
+        }
+        self.is_complete &= other.is_complete;
+        self.is_addition &= other.is_addition;
+        self.merged.push(other.manifest);
+    }
+
+    /// The value of a key about which nothing else is known.
+    pub fn hidden(&self, key: &str) -> Part {
+        Part::hidden(&self.place, key)
+    }
+
+    /// Whether the Secret is certain not to have this key.
+    pub fn lacks(&self, key: &str) -> bool {
+        self.is_complete && !self.keys.contains_key(key)
+    }
+
+    /// `SOPS`, or the kind of the custom resource.
+    pub fn tool(&self) -> &'a str {
+        if self.manifest.kind() == "Secret" { "SOPS" } else { self.manifest.kind() }
+    }
+
+    /// Whether an operator among these manifests can fill the Secret, without a private key or an outside vault.
+    pub fn is_self_contained(&self, manifests: &Manifests<'_>) -> bool {
+        self.merged.is_empty() && external::is_self_contained(manifests, self.manifest)
+    }
+}
+
+fn entries(map: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    map.as_object().into_iter().flatten()
+}

@@ -1,0 +1,159 @@
+//! When Argo CD applies an object during a sync, and when it deletes a hook.
+//! The rules are those of "Sync Phases and Waves" and "Helm Hooks" in its user guide.
+
+use crate::digest::hash_objects;
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+const HOOK: &str = "argocd.argoproj.io/hook";
+const WAVE: &str = "argocd.argoproj.io/sync-wave";
+const DELETE_POLICY: &str = "argocd.argoproj.io/hook-delete-policy";
+const HELM_HOOK: &str = "helm.sh/hook";
+const HELM_WEIGHT: &str = "helm.sh/hook-weight";
+const HELM_DELETE_POLICY: &str = "helm.sh/hook-delete-policy";
+
+/// As the API server generates names: it keeps so much of a prefix, and adds so many characters.
+const PREFIX_LENGTH: usize = 58;
+const SUFFIX_LENGTH: usize = 5;
+
+/// The phases of a sync that succeeds, in their order.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum SyncPhase {
+    Before,
+    #[default]
+    Main,
+    After,
+}
+
+/// A wave of a phase. Its objects are healthy before those of the next one are applied.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Step {
+    pub phase: SyncPhase,
+    pub wave: i64,
+}
+
+fn annotation<'a>(object: &'a Value, name: &str) -> Option<&'a str> {
+    object["metadata"]["annotations"][name].as_str()
+}
+
+fn words<'a>(object: &'a Value, name: &str) -> Vec<&'a str> {
+    annotation(object, name).into_iter().flat_map(|text| text.split(',')).map(str::trim).collect()
+}
+
+/// Whether an object has a hook or a wave of Argo CD, and so is meant to be synced by it.
+pub fn is_annotated(object: &Value) -> bool {
+    [HOOK, WAVE].iter().any(|name| annotation(object, name).is_some())
+}
+
+/// Whether Argo CD takes an object for a hook, which includes those of Helm.
+pub fn is_hook(object: &Value) -> bool {
+    annotation(object, HOOK).is_some() || annotation(object, HELM_HOOK).is_some_and(|events| events != "crd-install")
+}
+
+/// The wave of an object. One that is no number counts as absent.
+pub fn wave(object: &Value) -> i64 {
+    [WAVE, HELM_WEIGHT].iter().find_map(|name| annotation(object, name)?.parse().ok()).unwrap_or(0)
+}
+
+/// When a sync that succeeds applies an object: never, once, or in several phases.
+pub fn steps(object: &Value) -> BTreeSet<Step> {
+    let events = match annotation(object, HOOK) {
+        Some(_) => words(object, HOOK),
+        None if is_hook(object) => words(object, HELM_HOOK),
+        None => vec!["Sync"],
+    };
+    let phases = events.into_iter().filter_map(|event| match event {
+        "PreSync" | "pre-install" | "pre-upgrade" => Some(SyncPhase::Before),
+        "Sync" => Some(SyncPhase::Main),
+        "PostSync" | "post-install" | "post-upgrade" => Some(SyncPhase::After),
+        _ => None,
+    });
+    phases.map(|phase| Step { phase, wave: wave(object) }).collect()
+}
+
+fn has_policy(hook: &Value, policy: &str, of_helm: &str) -> bool {
+    words(hook, DELETE_POLICY).contains(&policy) || words(hook, HELM_DELETE_POLICY).contains(&of_helm)
+}
+
+/// Whether it is a hook that is deleted once the whole sync has succeeded.
+pub fn is_deleted_afterwards(object: &Value) -> bool {
+    is_hook(object) && has_policy(object, "HookSucceeded", "hook-succeeded")
+}
+
+/// Whether it is a hook that is a new object each time. Others are updated, so that a Job does not run again.
+pub fn is_created_anew(object: &Value) -> bool {
+    let has_other_policy = is_deleted_afterwards(object) || has_policy(object, "HookFailed", "hook-failed");
+    let is_replaced = has_policy(object, "BeforeHookCreation", "before-hook-creation") || !has_other_policy;
+    is_hook(object) && (is_replaced || object["metadata"]["generateName"].is_string())
+}
+
+/// Whether it is a hook that has ended or is gone after a sync.
+pub fn is_transient(object: &Value) -> bool {
+    is_deleted_afterwards(object) || (is_hook(object) && (object["kind"] == "Job" || object["kind"] == "Pod"))
+}
+
+/// Names a hook that has only a `generateName`, as Argo CD does before it creates one.
+/// The name follows from its content, so that a run can be repeated.
+pub fn named(mut object: Value) -> Value {
+    let metadata = &object["metadata"];
+    if let Some(prefix) = metadata["generateName"].as_str()
+        && metadata["name"].as_str().is_none_or(str::is_empty)
+        && is_hook(&object)
+    {
+        let digest = hash_objects(std::slice::from_ref(&object));
+        let name: String = prefix.chars().take(PREFIX_LENGTH).chain(digest.chars().rev().take(SUFFIX_LENGTH)).collect();
+        object["metadata"]["name"] = name.into();
+    }
+    object
+}
+
+#[cfg(test)]
+mod tests {
+    use super::SyncPhase::{After, Before, Main};
+    use super::*;
+    use serde_json::json;
+
+    fn job(annotations: &Value) -> Value {
+        json!({"kind": "Job", "metadata": {"annotations": annotations}})
+    }
+
+    #[test]
+    fn annotations_decide_when_an_object_is_applied() {
+        for (annotations, expected) in [
+            (json!({WAVE: "-2"}), vec![(Main, -2)]),
+            (json!({WAVE: "late"}), vec![(Main, 0)]),
+            (json!({HOOK: "PostSync, PreSync", WAVE: "3"}), vec![(Before, 3), (After, 3)]),
+            (json!({HOOK: "Skip", HELM_HOOK: "pre-install"}), vec![]),
+            (json!({HOOK: "SyncFail,PostDelete"}), vec![]),
+            (json!({HELM_HOOK: "pre-install,pre-upgrade", HELM_WEIGHT: "5"}), vec![(Before, 5)]),
+            (json!({HELM_HOOK: "crd-install"}), vec![(Main, 0)]),
+            (json!({HELM_HOOK: "test"}), vec![]),
+        ] {
+            let found = Vec::from_iter(steps(&job(&annotations)).iter().map(|it| (it.phase, it.wave)));
+            assert_eq!(found, expected, "{annotations}");
+        }
+    }
+
+    #[test]
+    fn policies_decide_when_a_hook_is_deleted() {
+        for (annotations, expected) in [
+            (json!({HOOK: "Sync"}), [true, false]),
+            (json!({HOOK: "Sync", DELETE_POLICY: "HookFailed"}), [false, false]),
+            (json!({HOOK: "Sync", HELM_DELETE_POLICY: "before-hook-creation,hook-succeeded"}), [true, true]),
+            (json!({DELETE_POLICY: "HookSucceeded"}), [false, false]),
+        ] {
+            let job = job(&annotations);
+            assert_eq!([is_created_anew(&job), is_deleted_afterwards(&job)], expected, "{annotations}");
+        }
+    }
+
+    #[test]
+    fn only_hooks_get_generated_names_and_each_its_own() {
+        let name = |annotations: Value| {
+            named(json!({"metadata": {"generateName": "seed-", "annotations": annotations}}))["metadata"]["name"].take()
+        };
+        assert!(name(json!({HOOK: "PreSync"})).as_str().unwrap().starts_with("seed-"));
+        assert_ne!(name(json!({HOOK: "PreSync"})), name(json!({HOOK: "PostSync"})));
+        assert!(name(json!({WAVE: "1"})).is_null());
+    }
+}
