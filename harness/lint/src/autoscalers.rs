@@ -1,5 +1,6 @@
 //! Kubernetes and KEDA autoscalers that have no target, have no usable metric, or conflict with each other.
 
+use super::selectors::is_misspelt;
 use super::{Lint, Problem, Reference};
 use gauntlet_core::expectation::{Expectation, REFERS, SCALES};
 use gauntlet_core::finding::Finding;
@@ -43,7 +44,8 @@ impl<'a> Lint<'a, '_> {
         let workload = workloads.find(|it| (it.kind, it.namespace, it.name) == (kind, namespace, name));
         let Some(workload) = workload else {
             let is_missing = !self.manifests.has(kind, namespace, name);
-            let missing = || self.missing(scaler, Reference::Scaling, kind, name);
+            let missing =
+                || self.missing(scaler, Reference::Scaling, kind, name).mistake_if(self.is_unscaled(scaler, name));
             return is_missing.then(|| (REFERS, missing())).into_iter().collect();
         };
         let mut found: Vec<(Expectation, Problem)> = self.rival(scaler, workload).into_iter().collect();
@@ -60,6 +62,20 @@ impl<'a> Lint<'a, '_> {
             );
         }
         found
+    }
+
+    /// Whether a workload goes without an autoscaler whose target is missing: one with a similar name, or one that
+    /// leaves its replicas to an autoscaler.
+    fn is_unscaled(&self, scaler: &Manifest, target: &str) -> bool {
+        let is_meant = |it: &Workload<'a>| {
+            it.name == scaler.name()
+                || it.name.contains(target)
+                || is_misspelt(target, it.name)
+                || it.manifest.object["spec"]["replicas"].is_null()
+        };
+        let scalable = self.running().filter(|it| ["Deployment", "StatefulSet"].contains(&it.kind));
+        let mut unscaled = scalable.filter(|it| it.scaled_from.is_none());
+        unscaled.any(|it| it.name == target || (it.namespace == scaler.namespace() && is_meant(it)))
     }
 
     /// An earlier autoscaler of the same workload. Given a ScaledObject and another autoscaler, KEDA rejects the later

@@ -56,10 +56,11 @@ impl<'a> Lint<'a, '_> {
         let others = others.filter(|other| other.namespace() == namespace);
         for other in others {
             let shares = |workload: &&Workload<'a>| workload.is_selected(&other.object["spec"]["selector"]);
-            if let Some(shared) = workloads.iter().copied().find(shares) {
+            if let Some(shared) = workloads.iter().copied().filter(shares).min_by_key(|it| !is_evicted(it)) {
                 let workload = shared.name.to_owned();
                 let other = other.name().to_owned();
-                found.push((DRAINS, Problem::new(other.clone(), TwoBudgets { workload, other })));
+                let problem = Problem::new(other.clone(), TwoBudgets { workload, other });
+                found.push((DRAINS, problem.mistake_if(shared.kind != "DaemonSet" && shared.initial_replicas() > 0)));
             }
         }
         found

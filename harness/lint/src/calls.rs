@@ -1,33 +1,187 @@
-//! Addresses that lead to no Service or port, and calls that NetworkPolicies block. They are warnings: a program may
-//! never use a setting, and other manifests may supply a Service or a policy.
+//! Addresses that lead to no Service or port, and calls that NetworkPolicies block. They are mistakes if the call is
+//! certainly needed and certainly fails. Otherwise they are warnings: a program may never use a setting.
 
+use super::causes::Cause;
 use super::creators::Wanted;
-use super::{Lint, Mistake, Problem};
-use gauntlet_core::connections::Peer;
-use gauntlet_core::connections::declared::{self, CallBlocked, NoService};
+use super::startup::LOOKUP;
+use super::{Creator, Lint, Mistake, Problem, SET_BY_CONTROLLERS};
+use gauntlet_core::connections::declared::{self, CallBlocked, NoPodName, NoService, NoServicePort};
+use gauntlet_core::connections::policies::{End, Policies};
+use gauntlet_core::connections::{Edge, Peer};
+use gauntlet_core::contract::network::Protocol;
 use gauntlet_core::expectation::{ANSWERS, REFERS};
 use gauntlet_core::finding::Finding;
+use gauntlet_core::manifests::stores::{is_store, program};
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_core::matrix::{ConnectionEnd, Effect};
+use serde_json::Value;
 
 impl<'a> Lint<'a, '_> {
     pub(super) fn calls(&self) -> Vec<Mistake<'a>> {
-        let mistake = |(caller, obstacle): (&Peer, &Finding)| {
-            let is_supplied =
-                |it: NoService| self.creator(Wanted::named("Service", &it.namespace, &it.service)).is_some();
-            let is_blocked = obstacle.is::<CallBlocked>();
-            if obstacle.read().is_some_and(is_supplied) || (is_blocked && self.has_other_policies()) {
+        let graph = declared::graph(self.manifests);
+        let mut found = Vec::new();
+        for caller in &self.workloads {
+            let peer = Peer::from_manifest(caller.manifest);
+            let edges: Vec<&Edge> = graph.edges().iter().filter(|edge| edge.from == peer).collect();
+            let needed = self.failing_at_start(caller);
+            let is_further = |edge: &&&Edge| !needed.iter().any(|it| (&it.to, it.port) == (&edge.to, edge.port));
+            for edge in &needed {
+                let mistakes = edge.obstacles.iter().filter_map(|it| self.failed_call(caller, edge, it, true));
+                found.extend(mistakes.map(|mut mistake| {
+                    mistake.problem.kind.message += "; its pods need that to start";
+                    mistake
+                }));
+            }
+            for edge in edges.iter().filter(is_further) {
+                found.extend(edge.obstacles.iter().filter_map(|obstacle| {
+                    let is_needed = match edge.to == Peer::dns() {
+                        true => edges.iter().any(|it| it.setting.is_some()) || self.is_meant_as_client(caller),
+                        false => self.is_among_members(caller, edge, obstacle),
+                    };
+                    self.failed_call(caller, edge, obstacle, is_needed)
+                }));
+            }
+        }
+        found
+    }
+
+    /// The calls and lookups that a pod needs to start, and that reach no pod.
+    fn failing_at_start(&self, caller: &Workload<'a>) -> Vec<Edge> {
+        let mut found = Vec::new();
+        let mut resolves = false;
+        let is_reported = !self.waits(caller).is_empty();
+        let counts = |it: &Finding| it.is::<CallBlocked>() || (it.is::<NoServicePort>() && !is_reported);
+        for call in self.calls_at_start(caller) {
+            let edges = declared::edges(self.manifests, caller, &call);
+            resolves |= !edges.is_empty();
+            if call.port != Some(LOOKUP) && edges.iter().all(|edge| edge.obstacles.iter().any(counts)) {
+                found.extend(edges);
+            }
+        }
+        if resolves {
+            found.extend(declared::blocked_dns(self.manifests, caller));
+        }
+        found
+    }
+
+    fn failed_call(
+        &self,
+        caller: &Workload<'a>,
+        edge: &Edge,
+        obstacle: &Finding,
+        is_needed: bool,
+    ) -> Option<Mistake<'a>> {
+        let mut problem = Problem::new(obstacle.values.get("call")?.as_str()?, obstacle.clone()).mistake_if(is_needed);
+        let mut breaks = REFERS;
+        if let Some(NoService { service, namespace, .. }) = obstacle.read() {
+            if self.creator(Wanted::named("Service", &namespace, &service)).is_some() {
                 return None;
             }
-            let manifest = self.manifests.all.iter().copied().find(|it| Peer::from_manifest(it) == *caller)?;
-            let problem = Problem::warning(obstacle.values.get("call")?.as_str()?, obstacle.clone());
-            Some(Mistake { breaks: if is_blocked { ANSWERS } else { REFERS }, manifest, problem })
+            let creator = self.is_of_other_release(caller, &service).then_some(Creator::Release);
+            problem = problem.caused_by(Cause::Missing(format!("Service {service}"))).unless(creator);
+        } else if let Some(CallBlocked { by, .. }) = obstacle.read() {
+            if self.has_other_policies() {
+                return None;
+            }
+            breaks = ANSWERS;
+            let is_certain = is_needed && self.is_denial_certain(caller, &edge.to);
+            problem = problem.mistake_if(is_certain).caused_by(self.denied(caller, &edge.to, edge.port, by));
+        } else if obstacle.is::<NoPodName>() {
+            let set = self.workloads.iter().find(|it| obstacle.values.get("set").is_some_and(|set| set == it.name))?;
+            let service = set.manifest.object["spec"]["serviceName"].as_str().unwrap_or(set.name);
+            problem = problem.caused_by(Cause::Missing(format!("Service {service}")));
+        } else if let Some(port) = edge.port {
+            problem = problem.caused_by(Cause::Missing(format!("{} {port}", edge.to)));
+        }
+        Some(Mistake { breaks, manifest: caller.manifest, problem })
+    }
+
+    /// Policies without any egress rule are the one cause of all that they block.
+    pub(super) fn denied(&self, caller: &Workload<'a>, to: &Peer, port: Option<u16>, rules: String) -> Cause {
+        let policies = Policies::from_objects(self.manifests.all.iter().map(|it| &it.object));
+        let refuses = |callee: &Workload<'a>| {
+            let ends = [caller, callee].map(End::from_workload);
+            let effects = policies.explain(&ends[0], &ends[1], port.unwrap_or_default(), Protocol::Tcp);
+            effects.iter().any(|it| it.end == ConnectionEnd::Destination && it.effect == Effect::Denied)
         };
-        declared::graph(self.manifests).obstacles().filter_map(mistake).collect()
+        if self.workloads.iter().filter(|it| Peer::from_manifest(it.manifest) == *to).any(refuses) {
+            return Cause::Ingress { workload: to.name.clone(), port: port.map(u64::from) };
+        }
+        let has_rules = !self.egress_rules(caller).is_empty();
+        Cause::Egress { rules, target: if has_rules { format!("{to} {port:?}") } else { String::new() } }
+    }
+
+    /// A chart of one program, such as an exporter, calls what is installed separately, under an unlike name.
+    fn is_of_other_release(&self, caller: &Workload<'a>, service: &str) -> bool {
+        let labels = &caller.manifest.object["metadata"]["labels"];
+        let is_of_chart = labels["app.kubernetes.io/managed-by"] == "Helm" || labels["heritage"] == "Helm";
+        let is_alike = |own: &Manifest| own.name().split('-').next() == service.split('-').next();
+        is_of_chart
+            && self.workloads.iter().filter(|it| it.is_serving() && it.kind != "Pod").count() == 1
+            && !self.manifests.by_kind("Service").chain([caller.manifest]).any(is_alike)
+    }
+
+    /// Whether a server of a store is kept from another member, which it knows by the name of its pod.
+    fn is_among_members(&self, caller: &Workload<'a>, edge: &Edge, obstacle: &Finding) -> bool {
+        let callee = self.workloads.iter().filter(|it| Peer::from_manifest(it.manifest) == edge.to);
+        let mut servers = callee.flat_map(Workload::containers).filter(|it| is_store(it));
+        obstacle.read().is_some_and(|it: CallBlocked| it.call.starts_with(&format!("{}-0.", edge.to.name)))
+            && servers.any(|server| caller.containers().any(|own| program(own) == program(server)))
+    }
+
+    fn egress_rules(&self, caller: &Workload<'a>) -> Vec<&'a Value> {
+        let policies = self.manifests.by_kind("NetworkPolicy").filter(|it| it.namespace() == caller.namespace);
+        let own = policies.map(|it| &it.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));
+        own.flat_map(|spec| list(spec, "egress")).collect()
+    }
+
+    /// Whether an egress rule names the pods of another workload, which it finds by the name of their Service.
+    fn is_meant_as_client(&self, caller: &Workload<'a>) -> bool {
+        let peers = self.egress_rules(caller).into_iter().flat_map(|rule| list(rule, "to"));
+        let selectors = peers.map(|peer| &peer["podSelector"]).filter(|it| it.is_object() && !caller.is_selected(it));
+        let mut callees = selectors.flat_map(|it| self.manifests.selected(caller.namespace, it));
+        callees.any(|callee| self.manifests.services(callee).next().is_some())
+    }
+
+    /// Whether a denial holds on every cluster, in every namespace and for every pod of the workload.
+    pub(super) fn is_denial_certain(&self, caller: &Workload<'a>, to: &Peer) -> bool {
+        let namespaces = [caller.namespace, to.namespace.as_str()];
+        let policies = || self.manifests.by_kind("NetworkPolicy").filter(|it| namespaces.contains(&it.namespace()));
+        let creator = self.creator(Wanted::named("NetworkPolicy", caller.namespace, caller.name));
+        // A mere right to create policies, as every deployment tool has it, says nothing of this one.
+        if policies().any(tells_pods_apart) || !matches!(creator, None | Some(Creator::Role { .. })) {
+            return false;
+        }
+        if *to == Peer::dns() {
+            return !self.egress_rules(caller).into_iter().any(may_be_for_dns);
+        }
+        let specs = policies().map(|it| &it.object["spec"]);
+        let rules = specs.flat_map(|spec| list(spec, "ingress").chain(list(spec, "egress")));
+        let mut peers = rules.filter(|it| !may_be_for_dns(it)).flat_map(|it| list(it, "from").chain(list(it, "to")));
+        caller.manifest.stated_namespace().is_some() || peers.all(|peer| peer["namespaceSelector"].is_null())
     }
 
     /// Whether there are policies of a network plugin, which may allow more.
     pub(super) fn has_other_policies(&self) -> bool {
         self.manifests.all.iter().any(|it| it.kind().ends_with("NetworkPolicy") && it.group() != "networking.k8s.io")
     }
+}
+
+/// Whether a policy has labels that differ among the pods of a StatefulSet.
+pub(super) fn tells_pods_apart(policy: &Manifest) -> bool {
+    let text = policy.object["spec"].to_string();
+    SET_BY_CONTROLLERS[..2].iter().any(|prefix| text.contains(prefix))
+}
+
+/// Whether an egress rule allows lookups on a cluster whose DNS has other labels, or another namespace, than most.
+fn may_be_for_dns(rule: &Value) -> bool {
+    let mut elsewhere = list(rule, "to").filter(|peer| !peer["namespaceSelector"].is_null());
+    if list(rule, "ports").next().is_none() {
+        return elsewhere.any(|peer| ["kube-system", "dns"].iter().any(|it| peer.to_string().contains(it)));
+    }
+    let is_of_dns = |port: &Value| port["protocol"] == "UDP" && (port["port"] == 53 || port["port"] == 5353);
+    elsewhere.next().is_some() && list(rule, "ports").any(is_of_dns)
 }
 
 #[cfg(test)]
@@ -53,14 +207,14 @@ mod tests {
         object("networking.k8s.io/v1", "NetworkPolicy", app, &spec)
     }
 
-    /// The codes of the warnings about `web` and the Service `db`, which forwards port 80 to 8080.
-    fn warnings(web: &str, more: &str) -> String {
+    /// The codes of the findings about `web` and the Service `db`, which forwards port 80 to 8080.
+    fn codes(web: &str, more: &str) -> String {
         let spec = "selector: {app: db}, ports: [{port: 80, targetPort: 8080}, {port: 9000}]";
         let db = object("v1", "Service", "db", &format!("spec: {{{spec}}}"));
         let peers = object("v1", "Service", "peers", &format!("spec: {{clusterIP: None, {spec}}}"));
         let text = [workload("web", web), workload("db", ""), db, peers].concat() + more;
         let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", &text).unwrap());
-        let found = check(&manifests, &[], |_| None).mistakes.into_iter().filter(|it| it.problem.is_warning);
+        let found = check(&manifests, &[], |_| None).mistakes.into_iter();
         let own = found.filter(|it| matches!((it.manifest.kind(), it.manifest.name()), (_, "web") | ("Service", "db")));
         own.map(|it| it.problem.kind.code).collect::<Vec<String>>().join(" ")
     }
@@ -84,6 +238,10 @@ mod tests {
             ("A=host=localhost;port=81;url=http://baskets", "no-service"),
             ("LISTEN=host=web;port=8080 CACHE_BACKEND=lru:1000", ""),
             ("A=shop:word@tcp(orders:3306)/shop", "no-service"),
+            ("LEADER_HOSTS=db-0,db-1", ""),
+            ("LEADER_HOSTS=shop-0", "no-service"),
+            ("LEADER_HOSTS=db-0:80", "no-service"),
+            ("A=https://db B=$(A):9000", ""),
             ("A=db.default.svc", "no-service"),
             ("A=http://db-0.other", "no-service"),
             ("A=http://traces.monitoring.svc B=https://example.com C=http://localhost:1 D=s3://bucket", ""),
@@ -92,21 +250,27 @@ mod tests {
         ] {
             let pairs = variables.split(' ').filter_map(|it| it.split_once('='));
             let env: Vec<String> = pairs.map(|(name, value)| format!("{{name: {name}, value: '{value}'}}")).collect();
-            assert_eq!(warnings(&format!("env: [{}]", env.join(", ")), ""), expected, "{variables}");
+            assert_eq!(codes(&format!("env: [{}]", env.join(", ")), ""), expected, "{variables}");
         }
     }
 
     #[test]
     fn arguments_and_mounted_files_have_addresses_too() {
-        assert_eq!(warnings("args: [--cart-addr, 'cart:80', '--listen=web:80']", ""), "no-service");
+        assert_eq!(codes("args: [--cart-addr, 'cart:80', '--listen=web:80']", ""), "no-service");
         for (line, expected) in [
             ("proxy_pass http://db:81;", "no-service-port"),
             ("url: http://cart:8080", "no-service"),
             ("proxy_pass http://upstream;", ""),
             ("# http://db:81", ""),
+            ("set $to https://db.shop.svc; proxy_pass $to:9000;", ""),
+            ("set $to https://db.shop.svc; proxy_pass $to:$port;", ""),
+            ("set $to http://db.shop.svc; proxy_pass $to:81;", "no-service-port"),
+            ("set $to https://db.shop.svc; proxy_pass $to;", "no-service-port"),
+            ("TO=https://db.shop.svc; wget ${TO}:9000", ""),
+            ("db_url=https://db.shop.svc db_port=9000", ""),
         ] {
             assert_eq!(
-                warnings("", &object("v1", "ConfigMap", "files", &format!("data: {{a: '{line}'}}"))),
+                codes("", &object("v1", "ConfigMap", "files", &format!("data: {{a: '{line}'}}"))),
                 expected,
                 "{line}"
             );
@@ -125,7 +289,7 @@ mod tests {
             ("web", "egress: [{ports: [{port: 80}, {port: 53, protocol: UDP}]}]", "call-blocked"),
             ("web", "egress: [{ports: [{port: 8080}, {port: 53}]}]", "call-blocked"),
         ] {
-            assert_eq!(warnings("args: ['db:80']", &policy(app, rules)), expected, "{rules}");
+            assert_eq!(codes("args: ['db:80']", &policy(app, rules)), expected, "{rules}");
         }
     }
 
@@ -133,7 +297,7 @@ mod tests {
     fn an_address_in_a_shared_file_may_be_meant_for_another_workload() {
         let shared = object("v1", "ConfigMap", "files", "data: {a: 'db:80'}")
             + &policy("db", "ingress: [{from: [{podSelector: {matchLabels: {app: api}}}]}]");
-        assert_eq!(warnings("", &shared), "call-blocked");
-        assert_eq!(warnings("", &(shared + &workload("api", ""))), "");
+        assert_eq!(codes("", &shared), "call-blocked");
+        assert_eq!(codes("", &(shared + &workload("api", ""))), "");
     }
 }

@@ -1,5 +1,6 @@
 //! Secrets that a chart names after its release and does not render. One that users bring has its name in the values.
 
+use super::causes::Cause;
 use super::creators::Wanted;
 use super::{Lint, Mistake, Problem};
 use gauntlet_core::expectation::STARTS;
@@ -31,7 +32,8 @@ pub fn unrendered_secrets<'a>(manifests: &'a [Manifest], release: &str, values: 
         };
         let needed = workload.needs().into_iter().filter(|it| it.kind == "Secret").map(|it| it.name);
         for name in needed.filter(|name| name.starts_with(release) && !is_supplied(name)).collect::<BTreeSet<_>>() {
-            let problem = Problem::warning(name, SecretNotRendered { name: name.to_owned() });
+            let problem = Problem::warning(name, SecretNotRendered { name: name.to_owned() })
+                .caused_by(Cause::Missing(format!("Secret {name}")));
             found.push(Mistake { breaks: STARTS, manifest: workload.manifest, problem });
         }
     }

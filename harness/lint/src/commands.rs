@@ -11,6 +11,7 @@ use gauntlet_core::manifests::{is_tcp, list};
 use gauntlet_core::{dns, findings};
 use regex::{Captures, Regex};
 use serde_json::Value;
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 findings! {
@@ -28,7 +29,8 @@ static VARIABLE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\$(?:\((\w+)\)|\{(\w+)\}|(\w+))").expect("it is a pattern"));
 
 /// The DNS suffix for the pod's own namespace, as the Kubernetes documentation writes it.
-const OWN_NAMESPACE: &str = ".$(cat /var/run/secrets/kubernetes.io/serviceaccount/namespace).svc.cluster.local";
+pub(super) const OWN_NAMESPACE: &str =
+    ".$(cat /var/run/secrets/kubernetes.io/serviceaccount/namespace).svc.cluster.local";
 
 /// Keywords that may exit a loop, or the script, before the loop's condition holds.
 const ENDS: [&str; 11] = ["break", "exit", "return", "timeout", "kill", "exec", "eval", "trap", "alias", "$((", "++"];
@@ -97,7 +99,9 @@ impl<'a> Lint<'a, '_> {
 fn awaited(container: &Value) -> Vec<Awaited> {
     let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(Value::as_str);
     let Some(script) = script(&words.collect::<Vec<&str>>()) else { return vec![] };
-    let script = with_variables(&script.replace(OWN_NAMESPACE, ""), container);
+    let literal = |it: &Value| Some((it["name"].as_str()?.to_owned(), it["value"].as_str()?.to_owned()));
+    let variables = list(container, "env").filter_map(literal).collect();
+    let script = with_variables(&script.replace(OWN_NAMESPACE, ""), &variables);
     // Options of this name limit a single attempt.
     let others = script.replace("-timeout", "");
     // A proxy responds even for names that do not exist.
@@ -110,11 +114,11 @@ fn awaited(container: &Value) -> Vec<Awaited> {
     shell::awaited(&tokens).iter().filter_map(|condition| target_of(condition)).collect()
 }
 
-/// Substitutes the container's literal environment variables into the script, except those that the script sets.
-fn with_variables(script: &str, container: &Value) -> String {
+/// Substitutes variables with plain values into the script, except those that the script sets.
+pub(super) fn with_variables(script: &str, variables: &BTreeMap<String, String>) -> String {
     let value = |name: &str| {
-        let value = list(container, "env").find(|variable| variable["name"] == name)?["value"].as_str()?;
-        let is_plain = value.chars().all(|c| c.is_ascii_alphanumeric() || "-._:/".contains(c));
+        let value = variables.get(name)?;
+        let is_plain = value.chars().all(|c| c.is_ascii_alphanumeric() || "-._:/@?=".contains(c));
         (is_plain && !script.contains(&format!("{name}="))).then(|| value.to_owned())
     };
     let filled_in = |found: &Captures<'_>| {

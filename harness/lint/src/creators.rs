@@ -1,10 +1,10 @@
 //! What may supply an object that the manifests lack. Such a creator exempts only references to the kinds, namespaces
 //! and names that it can concern.
 
-use super::{Lint, has_any, rules_for};
+use super::{Lint, has_any, rules_for, siblings};
 use gauntlet_core::manifests::autoscaler::KEDA;
 use gauntlet_core::manifests::pod_template::service_account;
-use gauntlet_core::manifests::{Manifest, custom, list};
+use gauntlet_core::manifests::{Manifest, custom, is_of_kubernetes, list};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -18,8 +18,12 @@ pub enum Creator {
     Role { role: String },
     /// The operator of this custom resource, such as `Kafka events`, is not in the manifests.
     Operator { resource: String },
+    /// This application of the same cluster was not read in full.
+    Unread { application: String },
     /// The selector has labels that operators or the pods themselves set.
     Labels,
+    /// The chart has one program, which calls others that are installed separately.
+    Release,
 }
 
 /// Namespaces for a cluster's own pods, roles and settings, which are not part of any deployment.
@@ -115,7 +119,15 @@ impl<'a> Lint<'a, '_> {
             return Some(Creator::Cluster { namespace: wanted.namespace.to_owned() });
         }
         let named = |it: &Manifest| format!("{} {}", it.kind(), it.name());
-        if let Some(custom) = self.manifests.undefined().find(|custom| wanted.may_come_from(custom)) {
+        if let Some(application) = self.unread_supplier(wanted.namespace, &wanted.names) {
+            return Some(Creator::Unread { application: application.to_owned() });
+        }
+        let is_operated = |it: &&Manifest| !is_of_kubernetes(it.group()) && !siblings::is_followed(it);
+        let operated = match self.unread {
+            Some(_) => self.manifests.all.iter().copied().filter(is_operated).collect(),
+            None => self.without_operator.clone(),
+        };
+        if let Some(custom) = operated.iter().find(|custom| wanted.may_come_from(custom)) {
             return Some(Creator::Operator { resource: named(custom) });
         }
         let role = self.roles_in(wanted.namespace).into_iter().find(|role| wanted.is_allowed_by(role))?;
@@ -150,7 +162,11 @@ impl<'a> Lint<'a, '_> {
                 || subject["name"].as_str().is_some_and(|name| name.starts_with("system:serviceaccount"))
         };
         let here = self.manifests.by_kind("RoleBinding").filter(|binding| binding.namespace() == namespace);
-        let bindings = here.chain(self.manifests.by_kind("ClusterRoleBinding"));
+        // Every cluster has a controller that may create anything. Its custom resources say what it does create.
+        let is_near = |binding: &&Manifest| {
+            self.unread.is_none() || list(&binding.object, "subjects").any(|subject| subject["namespace"] == namespace)
+        };
+        let bindings = here.chain(self.manifests.by_kind("ClusterRoleBinding").filter(is_near));
         let role = |binding: &Manifest| {
             let bound = &binding.object["roleRef"];
             let is_visible = |role: &Manifest| role.kind() == "ClusterRole" || role.namespace() == namespace;
@@ -167,6 +183,8 @@ pub(super) fn supplies(creator: &Creator) -> String {
         Creator::Cluster { namespace } => format!("the cluster supplies that in {namespace}"),
         Creator::Role { role } => format!("a program with {role} supplies that"),
         Creator::Operator { resource } => format!("the operator of {resource} supplies that"),
+        Creator::Unread { application } => format!("what was not read of {application} supplies that"),
+        Creator::Release => "another release supplies that".to_owned(),
         Creator::Labels => "an operator or the pods themselves set these labels".to_owned(),
     }
 }

@@ -3,16 +3,22 @@
 //!
 //! A rule is a file with its findings, and a line in `rules`: see `docs/contributing/adding-a-lint-rule.md`.
 
+mod absent_peers;
+pub mod acceptance;
 mod accounts;
 mod addresses;
 mod autoscalers;
 mod backends;
 mod budgets;
 mod calls;
+mod causes;
 mod chart_secrets;
+mod clients;
 mod commands;
 mod creators;
+mod encrypted;
 mod image;
+mod leases;
 mod next_release;
 mod nginx;
 mod ownership;
@@ -21,31 +27,42 @@ mod ports;
 mod quotas;
 mod references;
 mod schedule;
+mod selectors;
 mod servers;
 mod services;
+mod siblings;
+mod startup;
 mod strategy;
 mod surge;
 #[cfg(test)]
 mod tests;
+pub mod twins;
 mod unmounted;
 mod volumes;
 
 pub use autoscalers::{LimitedUse, unreachable};
+pub use causes::one_per_cause;
 pub use chart_secrets::unrendered_secrets;
 pub use creators::Creator;
+pub use encrypted::EncryptedValues;
 pub use nginx::{DENIED, credentials, refused_path};
 pub use policies::NoIngressAllowed;
 pub use quotas::{RoomAtMaximum, default_of, room_at_maximum};
+pub use references::sub_path_keys;
 pub use servers::{Needs, NeedsOf, Siblings};
+pub use siblings::Unread;
 
+use causes::Cause;
 use creators::{Wanted, supplies};
 use gauntlet_core::admission::{Answers, WITHOUT_NAME};
+use gauntlet_core::connections::declared;
 use gauntlet_core::expectation::{ACCEPTED, Expectation};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::manifests::pod_template::Place;
+use gauntlet_core::manifests::secret_source::{self, SecretSource};
 use gauntlet_core::manifests::selector::selects;
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, list};
+use gauntlet_core::manifests::{Manifest, Manifests, absent, list};
 use gauntlet_core::{Error, findings};
 use serde::Serialize;
 use serde_json::Value;
@@ -68,6 +85,7 @@ fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
         Rule::Workloads(|_, workload| Vec::from_iter(next_release::fixed_replicas(workload))),
         Rule::Workloads(unmounted::claims),
         Rule::Workloads(ownership::unwritable),
+        Rule::Workloads(leases::without_rights),
         Rule::Workloads(surge::without_place),
         Rule::Workloads(servers::folders::shared),
         Rule::Workloads(servers::peers::blocked),
@@ -93,6 +111,8 @@ fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
         Rule::Objects("ScaledObject", Lint::keda),
         Rule::Objects("ScaledJob", Lint::keda),
         Rule::Objects("NetworkPolicy", Lint::policy),
+        Rule::Objects("NetworkPolicy", absent_peers::admits_nobody),
+        Rule::Objects("Service", absent_peers::isolated),
         Rule::Objects("ResourceQuota", Lint::quota),
     ]
 }
@@ -127,18 +147,29 @@ pub struct Problem {
     pub kind: Finding,
     /// The affected part of the object: a reference, a container or a field.
     pub about: String,
-    /// Probably a defect, but a correct deployment may look the same. It fails only with `--strict`.
+    /// It has no effect, or the manifests do not show that it has one. It fails only with `--strict`.
     pub is_warning: bool,
+    cause: Option<Cause>,
 }
 
 impl Problem {
     pub fn new(about: impl Into<String>, kind: impl Into<Finding>) -> Self {
-        Self { kind: kind.into(), about: about.into(), is_warning: false }
+        Self { kind: kind.into(), about: about.into(), is_warning: false, cause: None }
     }
 
     /// A problem that is [only a warning](Self::is_warning).
     pub fn warning(about: impl Into<String>, kind: impl Into<Finding>) -> Self {
         Self { is_warning: true, ..Self::new(about, kind) }
+    }
+
+    /// A mistake if the manifests show its effect, and otherwise a warning.
+    fn mistake_if(self, has_effect: bool) -> Self {
+        Self { is_warning: !has_effect, ..self }
+    }
+
+    /// Lets [`one_per_cause`] report it together with others.
+    fn caused_by(self, cause: Cause) -> Self {
+        Self { cause: Some(cause), ..self }
     }
 
     /// The problem as one that cannot be checked, if there is a creator that may supply what is missing.
@@ -197,23 +228,42 @@ pub struct Findings<'a> {
 
 /// Everything that can be found without a cluster. `refused` is what an API server has refused of these manifests.
 pub fn check<'a>(manifests: &'a [Manifest], refused: &[(usize, String)], needs_of: NeedsOf) -> Findings<'a> {
+    all_findings(manifests, refused, needs_of, None)
+}
+
+/// As [`check`], for the objects of all applications of a cluster, with those of Flux and Argo CD followed.
+pub fn check_siblings<'a>(
+    manifests: &'a [Manifest],
+    refused: &[(usize, String)],
+    needs_of: NeedsOf,
+    unread: &[Unread],
+) -> Findings<'a> {
+    all_findings(manifests, refused, needs_of, Some(unread))
+}
+
+fn all_findings<'a>(
+    manifests: &'a [Manifest],
+    refused: &[(usize, String)],
+    needs_of: NeedsOf,
+    unread: Option<&[Unread]>,
+) -> Findings<'a> {
     let refused = refused.iter().filter_map(|(at, message)| {
         let problem = Problem::new(message, RefusedByApi { message: message.clone() });
         Some(Mistake { breaks: ACCEPTED, manifest: manifests.get(*at)?, problem })
     });
-    let all = refused.chain(by_rules(&Manifests::new(manifests), needs_of));
+    let all = refused.chain(by_rules(&Manifests::new(manifests), needs_of, unread));
     let (mistakes, unchecked) = all.partition(|mistake| mistake.problem.is_checked());
-    Findings { mistakes, unchecked }
+    encrypted::set_aside(manifests, Findings { mistakes, unchecked })
 }
 
 /// The mistakes of [`check`] apart from warnings, what the API refuses, and what only a kind of store knows.
 pub fn mistakes<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
-    by_rules(manifests, |_| None).into_iter().filter(|mistake| mistake.problem.is_certain()).collect()
+    by_rules(manifests, |_| None, None).into_iter().filter(|mistake| mistake.problem.is_certain()).collect()
 }
 
-fn by_rules<'a>(manifests: &Manifests<'a>, needs_of: NeedsOf) -> Vec<Mistake<'a>> {
-    let manifests = &manifests.scaled_by_keda();
-    let lint = Lint { servers: Server::all(manifests, needs_of), ..Lint::new(manifests) };
+fn by_rules<'a>(manifests: &Manifests<'a>, needs_of: NeedsOf, unread: Option<&[Unread]>) -> Vec<Mistake<'a>> {
+    let manifests = &siblings::with_namesakes(manifests).scaled_by_keda();
+    let lint = Lint { servers: Server::all(manifests, needs_of), unread, ..Lint::new(manifests) };
     let rules = rules();
     let of_workload = |workload: &Workload<'a>| {
         let mut found = lint.references(workload);
@@ -239,7 +289,17 @@ fn by_rules<'a>(manifests: &Manifests<'a>, needs_of: NeedsOf) -> Vec<Mistake<'a>
         all.extend(manifests.by_kind(kind).flat_map(|manifest| located(manifest, rule(&lint, manifest))));
     }
     all.extend(lint.calls());
+    for mistake in all.iter_mut().filter(|it| it.breaks != ACCEPTED) {
+        let mut idle = lint.workloads.iter().filter(|it| is_idle(it));
+        mistake.problem.is_warning |= idle.any(|it| std::ptr::eq(it.manifest, mistake.manifest));
+    }
     all
+}
+
+/// Whether a workload is switched off, so that nothing about its pods has an effect yet.
+fn is_idle(workload: &Workload<'_>) -> bool {
+    workload.manifest.object["spec"]["suspend"] == true
+        || (workload.stated_replicas() == 0 && workload.scaled_from.is_none())
 }
 
 fn located(manifest: &Manifest, problems: Vec<(Expectation, Problem)>) -> impl Iterator<Item = Mistake<'_>> {
@@ -291,6 +351,7 @@ enum Rule<'a, 'm> {
 
 /// Pods that the manifests create.
 struct Pods<'a> {
+    manifest: &'a Manifest,
     namespace: &'a str,
     labels: BTreeMap<&'a str, &'a str>,
     spec: &'a Value,
@@ -302,7 +363,7 @@ fn pods<'a>(manifests: &Manifests<'a>) -> Vec<Pods<'a>> {
         let template = Place::find(&manifest.object, &Place::ALL)?.template(&manifest.object);
         let labels = template["metadata"]["labels"].as_object().into_iter().flatten();
         let labels = labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
-        Some(Pods { namespace: manifest.namespace(), labels: labels.collect(), spec: &template["spec"] })
+        Some(Pods { manifest, namespace: manifest.namespace(), labels: labels.collect(), spec: &template["spec"] })
     };
     manifests.all.iter().filter_map(template_pods).collect()
 }
@@ -311,12 +372,35 @@ fn pods<'a>(manifests: &Manifests<'a>) -> Vec<Pods<'a>> {
 struct Lint<'a, 'm> {
     manifests: &'m Manifests<'a>,
     pods: Vec<Pods<'a>>,
+    /// Everything that runs pods, also without labels.
+    workloads: Vec<Workload<'a>>,
     servers: Vec<Server<'m>>,
+    /// What was not read of a cluster's applications. `None` for the manifests of a single one.
+    unread: Option<&'m [Unread]>,
+    secret_sources: Vec<SecretSource<'a>>,
+    /// The custom resources whose operator is absent.
+    without_operator: Vec<&'a Manifest>,
 }
 
 impl<'a, 'm> Lint<'a, 'm> {
     fn new(manifests: &'m Manifests<'a>) -> Self {
-        Self { manifests, pods: pods(manifests), servers: vec![] }
+        Self {
+            manifests,
+            pods: pods(manifests),
+            workloads: declared::workloads(manifests)
+                .into_iter()
+                .map(|it| it.scaled_by(manifests.all.iter().copied()))
+                .collect(),
+            servers: vec![],
+            unread: None,
+            secret_sources: secret_source::sources(manifests),
+            without_operator: absent::resources(manifests),
+        }
+    }
+
+    /// The workloads that are not switched off.
+    fn running(&self) -> impl Iterator<Item = &Workload<'a>> {
+        self.workloads.iter().filter(|it| !is_idle(it))
     }
 
     /// A reference to a missing object. `from` looks it up in its own namespace; if `from` specifies none, the object
@@ -347,12 +431,14 @@ impl<'a, 'm> Lint<'a, 'm> {
 
 fn missing_object(reference: Reference, object: String, namespace: Option<&str>) -> Problem {
     let namespace = namespace.map(str::to_owned);
-    Problem::new(object.clone(), MissingObject { reference, object, namespace })
+    let cause = Cause::Missing(object.clone());
+    Problem::new(object.clone(), MissingObject { reference, object, namespace }).caused_by(cause)
 }
 
 /// The problem for a Service that lacks the port.
 fn missing_port(reference: Reference, service: String, port: String) -> Problem {
-    Problem::new(format!("{service} {port}"), MissingPort { reference, service, port })
+    let cause = Cause::Missing(format!("Service {service} {port}"));
+    Problem::new(format!("{service} {port}"), MissingPort { reference, service, port }).caused_by(cause)
 }
 
 /// How an object refers to another.

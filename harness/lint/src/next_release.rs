@@ -33,7 +33,11 @@ pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(Expectation, Prob
     let problems = claims.chain([("spec.selector", &spec["selector"]["matchLabels"])]).filter_map(|(field, labels)| {
         let label = VERSION_LABELS.into_iter().find(|label| labels[*label].as_str().is_some_and(changes))?;
         let finding = VersionInImmutableField { field: field.to_owned(), label: label.to_owned() };
-        Some((UPGRADES, Problem::warning(field, finding)))
+        // Elsewhere the value may have been fixed for this very reason.
+        let own = &workload.manifest.object["metadata"]["labels"];
+        let follows_chart =
+            own[label] == labels[label] && (own["app.kubernetes.io/managed-by"] == "Helm" || own["heritage"] == "Helm");
+        Some((UPGRADES, Problem::new(field, finding).mistake_if(follows_chart)))
     });
     let mut problems: Vec<_> = problems.collect();
     problems.dedup();
@@ -64,6 +68,7 @@ mod tests {
             ("scaled", "replicas: 2,", 1),
             ("scaled", "", 0),
         ] {
+            let scaler = if name == "scaled" { scaler } else { "{kind: ConfigMap, metadata: {name: a}}" };
             let template = "template: {metadata: {labels: {app: db}}}";
             let text = format!(
                 "{{kind: StatefulSet, metadata: {{name: {name}}}, spec: {{{spec} {template}}}}}\n---\n{scaler}"

@@ -1,13 +1,14 @@
 //! NetworkPolicies for pods or ports that do not exist, and Services that policies block.
 
+use super::causes::Cause;
 use super::creators::Wanted;
 use super::{Creator, Lint, Pods, Problem};
 use gauntlet_core::expectation::{ANSWERS, Expectation, REFERS};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::pod_template::service_account;
-use gauntlet_core::manifests::selector::selects;
-use gauntlet_core::manifests::{Manifest, list, target_port};
+use gauntlet_core::manifests::selector::{selects, service_selects};
+use gauntlet_core::manifests::{Manifest, list, replacement, target_port};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -16,7 +17,6 @@ findings! {
         => format!("NetworkPolicies allow no ingress to its pods on port {}", ports.join(" or "));
     PortNotAdmitted { port: u64 } = "port-not-admitted"
         => format!("it offers port {port}, but the NetworkPolicies of its pods admit no client to it");
-    pub SelectsNone = "selects-none" => "it selects no pods";
     MissingAdmittedPort { port: String } = "missing-admitted-port"
         => format!("it allows ingress to port {port}, which no container of its pods exposes");
     MissingPeerPort { port: String } = "missing-peer-port"
@@ -29,12 +29,19 @@ findings! {
 const INJECTED_PORT_PREFIXES: [&str; 4] = ["dapr-", "http-envoy-", "istio-", "linkerd-"];
 
 impl Pods<'_> {
-    /// The number of a port that is given by number or by name.
-    fn port(&self, port: &Value) -> Option<u64> {
-        let Some(name) = port.as_str() else { return port.as_u64() };
+    pub(super) fn declared_ports(&self) -> impl Iterator<Item = &Value> {
         let containers = list(self.spec, "containers").chain(list(self.spec, "initContainers"));
-        let mut ports = containers.flat_map(|container| list(container, "ports"));
-        let listed = ports.find(|port| port["name"] == name);
+        containers.flat_map(|container| list(container, "ports"))
+    }
+
+    pub(super) fn closed_port(&self, port: Option<u64>) -> Cause {
+        Cause::Ingress { workload: self.manifest.name().to_owned(), port }
+    }
+
+    /// The number of a port that is given by number or by name.
+    pub(super) fn port(&self, port: &Value) -> Option<u64> {
+        let Some(name) = port.as_str() else { return port.as_u64() };
+        let listed = self.declared_ports().find(|port| port["name"] == name);
         listed.map_or_else(|| name.parse().ok(), |port| port["containerPort"].as_u64())
     }
 }
@@ -45,11 +52,20 @@ impl<'a> Lint<'a, '_> {
         let selector = &policy.object["spec"]["podSelector"];
         let pods = self.selected(namespace, selector);
         if pods.is_empty() {
-            return self.selects_none(policy, selector).filter(|_| !self.pods.is_empty()).into_iter().collect();
+            // A policy for a whole namespace is also for the pods that others deploy there.
+            let is_ahead = self.pods.is_empty() || (!is_specific(selector) && policy.stated_namespace().is_some());
+            return self.selects_none(policy, selector).filter(|_| !is_ahead).into_iter().collect();
         }
         let mut problems = self.ports_of_services(policy, &pods);
         problems.extend(self.unknown_ports(policy, &pods));
         problems.into_iter().map(|problem| (REFERS, problem)).collect()
+    }
+
+    /// The ports of the Services in front of these pods.
+    pub(super) fn service_ports(&self, pods: &Pods<'a>) -> Vec<&'a Value> {
+        let here = self.manifests.by_kind("Service").filter(|it| it.namespace() == pods.namespace);
+        let own = here.map(|it| &it.object["spec"]).filter(|spec| service_selects(&spec["selector"], &pods.labels));
+        own.flat_map(|spec| list(spec, "ports")).collect()
     }
 
     /// Service ports that a policy allows instead of the pods' target ports.
@@ -73,11 +89,21 @@ impl<'a> Lint<'a, '_> {
                 (is_mistake && listed(inside) && !admitted.contains(&inside)).then(|| {
                     let service = service.name().to_owned();
                     let about = format!("{service} {outside}");
-                    Problem::new(about, PortOfService { service, port: outside, reached_on: inside })
+                    let problem = Problem::new(about, PortOfService { service, port: outside, reached_on: inside });
+                    self.closing(problem, pods, &[port])
                 })
             })
         });
         mistaken.collect()
+    }
+
+    /// The problem of a rule, as a mistake if one of these ports of Services stays closed.
+    fn closing(&self, problem: Problem, pods: &[&Pods<'a>], ports: &[&Value]) -> Problem {
+        let mut pairs = pods.iter().flat_map(|pods| ports.iter().map(move |port| (pods, port)));
+        match pairs.find(|(pods, port)| self.blocks_port(pods, port)) {
+            Some((pods, port)) => problem.caused_by(pods.closed_port(pods.port(target_port(port)))),
+            None => problem.mistake_if(false),
+        }
     }
 
     /// Port names in a policy that no container declares, in its own pods or in their egress targets.
@@ -88,14 +114,17 @@ impl<'a> Lint<'a, '_> {
             let unknown = list(spec, "ingress").flat_map(|rule| unknown_names(rule, pods));
             let mistake = |name: &str| Finding::from(MissingAdmittedPort { port: name.to_owned() });
             let creator = || self.creator_of_pods(policy, &spec["podSelector"]);
-            problems.extend(unknown.map(|name| Problem::new(name, mistake(name)).unless(creator())));
+            let served = || pods.iter().flat_map(|pods| self.service_ports(pods)).collect::<Vec<&Value>>();
+            let problem = |name: &str| self.closing(Problem::new(name, mistake(name)), pods, &served());
+            problems.extend(unknown.map(|name| problem(name).unless(creator())));
         }
         for rule in list(spec, "egress") {
             let Some((peers, creator)) = self.peers(policy.namespace(), rule) else { continue };
             let mistake = |name: &str| Finding::from(MissingPeerPort { port: name.to_owned() });
             let unknown = unknown_names(rule, &peers).into_iter();
             let problem = |name: &str| Problem::new(format!("egress {name}"), mistake(name)).unless(creator.clone());
-            problems.extend(unknown.map(problem));
+            let allows_none = unknown.len() == list(rule, "ports").count();
+            problems.extend(unknown.map(|name| problem(name).mistake_if(allows_none)));
         }
         problems.sort_unstable_by(Problem::order);
         problems.dedup();
@@ -124,25 +153,29 @@ impl<'a> Lint<'a, '_> {
 
     /// A Service that policies block. If one of the policies has a mistake, only that is reported.
     pub(super) fn admission(&self, service: &'a Manifest) -> Vec<(Expectation, Problem)> {
-        let mut policies = self.manifests.by_kind("NetworkPolicy").filter(|it| it.namespace() == service.namespace());
-        if policies.any(|policy| self.policy(policy).iter().any(|(_, problem)| problem.is_certain())) {
-            return vec![];
-        }
-        let problems = self.closed(service).map_or_else(|| self.omitted_ports(service), |problem| vec![problem]);
-        problems.into_iter().map(|problem| (ANSWERS, problem)).collect()
-    }
-
-    /// Single ports of a Service that policies block. That may be intended, as for a port of metrics.
-    fn omitted_ports(&self, service: &Manifest) -> Vec<Problem> {
         let selector = json!({"matchLabels": service.object["spec"]["selector"]});
         let pods = self.selected(service.namespace(), &selector);
-        if pods.is_empty() || !is_specific(&selector) || self.has_other_policies() {
+        let Some(first) = pods.first().filter(|_| is_specific(&selector) && !self.has_other_policies()) else {
+            return vec![];
+        };
+        let is_blocked = |port: &&Value| pods.iter().all(|it| self.blocks_port(it, port));
+        let blocked: Vec<&Value> = list(&service.object["spec"], "ports").filter(is_blocked).collect();
+        let policies = self.manifests.by_kind("NetworkPolicy").filter(|it| it.namespace() == service.namespace());
+        let mut own = policies.filter(|it| selects(&it.object["spec"]["podSelector"], &first.labels));
+        if blocked.is_empty() || own.any(|it| self.policy(it).iter().any(|(_, problem)| problem.is_certain())) {
             return vec![];
         }
-        let blocked =
-            list(&service.object["spec"], "ports").filter(|port| pods.iter().all(|it| self.blocks_port(it, port)));
-        let warning = |port: u64| Problem::warning(port.to_string(), PortNotAdmitted { port });
-        blocked.filter_map(|port| port["port"].as_u64()).map(warning).collect()
+        let cause = |port: &Value| first.closed_port(first.port(target_port(port)));
+        if let Some(problem) = self.closed(service) {
+            // A further Service without clients, such as one for metrics, may be closed on purpose.
+            let has_effect = self.service_ports(first).iter().all(is_blocked) || self.client(service, None).is_some();
+            return vec![(ANSWERS, problem.mistake_if(has_effect).caused_by(cause(blocked[0])))];
+        }
+        let omitted = |port: &Value| {
+            let problem = Problem::new(port["port"].to_string(), PortNotAdmitted { port: port["port"].as_u64()? });
+            Some((ANSWERS, problem.mistake_if(self.forwarder(service, Some(port)).is_some()).caused_by(cause(port))))
+        };
+        blocked.into_iter().filter_map(omitted).collect()
     }
 
     /// Why a Service is unreachable: policies allow some ingress to its pods, but none on its target ports.
@@ -208,7 +241,14 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// The ingress rules for the pods; `None` if no policy isolates them.
-    fn ingress_rules(&self, pods: &Pods<'a>) -> Option<Vec<&Value>> {
+    pub(super) fn ingress_rules(&self, pods: &Pods<'a>) -> Option<Vec<&Value>> {
+        // The replacement of an outside host is exempt.
+        let mut replacements = replacement::services(self.manifests).into_iter();
+        if replacements
+            .any(|it| it.namespace() == pods.namespace && service_selects(&it.object["spec"]["selector"], &pods.labels))
+        {
+            return None;
+        }
         let is_about = |policy: &&Manifest| {
             let spec = &policy.object["spec"];
             let is_of_ingress =
@@ -222,19 +262,8 @@ impl<'a> Lint<'a, '_> {
         is_isolated.then(|| policies.iter().flat_map(|policy| list(&policy.object["spec"], "ingress")).collect())
     }
 
-    /// The problem of an object whose selector matches no pods of the manifests; `None` if it will, once they run.
-    pub(super) fn selects_none(&self, from: &Manifest, selector: &Value) -> Option<(Expectation, Problem)> {
-        let namespace = from.namespace();
-        if self.is_of_role(namespace, selector) {
-            return None;
-        }
-        let is_set_later = self.is_of_operators(selector) || self.is_set_by_pods(namespace, selector);
-        let creator = is_set_later.then_some(Creator::Labels).or_else(|| self.creator_of_pods(from, selector));
-        Some((REFERS, Problem::new("", SelectsNone).unless(creator)))
-    }
-
     /// Whether a selector uses labels that no pod starts with, for pods that may relabel themselves, as Vault's do.
-    fn is_set_by_pods(&self, namespace: &str, selector: &Value) -> bool {
+    pub(super) fn is_set_by_pods(&self, namespace: &str, selector: &Value) -> bool {
         let mut others = selector.clone();
         if let Some(labels) = others["matchLabels"].as_object_mut() {
             let known = || self.pods.iter().flat_map(|pods| pods.labels.keys().copied());
@@ -258,7 +287,7 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// Whether a selector matches database servers by the role label that Patroni sets at run time.
-    fn is_of_role(&self, namespace: &str, selector: &Value) -> bool {
+    pub(super) fn is_of_role(&self, namespace: &str, selector: &Value) -> bool {
         const ROLES: [&str; 4] = ["leader", "master", "primary", "replica"];
         let mut others = selector.clone();
         let role = others["matchLabels"].as_object_mut().and_then(|labels| labels.remove("role"));
@@ -271,7 +300,7 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// Whether a selector uses labels that operators set: those of a domain that no pod in the manifests uses.
-    fn is_of_operators(&self, selector: &Value) -> bool {
+    pub(super) fn is_of_operators(&self, selector: &Value) -> bool {
         const COMMON: &str = "app.kubernetes.io";
         const OTHERS: [&str; 5] =
             ["app.kubernetes.io/managed-by", "cluster-name", "spark-app-selector", "spark-role", "spilo-role"];
@@ -288,7 +317,7 @@ impl<'a> Lint<'a, '_> {
 }
 
 /// Whether a selector is non-empty. An empty one may also match pods that are not in the manifests.
-fn is_specific(selector: &Value) -> bool {
+pub(super) fn is_specific(selector: &Value) -> bool {
     !selects(selector, &BTreeMap::<&str, &str>::new())
 }
 
@@ -305,7 +334,7 @@ fn protocol(port: &Value) -> &str {
 }
 
 /// Whether a rule allows any ingress to the pods on a port.
-fn admits(rule: &Value, pods: &Pods<'_>, number: u64, wanted: &str) -> bool {
+pub(super) fn admits(rule: &Value, pods: &Pods<'_>, number: u64, wanted: &str) -> bool {
     let ports: Vec<&Value> = list(rule, "ports").collect();
     let is_it = |port: &&Value| {
         let range = pods.port(&port["port"]).map(|first| first..=port["endPort"].as_u64().unwrap_or(first));

@@ -1,20 +1,30 @@
 //! Missing objects that pods, token Secrets and RoleBindings refer to.
 
+use super::causes::Cause;
 use super::{Lint, Mistake, Problem, Reference};
 use gauntlet_core::expectation::{Expectation, REFERS, STARTS};
-use gauntlet_core::findings;
 use gauntlet_core::manifests::pod_template::service_account;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_core::manifests::secret_source::SecretSource;
+use gauntlet_core::manifests::workload::{RequiredObject, Workload};
+use gauntlet_core::manifests::{Manifest, list, rights};
+use gauntlet_core::{findings, words};
 use serde_json::Value;
 
 findings! {
+    SpareVolume { config_map: String } = "spare-volume"
+        => format!("a volume that no container mounts names ConfigMap {config_map}, which is missing");
     MissingKey { object: String, key: String } = "missing-key"
         => format!("its pods use the key {key} of {object}, which has no such key");
+    OtherSecretName { needed: String, source: String, written: String } = "other-secret-name"
+        => format!("its pods need Secret {needed}, but {source} writes Secret {written}");
+    KeyNotInSource { secret: String, key: String, source: String, keys: Vec<String> } = "key-not-in-source" => {
+        let keys = if keys.is_empty() { "no keys".to_owned() } else { format!("only {}", words::list(keys)) };
+        format!("its pods use the key {key} of Secret {secret}, but {source} has {keys}")
+    };
 }
 
-/// ConfigMaps that every namespace has.
-const BUILT_IN_CONFIG_MAPS: [&str; 1] = ["kube-root-ca.crt"];
+/// ConfigMaps that Kubernetes, Istio and OpenShift write into every namespace.
+const BUILT_IN_CONFIG_MAPS: [&str; 3] = ["kube-root-ca.crt", "istio-ca-root-cert", "openshift-service-ca.crt"];
 
 /// The keys that a cluster puts into a Secret of this type.
 const ACCOUNT_TOKEN_KEYS: (&str, [&str; 3]) = ("kubernetes.io/service-account-token", ["token", "ca.crt", "namespace"]);
@@ -26,22 +36,31 @@ impl<'a> Lint<'a, '_> {
         let mut problems = Vec::new();
         let templates = || list(&workload.manifest.object["spec"], "volumeClaimTemplates");
         let is_made = |name: &str| templates().any(|template| template["metadata"]["name"] == name);
-        for needed in workload.needs().into_iter().filter(|needed| !is_made(needed.name)) {
+        let source = |needed: &RequiredObject<'_>| {
+            let mut sources = self.secret_sources.iter().filter(|_| needed.kind == "Secret");
+            sources.find(|it| (it.namespace, it.name) == (workload.namespace, needed.name))
+        };
+        let used = workload.needs().into_iter().chain(sub_path_keys(workload));
+        let of_sources = used.filter_map(|needed| source(&needed).zip(needed.key));
+        problems.extend(of_sources.filter(|(it, key)| it.lacks(key)).map(|(it, key)| not_in_source(it, key)));
+        for needed in workload.needs().into_iter().filter(|needed| !is_made(needed.name) && source(needed).is_none()) {
             let mut found = self.manifests.by_kind(needed.kind);
             let found = found.find(|it| (it.namespace(), it.name()) == (workload.namespace, needed.name));
             match (found, needed.key) {
                 (Some(found), Some(key)) if !has_key(&found.object, key) => {
                     let object = format!("{} {}", needed.kind, needed.name);
                     let about = format!("{object} {key}");
-                    problems.push(Problem::new(about, MissingKey { object, key: key.to_owned() }));
+                    let cause = Cause::Missing(about.clone());
+                    problems.push(Problem::new(about, MissingKey { object, key: key.to_owned() }).caused_by(cause));
                 }
+                (None, _) if needed.kind == "Secret" => problems.extend(self.misnamed(workload.namespace, needed.name)),
                 (None, _)
-                    if needed.kind != "Secret"
-                        && !BUILT_IN_CONFIG_MAPS.contains(&needed.name)
+                    if !BUILT_IN_CONFIG_MAPS.contains(&needed.name)
                         && !(needed.kind == "PersistentVolumeClaim"
                             && self.is_claimed(workload.namespace, needed.name)) =>
                 {
-                    problems.push(self.missing(workload.manifest, Reference::Pods, needed.kind, needed.name));
+                    let missing = self.missing(workload.manifest, Reference::Pods, needed.kind, needed.name);
+                    problems.push(spare_volume(workload, &needed).filter(|_| missing.is_checked()).unwrap_or(missing));
                 }
                 _ => {}
             }
@@ -55,6 +74,15 @@ impl<'a> Lint<'a, '_> {
         problems.dedup();
         let mistake = |problem| Mistake { breaks: STARTS, manifest: workload.manifest, problem };
         problems.into_iter().map(mistake).collect()
+    }
+
+    /// The warning for a missing Secret whose name is that of a source, or in the template of one, that writes another.
+    fn misnamed(&self, namespace: &str, needed: &str) -> Option<Problem> {
+        let mut here = self.secret_sources.iter().filter(|it| it.namespace == namespace);
+        let meant = here.find(|it| it.manifest.name() == needed || it.template["metadata"]["name"] == needed)?;
+        let source = format!("{} {}", meant.manifest.kind(), meant.manifest.name());
+        let finding = OtherSecretName { needed: needed.to_owned(), source, written: meant.name.to_owned() };
+        Some(Problem::warning(format!("Secret {needed}"), finding))
     }
 
     /// Whether a StatefulSet creates this claim for one of its pods.
@@ -80,7 +108,9 @@ impl<'a> Lint<'a, '_> {
                 && !self.manifests.has("ServiceAccount", secret.namespace(), name)
         });
         let problem = account.map(|name| self.missing(secret, Reference::Token, "ServiceAccount", name));
-        problem.into_iter().map(|problem| (REFERS, problem)).collect()
+        let needs_it =
+            |it: &Workload<'a>| it.namespace == secret.namespace() && it.secrets().any(|it| it.name == secret.name());
+        Vec::from_iter(problem.map(|problem| (REFERS, problem.mistake_if(self.running().any(needs_it)))))
     }
 
     /// A binding's Role must exist in its namespace. ClusterRoles usually come from elsewhere.
@@ -88,8 +118,60 @@ impl<'a> Lint<'a, '_> {
         let role = &binding.object["roleRef"];
         let name = role["name"].as_str().filter(|_| role["kind"] == "Role");
         let missing = name.filter(|name| !self.manifests.has("Role", binding.namespace(), name));
-        missing.map(|name| (REFERS, self.missing(binding, Reference::Binding, "Role", name))).into_iter().collect()
+        let Some(name) = missing else { return vec![] };
+        // Rights are lost if they are defined, under another name or in another place, and nothing grants them.
+        let roles =
+            self.manifests.by_kind("Role").filter(|it| it.namespace() == binding.namespace() || it.name() == name);
+        let mut meant = roles.chain(self.manifests.by_kind("ClusterRole").filter(|it| it.name() == name));
+        let has_effect =
+            meant.any(|role| !self.is_bound(role)) && list(&binding.object, "subjects").any(|it| !self.is_unused(it));
+        vec![(REFERS, self.missing(binding, Reference::Binding, "Role", name).mistake_if(has_effect))]
     }
+
+    fn is_bound(&self, role: &Manifest) -> bool {
+        let mut bound = self.manifests.all.iter().filter_map(|it| rights::role(self.manifests, it));
+        bound.any(|it| std::ptr::eq(it, &role.object))
+    }
+}
+
+/// The keys of required Secrets that are mounted by a `subPath`. For a missing one, the kubelet mounts an empty folder.
+pub fn sub_path_keys<'a>(workload: &Workload<'a>) -> Vec<RequiredObject<'a>> {
+    let key = |mount: &'a Value| {
+        let key = mount["subPath"].as_str().filter(|it| !["", "."].contains(it) && !it.contains('/'))?;
+        let secret = &list(workload.spec(), "volumes").find(|it| it["name"] == mount["name"])?["secret"];
+        let name =
+            secret["secretName"].as_str().filter(|_| secret["optional"] != true && secret["items"][0].is_null())?;
+        Some(RequiredObject { kind: "Secret", name, key: Some(key) })
+    };
+    workload.all_containers().flat_map(|container| list(container, "volumeMounts")).filter_map(key).collect()
+}
+
+fn not_in_source(source: &SecretSource<'_>, key: &str) -> Problem {
+    let finding = KeyNotInSource {
+        secret: source.name.to_owned(),
+        key: key.to_owned(),
+        source: match source.manifest.kind() {
+            "Secret" => "its encrypted file".to_owned(),
+            kind => format!("{kind} {}", source.manifest.name()),
+        },
+        keys: source.keys.keys().cloned().collect(),
+    };
+    let about = format!("Secret {} {key}", source.name);
+    Problem::new(&about, finding).caused_by(Cause::Missing(about))
+}
+
+/// The warning for a missing ConfigMap that only volumes without a mount name. A kubelet does not set those up.
+fn spare_volume(workload: &Workload<'_>, needed: &RequiredObject<'_>) -> Option<Problem> {
+    let mounts = || workload.all_containers().flat_map(|container| list(container, "volumeMounts"));
+    let mounted = list(workload.spec(), "volumes").filter(|volume| mounts().any(|it| it["name"] == volume["name"]));
+    let files = mounted.flat_map(|it| list(&it["projected"], "sources").chain([it])).map(|it| &it["configMap"]);
+    let variables = workload.all_containers().flat_map(|container| {
+        let single = list(container, "env").map(|it| &it["valueFrom"]["configMapKeyRef"]);
+        single.chain(list(container, "envFrom").map(|it| &it["configMapRef"]))
+    });
+    let is_spare = needed.kind == "ConfigMap" && files.chain(variables).all(|source| source["name"] != needed.name);
+    let problem = Problem::warning(needed.name, SpareVolume { config_map: needed.name.to_owned() });
+    is_spare.then(|| problem.caused_by(Cause::Missing(format!("ConfigMap {}", needed.name))))
 }
 
 fn has_key(object: &Value, key: &str) -> bool {
@@ -101,6 +183,31 @@ fn has_key(object: &Value, key: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use crate::tests::found;
+
+    #[test]
+    fn a_sub_path_must_be_a_key_of_the_source() {
+        let text = "{kind: Pod, metadata: {name: web}, spec: {volumes: [{name: v, secret: {secretName: login}}],
+            containers: [volumeMounts: [{name: v, subPath: a}, {name: v, subPath: b}]]}}
+---\n{apiVersion: bitnami.com/v1alpha1, kind: SealedSecret, metadata: {name: login}, spec: {encryptedData: {a: A}}}";
+        assert_eq!(found(text).len(), 1);
+    }
+
+    #[test]
+    fn a_key_is_missing_only_if_it_is_required_and_the_source_lists_all() {
+        for (used, spec, mistakes) in [
+            ("items: [key: a]", "data: [secretKey: a]", 0),
+            ("items: [key: b]", "data: [secretKey: a]", 1),
+            ("items: [key: b], optional: true", "data: [secretKey: a]", 0),
+            ("items: [key: b]", "data: [secretKey: a], dataFrom: [extract: {key: all}]", 0),
+        ] {
+            let volume = format!("projected: {{sources: [secret: {{name: login, {used}}}]}}");
+            let text = format!(
+                "{{kind: Pod, metadata: {{name: web}}, spec: {{volumes: [{volume}]}}}}
+---\n{{apiVersion: external-secrets.io/v1, kind: ExternalSecret, metadata: {{name: login}}, spec: {{{spec}}}}}"
+            );
+            assert_eq!(found(&text).len(), mistakes, "{used} {spec}");
+        }
+    }
 
     #[test]
     fn an_empty_name_is_that_of_the_default_service_account() {

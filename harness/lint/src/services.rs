@@ -1,10 +1,12 @@
 //! Services that select no pods, and Ingresses, routes and webhooks that lead to none.
 
+use super::causes::Cause;
 use super::creators::Wanted;
-use super::{Lint, Problem, Reference, missing_port, nginx, refused_path};
+use super::selectors::is_misspelt;
+use super::{Lint, Pods, Problem, Reference, missing_port, nginx, refused_path};
 use gauntlet_core::expectation::{Expectation, REFERS};
 use gauntlet_core::findings;
-use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_core::manifests::{Manifest, list, target_port};
 use serde_json::Value;
 
 findings! {
@@ -25,15 +27,39 @@ impl<'a> Lint<'a, '_> {
         if pods.is_empty() {
             return self.selects_none(service, &selector).into_iter().collect();
         }
-        let is_listed = |name: &str| {
-            let containers =
-                pods.iter().flat_map(|pods| list(pods.spec, "containers").chain(list(pods.spec, "initContainers")));
-            containers.flat_map(|container| list(container, "ports")).any(|port| port["name"] == name)
+        let problem = |port: &Value| {
+            let name =
+                port["targetPort"].as_str().filter(|_| pods.iter().all(|it| it.port(target_port(port)).is_none()))?;
+            let problem = Problem::new(name, MissingTargetPort { port: name.to_owned() })
+                .mistake_if(self.is_missed(service, port, pods[0]))
+                .caused_by(Cause::Missing(format!("port {name} of {}", pods[0].manifest.name())));
+            Some((REFERS, problem.unless(self.creator_of_pods(service, &selector))))
         };
-        let named = list(spec, "ports").filter_map(|port| port["targetPort"].as_str());
-        let unknown = named.filter(|name| name.parse::<u16>().is_err() && !is_listed(name));
-        let problem = |name: &str| Problem::new(name, MissingTargetPort { port: name.to_owned() });
-        unknown.map(|name| (REFERS, problem(name).unless(self.creator_of_pods(service, &selector)))).collect()
+        list(spec, "ports").filter_map(problem).collect()
+    }
+
+    /// Whether a port that leads nowhere has a client, or is meant for a port of the pods that goes without it.
+    fn is_missed(&self, service: &Manifest, port: &Value, pods: &Pods<'a>) -> bool {
+        let spec = &service.object["spec"];
+        let sent: Vec<u64> = self.service_ports(pods).iter().filter_map(|it| pods.port(target_port(it))).collect();
+        // Other clients of a headless Service call the pods' own ports.
+        if spec["clusterIP"] == "None" {
+            let is_declared = pods.declared_ports().any(|it| it["containerPort"] == port["port"]);
+            let client =
+                if is_declared { self.forwarder(service, Some(port)) } else { self.client(service, Some(port)) };
+            return client.is_some();
+        }
+        let is_first = std::ptr::eq(port, &spec["ports"][0]);
+        let is_meant = |declared: &Value| {
+            let names = declared["name"].as_str().zip(port["targetPort"].as_str());
+            declared["containerPort"] == port["port"]
+                || names.is_some_and(|(own, target)| port["name"] == own || is_misspelt(target, own))
+        };
+        let is_unsent = |declared: &&Value| !sent.iter().any(|it| declared["containerPort"] == *it);
+        sent.is_empty()
+            || (is_first && service.name() == pods.manifest.name())
+            || pods.declared_ports().filter(is_unsent).any(is_meant)
+            || self.client(service, Some(port)).is_some()
     }
 
     /// Without its Service, a webhook rejects every request that it matches.

@@ -15,7 +15,7 @@ findings! {
     );
 }
 
-/// A warning, since the size of the cluster is unknown. Even a small one has a place beside two pods.
+/// A mistake if the pods name their places. Otherwise it depends on the cluster; even a small one has a third place.
 pub(super) fn without_place<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
     let pods = workload.initial_replicas();
     if pods == 0 || workload.rollout_limits(pods).is_none_or(|limits| limits.unavailable > 0) {
@@ -24,9 +24,10 @@ pub(super) fn without_place<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) ->
     let mut rules = exclusions(lint.manifests, workload).into_iter().filter(|it| it.excludes_next_revision);
     Vec::from_iter(rules.find_map(|rule| {
         let (key, place) = if rule.is_by_zone { (ZONE, "zone") } else { (HOSTNAME, "node") };
-        let is_full = rule.places >= named_places(workload.spec(), key).unwrap_or(MIN_NODES);
+        let named = named_places(workload.spec(), key);
+        let is_full = rule.places >= named.unwrap_or(MIN_NODES);
         let finding = NoPlaceForSurge { place: place.to_owned(), places: rule.places };
-        is_full.then(|| (RESTARTS, Problem::warning(place, finding)))
+        is_full.then(|| (RESTARTS, Problem::new(place, finding).mistake_if(named.is_some())))
     }))
 }
 
@@ -45,7 +46,7 @@ fn named_places(spec: &Value, key: &str) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
-    use crate::tests::warned;
+    use crate::tests::{found, warned};
 
     #[test]
     fn a_new_pod_needs_a_place_unless_an_old_one_may_go_first() {
@@ -70,7 +71,8 @@ mod tests {
                 "{{kind: Deployment, metadata: {{name: web}}, spec: {{{spec}, \
                  template: {{metadata: {{labels: {{app: web}}}}, spec: {{{pod}}}}}}}}}"
             );
-            assert_eq!(warned(&text).len(), expected, "{text}");
+            let findings = if pod.contains("nodeName") { found(&text) } else { warned(&text) };
+            assert_eq!(findings.len(), expected, "{text}");
         }
     }
 }

@@ -7,6 +7,7 @@ use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::yaml;
 
 mod policies;
+mod severity;
 
 const SHOP: &str = r#"
 {apiVersion: v1, kind: ServiceAccount, metadata: {name: web, namespace: shop}}
@@ -355,19 +356,6 @@ fn a_budget_leaves_a_store_its_quorum() {
 }
 
 #[test]
-fn a_binding_needs_the_role_of_its_namespace() {
-    let binding = |kind: &str| {
-        let role = format!("{{apiGroup: rbac.authorization.k8s.io, kind: {kind}, name: reader}}");
-        found(&format!("{SHOP}---\n{{kind: RoleBinding, metadata: {{name: b, namespace: shop}}, roleRef: {role}}}\n"))
-    };
-    assert_eq!(binding("ClusterRole"), [""; 0]);
-    assert_eq!(
-        binding("Role"),
-        ["kubernetes.refers-to-what-exists RoleBinding: it binds Role reader, which is missing"]
-    );
-}
-
-#[test]
 fn a_route_does_not_suppress_missing_objects() {
     let service = SHOP.replacen("{selector: {app: web}", "{selector: {app: db}", 1);
     let route =
@@ -535,17 +523,10 @@ kind: HorizontalPodAutoscaler
 metadata: {name: second, namespace: shop}
 spec: {minReplicas: 2, scaleTargetRef: {kind: Deployment, name: web}}
 ";
-    let secret = "---
-apiVersion: v1
-kind: Secret
-metadata: {name: t, namespace: shop, annotations: {kubernetes.io/service-account.name: wbe}}
-type: kubernetes.io/service-account-token
-";
     let bare = SHOP.replace("spec: {selector: {app: web}, ports", "spec: {ports");
     for (text, expected) in [
         (SHOP.replace("image: web:1", "image: 'web:'"), "invalid image name \"web:\""),
         (format!("{SHOP}{scaler}"), "web also scales web, so the two autoscalers conflict"),
-        (format!("{SHOP}{secret}"), "it is a token for ServiceAccount wbe, which is missing"),
         (bare.clone(), "which has neither a selector nor endpoints"),
     ] {
         let found = found(&text);
@@ -698,8 +679,10 @@ fn a_hook_ends_before_its_pod_is_killed() {
 #[test]
 fn a_service_may_select_by_a_label_that_pods_give_themselves() {
     let with = |group: &str, verb: &str, key: &str| {
-        found(&format!(
-            "{SHOP}
+        let shop = SHOP.replace("{podSelector: {matchLabels: {app: web}}}", "{podSelector: {}, ingress: [{}]}");
+        let shop = shop.replace("  replicas: 2\n", "");
+        warned(&format!(
+            "{shop}
 ---
 {{apiVersion: v1, kind: Service, metadata: {{name: active, namespace: shop}}, spec: {{selector: {{app: web, {key}: 'true'}}, ports: [{{port: 80}}]}}}}
 ---
@@ -712,11 +695,7 @@ fn a_service_may_select_by_a_label_that_pods_give_themselves() {
     };
     assert_eq!(with("", "patch", "active"), [""; 0]);
     for (group, verb, key) in [("", "get", "active"), ("example.com", "patch", "active"), ("", "patch", "apq")] {
-        assert_eq!(
-            with(group, verb, key),
-            [format!("{} Service: it selects no pods", REFERS.id)],
-            "{group} {verb} {key}"
-        );
+        assert_eq!(with(group, verb, key), ["it selects no pods"], "{group} {verb} {key}");
     }
 }
 
@@ -783,7 +762,8 @@ fn an_init_container_waits_for_a_port_that_its_service_has() {
     assert_eq!(waiting(3000, SHOP), [format!("{} Deployment: {expected}", STARTS.id)]);
     let headless =
         SHOP.replacen("spec: {selector: {app: web}, ports", "spec: {clusterIP: None, selector: {app: web}, ports", 1);
-    assert_eq!(waiting(3000, &headless), [""; 0]);
+    let admitted = headless.replace("{podSelector: {matchLabels: {app: web}}}", "{podSelector: {}, ingress: [{}]}");
+    assert_eq!(waiting(3000, &admitted), [""; 0]);
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use super::{Lint, Problem, is_named_after};
 use gauntlet_core::expectation::{Expectation, KEEPS_DATA};
 use gauntlet_core::findings;
+use gauntlet_core::manifests::stores::is_store;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, list};
 use serde_json::Value;
@@ -24,8 +25,14 @@ pub(super) fn claims(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(Expectat
     let templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates").map(|it| &it["metadata"]);
     let named = list(workload.spec(), "volumes").filter(|it| it["persistentVolumeClaim"].is_object());
     let claims = templates.chain(named).filter_map(|it| it["name"].as_str());
-    let problem = |claim: &str| (KEEPS_DATA, Problem::warning(claim, Unmounted { claim: claim.to_owned() }));
-    claims.filter(|claim| !used.contains(claim)).map(problem).collect()
+    let claims: Vec<&str> = claims.collect();
+    let has_other_disk =
+        list(workload.spec(), "volumes").any(|it| ["hostPath", "nfs", "csi"].iter().any(|kind| it[*kind].is_object()));
+    let loses_data =
+        workload.containers().any(is_store) && !has_other_disk && !claims.iter().any(|it| used.contains(it));
+    let problem =
+        |claim: &str| (KEEPS_DATA, Problem::new(claim, Unmounted { claim: claim.to_owned() }).mistake_if(loses_data));
+    claims.into_iter().filter(|claim| !used.contains(claim)).map(problem).collect()
 }
 
 /// A claim that nothing names, and whose name begins with that of a workload without any.

@@ -1,5 +1,6 @@
 //! Volumes that pods cannot mount as requested.
 
+use super::causes::Cause;
 use super::{Lint, Problem};
 use gauntlet_core::expectation::{Expectation, RESTARTS, STARTS};
 use gauntlet_core::finding::Finding;
@@ -59,13 +60,13 @@ impl<'a> Lint<'a, '_> {
         let (name, spec) = self.claims_of(workload).into_iter().find(|(_, claim)| is_exclusive(claim))?;
         let claim = name.to_owned();
         let mode = spec["accessModes"][0].as_str()?.to_owned();
-        let is_warning = mode != ONE_POD;
+        let is_certain = mode == ONE_POD;
         let (breaks, finding) = match workload.replicas() {
             2.. => (STARTS, Finding::from(ClaimOfReplicas { claim, mode })),
             _ if workload.rollout_limits(1)?.unavailable == 0 => (RESTARTS, ClaimHeldInUpdate { claim, mode }.into()),
             _ => return None,
         };
-        Some((breaks, Problem { is_warning, ..Problem::new(name, finding) }))
+        Some((breaks, Problem::new(name, finding).mistake_if(is_certain)))
     }
 
     /// The name and the spec of each claim of the manifests that all pods of a workload use.
@@ -90,8 +91,9 @@ impl<'a> Lint<'a, '_> {
                 return None;
             }
             let mistake = || Finding::from(MissingFile { config_map: name.to_owned(), path: path.to_owned() });
+            let about = format!("ConfigMap {name} {path}");
             (!files(source, &map.object).any(|file| is_within(file, path)))
-                .then(|| Problem::new(format!("ConfigMap {name} {path}"), mistake()))
+                .then(|| Problem::new(&about, mistake()).caused_by(Cause::Missing(about.clone())))
         };
         let mounts = workload.all_containers().flat_map(|container| list(container, "volumeMounts"));
         let mut problems: Vec<Problem> = mounts.filter_map(missing).collect();

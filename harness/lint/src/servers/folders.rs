@@ -7,8 +7,8 @@ use crate::{Lint, Problem};
 use gauntlet_core::expectation::{Expectation, KEEPS_DATA};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::findings;
-use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{known_images, list};
 use std::path::{Path, PathBuf};
 
 findings! {
@@ -30,13 +30,18 @@ enum Storage<'a> {
     Node,
 }
 
-/// A warning, since an image may choose a folder for each pod.
+/// A warning if the pods may be on different nodes' disks, or if a script or an unknown image may choose their folders.
 pub fn shared<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
     // These have the same remedies.
     if lint.shared_claim(workload).or_else(|| lint.contested_claim(workload)).is_some() {
         return vec![];
     }
-    let problem = |it: &Server<'_>| Some((KEEPS_DATA, Problem::warning(it.container.name(), sharing(lint, it)?)));
+    let problem = |it: &Server<'_>| {
+        let spec = it.container.spec;
+        let is_plain = spec["command"].is_null() && spec["image"].as_str().is_some_and(known_images::is_official);
+        let is_certain = is_plain && location(it)?.0 != Storage::Node;
+        Some((KEEPS_DATA, Problem::new(it.container.name(), sharing(lint, it)?).mistake_if(is_certain)))
+    };
     lint.servers.iter().filter(|it| it.runs_in(workload)).filter_map(problem).collect()
 }
 

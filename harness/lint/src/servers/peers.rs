@@ -1,13 +1,14 @@
 //! NetworkPolicies that keep the members of a store from each other.
 
 use super::{Server, Siblings};
-use crate::{Lint, Problem, SET_BY_CONTROLLERS};
+use crate::calls::tells_pods_apart;
+use crate::{Lint, Problem};
+use gauntlet_core::connections::Peer;
 use gauntlet_core::connections::policies::{End, Policies};
-use gauntlet_core::connections::{Peer, declared};
 use gauntlet_core::contract::network::Protocol;
 use gauntlet_core::expectation::{ANSWERS, Expectation};
+use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::{address, findings};
 
 findings! {
@@ -15,7 +16,6 @@ findings! {
         => format!("{program} calls its peers in {workload} on port {port}, which is blocked by {by}");
 }
 
-/// Warnings, since other manifests may supply a policy.
 pub fn blocked<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
     let own: Vec<&Server<'_>> = lint.servers.iter().filter(|it| it.runs_in(workload)).collect();
     if own.is_empty() || lint.has_other_policies() || lint.manifests.by_kind("NetworkPolicy").any(tells_pods_apart) {
@@ -29,21 +29,17 @@ pub fn blocked<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expecta
         for &port in &callee.needs.peer_ports {
             if let Some(caller) = own.iter().find(|caller| calls(caller, callee, port))
                 && let Some(by) = policies.denial(&from, &End::from_workload(to), port, Protocol::Tcp)
-                && !is_reported(lint.manifests, workload, port)
             {
                 let program = caller.needs.program.to_owned();
-                let finding = PeerBlocked { program, workload: to.name.to_owned(), port, by };
-                problems.push((ANSWERS, Problem::warning(format!("{} {port}", to.name), finding)));
+                let finding = PeerBlocked { program, workload: to.name.to_owned(), port, by: by.clone() };
+                let problem = Problem::new(format!("{} {port}", to.name), finding)
+                    .mistake_if(lint.is_denial_certain(workload, &Peer::from_manifest(to.manifest)))
+                    .caused_by(lint.denied(workload, &Peer::from_manifest(to.manifest), Some(port), by));
+                problems.push((ANSWERS, problem));
             }
         }
     }
     problems
-}
-
-/// Whether a policy has labels that differ among the pods of a StatefulSet.
-fn tells_pods_apart(policy: &Manifest) -> bool {
-    let text = policy.object["spec"].to_string();
-    SET_BY_CONTROLLERS[..2].iter().any(|prefix| text.contains(prefix))
 }
 
 fn calls(caller: &Server<'_>, callee: &Server<'_>, port: u16) -> bool {
@@ -63,11 +59,4 @@ fn calls(caller: &Server<'_>, callee: &Server<'_>, port: u16) -> bool {
     };
     let is_sibling = std::ptr::eq(caller.container.spec, callee.container.spec);
     (is_sibling && caller.needs.siblings != Siblings::Unrelated) || caller.needs.follows.as_ref().is_some_and(follows)
-}
-
-/// Whether the rule about the addresses in settings has this call already.
-fn is_reported(manifests: &Manifests<'_>, caller: &Workload<'_>, port: u16) -> bool {
-    let caller = Peer::from_manifest(caller.manifest);
-    let graph = declared::graph(manifests);
-    graph.edges().iter().any(|it| it.from == caller && it.port == Some(port) && !it.obstacles.is_empty())
 }

@@ -1,0 +1,115 @@
+//! NetworkPolicies that admit nobody: their peers have labels that no pod has, or they have no rule at all.
+
+use super::creators::Wanted;
+use super::policies::{admits, is_specific};
+use super::selectors::{is_misspelt, nearly_selects};
+use super::{Lint, Pods, Problem};
+use gauntlet_core::expectation::{ANSWERS, Expectation};
+use gauntlet_core::findings;
+use gauntlet_core::manifests::{Manifest, is_tcp, list, target_port};
+use serde_json::{Value, json};
+
+findings! {
+    AdmitsNobody { workload: String, port: Option<u64>, peers: Vec<String> } = "admits-nobody" => format!(
+        "it admits nobody to {}{workload}: no pod matches {}",
+        port.map(|port| format!("port {port} of ")).unwrap_or_default(),
+        peers.join(" or ")
+    );
+    Isolated { client: String } = "service-isolated"
+        => format!("{client} leads to it, but the NetworkPolicies of its pods admit nobody");
+}
+
+const NAME: &str = "kubernetes.io/metadata.name";
+
+/// A warning, since other manifests may have the peers; a mistake if they are a misspelling of some in these.
+pub(super) fn admits_nobody(lint: &Lint<'_, '_>, policy: &Manifest) -> Vec<(Expectation, Problem)> {
+    if lint.has_other_policies() {
+        return vec![];
+    }
+    let spec = &policy.object["spec"];
+    let selected = lint.selected(policy.namespace(), &spec["podSelector"]);
+    let void = list(spec, "ingress").filter(|rule| is_void(lint, policy.namespace(), rule));
+    let problems = void.filter_map(|rule| {
+        let closed: Vec<Problem> = selected.iter().filter_map(|pods| closed_by(lint, rule, pods)).collect();
+        // A rule for a whole namespace, as for a monitor, is not to blame for the few pods that lack their own.
+        let is_cause = is_specific(&spec["podSelector"]) || closed.len() == selected.len();
+        closed.into_iter().find(|problem| is_cause || !problem.is_warning)
+    });
+    problems.map(|problem| (ANSWERS, problem)).collect()
+}
+
+/// A warning, since the policy for an ingress controller often comes with the platform.
+pub(super) fn isolated(lint: &Lint<'_, '_>, service: &Manifest) -> Vec<(Expectation, Problem)> {
+    let selector = json!({"matchLabels": service.object["spec"]["selector"]});
+    let pods = lint.selected(service.namespace(), &selector);
+    let is_isolated = pods.iter().all(|pods| lint.ingress_rules(pods).is_some_and(|rules| rules.is_empty()));
+    if pods.is_empty() || !is_specific(&selector) || !is_isolated || lint.has_other_policies() {
+        return vec![];
+    }
+    let problem = lint.forwarder(service, None).map(|client| Problem::warning("", Isolated { client }));
+    Vec::from_iter(problem.map(|problem| (ANSWERS, problem)))
+}
+
+/// What a void rule leaves closed. Beside rules that work, one for a further port is usually for an optional client.
+fn closed_by<'a>(lint: &Lint<'a, '_>, rule: &Value, pods: &Pods<'a>) -> Option<Problem> {
+    let mut others = lint.ingress_rules(pods)?;
+    others.retain(|other| !is_void(lint, pods.namespace, other));
+    let ports = served_ports(lint, pods);
+    let is_closed =
+        |port: &u64| admits(rule, pods, *port, "TCP") && !others.iter().any(|it| admits(it, pods, *port, "TCP"));
+    let port = ports.iter().copied().find(is_closed);
+    let is_typo = list(rule, "from").any(|peer| has_typing_error(lint, peer));
+    let matters = port.is_some_and(|port| is_typo || ports.first() == Some(&port));
+    (matters || others.is_empty()).then(|| {
+        let peers: Vec<String> = list(rule, "from").map(described).collect();
+        let workload = format!("{} {}", pods.manifest.kind(), pods.manifest.name());
+        let problem = Problem::new(peers.join(" "), AdmitsNobody { workload, port, peers });
+        problem.mistake_if(is_typo && matters).caused_by(pods.closed_port(port))
+    })
+}
+
+/// The TCP ports to which Services send, and then those that containers declare.
+fn served_ports<'a>(lint: &Lint<'a, '_>, pods: &Pods<'a>) -> Vec<u64> {
+    let sent = lint.service_ports(pods).into_iter().filter(|port| is_tcp(port));
+    let declared = pods.declared_ports().filter(|port| is_tcp(port)).map(|port| &port["containerPort"]);
+    sent.map(target_port).chain(declared).filter_map(|port| pods.port(port)).collect()
+}
+
+fn is_void(lint: &Lint<'_, '_>, namespace: &str, rule: &Value) -> bool {
+    list(rule, "from").next().is_some() && list(rule, "from").all(|peer| is_absent(lint, namespace, peer))
+}
+
+/// Whether a peer stands for pods of a namespace of these manifests, which has no such pods.
+fn is_absent(lint: &Lint<'_, '_>, own: &str, peer: &Value) -> bool {
+    let selector = &peer["podSelector"];
+    let elsewhere = &peer["namespaceSelector"];
+    let namespace = if elsewhere.is_null() { Some(own) } else { elsewhere["matchLabels"][NAME].as_str() };
+    let Some(namespace) = namespace else { return false };
+    if lint.pods.iter().all(|pods| pods.namespace != namespace) {
+        return lint.pods.iter().any(|pods| is_misspelt(namespace, pods.namespace));
+    }
+    // A label such as `db-client: "true"` is for clients that come later.
+    let is_offer = selector["matchLabels"].as_object().is_some_and(|it| it.values().any(|value| value == "true"));
+    let may_come = || {
+        is_offer
+            || lint.is_of_operators(selector)
+            || lint.is_set_by_pods(namespace, selector)
+            || lint.creator(Wanted::selected(namespace, selector)).is_some()
+    };
+    is_specific(selector)
+        && lint.selected(namespace, selector).is_empty()
+        && (has_typing_error(lint, peer) || !may_come())
+}
+
+fn has_typing_error(lint: &Lint<'_, '_>, peer: &Value) -> bool {
+    lint.pods.iter().any(|pods| nearly_selects(&peer["podSelector"], &pods.labels))
+}
+
+fn described(peer: &Value) -> String {
+    let parts = [&peer["podSelector"], &peer["namespaceSelector"]].into_iter().flat_map(|selector| {
+        let labels = selector["matchLabels"].as_object().into_iter().flatten();
+        let labels = labels.map(|(key, value)| format!("{key}={}", value.as_str().unwrap_or_default()));
+        labels.chain(list(selector, "matchExpressions").map(Value::to_string))
+    });
+    parts.collect::<Vec<String>>().join(",")
+}

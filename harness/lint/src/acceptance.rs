@@ -1,0 +1,90 @@
+//! The ids of findings, by which `--accept` takes a single one.
+
+use super::Mistake;
+use gauntlet_core::expectation::{ALL, Expectation};
+use gauntlet_core::{Error, suggest};
+use sha2::{Digest, Sha256};
+
+impl Mistake<'_> {
+    /// `EXPECTATION:KIND/NAME:HASH`. The hash is of the object's identity, the rule and the affected part, so the id
+    /// outlasts changes of files, lines and wording. It needs no quotes in a shell.
+    pub fn id(&self) -> String {
+        let Self { breaks, manifest, problem } = self;
+        let parts = [manifest.group(), manifest.namespace(), manifest.name(), &problem.kind.code, &problem.about];
+        let hash = Sha256::digest(parts.join("\0"));
+        let hash = u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]]);
+        let object = format!("{}/{}", manifest.kind(), manifest.name());
+        let object = object.replace(|letter: char| !letter.is_ascii_alphanumeric() && !"/.".contains(letter), "-");
+        format!("{}:{object}:{hash:08x}", breaks.id)
+    }
+}
+
+/// How to accept the finding that has these ids: one for each name under which its object is deployed.
+pub fn advice(ids: &[String]) -> String {
+    ids.iter().fold("if that is intended:".to_owned(), |text, id| format!("{text} --accept '{id}=REASON'"))
+}
+
+/// One `--accept`.
+#[derive(Debug, Clone)]
+pub struct Acceptance {
+    pub expectation: Expectation,
+    /// That of a finding, or that of the expectation for all of its findings.
+    pub id: String,
+    pub reason: String,
+}
+
+impl Acceptance {
+    /// Reads `ID=REASON`.
+    ///
+    /// # Errors
+    /// The id is not that of an expectation or of a finding, or there is no reason.
+    pub fn parse(text: &str) -> Result<Self, Error> {
+        let (id, reason) = text.split_once('=').unwrap_or((text, ""));
+        let parts: Vec<&str> = id.split(':').collect();
+        let Some(expectation) = ALL.into_iter().find(|it| it.id == parts[0] && [1, 3].contains(&parts.len())) else {
+            let error = Error::input(format!("--accept: `{id}` is not the id of a finding or of an expectation"));
+            let meant = suggest::closest(id, ALL.map(|it| it.id)).map(|meant| format!("did you mean `{meant}`?"));
+            return Err(error.hint(meant.unwrap_or_else(|| "copy it from the hint below the finding".to_owned())));
+        };
+        if reason.trim().is_empty() {
+            let error = Error::input(format!("--accept {id}: a reason is required"));
+            return Err(error.hint(format!("--accept '{id}=REASON'")));
+        }
+        Ok(Self { expectation, id: id.to_owned(), reason: reason.to_owned() })
+    }
+
+    /// Whether it accepts the finding with this id.
+    pub fn accepts(&self, id: &str) -> bool {
+        id == self.id || id.split(':').next() == Some(&self.id)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Problem;
+    use gauntlet_core::Finding;
+    use gauntlet_core::expectation::STARTS;
+    use gauntlet_core::manifests::Manifest;
+    use serde_json::json;
+
+    fn id(file: &str, namespace: &str, about: &str) -> String {
+        let object = json!({"kind": "Role", "metadata": {"name": "a:b='c", "namespace": namespace}});
+        let manifest = &Manifest { object, file: file.to_owned() };
+        Mistake { breaks: STARTS, manifest, problem: Problem::new(about, Finding::quote(file)) }.id()
+    }
+
+    #[test]
+    fn an_id_accepts_its_finding_in_any_file_and_no_other() {
+        let acceptance = Acceptance::parse(&format!("{}=known", id("a.yaml", "shop", "db"))).unwrap();
+        let ids = [id("b.yaml", "shop", "db"), id("a.yaml", "market", "db"), id("a.yaml", "shop", "cache")];
+        assert_eq!(ids.map(|id| acceptance.accepts(&id)), [true, false, false]);
+    }
+
+    #[test]
+    fn an_acceptance_needs_a_whole_id_and_a_reason() {
+        for text in ["kubernetes.starts", "kubernetes.starts= ", "kubernetes.starts:Pod/web=known", "starts=known"] {
+            assert!(Acceptance::parse(text).is_err(), "{text}");
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! Who depends on a Service. A broken Service without a client may be a leftover.
+
+use super::Lint;
+use gauntlet_core::address;
+use gauntlet_core::connections::mentions::{self, Mention};
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::workload::Workload;
+use serde_json::Value;
+
+/// Parts of the names of kinds that send traffic to Services.
+const FORWARDERS: [&str; 6] = ["Ingress", "Route", "VirtualService", "HTTPProxy", "WebhookConfiguration", "APIService"];
+
+impl<'a> Lint<'a, '_> {
+    /// An object that forwards to the Service or has its address, such as `Ingress web`. `port` is one of its ports.
+    pub(super) fn client(&self, service: &Manifest, port: Option<&Value>) -> Option<String> {
+        let calls = |workload: &&Workload<'a>| {
+            let is_it = |mention: &Mention| {
+                is_name_of(service, &mention.host, workload.namespace)
+                    && port.is_none_or(|port| mention.port.is_some_and(|called| port["port"] == called))
+            };
+            self.calls_at_start(workload).iter().chain(&mentions::in_workload(self.manifests, workload)).any(is_it)
+        };
+        let caller = || self.running().find(calls).map(|it| format!("{} {}", it.kind, it.name));
+        self.forwarder(service, port).or_else(caller)
+    }
+
+    /// A route or a webhook that leads to the Service, or to this one of its ports.
+    pub(super) fn forwarder(&self, service: &Manifest, port: Option<&Value>) -> Option<String> {
+        let mut all = self.manifests.all.iter().filter(|it| FORWARDERS.iter().any(|kind| it.kind().contains(kind)));
+        let keys = ["spec", "webhooks"];
+        let found = all.find(|it| keys.iter().any(|key| refers(&it.object[*key], it.namespace(), service, port)))?;
+        Some(format!("{} {}", found.kind(), found.name()))
+    }
+}
+
+fn is_name_of(service: &Manifest, host: &str, namespace: &str) -> bool {
+    let names = address::service_names(host, namespace);
+    names.iter().any(|it| (it.service, it.namespace) == (service.name(), service.namespace()))
+}
+
+/// Whether a reference to the Service stands anywhere in the value. Webhooks without a port use 443.
+fn refers(value: &Value, namespace: &str, service: &Manifest, port: Option<&Value>) -> bool {
+    let fields = match value {
+        Value::Array(items) => return items.iter().any(|item| refers(item, namespace, service, port)),
+        Value::Object(fields) => fields,
+        _ => return false,
+    };
+    let host = value["name"].as_str().or(value["host"].as_str());
+    let is_it = host.is_some_and(|host| is_name_of(service, host, value["namespace"].as_str().unwrap_or(namespace)));
+    let has_port = |port: &Value| match &value["port"] {
+        Value::Null => port["port"] == 443,
+        stated => [stated, &stated["number"], &stated["name"]]
+            .iter()
+            .any(|it| !it.is_null() && [&port["port"], &port["name"]].contains(it)),
+    };
+    (is_it && port.is_none_or(has_port)) || fields.values().any(|field| refers(field, namespace, service, port))
+}

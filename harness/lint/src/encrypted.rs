@@ -1,0 +1,41 @@
+//! Objects that SOPS has encrypted. Each is listed as not checked, and no mistake follows from ciphertext.
+
+use super::{Findings, Mistake, Problem};
+use gauntlet_core::expectation::ACCEPTED;
+use gauntlet_core::findings;
+use gauntlet_core::manifests::{Manifest, sops};
+
+findings! {
+    pub EncryptedValues = "encrypted-values" => "its values, which SOPS has encrypted";
+    EncryptedFields = "encrypted-fields" => "all of it, since SOPS has encrypted more than its values";
+}
+
+pub(super) fn set_aside<'a>(manifests: &'a [Manifest], mut found: Findings<'a>) -> Findings<'a> {
+    for manifest in manifests.iter().filter(|it| sops::has_ciphertext(&it.object)) {
+        let problem = if sops::is_unreadable(&manifest.object) {
+            found.mistakes.retain(|mistake| !std::ptr::eq(mistake.manifest, manifest));
+            Problem::new("sops", EncryptedFields)
+        } else {
+            Problem::new("sops", EncryptedValues)
+        };
+        found.unchecked.push(Mistake { breaks: ACCEPTED, manifest, problem });
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn only_an_unreadable_object_loses_its_mistakes() {
+        let hidden = "ENC[AES256_GCM,data:YQ==,iv:Yg==,tag:Yw==,type:str]";
+        for (account, mistakes, code) in [("missing", 1, "encrypted-values"), (hidden, 0, "encrypted-fields")] {
+            let spec = json!({"serviceAccountName": account, "containers": [{"env": [{"value": hidden}]}]});
+            let all = Manifest::rendered(&[json!({"kind": "Pod", "metadata": {"name": "web"}, "spec": spec})]);
+            let found = crate::check(&all, &[], |_| None);
+            assert_eq!((found.mistakes.len(), found.unchecked[0].problem.kind.code.as_str()), (mistakes, code));
+        }
+    }
+}

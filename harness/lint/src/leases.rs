@@ -1,0 +1,139 @@
+//! Leader election without rights on Leases: the pods are ready, and none of them ever does its work.
+//!
+//! Rule: kubernetes.io/docs/concepts/architecture/leases, "Leader election". A candidate gets, creates and updates one.
+
+use super::{Lint, Problem, has_any};
+use gauntlet_core::expectation::{Expectation, STARTS};
+use gauntlet_core::manifests::container::Container;
+use gauntlet_core::manifests::pod_template::service_account;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, list, rights};
+use gauntlet_core::{findings, words};
+
+findings! {
+    NoRightOnLeases { container: String, setting: String, account: String, verbs: Vec<String> } = "no-right-on-leases"
+        => format!(
+            "its container {container} elects a leader ({setting}), but ServiceAccount {account} lacks {} on leases \
+             of coordination.k8s.io, so no pod can lead",
+            words::list(verbs)
+        );
+}
+
+/// Endings of the keys of settings that turn the election on.
+const SWITCHES: [&str; 5] =
+    ["leaderelect", "leaderelection", "leaderelectenabled", "leaderelectionenabled", "leaderelectionenable"];
+
+/// An option or a variable.
+struct Setting {
+    name: String,
+    /// The letters of its name, in lower case.
+    key: String,
+    value: String,
+}
+
+impl Setting {
+    fn new(name: &str, value: &str) -> Self {
+        let key = name.to_lowercase().replace(['-', '_', '.'], "");
+        Self { name: name.to_owned(), key, value: value.trim_matches(['"', '\'']).to_lowercase() }
+    }
+
+    fn is_switch(&self) -> bool {
+        SWITCHES.iter().any(|it| self.key.ends_with(it))
+            && !["disable", "noleader", "noenable", "skip"].iter().any(|it| self.key.contains(it))
+    }
+}
+
+pub(super) fn without_rights<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+    let account = service_account(workload.spec());
+    if account != "default" && !lint.manifests.has("ServiceAccount", workload.namespace, account) {
+        return vec![];
+    }
+    let mut containers = Container::all(lint.manifests, workload);
+    Vec::from_iter(containers.find_map(|it| Some((STARTS, problem(lint, &it, account)?))))
+}
+
+fn problem(lint: &Lint<'_, '_>, container: &Container<'_>, account: &str) -> Option<Problem> {
+    let settings = settings(container);
+    let switch = settings.iter().rfind(|it| it.is_switch()).filter(|it| ["true", "1"].contains(&it.value.as_str()))?;
+    let value = |endings: &[&str]| {
+        let setting = settings.iter().rfind(|it| endings.iter().any(|ending| it.key.ends_with(ending)))?;
+        Some(setting.value.as_str()).filter(|value| !value.is_empty())
+    };
+    let lock = value(&["resourcelock", "electiontype", "locktype"]);
+    // A kubeconfig has another identity.
+    if lock.is_some_and(|lock| !lock.contains("lease")) || value(&["kubeconfig"]).is_some() {
+        return None;
+    }
+    let place = value(&["electionnamespace", "electnamespace", "electresourcenamespace", "leasenamespace"]);
+    let all = bindings(lint, container.workload, account);
+    let reaching: Vec<&Manifest> = all.iter().copied().filter(|it| reaches(it, container.workload, place)).collect();
+    let may =
+        |verb: &str, group: &str, resource: &str| reaching.iter().any(|it| grants(lint, it, verb, group, resource));
+    let exists = lint.manifests.by_kind("Lease").next().is_some();
+    let needed = ["get", "create", "update"].into_iter().filter(|verb| *verb != "create" || !exists);
+    let verbs: Vec<String> = needed.filter(|it| !may(it, "coordination.k8s.io", "leases")).map(Into::into).collect();
+    if verbs.is_empty() {
+        return None;
+    }
+    // Older programs lock other objects, and an account without any role may get them elsewhere.
+    let has_other_lock = lock.is_none() && ["configmaps", "endpoints"].iter().any(|it| may("update", "", it));
+    let setting = switch.name.clone();
+    let finding = NoRightOnLeases { container: container.name().into(), setting, account: account.into(), verbs };
+    Some(Problem::new(container.name(), finding).mistake_if(!all.is_empty() && !has_other_lock))
+}
+
+/// The switch in a mounted file, the variables and the options, in the order in which they override each other.
+fn settings(container: &Container<'_>) -> Vec<Setting> {
+    let mut found = Vec::new();
+    for text in container.files().into_iter().filter_map(|(_, file)| file.text) {
+        let entries = text.lines().filter_map(|line| line.trim().split_once(": "));
+        found.extend(entries.filter(|(key, _)| *key == "leaderElect").map(|(key, value)| Setting::new(key, value)));
+    }
+    found.extend(container.variables().iter().map(|(name, value)| Setting::new(name, value)));
+    let lines = container.arguments().flat_map(str::lines).filter(|line| !line.trim_start().starts_with('#'));
+    let words: Vec<&str> = lines.flat_map(str::split_whitespace).map(|it| it.trim_matches(['"', '\'', ';'])).collect();
+    for (at, word) in words.iter().enumerate().filter(|(_, word)| word.starts_with('-')) {
+        let alone = Setting::new(word, "true");
+        found.push(match (word.split_once('='), words.get(at + 1)) {
+            (Some((name, value)), _) => Setting::new(name, value),
+            (None, Some(next)) if !alone.is_switch() || *next == "false" => Setting::new(word, next),
+            _ => alone,
+        });
+    }
+    found
+}
+
+/// A workload without a namespace is taken to be in the one that bindings name for its account.
+fn bindings<'a>(lint: &Lint<'a, '_>, workload: &Workload<'_>, account: &str) -> Vec<&'a Manifest> {
+    let mut found = rights::bindings(lint.manifests, workload.namespace, account);
+    if workload.manifest.stated_namespace().is_none() {
+        let names_it = |it: &&Manifest| list(&it.object, "subjects").any(|subject| subject["name"] == account);
+        found.extend(lint.manifests.all.iter().copied().filter(names_it));
+    }
+    found
+}
+
+/// Whether a binding may apply where the Lease is. By default that is the pod's namespace, or `kube-system`.
+fn reaches(binding: &Manifest, workload: &Workload<'_>, place: Option<&str>) -> bool {
+    if binding.kind() == "ClusterRoleBinding" {
+        return true;
+    }
+    match place {
+        Some(place) => {
+            place.contains('$') || binding.stated_namespace().map_or(place != "kube-system", |it| it == place)
+        }
+        None => [workload.namespace, "kube-system"].contains(&binding.namespace()),
+    }
+}
+
+/// A role that is not in the manifests may grant anything, except those that Kubernetes has for readers.
+fn grants(lint: &Lint<'_, '_>, binding: &Manifest, verb: &str, group: &str, resource: &str) -> bool {
+    const READERS: [&str; 3] = ["view", "system:auth-delegator", "extension-apiserver-authentication-reader"];
+    let Some(role) = rights::role(lint.manifests, binding) else {
+        return !READERS.iter().any(|it| binding.object["roleRef"]["name"] == *it);
+    };
+    let wanted = [("verbs", verb), ("apiGroups", group), ("resources", resource)];
+    // A rule for certain names never allows creating.
+    let mut rules = list(role, "rules").filter(|it| verb != "create" || list(it, "resourceNames").next().is_none());
+    rules.any(|rule| wanted.iter().all(|(key, word)| has_any(rule, key, &["*", word])))
+}

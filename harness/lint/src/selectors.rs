@@ -1,0 +1,116 @@
+//! Budgets, Services and policies that select no pods. That is a mistake if something goes without them, and otherwise
+//! a leftover, as of a part that is switched off.
+
+use super::causes::Cause;
+use super::{Creator, Lint, Problem};
+use gauntlet_core::expectation::{Expectation, REFERS};
+use gauntlet_core::findings;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, list, target_port};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+findings! {
+    SelectsNone { effect: Option<String> } = "selects-none"
+        => format!("it selects no pods{}", effect.as_ref().map(|it| format!(", while {it}")).unwrap_or_default());
+}
+
+impl<'a> Lint<'a, '_> {
+    /// The problem of an object whose selector matches no pods of the manifests; `None` if it will, once they run.
+    pub(super) fn selects_none(&self, from: &Manifest, selector: &Value) -> Option<(Expectation, Problem)> {
+        let namespace = from.namespace();
+        if self.is_of_role(namespace, selector) {
+            return None;
+        }
+        let is_set_later = self.is_of_operators(selector) || self.is_set_by_pods(namespace, selector);
+        let creator = is_set_later.then_some(Creator::Labels).or_else(|| self.creator_of_pods(from, selector));
+        let effect = match from.kind() {
+            _ if creator.is_some() => None,
+            "Service" => self.without_service(from, selector),
+            "NetworkPolicy" => self.without_policy(from, selector),
+            _ => self.without_budget(from, selector),
+        };
+        let is_mistake = effect.is_some() || creator.is_some();
+        let problem = Problem::new("", SelectsNone { effect }).mistake_if(is_mistake);
+        Some((REFERS, problem.caused_by(Cause::Missing(selector.to_string())).unless(creator)))
+    }
+
+    /// The workloads in the namespace of an object. If there are none, those that it would select in another.
+    fn beside(&self, from: &Manifest, selector: &Value) -> Vec<&Workload<'a>> {
+        let own: Vec<_> = self.running().filter(|it| it.namespace == from.namespace()).collect();
+        if own.is_empty() { self.running().filter(|it| it.is_selected(selector)).collect() } else { own }
+    }
+
+    /// The objects of a kind that select a workload by this key of their `spec`.
+    fn selecting(&self, kind: &str, key: &str, workload: &Workload<'a>) -> Vec<&'a Value> {
+        let here = self.manifests.by_kind(kind).filter(|it| it.namespace() == workload.namespace);
+        let specs = here.map(|it| &it.object["spec"]);
+        specs.filter(|spec| spec[key].is_object() && workload.is_selected(&spec[key])).collect()
+    }
+
+    fn without_budget(&self, budget: &Manifest, selector: &Value) -> Option<String> {
+        let lacks = |it: &&Workload<'a>| {
+            (it.replicas() > 1 || it.scaled_from.is_some())
+                && self.selecting("PodDisruptionBudget", "selector", it).is_empty()
+        };
+        let lacking = self.beside(budget, selector).into_iter().filter(lacks);
+        let workload = lacking.min_by_key(|it| !is_meant(budget, selector, it))?;
+        Some(format!("the replicas of {} {} have no budget", workload.kind, workload.name))
+    }
+
+    fn without_service(&self, service: &Manifest, selector: &Value) -> Option<String> {
+        let spec = &service.object["spec"];
+        if let Some(client) = self.client(service, None) {
+            return Some(format!("{client} uses it"));
+        }
+        let lacks = |it: &&Workload<'a>| {
+            let has_port = list(spec, "ports").any(|port| declares(it, target_port(port)));
+            it.is_serving()
+                && (is_meant(service, selector, it) || (has_port && self.manifests.services(it).next().is_none()))
+        };
+        if let Some(workload) = self.beside(service, selector).into_iter().find(lacks) {
+            return Some(format!("{} {} goes without it", workload.kind, workload.name));
+        }
+        let is_exposed = spec["type"] == "LoadBalancer" || spec["type"] == "NodePort";
+        is_exposed.then(|| "it is offered to clients outside of the cluster".to_owned())
+    }
+
+    fn without_policy(&self, policy: &Manifest, selector: &Value) -> Option<String> {
+        let ports = || list(&policy.object["spec"], "ingress").flat_map(|rule| list(rule, "ports"));
+        let lacks = |it: &&Workload<'a>| {
+            let fits = ports().next().is_none() || ports().any(|port| declares(it, &port["port"]));
+            let is_open = self.selecting("NetworkPolicy", "podSelector", it).is_empty();
+            is_meant(policy, selector, it) || (it.is_serving() && fits && is_open)
+        };
+        let workload = self.beside(policy, selector).into_iter().find(lacks)?;
+        Some(format!("{} {} goes without its rules", workload.kind, workload.name))
+    }
+}
+
+fn declares(workload: &Workload<'_>, port: &Value) -> bool {
+    workload.listed_ports().iter().any(|(name, number)| *port == *name || *port == *number)
+}
+
+fn is_meant(from: &Manifest, selector: &Value, workload: &Workload<'_>) -> bool {
+    from.name() == workload.name
+        || (from.kind() == "Service" && workload.manifest.object["spec"]["serviceName"] == from.name())
+        || nearly_selects(selector, &workload.labels())
+}
+
+/// Whether a selector would match these labels but for a typing error in one key or value.
+pub(super) fn nearly_selects(selector: &Value, labels: &BTreeMap<&str, &str>) -> bool {
+    let wanted = selector["matchLabels"].as_object().into_iter().flatten();
+    let wanted = wanted.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
+    let unmet: Vec<(&str, &str)> = wanted.filter(|(key, value)| labels.get(key) != Some(value)).collect();
+    let [(key, value)] = unmet[..] else { return false };
+    labels.iter().any(|(own_key, own_value)| is_misspelt(&format!("{key}={value}"), &format!("{own_key}={own_value}")))
+}
+
+/// Whether two names differ by one letter. Names such as `v1` and `v2`, or `zone-a` and `zone-b`, differ on purpose.
+pub(super) fn is_misspelt(name: &str, meant: &str) -> bool {
+    let words = |text: &str| {
+        let words = text.split(|letter: char| !letter.is_alphabetic());
+        words.filter(|word| word.len() > 1).collect::<Vec<&str>>().join("-")
+    };
+    strsim::osa_distance(name, meant) == 1 && words(name) != words(meant)
+}

@@ -1,0 +1,142 @@
+//! What the other applications of a cluster may supply, beyond the objects that are known of them.
+
+use super::Lint;
+use gauntlet_core::manifests::{Manifest, Manifests, is_of_kubernetes, list};
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+/// An application, or an object of it, whose content is not known.
+#[derive(Debug, Clone)]
+pub struct Unread {
+    application: String,
+    /// `None` if it may fill any.
+    namespace: Option<String>,
+    /// What its objects are named after: the application, its release, its chart or a remote base.
+    stems: BTreeSet<String>,
+    /// The strings in its values and local files.
+    mentioned: BTreeSet<String>,
+    /// Whether objects in its namespace may have any name. Those of a chart are named after it, or by its values.
+    has_any_name: bool,
+}
+
+/// The keys whose values begin the names of a chart's objects.
+const STEMS: [&str; 4] = ["chart", "releaseName", "nameOverride", "fullnameOverride"];
+
+/// The keys by which Flux, Argo CD and kustomize name a chart.
+const CHARTS: [&str; 4] = ["chart", "chartRef", "helm", "helmCharts"];
+
+impl Unread {
+    /// An application of which only these documents are known: its declaration, and the files that could be read.
+    pub fn from_documents(application: &str, namespace: Option<&str>, documents: &[Value]) -> Self {
+        let addresses = documents.iter().flat_map(|it| list(it, "resources")).filter_map(Value::as_str);
+        let of_bases = addresses.filter(|it| it.contains([':', '?'])).flat_map(|it| it.split(['/', '?', '.']));
+        let declared = documents.first().and_then(|it| it["metadata"]["name"].as_str());
+        let stems = application.rsplit('/').take(1).chain(declared).chain(of_bases);
+        let mut unread = Self {
+            application: application.to_owned(),
+            namespace: namespace.map(str::to_owned),
+            stems: stems.map(str::to_owned).collect(),
+            mentioned: BTreeSet::new(),
+            has_any_name: !documents.is_empty(),
+        };
+        for manifest in Manifest::rendered(documents) {
+            let object = &manifest.object;
+            if manifest.name().is_empty() || !is_of_kubernetes(manifest.group()) {
+                unread.learn("", object);
+            } else {
+                // What it only refers to is not its own.
+                unread.learn("", &object["metadata"]);
+                unread.learn("", &object["spec"]["template"]["metadata"]);
+            }
+        }
+        unread
+    }
+
+    /// An object that a setting may change in a way that is not known.
+    pub fn from_object(application: &str, manifest: &Manifest) -> Self {
+        let namespace = Some(manifest.namespace()).filter(|it| !it.contains('$'));
+        let known = Self::from_documents(manifest.name(), namespace, &[]);
+        let labels = manifest.object["spec"]["template"]["metadata"]["labels"].as_object();
+        let mentioned = labels.into_iter().flatten().filter_map(|(_, it)| it.as_str()).map(str::to_owned).collect();
+        Self { application: application.to_owned(), mentioned, has_any_name: manifest.name().contains('$'), ..known }
+    }
+
+    fn learn(&mut self, key: &str, value: &Value) {
+        self.has_any_name &= !CHARTS.contains(&key);
+        match value {
+            Value::Array(items) => items.iter().for_each(|item| self.learn(key, item)),
+            Value::Object(fields) => fields.iter().for_each(|(key, field)| self.learn(key, field)),
+            Value::String(text) if STEMS.contains(&key) => self.stems.extend(text.rsplit('/').next().map(Into::into)),
+            // Argo CD has values as a text.
+            Value::String(text) => self.mentioned.extend(text.split([' ', '\n', '"', '\'']).map(str::to_owned)),
+            _ => {}
+        }
+    }
+
+    fn has_stem(&self, name: &str) -> bool {
+        self.stems.iter().any(|stem| format!("-{name}-").contains(&format!("-{stem}-")))
+    }
+
+    /// Whether it may have an object there with one of these names or values of labels; any object if there are none.
+    fn may_have(&self, namespace: &str, names: &[&str]) -> bool {
+        let is_related = names.iter().any(|name| self.has_stem(name) || self.mentioned.contains(*name));
+        let is_home = self.namespace.as_ref().map_or_else(|| self.has_stem(namespace), |own| own == namespace);
+        match is_home {
+            true => is_related || self.has_any_name || names.is_empty(),
+            false => is_related && (self.namespace.is_none() || self.mentioned.contains(namespace)),
+        }
+    }
+}
+
+impl Lint<'_, '_> {
+    /// The unread application that most likely has an object with one of these names or values of labels.
+    pub(super) fn unread_supplier(&self, namespace: &str, names: &[&str]) -> Option<&str> {
+        // Without known pods, whatever routes and budgets there are for is among the unread.
+        let required = if self.pods.iter().any(|pods| pods.namespace == namespace) { names } else { &[] };
+        let possible =
+            self.unread?.iter().filter(|it| it.may_have(namespace, names) || it.may_have(namespace, required));
+        Some(&possible.min_by_key(|it| !names.iter().any(|name| it.has_stem(name)))?.application)
+    }
+}
+
+/// Whether it is an object of Flux or Argo CD. What those deploy is known, or is [`Unread`].
+pub(super) fn is_followed(manifest: &Manifest) -> bool {
+    manifest.group().ends_with(".fluxcd.io")
+        || (manifest.group() == "argoproj.io" && manifest.kind().starts_with("App"))
+}
+
+/// A copy that keeps workloads whose name is also used in another namespace. Only a contract cannot tell them apart.
+pub(super) fn with_namesakes<'a>(manifests: &Manifests<'a>) -> Manifests<'a> {
+    let mut workloads = manifests.workloads.clone();
+    let mut unusable = Vec::new();
+    for (workload, why) in manifests.unusable.iter().cloned() {
+        let taken: Vec<&str> = workloads.iter().filter(|it| it.name == workload.name).map(|it| it.namespace).collect();
+        match taken.is_empty() || taken.contains(&workload.namespace) || workload.labels().is_empty() {
+            true => unusable.push((workload, why)),
+            false => workloads.push(workload),
+        }
+    }
+    Manifests { all: manifests.all.clone(), nameless: manifests.nameless.clone(), workloads, unusable }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn an_unread_chart_may_have_only_what_is_named_after_it_or_in_its_values() {
+        let release = json!({"spec": {"chart": {"spec": {"chart": "redis"}}, "values": {"extra": "tuning"}}});
+        let unread = Unread::from_documents("live/cache", Some("shop"), &[release]);
+        for (name, expected) in [("cache-master", true), ("redis", true), ("tuning", true), ("settings", false)] {
+            assert_eq!(unread.may_have("shop", &[name]), expected, "{name}");
+            assert!(!unread.may_have("market", &[name]), "{name}");
+        }
+    }
+
+    #[test]
+    fn unread_manifests_may_have_anything_in_their_namespace() {
+        let unread = Unread::from_documents("team", Some("shop"), &[json!({"spec": {"path": "deploy"}})]);
+        assert_eq!(["shop", "market"].map(|namespace| unread.may_have(namespace, &["settings"])), [true, false]);
+    }
+}

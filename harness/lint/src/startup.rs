@@ -1,0 +1,137 @@
+//! The calls without which a pod never becomes ready: those that its scripts wait for, and those that decide whether an
+//! init container or a probe succeeds.
+
+use super::Lint;
+use super::commands::{OWN_NAMESPACE, with_variables};
+use gauntlet_core::address::Address;
+use gauntlet_core::connections::mentions::Mention;
+use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::shell::{self, Token};
+use gauntlet_core::manifests::workload::{PROBES, Workload};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// Beginnings of the names of programs that fail unless they reach the address in their arguments.
+const CLIENTS: [&str; 18] = [
+    "curl",
+    "dockerize",
+    "etcdctl",
+    "flyway",
+    "getent",
+    "git",
+    "liquibase",
+    "mariadb",
+    "migrate",
+    "mongo",
+    "mysql",
+    "nc",
+    "nslookup",
+    "pg_",
+    "psql",
+    "redis-cli",
+    "wait",
+    "wget",
+];
+
+impl<'a> Lint<'a, '_> {
+    pub(super) fn calls_at_start(&self, workload: &Workload<'a>) -> Vec<Mention> {
+        let mut found = Vec::new();
+        for container in workload.all_containers() {
+            let name = container["name"].as_str().unwrap_or_default();
+            let variables = self.manifests.environment(workload.namespace, container);
+            if variables.keys().any(|name| name.to_lowercase().ends_with("_proxy")) {
+                continue;
+            }
+            let is_first = !workload.containers_and_sidecars().any(|it| std::ptr::eq(it, container));
+            let own = [("command", container, is_first || !workload.is_serving())];
+            let probes = PROBES.map(|probe| (probe, &container[probe]["exec"], true));
+            for (place, source, must_succeed) in own.into_iter().chain(probes) {
+                let commands = required(source, &variables, must_succeed);
+                found.extend(commands.iter().filter_map(|it| target(it, &variables)).map(|(host, port)| Mention {
+                    host,
+                    port,
+                    setting: format!("{place} of {name}"),
+                    is_certain: true,
+                    may_be_shared: false,
+                }));
+            }
+        }
+        found
+    }
+}
+
+/// The commands on which the `command` and `args` of `source` depend, each as its words.
+fn required(source: &Value, variables: &BTreeMap<String, String>, must_succeed: bool) -> Vec<Vec<String>> {
+    let words: Vec<&str> = list(source, "command").chain(list(source, "args")).filter_map(Value::as_str).collect();
+    let Some(script) = shell::script(&words) else {
+        let command = words.iter().map(|word| with_variables(word, variables)).collect();
+        return Vec::from_iter(must_succeed.then_some(command));
+    };
+    let is_strict = script.contains("set -e") || words.iter().any(|word| word.starts_with("-e"));
+    let script = with_variables(&script.replace(OWN_NAMESPACE, ""), variables).replace("|| exit 1", "&& exit 1");
+    let tokens = shell::tokens(&script);
+    let may_give_up = ["break", "exit 0", "return"].iter().any(|end| script.contains(end));
+    let mut found = if may_give_up { vec![] } else { shell::awaited(&tokens) };
+    // A pipe or an alternative hides a failure.
+    if !script.contains('|') && !script.contains("set +e") {
+        let statements = decisive(&tokens, must_succeed, is_strict);
+        found.extend(statements.into_iter().flat_map(|it| it.split(|token| *token == Token::Joint)).map(words_of));
+    }
+    found.into_iter().map(|command| command.into_iter().map(str::to_owned).collect()).collect()
+}
+
+/// The statements whose failure makes the script fail. With `is_strict` the shell ends at the first failure.
+fn decisive(tokens: &[Token], must_succeed: bool, is_strict: bool) -> Vec<&[Token]> {
+    const COMPOUND: [&str; 7] = ["if", "for", "while", "until", "case", "{", "function"];
+    let all: Vec<&[Token]> = tokens.split(|it| *it == Token::End).filter(|it| !it.is_empty()).collect();
+    let fails = |statement: &[Token]| words_of(statement).ends_with(&["exit", "1"]);
+    let begins = |statement: &[Token], any: &[&str]| words_of(statement).first().is_some_and(|it| any.contains(it));
+    // A loop of attempts, after the last of which the script fails.
+    if all.first().is_some_and(|it| begins(it, &["for"])) && all.last().is_some_and(|it| fails(it)) {
+        return all;
+    }
+    let is_plain = |statement: &&&[Token]| {
+        !begins(statement, &COMPOUND) && statement.iter().all(|it| matches!(it, Token::Word(_) | Token::Joint))
+    };
+    let decides = |(at, statement): &(usize, &&[Token])| {
+        let is_chain = statement.contains(&Token::Joint);
+        fails(statement) || (is_strict && !is_chain) || (at + 1 == all.len() && (must_succeed || is_chain))
+    };
+    all.iter().take_while(is_plain).enumerate().filter(decides).map(|(_, statement)| *statement).collect()
+}
+
+fn words_of(tokens: &[Token]) -> Vec<&str> {
+    tokens.iter().filter_map(|it| if let Token::Word(word) = it { Some(word.as_str()) } else { None }).collect()
+}
+
+/// The host and the port that a client program calls.
+fn target(command: &[String], variables: &BTreeMap<String, String>) -> Option<(String, Option<u16>)> {
+    let is_number = |word: &str| word.trim_end_matches('s').parse::<u16>().is_ok();
+    let is_prefix = |it: &&str| ["do", "if", "exec", "timeout"].contains(it) || is_number(it) || it.contains('=');
+    let words = command.iter().map(String::as_str).skip_while(is_prefix).take_while(|it| !it.contains(['<', '>']));
+    let words: Vec<&str> = words.flat_map(|it| it.splitn(if it.starts_with('-') { 2 } else { 1 }, '=')).collect();
+    let (program, arguments) = words.split_first()?;
+    let program = program.rsplit('/').next().filter(|it| CLIENTS.iter().any(|client| it.starts_with(client)))?;
+    let after = |options: &[&str]| arguments.windows(2).find(|pair| options.contains(&pair[0])).map(|pair| pair[1]);
+    let addresses = || arguments.iter().filter_map(|it| Address::parse(it));
+    let written = addresses().find(Address::has_known_scheme).or_else(|| addresses().rfind(|it| it.port.is_some()));
+    let of_libpq =
+        variables.get("PGHOST").map(String::as_str).filter(|_| program.starts_with("pg_") || program == "psql");
+    let (host, port) = if let Some(address) = written {
+        (address.host, address.port_or_default())
+    } else if let Some(host) = after(&["-h", "--host"]).or(of_libpq) {
+        (host, after(&["-p", "-P", "--port"]).and_then(|port| port.parse().ok()))
+    } else if program.starts_with("nc") {
+        let pair = arguments.windows(2).find(|pair| !pair[0].starts_with('-') && is_number(pair[1]))?;
+        (pair[0], pair[1].parse().ok())
+    } else if ["nslookup", "getent"].contains(&program) {
+        (*arguments.last()?, Some(LOOKUP))
+    } else {
+        return None;
+    };
+    let host = Address::parse(host)?.host;
+    (host.starts_with(char::is_alphabetic) && host != "localhost").then(|| (host.to_owned(), port))
+}
+
+/// The port of a name that is only resolved.
+pub(super) const LOOKUP: u16 = 0;

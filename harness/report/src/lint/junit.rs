@@ -1,0 +1,61 @@
+//! The result of `lint` as JUnit XML.
+
+use super::{Gap, Located, Report};
+use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
+use std::collections::BTreeMap;
+
+impl Report {
+    /// A test case for each object with findings, for each thing that was not checked, and for each application that
+    /// has neither findings nor gaps.
+    ///
+    /// # Errors
+    /// XML serialization failed.
+    pub fn junit(&self) -> Result<String, String> {
+        let mut suite = TestSuite::new("gauntlet.lint");
+        let mut objects: BTreeMap<[&str; 2], Vec<&Located>> = BTreeMap::new();
+        for located in &self.found {
+            objects.entry([&located.file, &located.object]).or_default().push(located);
+        }
+        suite.add_test_cases(objects.into_iter().map(|(object, mistakes)| self.object_case(object, &mistakes)));
+        suite.add_test_cases(self.gaps.iter().map(gap_case));
+        let unchecked = self.unchecked.iter().map(|open| format!("not checked: {}", self.message(open)));
+        suite.add_test_cases(unchecked.map(|name| TestCase::new(name, TestCaseStatus::skipped())));
+        let is_clean = |name: &&String| {
+            self.found.iter().all(|it| !it.applications.contains(name))
+                && self.gaps.iter().all(|gap| gap.application != **name)
+        };
+        let clean = self.applications.iter().map(|it| &it.name).filter(is_clean);
+        suite.add_test_cases(clean.map(|name| TestCase::new(name.as_str(), TestCaseStatus::success())));
+        let mut report = quick_junit::Report::new("gauntlet");
+        report.add_test_suite(suite);
+        report.to_string().map_err(|error| format!("cannot write JUnit: {error}"))
+    }
+
+    /// Findings that do not fail the command are the output of a test case that passes.
+    fn object_case(&self, [file, object]: [&str; 2], mistakes: &[&Located]) -> TestCase {
+        let describe = |located: &&Located| format!("{}\n  {}", self.line(located), located.breaks.url());
+        let description = mistakes.iter().map(describe).collect::<Vec<String>>().join("\n");
+        let mut case = TestCase::new(object, TestCaseStatus::success());
+        if let Some(first) = mistakes.iter().find(|mistake| self.fails(mistake)) {
+            case.status = TestCaseStatus::non_success(NonSuccessKind::Failure);
+            case.status
+                .set_message(first.problem.kind.to_string())
+                .set_type(first.breaks.id)
+                .set_description(description);
+        } else {
+            case.set_system_out(description);
+        }
+        case.set_classname(file);
+        case
+    }
+}
+
+fn gap_case(gap: &Gap) -> TestCase {
+    let mut case = TestCase::new(gap.application.as_str(), TestCaseStatus::skipped());
+    if gap.is_inconclusive() {
+        case.status = TestCaseStatus::non_success(NonSuccessKind::Error);
+    }
+    case.status.set_message(gap.to_string()).set_description(gap.error.hints.join("\n"));
+    case.set_classname(gap.file.as_str());
+    case
+}

@@ -1,0 +1,84 @@
+//! The formats and the exit code agree.
+
+use super::*;
+use gauntlet_core::Finding;
+use gauntlet_core::expectation::REFERS;
+use serde_json::Value;
+
+fn report() -> Report {
+    let found = Located {
+        breaks: REFERS,
+        file: "deploy/web.yaml".into(),
+        line: 7,
+        object: "Service shop/web".into(),
+        problem: Problem::new("", Finding::quote("it selects no pods")),
+        ids: vec!["id".into()],
+        applications: vec!["shop".into()],
+        accepted: None,
+    };
+    let applications = vec![Summary { name: "shop".into(), objects: Some(2) }];
+    Report { applications, found: vec![found], ..Report::default() }
+}
+
+fn first_result(report: &Report) -> Value {
+    report.sarif("1.0.0")["runs"][0]["results"][0].take()
+}
+
+#[test]
+fn a_mistake_is_reported_with_its_file_and_line() {
+    assert!(report().lines()[0].starts_with("deploy/web.yaml:7: Service shop/web: it selects no pods ["));
+    let place = &first_result(&report())["locations"][0]["physicalLocation"];
+    assert_eq!(place["region"]["startLine"], 7);
+    assert_eq!(place["artifactLocation"]["uri"], "deploy/web.yaml");
+    let sarif = report().sarif("1.0.0");
+    let rules = sarif["runs"][0]["tool"]["driver"]["rules"].as_array().unwrap();
+    assert!(rules.iter().all(|rule| rule["helpUri"].as_str().unwrap().starts_with("https://")), "{rules:?}");
+}
+
+#[test]
+fn a_warning_is_shown_everywhere_and_fails_only_when_strict() {
+    for is_strict in [false, true] {
+        let mut report = Report { is_strict, ..report() };
+        report.found[0].problem.is_warning = true;
+        assert!(report.lines()[0].starts_with("deploy/web.yaml:7: warning: Service"));
+        assert_eq!(first_result(&report)["level"], "warning");
+        let xml = report.junit().unwrap();
+        assert_eq!((xml.contains("<failure"), xml.contains("selects no pods")), (is_strict, true), "{xml}");
+    }
+}
+
+#[test]
+fn junit_has_a_failure_for_each_object_and_is_never_empty() {
+    let xml = report().junit().unwrap();
+    assert!(xml.contains("failures=\"1\"") && xml.contains("Service shop/web"), "{xml}");
+    assert!(xml.contains("https://kubernetes.io/docs/"), "{xml}");
+    assert!(Report { found: vec![], ..report() }.junit().unwrap().contains("tests=\"1\""));
+}
+
+#[test]
+fn an_accepted_finding_stays_visible_with_its_reason() {
+    let mut report = report();
+    report.found[0].accepted = Some("spare".into());
+    assert_eq!(report.exit_code(), ExitCode::Passed);
+    assert_eq!(report.lines()[1], "2 objects, 1 finding accepted");
+    assert!(report.junit().unwrap().contains("accepted (spare)"));
+    assert_eq!(first_result(&report)["suppressions"][0]["justification"], "spare");
+}
+
+#[test]
+fn a_gap_is_shown_everywhere_and_is_never_no_mistakes() {
+    for (kind, code, element) in [
+        (GapKind::NotRead, ExitCode::Inconclusive, "<error"),
+        (GapKind::Setting { affects_all: true }, ExitCode::Inconclusive, "<error"),
+        (GapKind::Setting { affects_all: false }, ExitCode::Passed, "<skipped"),
+    ] {
+        let gap = Gap { kind, application: "db".into(), file: "db.yaml".into(), line: 1, error: Error::harness("why") };
+        let mut report = Report { gaps: vec![gap], ..report() };
+        assert_eq!(report.exit_code(), ExitCode::Failed);
+        report.found.clear();
+        assert_eq!(report.exit_code(), code);
+        assert!(!report.lines().concat().contains("no mistakes"));
+        assert!(report.junit().unwrap().contains(element));
+        assert_eq!(first_result(&report)["message"]["text"], report.lines()[0]);
+    }
+}

@@ -1,0 +1,105 @@
+//! The result of `lint` for a terminal.
+
+use super::{Gap, GapKind, Located, Report};
+use gauntlet_core::words::plural;
+use gauntlet_lint::acceptance;
+use std::fmt;
+
+impl fmt::Display for Gap {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { application, error, .. } = self;
+        match self.kind {
+            GapKind::NotRead => write!(f, "not read: {application}: {error}"),
+            GapKind::Setting { .. } => write!(f, "not understood: {application}: {error}"),
+            GapKind::Validation => write!(f, "not checked: whether Kubernetes accepts the objects: {error}"),
+        }
+    }
+}
+
+impl Report {
+    /// The findings, what was not checked, a line for each of several applications, and the totals.
+    pub fn lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for mistake in &self.found {
+            lines.push(self.line(mistake));
+            if self.fails(mistake) && !mistake.ids.is_empty() {
+                lines.push(format!("  hint: {}", acceptance::advice(&mistake.ids)));
+            }
+        }
+        lines.extend(self.remarks.iter().cloned());
+        lines.extend(self.unchecked.iter().map(|open| format!("not checked: {}", self.line(open))));
+        for gap in &self.gaps {
+            lines.push(gap.to_string());
+            lines.extend(gap.error.hints.iter().map(|hint| format!("  hint: {hint}")));
+        }
+        if self.applications.len() > 1 {
+            lines.extend((!lines.is_empty()).then(String::new));
+            lines.extend(self.table());
+        }
+        lines.push(self.totals());
+        // A name with a line break must not pass for a line of its own.
+        lines.iter().map(|line| line.replace('\n', "\\n")).collect()
+    }
+
+    /// In the `file:line:` format of compilers, which editors recognize.
+    pub(super) fn line(&self, mistake: &Located) -> String {
+        let level = match &mistake.accepted {
+            Some(reason) => format!("accepted ({reason}): "),
+            None if mistake.problem.is_warning => "warning: ".to_owned(),
+            None => String::new(),
+        };
+        format!("{}:{}: {level}{} [{}]", mistake.file, mistake.line, self.message(mistake), mistake.breaks.id)
+    }
+
+    pub(super) fn message(&self, mistake: &Located) -> String {
+        let message = format!("{}: {}", mistake.object, mistake.problem.kind);
+        if self.applications.len() > 1 {
+            format!("{message} (in {})", mistake.applications.join(", "))
+        } else {
+            message
+        }
+    }
+
+    fn table(&self) -> impl Iterator<Item = String> {
+        /// A longer name does not widen the other lines.
+        const WIDEST: usize = 60;
+        let width = self.applications.iter().map(|it| it.name.chars().count()).max().unwrap_or(0).min(WIDEST);
+        self.applications.iter().map(move |application| {
+            let mut parts = self.counts(Some(&application.name));
+            if parts.is_empty() && application.objects.is_some_and(|objects| objects > 0) {
+                parts.push("ok".to_owned());
+            }
+            parts.insert(0, application.objects.map_or_else(|| "not read".to_owned(), |it| plural(it, "object")));
+            format!("{:width$}  {}", application.name, parts.join(", "))
+        })
+    }
+
+    fn totals(&self) -> String {
+        let objects = self.applications.iter().filter_map(|it| it.objects).sum();
+        let unread = self.applications.iter().filter(|it| it.objects.is_none()).count();
+        let is_whole = unread == 0 && self.gaps.iter().all(|gap| gap.kind == GapKind::Validation);
+        let mut parts = Vec::new();
+        parts.extend((self.applications.len() > 1).then(|| plural(self.applications.len(), "application")));
+        parts.push(plural(objects, "object"));
+        parts.extend((is_whole && self.found.is_empty()).then(|| "no mistakes".to_owned()));
+        parts.extend(self.counts(None));
+        parts.extend((unread > 0).then(|| format!("{} not read", plural(unread, "application"))));
+        parts.join(", ") + if self.is_rules_only { " (rules only)" } else { "" }
+    }
+
+    /// The numbers of one application or of all, without those that are zero.
+    fn counts(&self, application: Option<&String>) -> Vec<String> {
+        let is_own = |it: &&Located| application.is_none_or(|name| it.applications.contains(name));
+        let (accepted, open): (Vec<_>, Vec<_>) = self.found.iter().filter(is_own).partition(|it| it.accepted.is_some());
+        let warnings = open.iter().filter(|it| it.problem.is_warning).count();
+        let gaps = self.gaps.iter().filter(|gap| application.is_none_or(|name| gap.application == *name));
+        let counts = [
+            (open.len() - warnings, "mistake", ""),
+            (warnings, "warning", ""),
+            (accepted.len(), "finding", " accepted"),
+            (self.unchecked.iter().filter(is_own).count(), "item", " not checked"),
+            (gaps.filter(|gap| matches!(gap.kind, GapKind::Setting { .. })).count(), "setting", " not understood"),
+        ];
+        counts.into_iter().filter(|(n, ..)| *n > 0).map(|(n, noun, state)| plural(n, noun) + state).collect()
+    }
+}
