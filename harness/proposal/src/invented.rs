@@ -1,6 +1,8 @@
 //! Values for Secrets that the manifests use but do not define. Programs must accept them: a name is short, a port is
 //! a number, and a certificate covers every name under which its pods are reached.
 
+use gauntlet_core::connections::declared;
+use gauntlet_core::contract::prerequisites::SecretValue;
 use gauntlet_core::manifests::{Manifests, list};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -21,9 +23,28 @@ const SERVERS: [(&[&str], &str, u16); 6] = [
 /// The most pods of one StatefulSet that a certificate names one by one.
 const NAMED_PODS: u64 = 16;
 
-/// The contract's entry for a key of a Secret. The variables that hold it say more about its kind than the key does.
-pub fn value(manifests: &Manifests<'_>, (namespace, secret): (&str, &str), key: &str) -> Value {
-    let workloads = manifests.workloads.iter().filter(|workload| workload.namespace == namespace);
+/// MySQL's replication, for one, takes no more than 32 characters.
+pub const PASSWORD: SecretValue = SecretValue::RandomHex(16);
+
+/// The form of a value about which its names say nothing.
+pub const TOKEN: SecretValue = SecretValue::RandomHex(32);
+
+/// The contract's entry for a key of a Secret.
+pub fn value(manifests: &Manifests<'_>, secret: (&str, &str), key: &str) -> Value {
+    match form(manifests, secret, key) {
+        SecretValue::Literal(text) => json!({"literal": text}),
+        SecretValue::RandomHex(bytes) => json!({"random-hex": bytes}),
+    }
+}
+
+/// The value for a setting outside of a Secret.
+pub fn setting(name: &str) -> String {
+    literal(name, &|_| "localhost".to_owned()).unwrap_or_else(|| NAME.to_owned())
+}
+
+/// The form of the value for a key of a Secret. The variables that hold it say more about that than the key does.
+pub fn form(manifests: &Manifests<'_>, (namespace, secret): (&str, &str), key: &str) -> SecretValue {
+    let workloads = declared::workloads(manifests).into_iter().filter(|workload| workload.namespace == namespace);
     let variables = workloads.flat_map(|workload| workload.all_containers()).flat_map(|it| list(it, "env"));
     let holds_it = |variable: &&Value| {
         let source = &variable["valueFrom"]["secretKeyRef"];
@@ -37,9 +58,9 @@ pub fn value(manifests: &Manifests<'_>, (namespace, secret): (&str, &str), key: 
     };
     let is_password = names.iter().any(|name| name.to_lowercase().contains("pass"));
     match names.iter().find_map(|name| literal(name, &host)) {
-        Some(text) => json!({"literal": text}),
-        // MySQL's replication, for one, takes no more than 32 characters.
-        None => json!({"random-hex": if is_password { 16 } else { 32 }}),
+        Some(text) => SecretValue::Literal(text),
+        None if is_password => PASSWORD,
+        None => TOKEN,
     }
 }
 
@@ -64,6 +85,8 @@ fn literal(name: &str, host: &dyn Fn(u16) -> String) -> Option<String> {
         "enabled" | "disabled" | "debug" => "false".to_owned(),
         "args" | "opts" | "options" | "flags" => String::new(),
         "memory" | "maxmemory" | "bytes" => (256 << 20).to_string(),
+        "dockerconfigjson" => r#"{"auths":{}}"#.to_owned(),
+        "dockercfg" | "json" => "{}".to_owned(),
         "sslmode" => "disable".to_owned(),
         "region" => "us-east-1".to_owned(),
         "size" | "count" | "limit" | "timeout" | "seconds" | "connections" => "10".to_owned(),

@@ -29,6 +29,7 @@ mod undecided;
 
 pub use images::add_stand_ins;
 pub use inventory::unlisted_entry;
+pub use model::operators::{AbsentOperators, Dependents, OperatorAbsent};
 pub use model::{Model, check_names};
 pub use network::network_peers;
 pub use row::LeftOut;

@@ -4,9 +4,9 @@ use super::invented;
 use super::row::{Draft, Row, flow, one_line, section};
 use gauntlet_core::manifests::image::short_name;
 use gauntlet_core::manifests::pod_template::{Place, service_account};
-use gauntlet_core::manifests::workload::{RequiredObject, Workload};
-use gauntlet_core::manifests::{EVERYWHERE, Manifest, Manifests, list};
-use gauntlet_lint::credentials;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{EVERYWHERE, Manifest, Manifests, list, secret_source};
+use gauntlet_lint::{credentials, sub_path_keys};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -19,6 +19,9 @@ const POSTGRES_PASSWORD: &str = "POSTGRES_PASSWORD";
 
 /// A namespace and a name in it.
 type NamespacedName<'a> = (&'a str, &'a str);
+
+/// Objects, each with the first workload that uses it and the referenced keys.
+type Uses<'a> = BTreeMap<NamespacedName<'a>, (String, BTreeSet<&'a str>)>;
 
 /// Writes the prerequisites. `definitions` is the file that defines third-party kinds; `further` are Secrets that
 /// clients need.
@@ -49,6 +52,11 @@ pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&s
         "Not in the manifests. Random values are generated for every run; literal ones are placeholders.",
         &secrets,
     );
+    for source in secret_source::sources(manifests) {
+        let keys = Vec::from_iter(source.keys.keys().map(String::as_str).chain((!source.is_complete).then_some("…")));
+        let secret = format!("Secret {}/{} ({}: {})", source.namespace, source.name, source.tool(), keys.join(", "));
+        let _ = writeln!(text, "  # {} gets invented values, except those under `secrets`.", one_line(&secret));
+    }
     let claims: Vec<Row> = missing(manifests, "PersistentVolumeClaim").into_iter().map(claim).collect();
     section(text, "  ", "claims", "Used but not in the manifests; the sizes are placeholders.", &claims);
     for ((namespace, name), (users, _)) in missing(manifests, "ConfigMap") {
@@ -76,22 +84,36 @@ pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&s
     }
 }
 
-/// Secrets that pods need, or Ingresses for credentials, and that the manifests do not have.
+/// Secrets that are needed, and that the manifests have neither as such nor by a source.
 pub fn secrets(manifests: &Manifests<'_>) -> Vec<Row> {
-    let mut missing = missing(manifests, "Secret");
+    let sources = secret_source::sources(manifests);
+    let mut missing = used_secrets(manifests);
+    missing.retain(|&(namespace, name), _| {
+        !manifests.has("Secret", namespace, name)
+            && sources.iter().all(|it| (it.namespace, it.name) != (namespace, name))
+    });
+    missing.into_iter().map(|missing| secret(manifests, missing)).collect()
+}
+
+/// The keys that are needed of a Secret.
+pub fn secret_keys<'a>(manifests: &Manifests<'a>, secret: NamespacedName<'_>) -> BTreeSet<&'a str> {
+    used_secrets(manifests).into_iter().filter(|(name, _)| *name == secret).flat_map(|(_, (_, keys))| keys).collect()
+}
+
+/// Secrets that pods need, or Ingresses for credentials.
+fn used_secrets<'a>(manifests: &Manifests<'a>) -> Uses<'a> {
+    let mut used = used(manifests, "Secret");
     for ingress in manifests.by_kind("Ingress") {
         let Ok(Some(name)) = credentials(ingress) else { continue };
-        if !manifests.has("Secret", ingress.namespace(), name) {
-            let entry = missing.entry((ingress.namespace(), name));
-            entry.or_insert_with(|| (ingress.origin(), BTreeSet::new())).1.insert("auth");
-        }
+        let entry = used.entry((ingress.namespace(), name));
+        entry.or_insert_with(|| (ingress.origin(), BTreeSet::new())).1.insert("auth");
     }
     for name in manifests.workloads.iter().flat_map(|workload| with_postgres_password(manifests, workload)) {
-        if let Some((_, keys)) = missing.get_mut(&name) {
+        if let Some((_, keys)) = used.get_mut(&name) {
             keys.insert(POSTGRES_PASSWORD);
         }
     }
-    missing.into_iter().map(|missing| secret(manifests, missing)).collect()
+    used
 }
 
 /// Secrets that a PostgreSQL server reads whole and that must hold its password, since nothing else does.
@@ -111,21 +133,26 @@ fn has_pods(manifest: &Manifest) -> bool {
         && Place::find(&manifest.object, &[Place::Controller, Place::Pod]).is_some()
 }
 
-/// Missing objects of a kind that pods need, each with the first workload that uses it and the referenced keys.
-fn missing<'a>(manifests: &Manifests<'a>, kind: &str) -> BTreeMap<NamespacedName<'a>, (String, BTreeSet<&'a str>)> {
-    let mut missing: BTreeMap<NamespacedName<'a>, (String, BTreeSet<&'a str>)> = BTreeMap::new();
-    let others = manifests.unusable.iter().map(|(workload, _)| workload);
-    let cron_jobs = others.filter(|it| it.kind == "CronJob" && gauntlet_core::dns::is_label(it.namespace));
-    for workload in manifests.workloads.iter().chain(cron_jobs) {
-        let needs: Vec<RequiredObject<'a>> =
-            workload.needs().into_iter().filter(|needed| needed.kind == kind).collect();
-        for needed in needs.into_iter().filter(|needed| !manifests.has(kind, workload.namespace, needed.name)) {
-            let entry = missing.entry((workload.namespace, needed.name));
+/// Missing objects of a kind that pods need. Every namespace has the authority of the cluster.
+fn missing<'a>(manifests: &Manifests<'a>, kind: &str) -> Uses<'a> {
+    let mut used = used(manifests, kind);
+    used.retain(|(namespace, name), _| !manifests.has(kind, namespace, name) && *name != "kube-root-ca.crt");
+    used
+}
+
+/// The objects of a kind that pods need, also the pods of workloads that a contract cannot name.
+fn used<'a>(manifests: &Manifests<'a>, kind: &str) -> Uses<'a> {
+    let mut used = Uses::new();
+    let all = manifests.all.iter().filter_map(|it| Workload::from_manifest(it).or_else(|| Workload::started_by(it)));
+    for workload in all.filter(|it| gauntlet_core::dns::is_label(it.namespace)) {
+        for needed in workload.needs().into_iter().chain(sub_path_keys(&workload)).filter(|needed| needed.kind == kind)
+        {
+            let entry = used.entry((workload.namespace, needed.name));
             let (_, keys) = entry.or_insert_with(|| (workload.manifest.origin(), BTreeSet::new()));
             keys.extend(needed.key);
         }
     }
-    missing
+    used
 }
 
 fn secret(

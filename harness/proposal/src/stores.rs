@@ -8,6 +8,7 @@ use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::Inferred;
 use gauntlet_core::manifests::container::{ConfigValue, Container, Source};
 use gauntlet_core::manifests::image::without_tag;
+use gauntlet_core::manifests::secret_source;
 use gauntlet_core::manifests::settings::Settings;
 use gauntlet_core::manifests::stores::{self, Found, Known, main_container, program, quorum, recognise};
 use gauntlet_core::manifests::workload::Workload;
@@ -264,8 +265,13 @@ fn password(
     workload: &Workload<'_>,
     given: &ConfigValue,
 ) -> Result<(Value, Option<Row>), String> {
+    let sources = secret_source::sources(manifests);
+    let is_given = |name: &str| {
+        manifests.has("Secret", workload.namespace, name)
+            || sources.iter().any(|it| (it.namespace, it.name) == (workload.namespace, name))
+    };
     match (&given.source, &given.text) {
-        (Source::Secret { name, key }, _) if manifests.has("Secret", workload.namespace, name) => {
+        (Source::Secret { name, key }, _) if is_given(name) => {
             Ok((json!({"secret": name, "key": key, "inManifests": true}), None))
         }
         (Source::Secret { name, key }, _)

@@ -4,10 +4,16 @@
 //! - `observed`: workloads, autoscalers, Ingresses and requests to stores
 //! - `stores`: the stores that their kinds recognise, with default objectives
 //! - `supplied`: what the manifests need and lack, unless the contract lists it; `secrets`: the Secrets among that
+//! - `hidden`: values that are encrypted or in a vault
+//! - `operators`: what depends on an absent operator
+//! - `replaced`: hosts outside of the cluster for which Services answer
 //! - `names`: whether what the contract names is in the manifests
 
+mod hidden;
 mod names;
 mod observed;
+pub(crate) mod operators;
+mod replaced;
 mod secrets;
 mod stores;
 pub(crate) mod supplied;
@@ -21,8 +27,9 @@ pub(crate) use observed::NoReplicas;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::{Contract, Deployment};
 use gauntlet_core::finding::Finding;
-use gauntlet_core::manifests::{Manifest, Manifests, custom};
+use gauntlet_core::manifests::{Manifest, Manifests, controllers, custom};
 use gauntlet_core::problem::Problems;
+use operators::AbsentOperators;
 use serde_json::Value;
 
 /// What a run deploys and tests.
@@ -32,8 +39,9 @@ pub struct Model {
     pub contract: Contract,
     /// The objects to apply.
     pub objects: Vec<Value>,
-    /// Custom resources that are not applied, since their kinds are not defined.
+    /// What is not applied: custom resources whose kinds are not defined, and the sources of Secrets.
     pub left_out: Vec<Value>,
+    pub absent_operators: AbsentOperators,
     /// Notes on what was generated or omitted.
     pub remarks: Vec<Finding>,
 }
@@ -51,15 +59,25 @@ impl Model {
     ) -> Result<Self, Problems> {
         let known = Manifests::new(manifests);
         let objects = manifests.iter().map(|manifest| manifest.object.clone()).collect();
-        let mut model = Self { contract: written.contract.clone(), objects, left_out: vec![], remarks: vec![] };
+        // A contract may rely on the operators that a real cluster has.
+        let absent_operators = match is_simulated || !written.contract.origin.lists_prerequisites {
+            true => AbsentOperators::new(written, &known),
+            false => AbsentOperators::default(),
+        };
+        let mut model =
+            Self { contract: written.contract.clone(), objects, left_out: vec![], absent_operators, remarks: vec![] };
         if !written.contract.origin.lists_prerequisites {
             supplied::add(&mut model, written, &known, is_simulated)?;
         }
+        hidden::add(&mut model, written, &known, is_simulated)?;
+        model.remarks.extend(model.absent_operators.remark());
         observed::add(&mut model, written, &known, sections)?;
         stores::add(&mut model, written, &known, sections)?;
+        replaced::add(&mut model, &known);
         let origin = &mut model.contract.origin;
         let applied = Manifest::rendered(&model.objects);
-        origin.has_operators = !custom::active(&applied, origin.lists_prerequisites).is_empty();
+        origin.has_operators = !custom::active(&applied, origin.lists_prerequisites).is_empty()
+            || (!origin.lists_prerequisites && !controllers::find(&known).is_empty());
         Ok(model)
     }
 }

@@ -177,7 +177,12 @@ impl<'a> Names<'a> {
             name: &certificate.secret,
             keys: certificate.keys.iter().map(|key| key.name()).collect(),
         });
-        given.chain(created).chain(certificates).collect()
+        let sourced = self.deployment.contract.prerequisites.sourced.iter().map(|secret| Secret {
+            namespace: &secret.namespace,
+            name: &secret.name,
+            keys: secret.values.keys().map(String::as_str).collect(),
+        });
+        given.chain(created).chain(certificates).chain(sourced).collect()
     }
 
     fn services(&self, host: &str) -> Vec<&'a Manifest> {

@@ -3,6 +3,7 @@
 
 use super::parse;
 use crate::invented;
+use gauntlet_core::connections::declared;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::prerequisites::{Prerequisites, TlsKey};
 use gauntlet_core::manifests::container::Container;
@@ -41,24 +42,37 @@ pub(super) fn invent(
             secrets.push(json!({"name": name, "namespace": namespace, "values": values}));
         }
     }
-    let authorities = json!([{"name": AUTHORITY, "commonName": "Gauntlet"}]);
     // Only here may a Secret be in both lists, so they are validated apart.
-    let read = |key: &str, entries: Vec<Value>| {
-        parse(written, json!({"prerequisites": {"namespaces": namespaces, "authorities": authorities, key: entries}}))
-    };
-    let mut all = read("certificates", certificates)?.prerequisites;
-    all.secrets = read("secrets", secrets)?.prerequisites.secrets;
+    let mut all = read(written, namespaces, "certificates", certificates)?;
+    all.secrets = read(written, namespaces, "secrets", secrets)?.secrets;
     all.certificates.iter_mut().zip(aliases).for_each(|(certificate, aliases)| certificate.aliases = aliases);
     Ok(all)
 }
 
-/// A certificate for every Service and pod of its namespace. Servers may take its names for that of a user, so it also
-/// has those that cert-manager would give it.
-fn certificate(known: &Manifests<'_>, namespace: &str, secret: &str) -> Value {
+/// The prerequisites that have these entries under `key`, and the authority.
+pub(super) fn read(
+    written: Deployment<'_>,
+    namespaces: &BTreeSet<&str>,
+    key: &str,
+    entries: Vec<Value>,
+) -> Result<Prerequisites, Problems> {
+    let authorities = json!([{"name": AUTHORITY, "commonName": "Gauntlet"}]);
+    let prerequisites = json!({"namespaces": namespaces, "authorities": authorities, key: entries});
+    Ok(parse(written, json!({"prerequisites": prerequisites}))?.prerequisites)
+}
+
+/// A certificate for every Service and pod of its namespace, and for the hosts that present it. Servers may take its
+/// names for that of a user, so it also has those that cert-manager would give it.
+pub(super) fn certificate(known: &Manifests<'_>, namespace: &str, secret: &str) -> Value {
     let requests = known.by_kind("Certificate").filter(|it| it.namespace() == namespace);
     let request = requests.map(|it| &it.object["spec"]).find(|it| it["secretName"] == secret).unwrap_or(&Value::Null);
     let mut names = invented::dns_names(known, namespace);
-    names.extend(list(request, "dnsNames").filter_map(Value::as_str).map(str::to_owned));
+    let entries = known.by_kind("Ingress").flat_map(|it| list(&it.object["spec"], "tls"));
+    let hosts = entries.filter(|it| it["secretName"] == secret).flat_map(|it| list(it, "hosts"));
+    let listeners = known.by_kind("Gateway").flat_map(|it| list(&it.object["spec"], "listeners"));
+    let listeners = listeners.filter(|it| list(&it["tls"], "certificateRefs").any(|it| it["name"] == secret));
+    let hosts = hosts.chain(listeners.map(|it| &it["hostname"]));
+    names.extend(list(request, "dnsNames").chain(hosts).filter_map(Value::as_str).map(str::to_owned));
     json!({
         "secret": secret,
         "namespace": namespace,
@@ -70,7 +84,7 @@ fn certificate(known: &Manifests<'_>, namespace: &str, secret: &str) -> Value {
 }
 
 /// The keys whose names are those of a certificate, its key or its authority. A key alone may be of any kind.
-fn tls_keys<'a>(keys: impl Iterator<Item = &'a String>) -> BTreeMap<String, TlsKey> {
+pub(super) fn tls_keys<'a>(keys: impl Iterator<Item = &'a String>) -> BTreeMap<String, TlsKey> {
     let parts: BTreeMap<String, TlsKey> = keys.filter_map(|key| Some((key.clone(), tls_key(key)?))).collect();
     let is_tls = parts.iter().any(|(key, part)| *part != TlsKey::PrivateKey || key == part.name());
     if is_tls { parts } else { BTreeMap::new() }
@@ -87,32 +101,47 @@ fn tls_key(name: &str) -> Option<TlsKey> {
     }
 }
 
-/// The files of a Secret that is mounted whole which settings name, as far as their contents can be invented.
-fn files_read(known: &Manifests<'_>, namespace: &str, secret: &str) -> BTreeSet<String> {
+/// The files of a Secret that is mounted whole: those of a `subPath`, and those that settings name, as far as their
+/// contents can be invented.
+pub(super) fn files_read(known: &Manifests<'_>, namespace: &str, secret: &str) -> BTreeSet<String> {
+    let is_whole = |source: &Value, field: &str| source[field] == secret && source["items"][0].is_null();
     let mut files = BTreeSet::new();
-    for workload in known.workloads.iter().filter(|it| it.namespace == namespace) {
-        let is_whole = |it: &&Value| it["secret"]["secretName"] == secret && it["secret"]["items"][0].is_null();
-        for volume in list(workload.spec(), "volumes").filter(is_whole) {
-            for spec in workload.all_containers() {
-                let mounts = list(spec, "volumeMounts").filter(|it| it["name"] == volume["name"]);
-                files.extend(mounts.flat_map(|it| named_below(&Container { manifests: known, workload, spec }, it)));
+    for workload in declared::workloads(known).iter().filter(|it| it.namespace == namespace) {
+        for spec in workload.all_containers() {
+            let container = Container { manifests: known, workload, spec };
+            for mount in list(spec, "volumeMounts") {
+                let volume = list(workload.spec(), "volumes").find(|it| it["name"] == mount["name"]);
+                let volume = volume.unwrap_or(&Value::Null);
+                if is_whole(&volume["secret"], "secretName")
+                    || list(&volume["projected"], "sources").any(|it| is_whole(&it["secret"], "name"))
+                {
+                    files.extend(named_below(&container, mount));
+                }
             }
         }
     }
-    files.retain(|name| tls_key(name).is_some() || name.to_lowercase().ends_with("password"));
+    files.retain(|name| !name.is_empty() && name != "." && !name.starts_with(".."));
     files
 }
 
+/// The files of a mount that the container reads and no object of the manifests has.
 fn named_below(container: &Container<'_>, mount: &Value) -> Vec<String> {
     let name = |text: &str| text.chars().take_while(|it| it.is_ascii_alphanumeric() || "._-".contains(*it)).collect();
+    let files = container.files();
+    let is_missing = |path: &str| files.iter().all(|(known, _)| known != path);
+    let path = mount["mountPath"].as_str().unwrap_or_default().trim_end_matches('/');
     if let Some(only) = mount["subPath"].as_str().filter(|it| !it.is_empty()) {
-        return vec![name(only)];
+        return Vec::from_iter(is_missing(path).then(|| name(only)));
     }
-    let folder = format!("{}/", mount["mountPath"].as_str().unwrap_or_default().trim_end_matches('/'));
+    let folder = format!("{path}/");
     let mut texts: Vec<String> = container.arguments().map(str::to_owned).collect();
     texts.extend(container.variables().into_iter().map(|(_, value)| value));
-    texts.extend(container.files().into_iter().filter_map(|(_, file)| file.text));
-    texts.iter().flat_map(|text| text.split(folder.as_str()).skip(1)).map(name).collect()
+    texts.extend(files.iter().filter_map(|(_, file)| file.text.clone()));
+    let mut names: Vec<String> = texts.iter().flat_map(|text| text.split(folder.as_str()).skip(1)).map(name).collect();
+    let is_login = |name: &str| ["password", "secret", "token", "user", "username"].iter().any(|it| name.ends_with(it));
+    names.retain(|name| tls_key(name).is_some() || is_login(&name.to_lowercase()));
+    names.retain(|name| is_missing(&format!("{folder}{name}")));
+    names
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use crate::needs;
 use crate::row::Row;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, list as list_of};
+use gauntlet_core::manifests::{Manifest, Manifests, list as list_of, secret_source};
 use gauntlet_core::problem::Problems;
 use gauntlet_core::words::by_kind;
 use gauntlet_core::{Finding, findings};
@@ -29,7 +29,9 @@ pub(super) fn add(
     is_simulated: bool,
 ) -> Result<(), Problems> {
     let secrets: Vec<Value> = needs::secrets(known).into_iter().map(Row::into_value).collect();
-    let left_out: Vec<&Manifest> = known.undefined().collect();
+    let sources = secret_source::sources(known);
+    let is_source = |it: &Manifest| sources.iter().any(|source| std::ptr::eq(source.manifest, it));
+    let left_out: Vec<&Manifest> = known.undefined().filter(|it| !is_source(it)).collect();
     model.remarks.extend(incomplete(secret_names(&secrets), &left_out));
     let mut namespaces = known.namespaces();
     namespaces.extend(known.foreign_namespaces().into_keys());

@@ -1,0 +1,221 @@
+//! Invents the values that are encrypted or in a vault. A Secret with the same keys takes the place of each
+//! [source](SecretSource), also beside its operator: that would lack the private key or the vault.
+
+use super::Model;
+use super::secrets::{certificate, files_read, read, tls_keys};
+use crate::{invented, needs};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::prerequisites::{Piece, Prerequisites, SecretValue, SourcedSecret, TlsKey};
+use gauntlet_core::manifests::secret_source::{self, Hidden, Part, SecretSource};
+use gauntlet_core::manifests::{Manifests, sops};
+use gauntlet_core::problem::Problems;
+use gauntlet_core::{dns, findings};
+use std::collections::BTreeMap;
+
+findings! {
+    HiddenValues { objects: Vec<String> } = "hidden-values"
+        => format!("values that are encrypted or in a vault were invented: {}", objects.join(", "));
+}
+
+/// The keys of the built-in types: <https://kubernetes.io/docs/concepts/configuration/secret/#secret-types>.
+const TYPES: [(&str, &[&str]); 5] = [
+    ("kubernetes.io/basic-auth", &["username", "password"]),
+    ("kubernetes.io/dockercfg", &[".dockercfg"]),
+    ("kubernetes.io/dockerconfigjson", &[".dockerconfigjson"]),
+    ("kubernetes.io/ssh-auth", &["ssh-privatekey"]),
+    ("kubernetes.io/tls", &["tls.crt", "tls.key"]),
+];
+
+pub(super) fn add(
+    model: &mut Model,
+    written: Deployment<'_>,
+    known: &Manifests<'_>,
+    is_simulated: bool,
+) -> Result<(), Problems> {
+    let contract = written.contract;
+    let relies_on_cluster =
+        !is_simulated && contract.origin.lists_prerequisites && contract.prerequisites.crds.is_empty();
+    let is_served = |it: &SecretSource<'_>| {
+        it.is_self_contained(known)
+            || (relies_on_cluster && known.undefined().any(|custom| std::ptr::eq(custom, it.manifest)))
+    };
+    let mut sources = secret_source::sources(known);
+    sources.retain(|it| dns::is_label(it.namespace) && !is_served(it));
+    sources.iter_mut().filter(|it| !it.is_complete).for_each(|it| add_used_keys(known, it));
+    let values = values(known, &sources);
+    let mut objects = Vec::new();
+    for mut source in sources {
+        for manifest in source.merged.iter().chain([&source.manifest]) {
+            model.left_out.extend(model.objects.extract_if(.., |it| *it == manifest.object));
+        }
+        let secret_type = secret_type(&source);
+        if without_listed_keys(written, &mut source) {
+            objects.push(format!("Secret {}/{} ({})", source.namespace, source.name, source.tool()));
+            add_certificate(&mut model.contract.prerequisites, written, known, &mut source)?;
+        }
+        model.contract.prerequisites.sourced.push(secret(source, secret_type, &values));
+    }
+    for object in model.objects.iter_mut().filter(|it| sops::has_ciphertext(it)) {
+        *object = sops::with_values(object, &invented::setting);
+        let [kind, name] = [&object["kind"], &object["metadata"]["name"]].map(|it| it.as_str().unwrap_or_default());
+        objects.push(format!("{kind} {name} (SOPS)"));
+    }
+    model.contract.add_namespaces_of(&model.left_out);
+    model.remarks.extend((!objects.is_empty()).then(|| HiddenValues { objects }.into()));
+    Ok(())
+}
+
+fn keys_of_type(source: &SecretSource<'_>) -> Option<&'static [&'static str]> {
+    TYPES.into_iter().find(|(name, _)| source.template["type"] == *name).map(|(_, keys)| keys)
+}
+
+/// The stated type, if the API accepts it with these keys.
+fn secret_type(source: &SecretSource<'_>) -> String {
+    let is_valid = |name: &&str| match keys_of_type(source) {
+        Some(keys) => keys.iter().all(|key| source.keys.contains_key(*key)),
+        None => !name.starts_with("kubernetes.io/") && !sops::is_encrypted(name),
+    };
+    source.template["type"].as_str().filter(is_valid).unwrap_or("Opaque").to_owned()
+}
+
+/// A source that does not list all of its keys is taken to have those that are needed.
+fn add_used_keys(known: &Manifests<'_>, source: &mut SecretSource<'_>) {
+    let named = needs::secret_keys(known, (source.namespace, source.name));
+    let named = named.iter().chain(keys_of_type(source).unwrap_or_default()).map(|key| (*key).to_owned());
+    for key in named.chain(files_read(known, source.namespace, source.name)) {
+        let value = vec![source.hidden(&key)];
+        source.keys.entry(key).or_insert(value);
+    }
+}
+
+/// Removes the keys whose values the contract gives. Returns whether anything is left to invent.
+fn without_listed_keys(written: Deployment<'_>, source: &mut SecretSource<'_>) -> bool {
+    let place = (source.namespace, source.name);
+    let secrets = written.secrets().filter(|it| (it.namespace.as_str(), it.name.as_str()) == place);
+    let certificates = written.certificates().filter(|it| (it.namespace.as_str(), it.secret.as_str()) == place);
+    let mut listed: Vec<&str> = secrets.flat_map(|it| it.values.keys()).map(String::as_str).collect();
+    listed.extend(certificates.flat_map(|it| &it.keys).map(|key| key.name()));
+    let is_unknown = source.keys.is_empty() && listed.is_empty() && !source.is_complete;
+    source.keys.retain(|key, _| !listed.contains(&key.as_str()));
+    is_unknown || source.keys.values().any(|parts| is_hidden(parts))
+}
+
+fn is_hidden(parts: &[Part]) -> bool {
+    parts.iter().any(|part| matches!(part, Part::Hidden(_)))
+}
+
+/// Moves the keys for TLS to a certificate, if one of them is hidden. A Secret without known keys may be for TLS too.
+fn add_certificate(
+    prerequisites: &mut Prerequisites,
+    written: Deployment<'_>,
+    known: &Manifests<'_>,
+    source: &mut SecretSource<'_>,
+) -> Result<(), Problems> {
+    let aliases: BTreeMap<String, TlsKey> = tls_keys(source.keys.keys());
+    if !source.keys.is_empty() && !aliases.keys().any(|key| is_hidden(&source.keys[key])) {
+        return Ok(());
+    }
+    source.keys.retain(|key, _| !aliases.contains_key(key));
+    let entry = certificate(known, source.namespace, source.name);
+    let mut parsed = read(written, &[source.namespace].into(), "certificates", vec![entry])?;
+    for mut certificate in parsed.certificates {
+        certificate.keys.retain(|key| !source.is_complete || aliases.contains_key(key.name()));
+        certificate.aliases.clone_from(&aliases);
+        prerequisites.certificates.push(certificate);
+    }
+    parsed.authorities.retain(|new| prerequisites.authorities.iter().all(|it| it.name.value != new.name.value));
+    prerequisites.authorities.extend(parsed.authorities);
+    Ok(())
+}
+
+/// One form for each hidden value, whichever Secrets have it. That of a password fits most uses.
+fn values(known: &Manifests<'_>, sources: &[SecretSource<'_>]) -> BTreeMap<Hidden, SecretValue> {
+    let mut values = BTreeMap::new();
+    for source in sources {
+        for (key, parts) in &source.keys {
+            for part in parts {
+                let Part::Hidden(hidden) = part else { continue };
+                let remote = if hidden.name.is_empty() { &hidden.place } else { &hidden.name };
+                let name = if parts.len() == 1 { key } else { remote };
+                let form = invented::form(known, (source.namespace, source.name), name);
+                let chosen = values.entry(hidden.clone()).or_insert(invented::TOKEN);
+                if *chosen == invented::TOKEN || form == invented::PASSWORD {
+                    *chosen = form;
+                }
+            }
+        }
+    }
+    values
+}
+
+fn secret(source: SecretSource<'_>, secret_type: String, values: &BTreeMap<Hidden, SecretValue>) -> SourcedSecret {
+    let piece = |part| match part {
+        Part::Plain(text) => Piece::Given(text),
+        Part::Hidden(id) => Piece::Invented { value: values[&id].clone(), id: format!("{}#{}", id.place, id.name) },
+    };
+    let labels = source.template["metadata"]["labels"].as_object().into_iter().flatten();
+    let labels = labels.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned())));
+    SourcedSecret {
+        namespace: source.namespace.to_owned(),
+        name: source.name.to_owned(),
+        secret_type,
+        labels: labels.filter(|(_, value)| !value.contains("{{") && !sops::is_encrypted(value)).collect(),
+        values: source.keys.into_iter().map(|(key, parts)| (key, parts.into_iter().map(piece).collect())).collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::manifests::Manifest;
+    use gauntlet_core::{Contract, yaml};
+
+    const SHOP: &str = "
+kind: Pod
+metadata: {name: web}
+spec:
+  volumes:
+    - projected: {sources: [secret: {name: client, items: [key: password]}, secret: {name: server, items: [key: typo]}]}
+---
+{apiVersion: external-secrets.io/v1, kind: ExternalSecret, metadata: {name: client}, spec: {dataFrom: [extract: {key: db}]}}
+---
+apiVersion: external-secrets.io/v1
+kind: ExternalSecret
+metadata: {name: server}
+spec: {data: [{secretKey: word, remoteRef: {key: db, property: password}}]}
+---
+kind: Secret
+metadata: {name: tls}
+type: kubernetes.io/tls
+data: {tls.crt: YQ==, tls.key: 'ENC[AES256_GCM,data:YQ==,iv:Yg==,tag:Yw==,type:str]'}
+---
+{kind: ConfigMap, metadata: {name: settings}, data: {PORT: 'ENC[AES256_GCM,data:YQ==,iv:Yg==,tag:Yw==,type:str]'}}
+";
+
+    fn model(entries: &str) -> Model {
+        let contract = Contract::parse("system.yaml", &format!("overlays: {{live: {{path: a}}}}\n{entries}")).unwrap();
+        let manifests = Manifest::rendered(&yaml::parse_all("a", SHOP).unwrap());
+        Model::new(contract.deployment(None).unwrap(), &manifests, true, &[]).unwrap()
+    }
+
+    #[test]
+    fn sources_give_way_to_secrets_with_their_keys_and_no_others() {
+        for entries in ["", "prerequisites: {}"] {
+            let Model { contract, objects, .. } = model(entries);
+            let Prerequisites { sourced, secrets, certificates, .. } = contract.prerequisites;
+            assert!(secrets.is_empty());
+            assert_eq!(sourced[0].values["password"], sourced[1].values["word"]);
+            assert_eq!(Vec::from_iter(sourced[1].values.keys()), ["word"]);
+            assert_eq!((sourced[2].secret_type.as_str(), sourced[2].values.len()), ("kubernetes.io/tls", 0));
+            assert_eq!(certificates[0].keys, [TlsKey::Certificate, TlsKey::PrivateKey]);
+            assert_eq!((objects.len(), objects[1]["data"]["PORT"].as_str()), (2, Some("80")));
+        }
+    }
+
+    #[test]
+    fn a_value_that_the_contract_gives_is_not_invented() {
+        let model =
+            model("prerequisites: {secrets: [{name: server, namespace: default, values: {word: {literal: a}}}]}");
+        assert!(model.contract.prerequisites.sourced[1].values.is_empty());
+    }
+}

@@ -1,0 +1,194 @@
+//! What depends on custom resources whose operator is absent. No operator is known by name: a workload depends on a
+//! resource if it uses a missing object that is named after the resource or in it, or calls a workload that does.
+//!
+//! - `hosts`: the hosts that a workload's settings name
+//! - `resource`: what an operator may create for a resource
+
+mod hosts;
+mod resource;
+#[cfg(test)]
+mod tests;
+
+use gauntlet_core::address::{self, ServiceName};
+use gauntlet_core::connections::{Graph, Peer, declared};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::manifests::pod_template::{self, service_account};
+use gauntlet_core::manifests::secret_source;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, absent, list};
+use gauntlet_core::{Finding, findings};
+use resource::Resource;
+use std::collections::{BTreeMap, BTreeSet};
+
+const TO_ADD: &str = "name the operator's chart or manifests first: gauntlet run OPERATOR APPLICATION; with a \
+    contract, add them to its overlay";
+
+findings! {
+    #[derive(Debug, Clone)]
+    pub OperatorAbsent {
+        workload: String,
+        /// What the workload uses or calls, such as `Service orders-rw`.
+        needs: String,
+        /// Such as `Cluster orders`.
+        resource: String,
+        group: String,
+        /// The failure that this may explain.
+        seen: Option<Finding>,
+    } = "operator-absent" => {
+        let seen = seen.as_ref().map(|seen| format!("\n{seen}")).unwrap_or_default();
+        let cause = format!("{workload} depends on {resource} through {needs}, and the operator of {group} is absent");
+        format!("{cause}{seen}\nhint: {TO_ADD}")
+    };
+    DependentsNotJudged { workloads: Vec<String> } = "dependents-not-judged"
+        => format!("not judged, since they depend on an operator that is absent: {}", workloads.join(", "));
+}
+
+/// The workloads that depend on an absent operator, each with the reason.
+pub type Dependents = BTreeMap<Peer, OperatorAbsent>;
+
+/// The custom resources of a deployment for which no operator creates anything.
+#[derive(Debug, Clone, Default)]
+pub struct AbsentOperators {
+    resources: Vec<Resource>,
+    /// Empty if there are no such resources.
+    manifests: Vec<Manifest>,
+    dependents: Dependents,
+    /// The hosts in the settings of workloads.
+    calls: Vec<(Peer, Peer)>,
+}
+
+impl AbsentOperators {
+    pub(super) fn new(written: Deployment<'_>, known: &Manifests<'_>) -> Self {
+        // Gauntlet itself runs the pods of a contract's Rollouts.
+        let is_run = |it: &Manifest| {
+            written.contract.origin.lists_prerequisites && pod_template::spec_path(&it.object).is_some()
+        };
+        let resources = absent::resources(known).into_iter().filter(|it| !is_run(it)).filter_map(Resource::new);
+        let mut absent = Self { resources: resources.collect(), ..Self::default() };
+        if absent.is_empty() {
+            return absent;
+        }
+        absent.manifests = known.all.iter().copied().cloned().collect();
+        let sources = secret_source::sources(known);
+        let mut given: BTreeSet<[&str; 3]> = sources.iter().map(|it| ["Secret", it.namespace, it.name]).collect();
+        given.extend(known.all.iter().map(|it| [it.kind(), it.namespace(), it.name()]));
+        let requests = known.by_kind("Certificate");
+        given.extend(
+            requests.filter_map(|it| Some(["Secret", it.namespace(), it.object["spec"]["secretName"].as_str()?])),
+        );
+        for workload in declared::workloads(known) {
+            let peer = Peer::from_manifest(workload.manifest);
+            let hosts = hosts::in_settings(known, &sources, &workload);
+            absent.calls.extend(hosts.iter().map(|host| (peer.clone(), Peer::host(host))));
+            let used = used_objects(&workload).into_iter();
+            let mut missing = used.filter(|(kind, name)| !given.contains(&[*kind, workload.namespace, *name]));
+            let reason = missing.find_map(|(kind, name)| {
+                Some(absent.creator(kind, workload.namespace, name)?.needed_by(&peer, format!("{kind} {name}")))
+            });
+            absent.dependents.extend(reason.map(|reason| (peer, reason)));
+        }
+        absent.dependents = absent.dependents_with(&declared::graph(known));
+        absent
+    }
+
+    pub(super) fn remark(&self) -> Option<Finding> {
+        let workloads: Vec<String> = self.dependents.keys().map(Peer::to_string).collect();
+        (!workloads.is_empty()).then(|| DependentsNotJudged { workloads }.into())
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.resources.is_empty()
+    }
+
+    /// The dependents that the manifests show.
+    pub fn dependents(&self) -> &Dependents {
+        &self.dependents
+    }
+
+    /// The dependents that the manifests and these calls show.
+    pub fn dependents_with(&self, graph: &Graph) -> Dependents {
+        let known = Manifests::new(&self.manifests);
+        let calls = self.calls.iter().map(|(from, to)| (from, to));
+        let mut dependents = self.dependents.clone();
+        let mut between = Vec::new();
+        for (from, to) in calls.chain(graph.edges().iter().map(|edge| (&edge.from, &edge.to))) {
+            between.push((from, to.clone()));
+            for name in services(&known, from, to) {
+                let behind = behind(&known, name);
+                if let Some(resource) = self.server(&known, name).filter(|_| behind.is_empty()) {
+                    let reason = resource.needed_by(from, format!("Service {}", name.service));
+                    dependents.entry(from.clone()).or_insert(reason);
+                }
+                between.extend(behind.into_iter().map(|callee| (from, callee)));
+            }
+        }
+        while let Some((from, to)) =
+            between.iter().find(|(from, to)| dependents.contains_key(to) && !dependents.contains_key(*from))
+        {
+            let reason = OperatorAbsent { workload: from.to_string(), needs: to.to_string(), ..dependents[to].clone() };
+            dependents.insert((*from).clone(), reason);
+        }
+        dependents
+    }
+
+    /// Whether one of the operators may create this object.
+    pub fn may_create(&self, kind: &str, namespace: &str, name: &str) -> bool {
+        self.creator(kind, namespace, name).is_some()
+    }
+
+    /// The workloads behind the Service of this namespace and name.
+    pub fn behind(&self, namespace: &str, service: &str) -> Vec<Peer> {
+        behind(&Manifests::new(&self.manifests), ServiceName { pod: None, service, namespace })
+    }
+
+    fn creator(&self, kind: &str, namespace: &str, name: &str) -> Option<&Resource> {
+        self.resources.iter().find(|resource| resource.may_yield(kind, namespace, name))
+    }
+
+    /// The resource whose operator creates a Service, or what a Service of the manifests leads to.
+    fn server(&self, known: &Manifests<'_>, name: ServiceName<'_>) -> Option<&Resource> {
+        let of_name = |it: ServiceName<'_>| self.creator("Service", it.namespace, it.service);
+        let Some(service) = known.by_kind("Service").find(|it| is(it, name)) else { return of_name(name) };
+        let spec = &service.object["spec"];
+        if let Some(host) = spec["externalName"].as_str().filter(|host| address::is_qualified(host)) {
+            let names = address::service_names(host, name.namespace).into_iter();
+            return names.filter(|it| !known.has("Service", it.namespace, it.service)).find_map(of_name);
+        }
+        let mut labels = spec["selector"].as_object()?.values();
+        labels.find_map(|value| self.creator("Pod", name.namespace, value.as_str()?))
+    }
+}
+
+/// The kinds and names of the objects without which its pods do not start.
+fn used_objects<'a>(workload: &Workload<'a>) -> Vec<(&'a str, &'a str)> {
+    let account = Some(service_account(workload.spec())).filter(|name| *name != "default");
+    let drivers = list(workload.spec(), "volumes").filter_map(|volume| volume["csi"]["driver"].as_str());
+    let mut used: Vec<(&str, &str)> = workload.needs().into_iter().map(|it| (it.kind, it.name)).collect();
+    used.extend(account.map(|name| ("ServiceAccount", name)));
+    used.extend(drivers.map(|name| ("CSIDriver", name)));
+    used
+}
+
+/// The Services that a peer may stand for. `orders.com` is none, unless there is such a namespace.
+fn services<'a>(known: &Manifests<'_>, from: &'a Peer, to: &'a Peer) -> Vec<ServiceName<'a>> {
+    let mut names = match to.kind.as_str() {
+        "host" => address::service_names(&to.name, &from.namespace),
+        "Service" => vec![ServiceName { pod: None, service: &to.name, namespace: &to.namespace }],
+        _ => vec![],
+    };
+    let exists = |namespace: &str| known.all.iter().any(|it| it.namespace() == namespace);
+    // In `web.shop`, the second label is a namespace rather than a Service.
+    let is_namespace = |it: &ServiceName<'_>| to.name.ends_with(it.service) && it.pod.is_some() && exists(it.service);
+    names.retain(|it| address::is_qualified(&to.name) || (exists(it.namespace) && !is_namespace(it)));
+    names
+}
+
+fn behind(known: &Manifests<'_>, name: ServiceName<'_>) -> Vec<Peer> {
+    let workloads = declared::workloads(known).into_iter();
+    let selected = workloads.filter(|workload| known.services(workload).any(|service| is(service, name)));
+    selected.map(|workload| Peer::from_manifest(workload.manifest)).collect()
+}
+
+fn is(service: &Manifest, name: ServiceName<'_>) -> bool {
+    (service.namespace(), service.name()) == (name.namespace, name.service)
+}

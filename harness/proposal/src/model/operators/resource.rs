@@ -1,0 +1,73 @@
+//! What an operator may create for a custom resource. Since this excuses failures, the names must fit more closely than
+//! for a reference that `lint` leaves unchecked.
+
+use super::OperatorAbsent;
+use gauntlet_core::connections::Peer;
+use gauntlet_core::manifests::pod_template::Place;
+use gauntlet_core::manifests::{Manifest, custom};
+use serde_json::Value;
+
+/// Endings of kinds that configure or install other objects, and are often named after an application.
+const OF_OTHERS: [&str; 14] = [
+    "Alert",
+    "Application",
+    "Backup",
+    "Config",
+    "Dashboard",
+    "HelmRelease",
+    "Kustomization",
+    "Policy",
+    "Profile",
+    "Project",
+    "Repository",
+    "Route",
+    "Rule",
+    "Schedule",
+];
+
+/// Fields by which a resource applies to objects that exist without it.
+const TARGETS: [&str; 6] = ["podSelector", "routes", "scaleTargetRef", "selector", "targetRefs", "workloadSelector"];
+
+#[derive(Debug, Clone)]
+pub(super) struct Resource(Manifest);
+
+impl Resource {
+    /// `None` for a resource that stands for nothing which pods use.
+    pub fn new(manifest: &Manifest) -> Option<Self> {
+        let has_pods = Place::find(&manifest.object, &[Place::Controller]).is_some();
+        let is_setting = OF_OTHERS.iter().any(|ending| manifest.kind().ends_with(ending))
+            || TARGETS.iter().any(|field| !manifest.object["spec"][*field].is_null());
+        (!custom::is_passive(manifest) && (has_pods || !is_setting)).then(|| Self(manifest.clone()))
+    }
+
+    /// Whether the operator may create this object. For a `Pod`, `name` is the value of one of its labels.
+    pub fn may_yield(&self, kind: &str, namespace: &str, name: &str) -> bool {
+        let Self(custom) = self;
+        let words = |name: &str| format!("-{}-", name.replace(['.', '_'], "-"));
+        let is_named = words(name).contains(&words(custom.name())) || states(&custom.object["spec"], "", name);
+        let is_related = match kind {
+            "CSIDriver" => name.split('.').next() == custom.group().split('.').next(),
+            _ if custom.kind().contains("Secret") => kind == "Secret" && is_named,
+            "Service" => is_named || name.starts_with(&format!("{}-", custom.kind().to_lowercase())),
+            _ => is_named,
+        };
+        // A resource without a namespace may be one of the whole cluster.
+        is_related && custom.stated_namespace().is_none_or(|own| own == namespace)
+    }
+
+    pub fn needed_by(&self, workload: &Peer, needs: String) -> OperatorAbsent {
+        let Self(custom) = self;
+        let resource = format!("{} {}", custom.kind(), custom.name());
+        OperatorAbsent { workload: workload.to_string(), needs, resource, group: custom.group().to_owned(), seen: None }
+    }
+}
+
+/// Whether a field for the name of an object has this name. A `key` beside it shows that the object is only read.
+fn states(value: &Value, field: &str, name: &str) -> bool {
+    const ENDINGS: [&str; 4] = ["name", "secret", "service", "configmap"];
+    match value {
+        Value::Array(items) => items.iter().any(|item| states(item, field, name)),
+        Value::Object(fields) => !fields.contains_key("key") && fields.iter().any(|(key, it)| states(it, key, name)),
+        text => *text == *name && ENDINGS.iter().any(|ending| field.to_lowercase().ends_with(ending)),
+    }
+}
