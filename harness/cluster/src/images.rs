@@ -7,13 +7,13 @@
 //! hooks that run a program of the image. In a container that runs to completion, a listener exits immediately.
 
 use crate::agent_pod;
-use crate::render::chart::hooks::is_hook;
 use gauntlet_core::contract::workload::{Image, ImageSource, JobPart};
 use gauntlet_core::manifests::hook;
 use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::pod_template;
 use gauntlet_core::manifests::served_ports::{ContainerId, answering_ports};
+use gauntlet_core::manifests::sync::is_hook;
 use gauntlet_core::manifests::workload::{PROBES, container_ports};
 use gauntlet_core::pattern;
 use serde_json::{Value, json};

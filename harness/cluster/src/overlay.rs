@@ -23,12 +23,15 @@ pub async fn render(
     let copy = overlay.rendered.as_ref().map(|copy| folder.join(&copy.value));
     check_keys(&path, overlay)?;
     if !chart::is_chart(&path) {
-        let rendered = render::render(&path, copy.as_deref(), given.max(overlay.load_restrictor)).await?;
+        let restrictor = given.max(overlay.load_restrictor);
+        let rendered = render::render_for(&path, copy.as_deref(), restrictor, &settings.api_versions).await?;
         return Ok(in_namespace(rendered, overlay));
     }
     if let Some(copy) = copy.filter(|copy| copy.is_file())
         && settings.values.is_empty()
         && settings.set.is_empty()
+        && settings.release_name.is_none()
+        && settings.api_versions.is_empty()
         && render::find_helm().await.is_err()
     {
         return render::read(&copy);

@@ -8,14 +8,16 @@ use crate::tls::{Issuer, Signers};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::prerequisites::{Claim, Secret, SecretValue};
+use gauntlet_core::contract::prerequisites::{Claim, Piece, Secret, SecretValue, SourcedSecret};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, yaml};
+use k8s_openapi::api::core::v1 as api;
+use kube::api::{Api, Patch, PatchParams};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// Creates the prerequisites. `folder` is the contract's folder.
 ///
@@ -26,7 +28,7 @@ pub async fn create(access: &Access, run: &str, deployment: Deployment<'_>, fold
     Ok(())
 }
 
-/// Creates only the missing prerequisites. Existing ones are in use, so their values must not change.
+/// Creates only the missing prerequisites and keys. Existing ones are in use, so their values must not change.
 ///
 /// # Errors
 /// As [`create`].
@@ -37,9 +39,31 @@ pub async fn complete(access: &Access, run: &str, deployment: Deployment<'_>, fo
         let at = |path: &str| object.pointer(path).and_then(Value::as_str).unwrap_or_default();
         !existing.has(at("/kind"), at("/metadata/namespace"), at("/metadata/name"))
     };
-    let objects = all(&access.signers, deployment, folder)?.into_iter().filter(is_missing).collect();
-    apply::apply(access, run, objects).await?;
+    let (missing, present): (Vec<_>, Vec<_>) =
+        all(&access.signers, deployment, folder)?.into_iter().partition(is_missing);
+    apply::apply(access, run, missing).await?;
+    for sourced in &deployment.contract.prerequisites.sourced {
+        if let Some(object) = present.iter().find(|object| is(object, sourced)) {
+            add_keys(access, sourced, &object["data"]).await?;
+        }
+    }
     Ok(())
+}
+
+fn is(object: &Value, sourced: &SourcedSecret) -> bool {
+    let metadata = &object["metadata"];
+    object["kind"] == "Secret" && metadata["namespace"] == sourced.namespace && metadata["name"] == sourced.name
+}
+
+/// Gives an existing Secret the keys of `data` that it lacks, as its changed source would.
+async fn add_keys(access: &Access, sourced: &SourcedSecret, data: &Value) -> Result<(), Error> {
+    let doing = || format!("cannot add keys to the Secret {}/{}", sourced.namespace, sourced.name);
+    let secrets: Api<api::Secret> = Api::namespaced(access.client.clone(), &sourced.namespace);
+    let present = secrets.get(&sourced.name).await.with_context(doing)?.data.unwrap_or_default();
+    let mut added = data.as_object().cloned().unwrap_or_default();
+    added.retain(|key, _| !present.contains_key(key));
+    let patch = Patch::Merge(json!({"data": added}));
+    secrets.patch(&sourced.name, &PatchParams::default(), &patch).await.with_context(doing).map(drop)
 }
 
 fn all(signers: &Signers, deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>, Error> {
@@ -49,6 +73,10 @@ fn all(signers: &Signers, deployment: Deployment<'_>, folder: &Path) -> Result<V
     // An invented Secret may have a certificate beside other values.
     for wanted in deployment.secrets() {
         data.entry((wanted.namespace.value.clone(), wanted.name.value.clone())).or_default().extend(values(wanted)?);
+    }
+    for sourced in &deployment.contract.prerequisites.sourced {
+        let others = data.remove(&(sourced.namespace.clone(), sourced.name.clone()));
+        objects.push(sourced_secret(sourced, others.unwrap_or_default())?);
     }
     objects.extend(data.iter().map(|((namespace, name), data)| secret(namespace, name, data)));
     objects.extend(deployment.claims().map(claim));
@@ -73,6 +101,7 @@ pub fn described(deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>
     let mut all = [crds_and_claims(deployment, folder)?, namespaces(deployment)].concat();
     all.extend(deployment.contract.prerequisites.authorities.iter().map(|it| json!([*it.name, it.common_name])));
     all.extend(deployment.secrets().map(|it| json!([*it.namespace, *it.name, format!("{:?}", it.values)])));
+    all.extend(deployment.contract.prerequisites.sourced.iter().map(|it| json!(format!("{it:?}"))));
     all.extend(deployment.certificates().map(|it| {
         let contents = format!("{:?}", (&it.common_name, &it.dns_names, &it.usage, &it.keys, &it.aliases));
         json!([*it.namespace, *it.secret, *it.authority, contents])
@@ -122,6 +151,29 @@ fn values(wanted: &Secret) -> Result<BTreeMap<String, String>, Error> {
     wanted.values.iter().map(|(key, v)| Ok((key.clone(), value(v)?))).collect()
 }
 
+/// The Secret with its own values beside this `data`.
+fn sourced_secret(sourced: &SourcedSecret, mut data: BTreeMap<String, String>) -> Result<Value, Error> {
+    for (key, pieces) in &sourced.values {
+        data.insert(key.clone(), pieces.iter().map(text).collect::<Result<String, Error>>()?);
+    }
+    let mut object = secret(&sourced.namespace, &sourced.name, &data);
+    object["type"] = json!(sourced.secret_type);
+    object["metadata"]["labels"] = json!(sourced.labels);
+    Ok(object)
+}
+
+/// Random pieces keep their text while this process runs, so that the Secrets of two releases agree.
+fn text(piece: &Piece) -> Result<String, Error> {
+    static DRAWN: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
+    match piece {
+        Piece::Given(text) | Piece::Invented { value: SecretValue::Literal(text), .. } => Ok(text.clone()),
+        Piece::Invented { id, value: SecretValue::RandomHex(bytes) } => {
+            let new = random_hex(*bytes)?;
+            Ok(DRAWN.lock().unwrap_or_else(PoisonError::into_inner).entry(id.clone()).or_insert(new).clone())
+        }
+    }
+}
+
 /// Random hex digits. Never derived from the run's seed, so that a report does not reveal secrets.
 fn random_hex(bytes: u16) -> Result<String, Error> {
     let mut buffer = vec![0_u8; usize::from(bytes)];
@@ -158,6 +210,13 @@ fn claim(claim: &Claim) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_pieces_with_the_same_id_get_the_same_text() {
+        let drawn = |id: &str| text(&Piece::Invented { id: id.to_owned(), value: SecretValue::RandomHex(16) }).unwrap();
+        assert_eq!(drawn("db#password"), drawn("db#password"));
+        assert_ne!(drawn("db#password"), drawn("db#token"));
+    }
 
     #[test]
     fn random_secrets_are_as_long_as_asked_and_differ() {

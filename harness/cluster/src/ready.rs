@@ -2,7 +2,7 @@
 
 use crate::view::Snapshot;
 use gauntlet_core::contract;
-use gauntlet_core::manifests::selector;
+use gauntlet_core::manifests::{bare_pods, selector};
 use k8s_openapi::api::batch::v1::{Job, JobCondition};
 use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, ContainerStatus, Pod};
 use k8s_openapi::jiff::Timestamp;
@@ -92,7 +92,7 @@ pub(crate) fn is_run_by(pod: &Pod, kind: &str, (namespace, name): NamespacedName
         return false;
     }
     match kind {
-        "Pod" => pod.name_any() == name,
+        "Pod" => pod.name_any() == name || group_of(pod).is_some_and(|group| group == name),
         "Deployment" => pod.owner_references().iter().any(|owner| {
             let Some(ending) = owner.name.strip_prefix(name) else { return false };
             let hash = pod.labels().get("pod-template-hash");
@@ -102,13 +102,24 @@ pub(crate) fn is_run_by(pod: &Pod, kind: &str, (namespace, name): NamespacedName
     }
 }
 
+/// The [group](bare_pods::group_name) of a lasting pod that Kubernetes has not created.
+fn group_of(pod: &Pod) -> Option<String> {
+    let is_managed = pod.owner_references().iter().any(|owner| {
+        ["v1", "apps/v1", "batch/v1"].contains(&owner.api_version.as_str())
+            && bare_pods::MANAGED_BY.contains(&owner.kind.as_str())
+    });
+    let group = bare_pods::group_name(&pod.name_any(), pod.metadata.generate_name.as_deref());
+    group.filter(|_| !is_managed && bare_pods::is_lasting(&serde_json::json!(pod)))
+}
+
 /// The workload's pods, selected by label, without those that another workload controls.
 pub fn pods_of(workload: &contract::workload::WorkloadEntry, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     let namespace = Some(workload.namespace.value.clone());
     let carries = |pod: &Arc<Pod>| selector::carries(pod.labels(), &workload.labels);
     let runs = |pod: &Pod| is_run_by(pod, workload.kind.as_str(), (&workload.namespace.value, &workload.name.value));
+    let is_free = |pod: &Pod| pod.owner_references().is_empty() && workload.kind.as_str() != "Pod";
     // Between a CronJob and its pods there is a Job of any name.
-    let is_its = |pod: &Arc<Pod>| !workload.kind.is_serving() || pod.owner_references().is_empty() || runs(pod);
+    let is_its = |pod: &Arc<Pod>| !workload.kind.is_serving() || is_free(pod) || runs(pod);
     let pods = snapshot.pods.iter().filter(|pod| pod.namespace() == namespace && carries(pod) && is_its(pod));
     pods.cloned().collect()
 }

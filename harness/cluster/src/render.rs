@@ -1,27 +1,35 @@
 //! Finds and runs the renderers: kustomize, kubectl's kustomize and Helm. Reads manifests and rendered copies.
 //!
 //! - [`chart`]: Helm charts
+//! - `kustomize`: kustomizations; [`references`]: what they name; `helm_charts`: their charts, in a [`mirror`]
+//! - [`tools`]: other tools, which are not started
+//! - `downloads`: whether remote charts and bases may be fetched
 //! - `limits`: time, memory and environment of a renderer
 //! - `files`: files that the input names
 
 pub mod chart;
+mod downloads;
 mod files;
+mod helm_charts;
+mod kustomize;
 pub(crate) mod limits;
+pub mod mirror;
+pub mod references;
+pub mod tools;
 
-pub use files::{check_inside, text, text_of};
+pub use files::{check_inside, repository_root, text, text_of};
 pub(crate) use files::{check_links, shared_folder};
 pub use limits::Exceeded;
 
 use chart::Package;
 use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, suggest, yaml};
+use gauntlet_core::manifests::{sops, sync};
+use gauntlet_core::{Error, yaml};
 use limits::LIMITS;
 use serde_json::Value;
-use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
-use std::process::Output;
 use std::sync::Arc;
+use tokio::sync::OnceCell;
 
 /// The first kustomize that knows all that today's overlays use; kubectl has it since 1.27.
 const OLDEST_KUSTOMIZE: (u32, u32) = (5, 0);
@@ -53,7 +61,7 @@ pub fn kustomization_of(folder: &Path) -> Option<PathBuf> {
 }
 
 /// Why there are no objects.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub enum NotRendered {
     /// The kustomization in the folder `root` reads a file that is not in or below it.
     OutsideFile {
@@ -64,7 +72,22 @@ pub enum NotRendered {
         overlay: PathBuf,
         limit: Exceeded,
     },
+    /// A remote chart, dependency or base cannot be had. That says nothing about the input: the exit code is 3.
+    Unavailable(Error),
+    /// It needs one of the [`tools`].
+    OtherTool(Error),
     Other(Error),
+}
+
+impl NotRendered {
+    /// As [`Error::doing`].
+    fn doing(self, doing: String) -> Self {
+        match self {
+            Self::Unavailable(error) => Self::Unavailable(error.doing(doing)),
+            Self::Other(error) => Self::Other(error.doing(doing)),
+            complete => complete,
+        }
+    }
 }
 
 impl From<Error> for NotRendered {
@@ -85,7 +108,7 @@ impl From<NotRendered> for Error {
             NotRendered::Exceeded { overlay, limit } => {
                 Self::input(format!("{} does not render: {limit}", overlay.display())).hint(TO_NEED_LESS)
             }
-            NotRendered::Other(error) => error,
+            NotRendered::Unavailable(error) | NotRendered::OtherTool(error) | NotRendered::Other(error) => error,
         }
     }
 }
@@ -149,6 +172,19 @@ pub async fn mutant(folder: &Path, of_overlay: LoadRestrictor) -> Result<Rendere
 /// # Errors
 /// The overlay does not render (with the renderer's message), is not YAML, or there is neither a renderer nor a copy.
 pub async fn render(overlay: &Path, copy: Option<&Path>, restrictor: LoadRestrictor) -> Result<Rendered, NotRendered> {
+    render_for(overlay, copy, restrictor, &[]).await
+}
+
+/// As [`render`], with the APIs that the charts of `helmCharts` see besides those of Kubernetes.
+///
+/// # Errors
+/// As [`render`].
+pub async fn render_for(
+    overlay: &Path,
+    copy: Option<&Path>,
+    restrictor: LoadRestrictor,
+    api_versions: &[String],
+) -> Result<Rendered, NotRendered> {
     if !overlay.exists() {
         return Err(Error::input(format!("the overlay {} does not exist", overlay.display())).into());
     }
@@ -156,7 +192,7 @@ pub async fn render(overlay: &Path, copy: Option<&Path>, restrictor: LoadRestric
         return Ok(read(overlay)?);
     }
     match find_renderer().await {
-        Ok(renderer) => build(overlay, renderer, restrictor).await,
+        Ok(renderer) => kustomize::build(overlay, renderer, restrictor, api_versions).await,
         Err(why) => match copy.filter(|path| path.is_file()) {
             Some(copy) => Ok(read(copy)?),
             None => Err(Error::input(format!("cannot render {}: {why}", overlay.display()))
@@ -177,17 +213,22 @@ pub fn read(path: &Path) -> Result<Rendered, Error> {
     Ok(Rendered { objects: parse(&path.display().to_string(), &text_of(path)?)?, by: Renderer::File(path.to_owned()) })
 }
 
-/// Reads objects; `name` is what messages call the text.
+/// Reads objects; `name` is what messages call the text. Hooks of Argo CD get their generated names.
 ///
 /// # Errors
 /// The text is not YAML, or one of its documents is not a Kubernetes object.
 pub fn parse(name: &str, text: &str) -> Result<Vec<Value>, Error> {
     let objects = yaml::parse_all(name, text).map_err(|problem| Error::input(problem.to_string()))?;
+    let is_hidden = |it: &Value| [&it["kind"], &it["metadata"]["name"]].into_iter().any(sops::has_ciphertext);
+    if let Some(n) = objects.iter().position(is_hidden) {
+        let message = format!("{name}: SOPS has encrypted the kind or the name of document {}", n + 1);
+        return Err(Error::input(message).hint(sops::TO_READ));
+    }
     match objects.iter().position(|object| object["kind"].as_str().is_none() || object["apiVersion"].as_str().is_none())
     {
         Some(n) => Err(Error::input(format!("{name}: document {} is not a Kubernetes object", n + 1))
             .hint("every object has apiVersion and kind")),
-        None => Ok(objects),
+        None => Ok(objects.into_iter().map(|it| if sync::is_annotated(&it) { sync::named(it) } else { it }).collect()),
     }
 }
 
@@ -196,6 +237,11 @@ pub fn parse(name: &str, text: &str) -> Result<Vec<Value>, Error> {
 /// # Errors
 /// Why neither program will do.
 pub async fn find_renderer() -> Result<Renderer, String> {
+    static FOUND: OnceCell<Renderer> = OnceCell::const_new();
+    FOUND.get_or_try_init(installed_renderer).await.cloned()
+}
+
+async fn installed_renderer() -> Result<Renderer, String> {
     let kustomize = output("kustomize", &["version"]).await;
     if let Some(version) = kustomize.as_deref().and_then(version_in)
         && (version.0, version.1) >= OLDEST_KUSTOMIZE
@@ -223,6 +269,11 @@ pub async fn find_renderer() -> Result<Renderer, String> {
 /// # Errors
 /// Why there is none.
 pub async fn find_helm() -> Result<String, String> {
+    static FOUND: OnceCell<String> = OnceCell::const_new();
+    FOUND.get_or_try_init(installed_helm).await.cloned()
+}
+
+async fn installed_helm() -> Result<String, String> {
     let version = output("helm", &["version", "--short"]).await;
     let version = version.as_deref().and_then(version_in).map(format_version).ok_or("helm is not installed")?;
     match gauntlet_programs::releases::helm().is_met_by(&version) {
@@ -249,142 +300,9 @@ async fn output(program: &str, arguments: &[&str]) -> Option<String> {
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// Runs a renderer within its limits. The overlay is its last argument.
-async fn run(program: &str, arguments: &[&OsStr], overlay: &Path) -> Result<Output, NotRendered> {
-    // A relative path could be taken for an option or a remote base.
-    let path = std::path::absolute(overlay).with_context(|| format!("cannot find {}", overlay.display()))?;
-    let ended = LIMITS.run(program, [arguments, &[path.as_os_str()]].concat()).await;
-    let ended = ended.with_context(|| format!("cannot run {program}"))?;
-    ended.map_err(|limit| NotRendered::Exceeded { overlay: overlay.to_owned(), limit })
-}
-
-async fn build(overlay: &Path, renderer: Renderer, restrictor: LoadRestrictor) -> Result<Rendered, NotRendered> {
-    let (program, verb) = match renderer {
-        Renderer::Kustomize { .. } => ("kustomize", "build"),
-        _ => ("kubectl", "kustomize"),
-    };
-    let restrictor = format!("--load-restrictor={}", restrictor.as_str());
-    let output = run(program, &[verb, &restrictor].map(OsStr::new), overlay).await?;
-    if !output.status.success() {
-        let stderr = String::from_utf8_lossy(&output.stderr);
-        if let Some((file, root)) = outside_file(&stderr) {
-            return Err(NotRendered::OutsideFile { root: root.into(), file: file.into() });
-        }
-        let (why, advice) = reason(&stderr);
-        let error = Error::input(format!("{} does not render: {why}", overlay.display()));
-        let command = format!("see it for yourself: {program} {verb} {restrictor} {}", overlay.display());
-        return Err(advice.into_iter().chain([command]).fold(error, Error::hint).into());
-    }
-    let text = String::from_utf8_lossy(&output.stdout);
-    Ok(Rendered { objects: parse(&overlay.display().to_string(), &text)?, by: renderer })
-}
-
-/// The file that the load restrictor has refused, and the folder of the kustomization that reads it.
-fn outside_file(stderr: &str) -> Option<(&str, &str)> {
-    let (file, rest) = stderr.rsplit_once("security; file '")?.1.split_once("' is not in or below '")?;
-    Some((file, rest.split_once('\'')?.0))
-}
-
-/// Extracts why a kustomization does not render from the renderer's stderr: without log prefixes, and only the missing
-/// file or unreachable address rather than every attempt. Also returns a hint, if the fix is clear.
-fn reason(stderr: &str) -> (String, Option<String>) {
-    let stderr = stderr.trim();
-    let quoted = stderr.split_once("err=").and_then(|(_, error)| serde_json::from_str::<String>(error).ok());
-    // Several lines are between angle brackets.
-    let several = stderr.split_once("err=<").map(|(_, error)| error.trim_end_matches('>').trim());
-    let stderr = quoted.as_deref().or(several).unwrap_or(stderr);
-    let missing = stderr.split_once("open ").and_then(|(_, rest)| rest.split_once(": no such file or directory"));
-    let unanswered = stderr.split_once("Get \"").and_then(|(_, rest)| rest.split_once("\": "));
-    let unknown = stderr.split_once("unknown field \"").and_then(|(_, rest)| rest.split_once('"'));
-    match (missing, unanswered, unknown) {
-        (Some((file, _)), ..) => (format!("it refers to {file}, which does not exist"), None),
-        (_, Some((address, rest)), _) => {
-            let (why, advice) = unanswered_for(rest.split(['\'', '\n']).next().unwrap_or(rest));
-            (format!("it refers to {address}, which cannot be fetched: {why}"), advice.map(str::to_owned))
-        }
-        (_, _, Some((field, _))) => {
-            let meant = suggest::closest(field, FIELDS).map(|meant| format!("did you mean `{meant}`?"));
-            let advice = meant.unwrap_or_else(|| "remove it, or correct its name".to_owned());
-            (format!("kustomize knows no field `{field}`"), Some(advice))
-        }
-        _ => (stderr.trim_start_matches("Error: ").to_owned(), None),
-    }
-}
-
-/// Fields of a kustomization that are often misspelt.
-const FIELDS: [&str; 20] = [
-    "apiVersion",
-    "kind",
-    "metadata",
-    "resources",
-    "components",
-    "patches",
-    "images",
-    "replicas",
-    "namespace",
-    "namePrefix",
-    "nameSuffix",
-    "labels",
-    "commonAnnotations",
-    "configMapGenerator",
-    "secretGenerator",
-    "generatorOptions",
-    "replacements",
-    "transformers",
-    "generators",
-    "helmCharts",
-];
-
-/// Why an address cannot be fetched, from the HTTP client's error message; and a hint.
-fn unanswered_for(message: &str) -> (&str, Option<&'static str>) {
-    let known = [
-        ("lookup ", "its host cannot be found", "correct the address, or see whether this machine is online"),
-        ("connection refused", "the connection was refused", "correct the address, or see whether its server runs"),
-        ("i/o timeout", "the connection timed out", "see whether this machine may connect to it, or needs a proxy"),
-    ];
-    let known = known.into_iter().find(|(part, ..)| message.contains(part));
-    known.map_or((message, None), |(_, why, advice)| (why, Some(advice)))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn render_errors_are_reduced_to_their_cause() {
-        for (stderr, expected, advice) in [
-            (
-                r#"E1220 12:55:09.6 23405 run.go:72] "command failed" err="accumulating resources: accumulation err='accumulating resources from 'a.yaml': open /x/a.yaml: no such file or directory': must build at directory""#,
-                "it refers to /x/a.yaml, which does not exist",
-                None,
-            ),
-            (
-                r#"E1220 12:55:09.1 23386 run.go:72] "command failed" err="invalid Kustomization: yaml: line 1: did not find expected ','""#,
-                "invalid Kustomization: yaml: line 1: did not find expected ','",
-                None,
-            ),
-            (
-                r#"E1221 23:26:58.3 7152 run.go:72] "command failed" err="invalid Kustomization: json: unknown field \"resorces\"""#,
-                "kustomize knows no field `resorces`",
-                Some("did you mean `resources`?"),
-            ),
-            (
-                "Error: invalid Kustomization: json: unknown field \"foo\"",
-                "kustomize knows no field `foo`",
-                Some("remove it, or correct its name"),
-            ),
-            (
-                "E1221 07:39:52.7 26038 run.go:72] \"command failed\" err=<\n\taccumulating resources: accumulation \
-                 err='accumulating resources from 'https://example.com/a.yaml': Get \"https://example.com/a.yaml\": \
-                 dial tcp: lookup example.com: no such host': failed to run git\n\t: exit status 128\n >",
-                "it refers to https://example.com/a.yaml, which cannot be fetched: its host cannot be found",
-                Some("correct the address, or see whether this machine is online"),
-            ),
-            ("Error: no matches for Id Deployment.v1.apps/api\n", "no matches for Id Deployment.v1.apps/api", None),
-        ] {
-            assert_eq!(reason(stderr), (expected.to_owned(), advice.map(str::to_owned)));
-        }
-    }
 
     #[test]
     fn versions_are_found_in_what_programs_print() {

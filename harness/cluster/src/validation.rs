@@ -8,7 +8,7 @@ use futures::{StreamExt, TryStreamExt};
 use gauntlet_core::Error;
 use gauntlet_core::admission::Answers;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::is_of_kubernetes;
+use gauntlet_core::manifests::{is_of_kubernetes, sops};
 use kube::discovery::{Discovery, Scope};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
@@ -116,6 +116,11 @@ fn for_any_network(service: &Value) -> Value {
 
 /// An object as the server stores it, or its reason for refusing it.
 async fn submit(access: &Access, kinds: &Discovery, object: &Value) -> Result<Result<Value, String>, Error> {
+    if sops::is_unreadable(object) {
+        return Ok(Ok(Value::Null));
+    }
+    // Every type of Secret accepts this value.
+    let object = &sops::with_values(object, &|_| "{}".to_owned());
     let [version, kind] = ["apiVersion", "kind"].map(|key| object[key].as_str().unwrap_or_default());
     let Ok((resource, capabilities)) = resolve(kinds, object) else {
         let group = version.split_once('/').map_or("", |(group, _)| group);

@@ -8,7 +8,7 @@ use gauntlet_core::contract::network::Protocol;
 use gauntlet_core::manifests::pod_template::service_account;
 use gauntlet_core::manifests::selector::{carries, service_selects};
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, list, target_port};
+use gauntlet_core::manifests::{Manifest, bare_pods, list, target_port};
 use gauntlet_core::{Finding, findings};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -132,7 +132,8 @@ impl<'a> Live<'a> {
 
 fn owns(workload: &Workload<'_>, pod: &Workload<'_>) -> bool {
     workload.namespace == pod.namespace
-        && pod.name.starts_with(workload.name.get(..KEPT_OF_NAME).unwrap_or(workload.name))
+        && (pod.name.starts_with(workload.name.get(..KEPT_OF_NAME).unwrap_or(workload.name))
+            || bare_pods::group_of(&pod.manifest.object).is_some_and(|group| group == workload.name))
         && carries(&pod.labels(), &workload.labels())
 }
 

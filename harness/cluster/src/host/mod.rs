@@ -112,6 +112,9 @@ pub async fn ensure_renderer(no_install: bool) -> Result<(), Error> {
 /// # Errors
 /// As [`ensure_renderer`].
 pub async fn ensure_helm(no_install: bool) -> Result<(), Error> {
+    if render::find_helm().await.is_ok() {
+        return Ok(());
+    }
     let found = Finder::default().ensure(&releases::helm(), no_install).await;
     found.map(drop).map_err(|error| error.doing("cannot render charts"))
 }

@@ -2,9 +2,12 @@
 
 use super::limits::TEXT_MIB;
 use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
 use std::collections::BTreeSet;
 use std::io::{self, Read};
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
+use tempfile::TempDir;
 
 fn unreadable(name: impl std::fmt::Display, why: impl std::fmt::Display) -> Error {
     Error::input(format!("cannot read {name}: {why}"))
@@ -60,9 +63,16 @@ pub fn check_inside(root: &Path, path: &Path) -> Result<(), Error> {
     Err(Error::input(message).hint("copy it there, or render the manifests yourself and name the result"))
 }
 
-/// Checks that no link in or below a folder leads out of it. Links that lead nowhere are left to the renderer.
+/// Checks that no link in or below a folder leads out of it, except to what is not hidden in its checkout: `.git` and
+/// `.env` have logins. Links that lead nowhere are left to the renderer.
 pub(crate) fn check_links(root: &Path) -> Result<(), Error> {
     let mut folders = BTreeSet::from([root.to_owned()]);
+    let checkout = checkout_of(root);
+    let is_shared = |target: &Path| {
+        let below = checkout.as_ref().and_then(|top| target.strip_prefix(top).ok()).filter(|it| *it != Path::new(""));
+        below.is_some_and(|path| path.iter().all(|name| !name.to_string_lossy().starts_with('.')))
+    };
+    let mut followed = BTreeSet::new();
     while let Some(folder) = folders.pop_first() {
         let failed = |error: io::Error| unreadable(folder.display(), error);
         for entry in std::fs::read_dir(&folder).map_err(failed)? {
@@ -72,11 +82,41 @@ pub(crate) fn check_links(root: &Path) -> Result<(), Error> {
             if kind.is_dir() {
                 folders.insert(path);
             } else if kind.is_symlink() && path.exists() {
-                check_inside(root, &path)?;
+                let target = resolved(&path)?;
+                if !is_shared(&target) {
+                    check_inside(root, &path)?;
+                } else if target.is_dir() && followed.insert(target.clone()) {
+                    folders.insert(target);
+                }
             }
         }
     }
     Ok(())
+}
+
+/// The folder that local paths must not leave: the checkout that has `path`. Without one it is the working directory
+/// if that has it, and else its own folder.
+pub fn repository_root(path: &Path) -> PathBuf {
+    let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    let here = || std::env::current_dir().ok().filter(|here| path.starts_with(here) && here.parent().is_some());
+    let own = path.ancestors().find(|it| it.is_dir()).unwrap_or(&path);
+    checkout_of(&path).or_else(here).unwrap_or_else(|| own.to_owned())
+}
+
+/// The nearest folder at or above `path` that has a `.git`.
+pub(super) fn checkout_of(path: &Path) -> Option<PathBuf> {
+    path.canonicalize().ok()?.ancestors().find(|folder| folder.join(".git").exists()).map(Path::to_owned)
+}
+
+/// A temporary folder that only this user can read.
+pub(super) fn scratch() -> Result<TempDir, Error> {
+    scratch_in(&std::env::temp_dir())
+}
+
+pub(super) fn scratch_in(parent: &Path) -> Result<TempDir, Error> {
+    let private = std::fs::Permissions::from_mode(0o700);
+    let folder = tempfile::Builder::new().prefix("gauntlet-helm-").permissions(private).tempdir_in(parent);
+    folder.with_context(|| "cannot create a temporary folder")
 }
 
 /// The innermost folder that has both paths.
@@ -109,6 +149,19 @@ mod tests {
     fn endless_input_is_refused() {
         assert!(text("f", io::repeat(b'a')).unwrap_err().message.contains("too large"));
         assert!(text_of(Path::new("/dev/zero")).unwrap_err().message.ends_with("not a regular file"));
+    }
+
+    #[test]
+    fn links_may_lead_to_what_is_not_hidden_in_their_checkout() {
+        for (target, is_allowed) in [("../docs", true), ("../.git", false), ("..", false), ("../leaky", false)] {
+            let place = tempfile::tempdir().unwrap();
+            for folder in ["chart", "docs", "leaky", ".git"] {
+                std::fs::create_dir(place.path().join(folder)).unwrap();
+            }
+            symlink("/", place.path().join("leaky/link")).unwrap();
+            symlink(target, place.path().join("chart/link")).unwrap();
+            assert_eq!(check_links(&place.path().join("chart")).is_ok(), is_allowed, "{target}");
+        }
     }
 
     #[test]

@@ -1,7 +1,8 @@
 //! Runs a renderer within limits of time, memory and output: a few lines of input can ask for any amount of each.
 
+use super::downloads;
 use gauntlet_core::duration::HumanDuration;
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::process::{Output, Stdio};
 use std::time::Duration;
 use std::{fmt, io};
@@ -68,13 +69,24 @@ impl Limits {
         program: &str,
         arguments: impl IntoIterator<Item: AsRef<OsStr>>,
     ) -> io::Result<Result<Output, Exceeded>> {
+        self.run_with(program, arguments, &[]).await
+    }
+
+    /// As [`Self::run`], with further variables.
+    pub(super) async fn run_with(
+        self,
+        program: &str,
+        arguments: impl IntoIterator<Item: AsRef<OsStr>>,
+        variables: &[(&str, OsString)],
+    ) -> io::Result<Result<Output, Exceeded>> {
         // `ulimit` fails if a lower limit is in force. That of CPU time ends a renderer that outlives this process.
         let kib = self.memory_mib << 10;
         let cpu_seconds = 4 * self.time.as_secs().max(1);
         let script = format!(r#"ulimit -d {kib} 2>/dev/null; ulimit -t {cpu_seconds} 2>/dev/null; exec "$0" "$@""#);
         let mut command = Command::new("/bin/sh");
         command.args(["-c", &script]).arg(gauntlet_programs::find(program).unwrap_or_else(|| program.into()));
-        command.args(arguments).envs(ENVIRONMENT).kill_on_drop(true);
+        command.args(arguments).kill_on_drop(true);
+        command.envs(ENVIRONMENT).envs(downloads::environment()).envs(variables.iter().cloned());
         let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
         let stdout = child.stdout.take();
         let stderr = child.stderr.take();

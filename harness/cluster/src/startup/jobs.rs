@@ -1,11 +1,11 @@
 //! Whether to wait for a job to complete: with a stand-in its completion proves nothing, and some commands never exit.
 
 use super::endless::endless;
-use super::problems::WorkloadRef;
+use super::problems::{WorkloadRef, has_succeeded};
 use super::standstill::runs;
 use super::steady::unmet_conditions;
 use crate::images::{ENDS, PROGRAM};
-use crate::ready::{find, is_ready, job_condition, statuses};
+use crate::ready::{find, is_finished, is_ready, job_condition, statuses};
 use crate::view::Snapshot;
 use k8s_openapi::api::core::v1::{Container, Pod};
 use k8s_openapi::jiff::Timestamp;
@@ -75,8 +75,11 @@ impl WorkloadRef {
 
     /// Whether this is a job that has failed permanently, so that waiting is pointless.
     pub fn has_failed(&self, snapshot: &Snapshot) -> bool {
-        !self.is_serving()
-            && find(&snapshot.jobs, self.place()).is_some_and(|job| job_condition(job, "Failed").is_some())
+        let has_failed = match self.kind.as_str() {
+            "Pod" => self.pods(snapshot).any(|pod| is_finished(pod) && !has_succeeded(pod)),
+            _ => find(&snapshot.jobs, self.place()).is_some_and(|job| job_condition(job, "Failed").is_some()),
+        };
+        !self.is_serving() && has_failed
     }
 
     /// Whether this is a running job with a stand-in: only the real programs can show whether it completes.

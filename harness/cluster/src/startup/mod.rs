@@ -6,7 +6,7 @@
 //! - [`standstill`]: whether anything still makes progress; [`job_log`]: whether a running job does
 //! - [`references`]: objects that pods refer to, and which of them exist
 //! - [`creators`]: pods that may still create what is missing
-//! - [`operators`]: what they have created for custom resources
+//! - [`created`]: what the controllers of the deployment have created
 //! - [`admission`]: programs that exit before network policies have admitted their pods
 //! - [`autoscalers`]: workloads that are still below their minimum
 //! - [`delays`]: other delays that affected a pod
@@ -20,12 +20,12 @@
 mod admission;
 mod autoscalers;
 mod crashes;
+mod created;
 mod creators;
 mod delays;
 mod endless;
 mod job_log;
 mod jobs;
-mod operators;
 mod problems;
 mod references;
 mod standstill;
@@ -35,9 +35,9 @@ mod volumes;
 pub use admission::{late_policies, may_be_too_early};
 pub use autoscalers::{SCALED_WITHIN, below_minimum};
 pub use crashes::retried_jobs;
+pub use created::Search;
 pub use delays::met_delays;
 pub use jobs::AwaitedJobs;
-pub use operators::{Created, Operators};
 pub use problems::{Problem, WorkloadRef, awaited_driver, problems, unready, workloads};
 pub use references::Existing;
 pub use steady::unmet_conditions;

@@ -22,10 +22,12 @@ pub struct WorkloadRef {
     pub kind: String,
     pub namespace: String,
     pub name: String,
-    /// A job that is deleted some time after it finishes: if it is missing, it has finished.
+    /// A job or pod that is deleted some time after it finishes: if it is missing, it has finished.
     pub is_deleted_at_end: bool,
     /// A job whose completion is not awaited: it is up while it runs.
     pub may_run_on: bool,
+    /// The number of pods, if it is a [group of bare pods](gauntlet_core::manifests::bare_pods).
+    pub group_size: Option<i32>,
 }
 
 /// Something that keeps a workload from starting.
@@ -51,7 +53,9 @@ impl Problem {
 impl From<Workload<'_>> for WorkloadRef {
     fn from(workload: Workload<'_>) -> Self {
         let is_deleted_at_end = workload.is_deleted_at_end();
-        Self { is_deleted_at_end, ..Self::new(workload.kind, workload.namespace, workload.name) }
+        let replicas = workload.manifest.object["spec"]["replicas"].as_i64().filter(|_| workload.kind == "Pod");
+        let group_size = replicas.and_then(|it| i32::try_from(it).ok());
+        Self { is_deleted_at_end, group_size, ..Self::new(workload.kind, workload.namespace, workload.name) }
     }
 }
 
@@ -118,12 +122,13 @@ impl WorkloadRef {
             name: name.into(),
             is_deleted_at_end: false,
             may_run_on: false,
+            group_size: None,
         }
     }
 
     /// Whether its pods are meant to stay.
     pub fn is_serving(&self) -> bool {
-        self.kind != "Job"
+        self.kind != "Job" && !self.is_deleted_at_end
     }
 
     pub(crate) fn place(&self) -> (&str, &str) {
@@ -140,7 +145,10 @@ impl WorkloadRef {
                 }
                 None => !self.is_deleted_at_end,
             },
-            "Pod" => find(&snapshot.pods, self.place()).is_none_or(|pod| !is_ready(pod) && !has_succeeded(pod)),
+            "Pod" if self.group_size.is_none() => match find(&snapshot.pods, self.place()) {
+                Some(pod) => !is_ready(pod) && !has_succeeded(pod),
+                None => !self.is_deleted_at_end,
+            },
             _ => self.counts(snapshot).is_none_or(|(ready, wanted)| ready < wanted),
         }
     }
@@ -148,7 +156,11 @@ impl WorkloadRef {
     /// The `ready` and `wanted` pods, or `None` if the object has not been seen or reconciled. Its status lags behind
     /// its pods, so only existing ready pods count.
     pub fn counts(&self, snapshot: &Snapshot) -> Option<(i32, i32)> {
-        let (ready, wanted) = counts(&self.kind, self.place(), snapshot)?;
+        let of_group = self.group_size.map(|size| {
+            let staying = self.pods(snapshot).filter(|it| it.metadata.deletion_timestamp.is_none() && !is_finished(it));
+            (i32::MAX, size.max(i32::try_from(staying.count()).unwrap_or(i32::MAX)))
+        });
+        let (ready, wanted) = of_group.or_else(|| counts(&self.kind, self.place(), snapshot))?;
         let pods = self.pods(snapshot).filter(|pod| is_ready(pod)).count();
         Some((ready.min(i32::try_from(pods).unwrap_or(i32::MAX)), wanted))
     }
@@ -201,7 +213,7 @@ impl WorkloadRef {
             "ReplicaSet" => find(&snapshot.replica_sets, place).is_some(),
             "ReplicationController" => find(&snapshot.replication_controllers, place).is_some(),
             "Job" => find(&snapshot.jobs, place).is_some(),
-            _ => find(&snapshot.pods, place).is_some(),
+            _ => self.pods(snapshot).next().is_some(),
         }
     }
 

@@ -194,8 +194,13 @@ fn is_exclusive(claim: &DynamicObject) -> bool {
 fn references(spec: &PodSpec) -> Vec<(&'static str, String)> {
     let account = spec.service_account_name.iter().filter(|name| !name.is_empty());
     let mut references: Vec<_> = account.map(|name| (ACCOUNT, name.clone())).collect();
-    references.extend(spec.volumes.iter().flatten().flat_map(volume_references));
     let containers = spec.init_containers.iter().flatten().chain(&spec.containers);
+    for volume in spec.volumes.iter().flatten() {
+        let is_mounted =
+            containers.clone().flat_map(|it| it.volume_mounts.iter().flatten()).any(|it| it.name == volume.name);
+        let is_needed = |(kind, _): &(&str, String)| is_mounted || ![CONFIG_MAP, SECRET].contains(kind);
+        references.extend(volume_references(volume).into_iter().filter(is_needed));
+    }
     references.extend(containers.flat_map(container_references));
     references
 }

@@ -1,7 +1,8 @@
 //! Runs Helm against a cluster, with this process as its post-renderer. From Helm 4 on, that sees hooks too.
 
 use super::admission::admitted;
-use super::{Package, hooks, message, scratch, write};
+use super::capabilities::Placeholders;
+use super::{Package, hooks, message, post_renderers, scratch, write};
 use crate::access::{Access, RUN_LABEL, without_long_values};
 use crate::{apply, render};
 use gauntlet_core::Error;
@@ -67,6 +68,15 @@ impl Helm<'_> {
     /// # Errors
     /// Helm cannot be run or cannot use the cluster, or it has rendered an object that the run must not create.
     pub async fn finish(&self) -> Result<Ended, Error> {
+        let renders = matches!(self.step, Step::Install | Step::Upgrade);
+        let api_versions = if renders { &self.chart.api_versions[..] } else { &[] };
+        let placeholders = Placeholders::create(self.access, self.run, api_versions).await?;
+        let ended = self.execute().await;
+        let removed = placeholders.remove(self.access).await;
+        ended.and_then(|ended| removed.map(|()| ended))
+    }
+
+    async fn execute(&self) -> Result<Ended, Error> {
         let folder = scratch()?;
         let doing = || format!("cannot run helm {}", self.step);
         let mut child = self.command(folder.path())?.spawn().with_context(doing)?;
@@ -129,7 +139,8 @@ impl Helm<'_> {
             Some(0) => {}
             Some(_) => return Err(Error::harness(format!("{}: they are too large, or incomplete", doing()))),
         }
-        let mut objects = render::parse(&self.chart.name, &String::from_utf8_lossy(&text))?;
+        let objects = render::parse(&self.chart.name, &String::from_utf8_lossy(&text))?;
+        let mut objects = post_renderers::changed(objects, &self.chart.post_renderers).await?;
         objects.retain(|object| object["kind"] != "Namespace");
         let objects = admitted(self.access, self.run, self.chart, (self.change)(self.chart.placed(objects))).await?;
         let answer: Vec<String> = objects.iter().map(|object| document(object.clone(), self.run)).collect();

@@ -1,51 +1,86 @@
 //! Helm charts. `helm template` shows what a chart has, for plans and for `lint`; on a cluster Helm renders it again.
 //!
 //! - `repository`, `archive`: from a chart's name to its content, with its dependencies
-//! - [`command`]: Helm on a cluster; `admission`: what it may create there
-//! - [`hooks`]: when a hook exists
+//! - [`command`]: Helm on a cluster; `admission`: what it may create there; `capabilities`: the APIs that it sees
+//! - [`hooks`]: when a hook exists; `post_renderers`: kustomizations of Helm's output
 
 mod admission;
 mod archive;
+mod capabilities;
 pub mod command;
 pub mod hooks;
+mod post_renderers;
 mod repository;
 
 pub use repository::is_remote;
 
+use crate::render::files::scratch;
 use crate::render::limits::LIMITS;
-use crate::render::{self, Rendered, Renderer};
+use crate::render::{self, NotRendered, Rendered, Renderer};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::with_default_namespace;
 use gauntlet_core::{Error, yaml};
 use serde_json::Value;
 use std::ffi::OsString;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fmt, fs};
-use tempfile::TempDir;
 
 /// The file that makes a folder a chart.
 pub const CHART: &str = "Chart.yaml";
 
-/// The options `--values`, `--set` and `--version` of Helm.
+/// The options of Helm with these names.
 #[derive(Clone, Default)]
 pub struct Settings {
     pub values: Vec<PathBuf>,
+    /// Values that follow those of the files.
+    pub inline_values: Vec<Value>,
     pub set: Vec<String>,
+    pub set_string: Vec<String>,
     pub version: Option<String>,
+    /// The URL of a repository, with `http`, `https` or `oci`. The chart is then a name in it.
+    pub repository: Option<String>,
+    /// By default the name of the chart.
+    pub release_name: Option<String>,
+    /// APIs that the chart sees besides those of Kubernetes: `GROUP/VERSION` or `GROUP/VERSION/KIND`.
+    pub api_versions: Vec<String>,
+    /// Only for `helm template`: an installation sees the cluster's.
+    pub kube_version: Option<String>,
+    pub skip_crds: bool,
+    pub skip_schema_validation: bool,
+    /// Kustomizations without resources, which are applied in turn to Helm's output.
+    pub post_renderers: Vec<Value>,
+}
+
+impl Settings {
+    /// The options of every command that renders, apart from the files of values.
+    fn options(&self) -> Vec<String> {
+        let set = self.set.iter().map(|set| format!("--set={set}"));
+        let strings = self.set_string.iter().map(|set| format!("--set-string={set}"));
+        set.chain(strings).chain(self.skip_schema_validation.then(|| "--skip-schema-validation".to_owned())).collect()
+    }
+
+    /// `helm template`, with the options that only it has.
+    fn template(&self) -> Vec<String> {
+        let mut command = vec!["template".to_owned(), format!("--include-crds={}", !self.skip_crds)];
+        command.extend(self.api_versions.iter().map(|api| format!("--api-versions={api}")));
+        command.extend(self.kube_version.iter().map(|version| format!("--kube-version={version}")));
+        command
+    }
 }
 
 /// A chart with its values, as it was when it was read: that is what gets installed, even if its folder changes.
 #[derive(Default, PartialEq, Eq)]
 pub struct Package {
-    /// The name of the chart, and of its release.
+    /// The name of its release.
     pub name: String,
     pub namespace: Option<String>,
     pub archive: Vec<u8>,
     values: Vec<String>,
-    set: Vec<String>,
+    options: Vec<String>,
+    post_renderers: Vec<Value>,
+    api_versions: Vec<String>,
     /// What Helm creates at the installation. Namespaces are not among them: the run creates those beforehand.
     pub objects: Vec<Value>,
     /// The content of `crds/`. No post-renderer sees it, so the run applies it.
@@ -72,7 +107,15 @@ impl Package {
     /// # Errors
     /// Helm fails.
     pub async fn given_values(&self) -> Result<Value, Error> {
-        let release = self.output(&["install", "--dry-run=client", "--output=json"]).await?;
+        let folder = scratch()?;
+        let mut arguments = ["install", "--dry-run=client", "--output=json"].map(OsString::from).to_vec();
+        arguments.extend(self.arguments(folder.path())?);
+        // This command takes no `--api-versions`, which templates may need. So an empty chart replaces the archive.
+        let empty = folder.path().join("empty");
+        write(&empty.join(CHART), b"{apiVersion: v2, name: empty, version: 1.0.0}")?;
+        arguments.pop();
+        arguments.push(empty.into());
+        let release = helm(arguments).await?;
         Ok(serde_json::from_str::<Value>(&release).with_context(|| "cannot read the output of helm")?["config"].take())
     }
 
@@ -94,7 +137,7 @@ impl Package {
             write(&file, values.as_bytes())?;
             arguments.extend(["--values".into(), file.into()]);
         }
-        arguments.extend(self.set.iter().map(|set| OsString::from(format!("--set={set}"))));
+        arguments.extend(self.options.iter().map(OsString::from));
         let archive = folder.join("chart.tgz");
         write(&archive, &self.archive)?;
         // The chart chooses its name, which must not pass for an option.
@@ -102,7 +145,7 @@ impl Package {
         Ok(arguments)
     }
 
-    async fn output(&self, command: &[&str]) -> Result<String, Error> {
+    async fn output(&self, command: &[String]) -> Result<String, Error> {
         let folder = scratch()?;
         let arguments = command.iter().map(OsString::from).chain(self.arguments(folder.path())?).collect();
         helm(arguments).await
@@ -156,28 +199,50 @@ pub fn is_chart(path: &Path) -> bool {
     path.join(CHART).is_file() || is_archive || is_remote(path)
 }
 
-/// Renders a chart. The release is named after the chart, and the namespace defaults to `default`.
+/// Renders a chart. The namespace defaults to `default`.
 ///
 /// # Errors
 /// Helm is not installed, the chart cannot be fetched or does not render, or a link leads out of it:
 /// Helm would follow it.
-pub async fn render(chart: &Path, settings: &Settings, namespace: Option<&str>) -> Result<Chart, Error> {
+pub async fn render(chart: &Path, settings: &Settings, namespace: Option<&str>) -> Result<Chart, NotRendered> {
     let shown = chart.display().to_string();
     let failed = |error: Error| error.doing(format!("{shown} does not render"));
-    let values = settings.values.iter().map(|file| values_in(file)).collect::<Result<Vec<String>, Error>>()?;
-    let archive = archive::load(chart, settings.version.as_deref()).await.map_err(failed)?;
+    let mut values = settings.values.iter().map(|file| values_in(file)).collect::<Result<Vec<String>, Error>>()?;
+    values.extend(settings.inline_values.iter().map(Value::to_string));
+    let archive = archive::load(chart, settings).await.map_err(|why| match why {
+        NotRendered::Other(error) => failed(error).into(),
+        named => named,
+    })?;
     let version = render::find_helm().await.map_err(|why| failed(Error::input(why)))?;
-    let folder = scratch()?;
-    let file = folder.path().join("chart.tgz");
-    write(&file, &archive)?;
-    let name = metadata(&file).await.map_err(failed)?["name"].as_str().unwrap_or("release").to_owned();
-    let namespace = namespace.map(str::to_owned);
-    let set = settings.set.clone();
-    let mut package = Package { name, namespace, archive, values, set, ..Package::default() };
-    let mut documents = documents(&shown, &package.output(&["template", "--include-crds"]).await.map_err(failed)?)?;
+    let mut package = Package {
+        name: release_name(chart, &archive, settings).await.map_err(failed)?,
+        namespace: namespace.map(str::to_owned),
+        archive,
+        values,
+        options: settings.options(),
+        post_renderers: settings.post_renderers.clone(),
+        api_versions: settings.api_versions.clone(),
+        ..Package::default()
+    };
+    let documents = documents(&shown, &package.output(&settings.template()).await.map_err(failed)?)?;
+    let mut documents = post_renderers::changed_documents(documents, &package.post_renderers).await?;
     package.sort(&mut documents);
     let package = Arc::new(package);
     Ok(Chart { by: Renderer::Helm { version, chart: package.clone() }, package, documents })
+}
+
+async fn release_name(chart: &Path, archive: &[u8], settings: &Settings) -> Result<String, Error> {
+    let written = || {
+        let text = render::text_of(&chart.join(CHART)).ok().filter(|_| settings.repository.is_none())?;
+        yaml::parse::<Value>(CHART, &text).ok()?["name"].as_str().map(str::to_owned)
+    };
+    if let Some(name) = settings.release_name.clone().or_else(written) {
+        return Ok(name);
+    }
+    let folder = scratch()?;
+    let file = folder.path().join("chart.tgz");
+    write(&file, archive)?;
+    Ok(metadata(&file).await?["name"].as_str().unwrap_or("release").to_owned())
 }
 
 /// The text of a file of values, which may be a pipe. It is checked here, since Helm would name its copy.
@@ -205,17 +270,10 @@ async fn helm(arguments: Vec<OsString>) -> Result<String, Error> {
 }
 
 /// Helm's error, without the warnings before it.
-fn message(stderr: &[u8]) -> String {
+pub(super) fn message(stderr: &[u8]) -> String {
     let text = format!("\n{}", String::from_utf8_lossy(stderr));
     let error = text.split_once("\nError: ").map_or(text.as_str(), |(_, error)| error);
     error.replace("Use --debug flag to render out invalid YAML", "").trim().to_owned()
-}
-
-/// A temporary folder that only this user can read.
-fn scratch() -> Result<TempDir, Error> {
-    let folder =
-        tempfile::Builder::new().prefix("gauntlet-helm-").permissions(fs::Permissions::from_mode(0o700)).tempdir();
-    folder.with_context(|| "cannot create a temporary folder")
 }
 
 fn write(file: &Path, content: &[u8]) -> Result<(), Error> {
@@ -285,7 +343,7 @@ mod tests {
         let chart = tempfile::tempdir().unwrap();
         let private = tempfile::NamedTempFile::new().unwrap();
         std::os::unix::fs::symlink(private.path(), chart.path().join("key")).unwrap();
-        let error = render(chart.path(), &Settings::default(), None).await.unwrap_err();
+        let error = render(chart.path(), &Settings::default(), None).await.map_err(Error::from).unwrap_err();
         assert!(error.message.contains("key leads to"), "{error}");
     }
 }

@@ -1,10 +1,8 @@
-//! Charts that are named by a repository or a URL, and whether they may be fetched.
+//! Charts that are named by a repository or a URL.
 
 use gauntlet_core::manifests::list;
-use gauntlet_core::{Error, yaml};
-use gauntlet_programs::source::upstream::VARIABLE;
+use gauntlet_core::yaml;
 use serde_json::Value;
-use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 /// Whether this is no file, and a name under which Helm fetches a chart: `REPOSITORY/CHART`,
@@ -30,22 +28,6 @@ pub(super) fn url_of(repository: &str) -> Option<String> {
     list(&known, "repositories").find(|it| it["name"] == repository)?["url"].as_str().map(str::to_owned)
 }
 
-/// Refuses to fetch the chart `name` from another machine if downloads are turned off.
-pub(super) fn check_allowed(name: &str, url: &str) -> Result<(), Error> {
-    if is_on_loopback(url) || std::env::var(VARIABLE).ok().as_deref() != Some("never") {
-        return Ok(());
-    }
-    Err(Error::input(format!("the chart {name} has to be fetched, which {VARIABLE}=never forbids"))
-        .hint("fetch it beforehand, with `helm pull` or `helm dependency build`"))
-}
-
-fn is_on_loopback(url: &str) -> bool {
-    let is_own = |host: &str| {
-        host == "localhost" || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok_and(|it| it.is_loopback())
-    };
-    url.parse::<http::Uri>().is_ok_and(|url| url.host().is_some_and(is_own))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -60,15 +42,6 @@ mod tests {
             ("shop", false),
         ] {
             assert_eq!(is_remote(Path::new(name)), expected, "{name}");
-        }
-    }
-
-    #[test]
-    fn a_repository_on_this_machine_is_no_download() {
-        for (url, expected) in
-            [("http://127.0.0.1:80/a", true), ("oci://localhost/a", true), ("http://localhost@example.com", false)]
-        {
-            assert_eq!(is_on_loopback(url), expected, "{url}");
         }
     }
 }

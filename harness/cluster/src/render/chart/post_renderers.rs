@@ -1,0 +1,42 @@
+//! Applies kustomizations to Helm's output, as Flux's `postRenderers` do. They see neither hooks nor `crds/`.
+
+use super::{Document, hooks, scratch, write};
+use crate::render::{self, KUSTOMIZATIONS};
+use gauntlet_core::Error;
+use gauntlet_core::contract::model::LoadRestrictor;
+use serde_json::{Value, json};
+
+/// The objects after each of these kustomizations, which are mappings without resources.
+pub(super) async fn changed(objects: Vec<Value>, kustomizations: &[Value]) -> Result<Vec<Value>, Error> {
+    if kustomizations.is_empty() {
+        return Ok(objects);
+    }
+    let (hooks, mut objects): (Vec<Value>, Vec<Value>) = objects.into_iter().partition(hooks::is_hook);
+    for mut kustomization in kustomizations.iter().cloned() {
+        let folder = scratch()?;
+        let documents: Vec<String> = objects.iter().map(|object| format!("---\n{object}\n")).collect();
+        write(&folder.path().join("all.yaml"), documents.concat().as_bytes())?;
+        kustomization["resources"] = json!(["all.yaml"]);
+        write(&folder.path().join(KUSTOMIZATIONS[0]), kustomization.to_string().as_bytes())?;
+        let shown = folder.path().display().to_string();
+        let failed = |error: Error| Error::input(error.message.replace(&shown, "its post-renderer"));
+        let rendered = render::render(folder.path(), None, LoadRestrictor::RootOnly).await;
+        objects = rendered.map_err(|why| failed(why.into()))?.objects;
+    }
+    Ok([hooks, objects].concat())
+}
+
+/// As [`changed`]. An object keeps its template unless it is renamed.
+pub(super) async fn changed_documents(all: Vec<Document>, kustomizations: &[Value]) -> Result<Vec<Document>, Error> {
+    if kustomizations.is_empty() {
+        return Ok(all);
+    }
+    let (templates, mut documents): (Vec<Document>, Vec<Document>) = all.into_iter().partition(Document::is_template);
+    let objects = templates.iter().flat_map(|it| it.objects.clone()).collect();
+    for object in changed(objects, kustomizations).await? {
+        let is_it = |it: &Value| it["kind"] == object["kind"] && it["metadata"]["name"] == object["metadata"]["name"];
+        let template = templates.iter().find(|it| it.objects.iter().any(is_it)).map(|it| it.template.clone());
+        documents.push(Document { template: template.unwrap_or_default(), objects: vec![object] });
+    }
+    Ok(documents)
+}

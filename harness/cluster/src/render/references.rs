@@ -1,0 +1,192 @@
+//! What a kustomization and its local bases name. What cannot be read is skipped, since kustomize reports it.
+
+use super::{kustomization_of, text_of};
+use gauntlet_core::manifests::list;
+use gauntlet_core::yaml;
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// The keys that list manifests and other kustomizations.
+const BASES: [&str; 3] = ["resources", "bases", "components"];
+/// The keys that list configurations of plugins: as files, as kustomizations or inline.
+const PLUGINS: [&str; 3] = ["generators", "transformers", "validators"];
+/// The other keys whose values are files, in a kustomization and in the configuration of a built-in plugin.
+const FILES: [&str; 9] =
+    ["path", "paths", "files", "env", "envs", "crds", "configurations", "patchesStrategicMerge", "targetFilePath"];
+/// The keys whose values are data of the user, whatever keys they have.
+const DATA: [&str; 7] =
+    ["metadata", "labels", "commonLabels", "annotations", "commonAnnotations", "valuesInline", "fieldSpecs"];
+
+/// Paths are absolute, and may lead through links.
+#[derive(Debug, Default)]
+pub struct References {
+    /// The files, and the folders of kustomizations, that exist.
+    pub(super) paths: BTreeSet<PathBuf>,
+    /// The addresses of remote bases and files.
+    pub(super) remote: Vec<String>,
+    pub(super) charts: Vec<ChartEntry>,
+    visited: BTreeSet<PathBuf>,
+}
+
+/// An entry of `helmCharts`.
+#[derive(Debug)]
+pub(super) struct ChartEntry {
+    /// The folder of its kustomization.
+    pub root: PathBuf,
+    pub name: String,
+    /// The repository from which kustomize would fetch it.
+    pub fetched_from: Option<String>,
+    /// Its folder and its files of values, as far as they exist.
+    pub paths: Vec<PathBuf>,
+}
+
+/// Every existing file and folder that a kustomization and its bases name, with links resolved.
+pub fn local_paths(folder: &Path) -> Vec<PathBuf> {
+    References::from_folder(folder).local_paths()
+}
+
+impl References {
+    pub fn from_folder(folder: &Path) -> Self {
+        let mut references = Self::default();
+        references.visit(folder);
+        references
+    }
+
+    /// Those of a folder, if its kustomization had this content.
+    pub fn from_content(folder: &Path, content: &Value) -> Self {
+        let mut references = Self::default();
+        references.paths.extend(kustomization_of(folder).into_iter().chain([folder.to_owned()]));
+        references.add_content(folder, content);
+        references
+    }
+
+    /// As [`local_paths`].
+    pub fn local_paths(self) -> Vec<PathBuf> {
+        let Self { paths, charts, .. } = self;
+        let all = paths.into_iter().chain(charts.into_iter().flat_map(|chart| chart.paths));
+        all.filter_map(|path| path.canonicalize().ok()).collect::<BTreeSet<PathBuf>>().into_iter().collect()
+    }
+
+    /// Whether rendering takes Helm.
+    pub fn has_charts(&self) -> bool {
+        !self.charts.is_empty()
+    }
+
+    fn visit(&mut self, folder: &Path) {
+        let Some(root) = folder.canonicalize().ok().filter(|root| self.visited.insert(root.clone())) else { return };
+        let Some(file) = kustomization_of(&root) else { return };
+        let documents = documents_in(&file);
+        self.paths.insert(file);
+        documents.iter().for_each(|own| self.add_content(&root, own));
+    }
+
+    fn add_content(&mut self, root: &Path, own: &Value) {
+        self.add_files(root, own, false);
+        list(own, "helmCharts").for_each(|chart| self.add_chart(root, &own["helmGlobals"], chart));
+        entries(own, &BASES).chain(entries(own, &PLUGINS)).for_each(|entry| self.add_base(root, entry));
+        entries(own, &PLUGINS).for_each(|entry| self.add_plugins(root, entry));
+    }
+
+    fn add_base(&mut self, root: &Path, entry: &str) {
+        let path = root.join(entry);
+        if path.exists() {
+            self.visit(&path);
+            self.paths.insert(path);
+        } else if is_address(entry) {
+            self.remote.push(entry.to_owned());
+        }
+    }
+
+    /// The files of a plugin are relative to the kustomization that uses it.
+    fn add_plugins(&mut self, root: &Path, entry: &str) {
+        let configurations = match root.join(entry).canonicalize() {
+            Ok(path) if path.is_file() => documents_in(&path),
+            Ok(path) => self.paths.iter().filter(|it| it.starts_with(&path)).flat_map(|it| documents_in(it)).collect(),
+            Err(_) => yaml::parse_all("plugin", entry).unwrap_or_default(),
+        };
+        for configuration in configurations.iter().filter(|it| it["apiVersion"] == "builtin") {
+            self.add_files(root, configuration, false);
+            if configuration["kind"] == "HelmChartInflationGenerator" {
+                self.add_chart(root, configuration, configuration);
+            }
+        }
+    }
+
+    fn add_files(&mut self, root: &Path, value: &Value, is_file: bool) {
+        match value {
+            Value::Array(items) => items.iter().for_each(|item| self.add_files(root, item, is_file)),
+            Value::Object(fields) => {
+                for (key, field) in fields.iter().filter(|(key, _)| !DATA.contains(&key.as_str())) {
+                    self.add_files(root, field, is_among(key, &FILES));
+                }
+            }
+            Value::String(text) if is_file => {
+                // A generator may name a file as `KEY=FILE`.
+                let names = [text.as_str()].into_iter().chain(text.split_once('=').map(|(_, file)| file));
+                self.paths.extend(names.map(|name| root.join(name)).filter(|path| path.is_file()));
+            }
+            _ => {}
+        }
+    }
+
+    fn add_chart(&mut self, root: &Path, globals: &Value, chart: &Value) {
+        let name = chart["name"].as_str().unwrap_or_default();
+        let home = root.join(globals["chartHome"].as_str().unwrap_or("charts"));
+        let of_version = chart["version"].as_str().map(|version| home.join(format!("{name}-{version}")).join(name));
+        let mut paths: Vec<PathBuf> =
+            of_version.into_iter().chain([home.join(name)]).filter(|it| it.is_dir()).collect();
+        let fetched_from = chart["repo"].as_str().filter(|_| paths.is_empty()).map(str::to_owned);
+        let values = entries(chart, &["additionalValuesFiles"]).chain(chart["valuesFile"].as_str());
+        paths.extend(values.map(|file| root.join(file)).filter(|file| file.exists()));
+        self.charts.push(ChartEntry { root: root.to_owned(), name: name.to_owned(), fetched_from, paths });
+    }
+}
+
+fn entries<'a>(value: &'a Value, keys: &'a [&str]) -> impl Iterator<Item = &'a str> {
+    let own = value.as_object().into_iter().flat_map(|fields| fields.keys()).filter(move |key| is_among(key, keys));
+    own.flat_map(move |key| list(value, key)).filter_map(Value::as_str)
+}
+
+/// Kustomize reads a key in any case.
+fn is_among(key: &str, keys: &[&str]) -> bool {
+    keys.iter().any(|known| known.to_uppercase() == key.to_uppercase())
+}
+
+fn documents_in(file: &Path) -> Vec<Value> {
+    text_of(file).ok().and_then(|text| yaml::parse_all("kustomization", &text).ok()).unwrap_or_default()
+}
+
+/// Whether kustomize takes the entry for something on a server.
+pub(super) fn is_address(entry: &str) -> bool {
+    let entry = entry.trim_start_matches("git::");
+    let is_like_scp = entry.split_once(':').is_some_and(|(host, _)| host.contains('@') && !host.contains(['/', ' ']));
+    is_like_scp || ["http://", "https://", "ssh://", "git@", "github.com/"].iter().any(|start| entry.starts_with(start))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn files_charts_and_addresses_are_found_at_any_depth_and_circles_end() {
+        let place = tempfile::tempdir().unwrap();
+        let root = place.path().canonicalize().unwrap();
+        let files = [
+            ("base/a.conf", ""),
+            ("base/kustomization.yaml", "resources: [../live, 'git@example.com:a/b', gone]\nhelmCharts: [{name: db}]"),
+            ("live/kustomization.yaml", "resources: [../base]\ntransformers: [plugin.yaml]\nnamespace: other"),
+            ("live/plugin.yaml", "{apiVersion: builtin, files: [key=../base/a.conf]}"),
+            ("live/other", ""),
+        ];
+        for (name, text) in files {
+            std::fs::create_dir_all(root.join(name).parent().unwrap()).unwrap();
+            std::fs::write(root.join(name), text).unwrap();
+        }
+        let references = References::from_folder(&root.join("live"));
+        assert!(references.has_charts());
+        assert_eq!(references.remote, ["git@example.com:a/b"]);
+        let paths = local_paths(&root.join("live"));
+        assert_eq!(files.map(|(name, _)| paths.contains(&root.join(name))), [true, true, true, true, false]);
+    }
+}

@@ -1,0 +1,115 @@
+//! Tools that Gauntlet does not start, since their input can run any program. Their output can be piped in.
+
+use super::{NotRendered, chart, is_kustomization};
+use gauntlet_core::Error;
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Tool {
+    Helmfile,
+    Skaffold,
+    Tanka,
+    Jsonnet,
+    KustomizePlugins,
+    /// A config management plugin of Argo CD, which this Application uses.
+    ArgoPlugin {
+        application: String,
+    },
+}
+
+impl Tool {
+    /// The tool that a file, or a folder by its own entries, is written for. `None` for a kustomization or a chart.
+    pub fn of(path: &Path) -> Option<Self> {
+        if is_kustomization(path) || path.join(chart::CHART).is_file() {
+            return None;
+        }
+        let entries = entries(path);
+        // Jsonnet beside manifests is often the source of those, or of a dashboard.
+        let has_manifests = entries.iter().any(|it| is_yaml(name(it))) && !path.join("jsonnetfile.json").exists();
+        let mut tools = entries.iter().filter_map(|entry| Self::from_name(name(entry)));
+        match tools.find(|tool| *tool != Self::Jsonnet || !has_manifests)? {
+            Self::Jsonnet if ["spec.json", "environments"].iter().any(|it| path.join(it).exists()) => Some(Self::Tanka),
+            tool => Some(tool),
+        }
+    }
+
+    fn from_name(name: &str) -> Option<Self> {
+        match name.split('.').next()? {
+            "helmfile" if name == "helmfile.d" || is_yaml(name.trim_end_matches(".gotmpl")) => Some(Self::Helmfile),
+            "skaffold" if is_yaml(name) => Some(Self::Skaffold),
+            _ => (name.ends_with(".jsonnet") || name == "jsonnetfile.json").then_some(Self::Jsonnet),
+        }
+    }
+
+    /// The error for the input at `path`. Its hint has the command that pipes the tool's output in.
+    pub fn refusal(&self, path: &Path) -> NotRendered {
+        let is_own = |it: &PathBuf| Self::from_name(name(it)).as_ref() == Some(self) && name(it) != "jsonnetfile.json";
+        let own = entries(path).into_iter().find(is_own);
+        let file =
+            |usual: &str| quoted(&own.unwrap_or_else(|| if path.is_dir() { path.join(usual) } else { path.into() }));
+        let (tool, command) = match self {
+            Self::Helmfile => ("helmfile", format!("helmfile template --include-crds -f {}", file("helmfile.yaml"))),
+            Self::Skaffold => {
+                ("skaffold", format!("skaffold render --digest-source=none -f {}", file("skaffold.yaml")))
+            }
+            Self::Jsonnet => ("Jsonnet", format!("jsonnet --yaml-stream {}", file("main.jsonnet"))),
+            Self::Tanka => {
+                let first = entries(&path.join("environments")).into_iter().skip(1).find(|it| it.is_dir());
+                let environment = quoted(first.as_deref().unwrap_or(path));
+                ("Tanka (Jsonnet)", format!("tk show --dangerous-allow-redirect {environment}"))
+            }
+            Self::KustomizePlugins => {
+                let options = "--enable-alpha-plugins --enable-exec --enable-helm";
+                ("a plugin of kustomize", format!("kustomize build {options} {}", quoted(path)))
+            }
+            Self::ArgoPlugin { application } => {
+                ("a plugin of Argo CD", format!("argocd app manifests {}", quoted(Path::new(application))))
+            }
+        };
+        let error = Error::input(format!("{} needs {tool}, and only kustomize and Helm are started", path.display()));
+        NotRendered::OtherTool(error.hint(format!("pipe its output into `lint` or `run`: {command} | gauntlet lint -")))
+    }
+}
+
+/// The path itself, and then the entries of a folder that are not hidden.
+fn entries(path: &Path) -> Vec<PathBuf> {
+    let listed = std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut entries: Vec<PathBuf> = listed.filter(|it| !name(it).starts_with('.')).chain([path.to_owned()]).collect();
+    entries.sort();
+    entries
+}
+
+fn name(path: &Path) -> &str {
+    path.file_name().and_then(|name| name.to_str()).unwrap_or_default()
+}
+
+fn is_yaml(name: &str) -> bool {
+    name.ends_with(".yaml") || name.ends_with(".yml")
+}
+
+fn quoted(path: &Path) -> String {
+    let text = path.display().to_string();
+    shlex::try_quote(&text).map_or_else(|_| "PATH".to_owned(), |word| word.into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_tool_is_known_by_the_files_of_its_folder() {
+        for (files, expected) in [
+            (&["helmfile.yaml.gotmpl", "values.yaml"][..], Some(Tool::Helmfile)),
+            (&["skaffold.yml"], Some(Tool::Skaffold)),
+            (&["skaffold.yaml", "kustomization.yaml"], None),
+            (&["main.jsonnet"], Some(Tool::Jsonnet)),
+            (&["main.jsonnet", "spec.json"], Some(Tool::Tanka)),
+            (&["dashboard.jsonnet", "web.yaml"], None),
+            (&["skaffold-account.yaml"], None),
+        ] {
+            let folder = tempfile::tempdir().unwrap();
+            files.iter().for_each(|name| std::fs::write(folder.path().join(name), "").unwrap());
+            assert_eq!(Tool::of(folder.path()), expected, "{files:?}");
+        }
+    }
+}

@@ -1,0 +1,118 @@
+//! Finds the objects that the controllers of a deployment have created on a cluster.
+
+use crate::access::{Access, MANAGER, RUN_LABEL};
+use crate::agent_pod::AGENT_LABEL;
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, bare_pods, custom};
+use k8s_openapi::api::core::v1::Namespace;
+use kube::ResourceExt;
+use kube::api::{Api, ApiResource, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// The kinds that are looked for: group and kind, all in `v1`.
+const KINDS: [(&str, &str); 11] = [
+    ("apps", "Deployment"),
+    ("apps", "StatefulSet"),
+    ("apps", "DaemonSet"),
+    ("apps", "ReplicaSet"),
+    ("batch", "Job"),
+    ("policy", "PodDisruptionBudget"),
+    ("", "ReplicationController"),
+    ("", "Pod"),
+    ("", "Service"),
+    ("", "ConfigMap"),
+    ("", "PersistentVolumeClaim"),
+];
+
+/// The search on one cluster: everywhere if the run owns it, and otherwise in the namespaces with the run's label.
+#[derive(Debug)]
+pub struct Search {
+    run: String,
+    /// The uids of what the cluster had before the deployment.
+    earlier: BTreeSet<String>,
+}
+
+impl Search {
+    /// To be called before anything is deployed. On a cluster that `is_reused`, workloads may be from its controllers.
+    ///
+    /// # Errors
+    /// An API request failed.
+    pub async fn new(access: &Access, run: &str, is_reused: bool) -> Result<Self, Error> {
+        let search = Self { run: run.to_owned(), earlier: BTreeSet::new() };
+        let mut live = search.live(access).await?;
+        live.retain(|it| !is_reused || Workload::started_by(it).is_none());
+        let uids = live.iter().filter_map(|it| it.object["metadata"]["uid"].as_str());
+        Ok(Self { earlier: uids.map(str::to_owned).collect(), ..search })
+    }
+
+    /// What exists besides the `applied` objects, without its status, and with [pods as
+    /// workloads](bare_pods::as_workloads). The namespaces of workloads get the run's label, which timelines and
+    /// diagnostics follow.
+    ///
+    /// # Errors
+    /// An API request failed.
+    pub async fn created(&self, access: &Access, applied: &[Manifest]) -> Result<Vec<Value>, Error> {
+        let mut created = self.live(access).await?;
+        created.retain(|it| custom::is_created(it, applied));
+        let used = created.iter().filter_map(Workload::started_by).map(|it| it.namespace.to_owned()).collect();
+        if !access.is_shared {
+            self.label(access, used).await?;
+        }
+        Ok(bare_pods::as_workloads(created.into_iter().map(|it| it.object).collect()))
+    }
+
+    async fn label(&self, access: &Access, namespaces: BTreeSet<String>) -> Result<(), Error> {
+        let api = Api::<Namespace>::all(access.client.clone());
+        let label = Patch::Merge(json!({"metadata": {"labels": {RUN_LABEL: self.run}}}));
+        for name in &namespaces - &self.labelled(access).await? {
+            let patched = api.patch(&name, &PatchParams::default(), &label).await;
+            patched.with_context(|| format!("cannot label namespace {name}"))?;
+        }
+        Ok(())
+    }
+
+    async fn labelled(&self, access: &Access) -> Result<BTreeSet<String>, Error> {
+        let of_run = ListParams::default().labels(&format!("{RUN_LABEL}={}", self.run));
+        let listed = Api::<Namespace>::all(access.client.clone()).list(&of_run).await;
+        Ok(listed.with_context(|| "cannot list namespaces")?.iter().map(ResourceExt::name_any).collect())
+    }
+
+    async fn live(&self, access: &Access) -> Result<Vec<Manifest>, Error> {
+        let places: Vec<Option<String>> =
+            if access.is_shared { self.labelled(access).await?.into_iter().map(Some).collect() } else { vec![None] };
+        let mut live = Vec::new();
+        for (group, kind) in KINDS {
+            let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, "v1", kind));
+            for place in &places {
+                let api: Api<DynamicObject> = match place {
+                    Some(namespace) => Api::namespaced_with(access.client.clone(), namespace, &resource),
+                    None => Api::all_with(access.client.clone(), &resource),
+                };
+                let listed = api.list(&ListParams::default().labels(&format!("!{AGENT_LABEL}"))).await;
+                let listed = listed.with_context(|| format!("cannot list {}", resource.plural))?;
+                live.extend(listed.iter().filter(|it| self.is_candidate(it)).map(|it| manifest(&resource, it)));
+            }
+        }
+        Ok(live)
+    }
+
+    /// Controllers may copy the run's label, so Gauntlet's own objects are recognised by their field manager.
+    fn is_candidate(&self, live: &DynamicObject) -> bool {
+        let mut managers = live.managed_fields().iter().filter(|it| it.subresource.is_none());
+        let is_own = managers.any(|it| it.manager.as_ref().is_some_and(|name| name.starts_with(MANAGER)));
+        !is_own && live.metadata.deletion_timestamp.is_none() && !self.earlier.contains(&live.uid().unwrap_or_default())
+    }
+}
+
+fn manifest(resource: &ApiResource, live: &DynamicObject) -> Manifest {
+    let mut metadata = live.metadata.clone();
+    metadata.managed_fields = None;
+    let mut object = json!({"apiVersion": resource.api_version, "kind": resource.kind, "metadata": metadata});
+    for field in ["spec", "data"].into_iter().filter(|field| live.data[field].is_object()) {
+        object[field] = live.data[field].clone();
+    }
+    Manifest { object, file: String::new() }
+}
