@@ -34,7 +34,7 @@ use crate::error::{Doing, Error, Result};
 use crate::network_faults::PodNetwork;
 use crate::nodes::Nodes;
 use crate::state::{ClusterInfo, OutsideHost, write_whole};
-use crate::{admin, bootstrap, provisioner, readiness};
+use crate::{admin, bootstrap, load_balancers, provisioner, readiness};
 
 /// What the network, the provisioner and the check of readiness read, besides what nodes do.
 const ALSO_WATCHED: [GroupResource; 6] =
@@ -80,6 +80,7 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
     serve_nodes(config, &nodes, &network, &control_plane.pki, &mut parts).await?;
     let own = Arc::new(control_plane.client.named("gauntlet-embedded"));
     bootstrap::run(own.as_ref(), &control_plane.pki.bundle()).await.doing(|| "create the cluster's first objects")?;
+    parts.add("load balancers", always_ok(load_balancers::run(own.clone(), store.clone())));
     parts.add("provisioner", always_ok(provisioner::run(own, store.clone(), paths.volumes(), config.separate_volumes)));
     parts.add("network", run_network(network.clone(), store.clone(), delays(config), shutdown.clone()));
     let outage = Arc::new(Outage {

@@ -16,6 +16,7 @@
 //! - `compose`: the parts put together; `nodes`: the nodes among them; `power`: stopping and freezing them;
 //!   `provisioner`: their volumes; `bootstrap`: the objects every cluster has; `readiness`: when it can be used
 //! - `control_plane`: Kubernetes' own programs, also as a [`LoneApiServer`]; `reach`: the cluster's access to programs
+//! - `load_balancers`: the addresses of Services of that type
 //! - `audit_log`: the requests of pods that the API server denied
 //! - [`sweep`]: finding and removing a cluster's leftovers
 //! - `inheritance`: limits, signals and variables of the caller; `termination`: the signals that end a process
@@ -38,6 +39,7 @@ mod id_map;
 pub mod images;
 mod inheritance;
 pub mod launch;
+mod load_balancers;
 pub mod network_faults;
 mod nodes;
 mod power;

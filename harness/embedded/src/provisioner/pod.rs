@@ -1,4 +1,4 @@
-//! The provisioner as a pod of another cluster, whose nodes share a directory.
+//! The provisioner as a pod of another cluster, whose nodes share a directory. It serves load balancers too.
 
 use std::error::Error;
 use std::process::ExitCode;
@@ -6,12 +6,12 @@ use std::sync::Arc;
 
 use embedded_apimachinery::Store;
 use embedded_apimachinery::client::Client;
-use embedded_apimachinery::resource::{PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, STORAGE_CLASSES};
+use embedded_apimachinery::resource::{PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, SERVICES, STORAGE_CLASSES};
 use futures::future::join_all;
 use tokio::sync::oneshot;
 
 use super::{LOCAL_PROVISIONER, PROVISIONER, run_as};
-use crate::protocol;
+use crate::{load_balancers, protocol};
 
 /// The arguments with which this program provisions below `root`, which the pod and all nodes must have at that path.
 /// It `serves_local` classes too where the cluster has no provisioner for them.
@@ -38,8 +38,9 @@ async fn serve(arguments: &[String]) -> Result<(), Box<dyn Error>> {
     let provisioners: Vec<&str> = provisioners.iter().map(String::as_str).collect();
     let client = Arc::new(Client::new(kube::Config::incluster()?.try_into()?, "gauntlet-provisioner"));
     let store = Arc::new(Store::default());
-    let watches = [PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, STORAGE_CLASSES]
+    let watches = [PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, SERVICES, STORAGE_CLASSES]
         .map(|resource| client.reflect(resource, &store, oneshot::channel().0));
-    tokio::join!(join_all(watches), run_as(&provisioners, client.clone(), store.clone(), root.into(), false));
+    let volumes = run_as(&provisioners, client.clone(), store.clone(), root.into(), false);
+    tokio::join!(join_all(watches), volumes, load_balancers::run(client.clone(), store.clone()));
     Ok(())
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
+pub use gauntlet_api_formats::replacement::subdomain;
 use serde::{Deserialize, Serialize};
 
 /// Only pods with this label get [`ADDRESS`] for a diverted name.
@@ -18,32 +19,4 @@ pub struct Diversion {
     pub hosts: BTreeSet<String>,
     pub ports: BTreeSet<u16>,
     pub to: std::net::SocketAddr,
-}
-
-/// What `name` has before `domain`: nothing for the domain itself, and `None` for a name outside of it.
-/// A `*` in the domain stands for the rest of its label.
-pub fn subdomain<'a>(name: &'a str, domain: &str) -> Option<&'a str> {
-    domain.rsplit('.').try_fold(name, |name, wanted| {
-        let (rest, label) = name.rsplit_once('.').unwrap_or(("", name));
-        let fits = wanted.split_once('*').map_or(label == wanted, |(start, _)| label.starts_with(start));
-        (fits && !label.is_empty()).then_some(rest)
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_domain_is_compared_label_by_label() {
-        for (name, expected) in [
-            ("s3.north.example", Some("")),
-            ("my.dumps.s3-fips.north.example", Some("my.dumps")),
-            ("db.north.example", None),
-            ("north.example", None),
-            ("s3.north.example.svc.cluster.local", None),
-        ] {
-            assert_eq!(subdomain(name, "s3*.*.example"), expected, "{name}");
-        }
-    }
 }

@@ -78,8 +78,15 @@ fn objects(image: &str, serves_local: bool) -> Vec<Value> {
         }],
         "volumes": [{"name": "volumes", "hostPath": {"path": ROOT, "type": "DirectoryOrCreate"}}],
     });
-    let resources =
-        ["persistentvolumes", "persistentvolumeclaims", "persistentvolumeclaims/status", "storageclasses", "events"];
+    let resources = [
+        "persistentvolumes",
+        "persistentvolumeclaims",
+        "persistentvolumeclaims/status",
+        "storageclasses",
+        "events",
+        "services",
+        "services/status",
+    ];
     vec![
         json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata}),
         json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": NAME},

@@ -9,13 +9,15 @@ use std::time::{Duration, Instant};
 use embedded_apimachinery::Store;
 use embedded_apimachinery::delays::{Delay, DelayKind, MetDelays};
 use embedded_apimachinery::object::{self, Object, bool_at, str_at};
-use embedded_apimachinery::resource::PODS;
+use embedded_apimachinery::replacement::closeness;
+use embedded_apimachinery::resource::{PODS, SERVICES};
 use embedded_traffic::diversion;
 use hickory_server::proto::rr::RecordType;
 use parking_lot::Mutex;
 
 use super::misses::{Misses, is_outside};
 use super::zone::{self, Answer, Data, Record};
+use crate::address::CLUSTER_DOMAIN;
 use crate::diverted::Diverted;
 use crate::egress::Egress;
 
@@ -84,12 +86,17 @@ impl Answers {
     pub fn lookup(&self, client: IpAddr, name: &str, kind: RecordType) -> (Answer, Duration) {
         let mut right = zone::resolve(self.store.as_ref(), name, kind);
         if let Some(name) = unknown_name(name, &right) {
-            if self.is_diverted(client, &name) {
+            if let Some(service) = self.replacement(&name) {
+                let records = zone::resolve(self.store.as_ref(), &service, kind).answers.into_iter();
+                right.exists = true;
+                right.answers.extend(records.map(|record| Record { name: name.clone(), ..record }));
+            } else if self.is_diverted(client, &name) {
                 // Other pods get another answer, so it is not cached.
                 complete(&mut right, name, kind, diversion::ADDRESS);
                 return (right, TTL);
+            } else {
+                self.look_outside(client, name, kind, &mut right);
             }
-            self.look_outside(client, name, kind, &mut right);
         }
         if !right.exists && kind == RecordType::A {
             self.misses.note(client, name);
@@ -121,6 +128,14 @@ impl Answers {
             kept.insert(key, Kept { answer: right.clone(), since: now });
         }
         (right.clone(), Duration::ZERO)
+    }
+
+    /// The DNS name of the Service that replaces a host.
+    fn replacement(&self, host: &str) -> Option<String> {
+        let services = self.store.list(&SERVICES, None);
+        let covering = services.iter().filter_map(|it| Some((closeness(it, host)?, it)));
+        let (_, service) = covering.max_by_key(|(closeness, _)| *closeness)?;
+        Some(format!("{}.{}.svc.{CLUSTER_DOMAIN}", object::name(service), object::namespace(service)))
     }
 
     fn is_diverted(&self, client: IpAddr, name: &str) -> bool {
@@ -172,7 +187,7 @@ fn complete(answer: &mut Answer, name: String, kind: RecordType, address: Ipv4Ad
 
 #[cfg(test)]
 mod tests {
-    use embedded_apimachinery::resource::SERVICES;
+    use embedded_apimachinery::replacement::ANNOTATION;
     use serde_json::json;
 
     use super::*;
@@ -199,6 +214,19 @@ mod tests {
             assert_eq!(met, if is_late { vec![NAME.to_owned()] } else { vec![] });
             answers.cache.flush();
             assert!(ask());
+        }
+    }
+
+    #[test]
+    fn a_replaced_host_its_subdomains_and_its_aliases_have_the_address_of_the_service() {
+        let (store, answers) = answers(Duration::ZERO);
+        let metadata = json!({"name": "own", "annotations": {ANNOTATION: "db.example"}});
+        store.add(&SERVICES, "ns", json!({"metadata": metadata, "spec": {"clusterIP": "10.96.0.20"}}));
+        let alias = json!({"type": "ExternalName", "externalName": "db.example"});
+        store.add(&SERVICES, "ns", json!({"metadata": {"name": "db"}, "spec": alias}));
+        for (name, expected) in [("db.example", true), ("a.db.example", true), (NAME, true), ("adb.example", false)] {
+            let (answer, _) = answers.lookup("10.244.1.2".parse().unwrap(), name, RecordType::A);
+            assert_eq!(answer.answers.iter().any(|it| it.data == Data::A([10, 96, 0, 20].into())), expected, "{name}");
         }
     }
 

@@ -109,7 +109,7 @@ impl Volumes {
     pub fn mount_all(&mut self, store: &Store, sources: &Sources<'_>) -> Result<(), Failure> {
         for volume in object::list_at(sources.pod, "/spec/volumes") {
             let name = object::str_at(volume, "/name");
-            if !self.mounted.contains_key(name) {
+            if !self.mounted.contains_key(name) && !is_unused_configuration(sources.pod, volume) {
                 let mounted = self.mount_one(name, volume, store, sources).map_err(|why| Failure::new(name, why))?;
                 self.mounted.insert(name.to_owned(), mounted);
             }
@@ -321,6 +321,15 @@ fn mounted_within(name: &str, pod: &Value) -> Vec<PathBuf> {
         parts.peek().is_some() && parts.all(|part| matches!(part, Component::Normal(_)))
     };
     containers.flat_map(within).filter(is_plain).collect()
+}
+
+/// Whether no container mounts this volume of ConfigMaps or Secrets. A kubelet skips it, so those need not exist.
+fn is_unused_configuration(pod: &Value, volume: &Value) -> bool {
+    let lists = ["/spec/initContainers", "/spec/containers", "/spec/ephemeralContainers"];
+    let containers = lists.into_iter().flat_map(|list| object::list_at(pod, list));
+    let mut mounts = containers.flat_map(|container| object::list_at(container, "/volumeMounts"));
+    let is_configuration = ["configMap", "secret", "projected"].iter().any(|kind| volume[*kind].is_object());
+    is_configuration && mounts.all(|mount| mount["name"] != volume["name"])
 }
 
 #[cfg(test)]

@@ -222,8 +222,16 @@ async fn a_pod_that_fills_a_volume_beyond_its_limit_is_evicted() {
     assert!(node.events().contains(&("Evicted".into(), message.into())));
 }
 
+#[tokio::main(flavor = "current_thread")]
+async fn a_pod_starts_without_the_config_map_of_a_volume_that_nothing_mounts() {
+    let node = TestNode::start();
+    node.create(&["run"], |spec| spec["volumes"] = json!([{"name": "v", "configMap": {"name": "absent"}}]));
+    node.pod(object::pod_is_ready).await;
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
+        a_pod_starts_without_the_config_map_of_a_volume_that_nothing_mounts,
         configuration_is_read_only_whatever_its_mount_says,
         fs_group_leaves_host_path_volumes_as_they_are,
         an_ephemeral_volume_is_mounted_once_the_pod_owns_its_claim,
