@@ -5,12 +5,14 @@ use crate::bus::Emitter;
 use crate::release::Release;
 use gauntlet_cluster::{Cluster, connections};
 use gauntlet_core::connections::{Edge, Graph, Peer, declared};
-use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::manifests::{Manifest, Manifests, replacement};
 use gauntlet_core::{Capability, Error, Event, Finding, Info, findings};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 findings! {
+    Replaceable { host: String } = "host-replaceable"
+        => format!("{host} is outside of the cluster: {}", replacement::hint(host));
     FailedCall { caller: String, obstacle: Finding } = "failed-call" => format!("possible cause: {caller}: {obstacle}");
 }
 
@@ -102,6 +104,12 @@ impl Connections {
                 .map(|obstacle| FailedCall { caller: edge.from.to_string(), obstacle: obstacle.clone() })
         });
         calls.take(NAMED).for_each(|call| self.emitter.emit(Event::Remark { remark: call.into() }));
+        let unresolved = edges.iter().filter(|it| it.obstacles.iter().any(Finding::is::<connections::NotResolved>));
+        // A name of two labels is more often a Service with a wrong namespace.
+        let mut hosts = unresolved.map(|it| it.to.name.clone()).filter(|host| host.matches('.').count() > 1);
+        if let Some(host) = hosts.find(|host| replacement::is_outside(host)) {
+            self.emitter.emit(Event::Remark { remark: Replaceable { host }.into() });
+        }
     }
 
     /// No verdict depends on the graph.

@@ -58,11 +58,18 @@ pub(crate) fn of_scenario(ctx: &ScenarioContext, seen: &Observations) -> Vec<Cov
     };
     let has_run = |it: &&Workload<'_>| it.kind != "CronJob" && it.initial_replicas() > 0;
     let programs = |workload: &Workload<'_>| workload.all_containers().map(|it| program(ctx, it)).collect();
-    manifests.workloads.iter().filter(has_run).map(|it| scene.coverage(it, programs(it))).collect()
+    let unlabelled_pods = manifests.unusable.iter().map(|(it, _)| it).filter(|it| it.kind == "Pod");
+    manifests
+        .workloads
+        .iter()
+        .chain(unlabelled_pods)
+        .filter(has_run)
+        .map(|it| scene.coverage(it, programs(it)))
+        .collect()
 }
 
 fn program(ctx: &ScenarioContext, container: &Value) -> Program {
-    match ctx.release.system.supplies.get(container["image"].as_str().unwrap_or_default()) {
+    match ctx.deployed_release().system.supplies.get(container["image"].as_str().unwrap_or_default()) {
         _ if images::is_substitute(container, &ctx.release.system.contract.images) => Program::StandIn,
         Some(Supply::Packaged { .. }) => Program::Packaged,
         _ => Program::Real,

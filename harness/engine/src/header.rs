@@ -9,7 +9,7 @@ use gauntlet_cluster::images;
 use gauntlet_core::contents::{Contents, object_digests};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::Promise;
-use gauntlet_core::contract::prerequisites::SecretValue;
+use gauntlet_core::contract::prerequisites::{Piece, SecretValue};
 use gauntlet_core::contract::workload::{Image, ImageSource};
 use gauntlet_core::duration::micros;
 use gauntlet_core::event::{Promised, RunHeader};
@@ -77,6 +77,7 @@ pub fn redactor(contract: &Contract, rerun: &RerunCommand, scenarios: &[Planned]
     let secrets = contract.prerequisites.secrets.iter().map(|secret| &secret.name).chain(certificates);
     let passwords = contract.stores.iter().filter_map(|store| store.password.as_ref()).map(|key| &key.secret);
     let names = secrets.chain(passwords).map(|name| name.value.clone());
+    let names = names.chain(contract.prerequisites.sourced.iter().map(|secret| secret.name.clone()));
     let scenarios = scenarios.iter().map(|planned| planned.scenario.info().name);
     let scenarios = scenarios.chain([crate::startup::SCENARIO]).map(str::to_owned);
     Redactor::with_exempt_names(public(contract).into_iter().chain(rerun.names()).chain(scenarios))
@@ -122,7 +123,8 @@ fn public(contract: &Contract) -> Vec<String> {
         [endpoint.value.clone(), host.to_owned()]
     });
     let values = contract.prerequisites.secrets.iter().flat_map(|secret| secret.values.values());
-    let literals = values.filter_map(|value| match value {
+    let pieces = contract.prerequisites.sourced.iter().flat_map(|secret| secret.values.values().flatten());
+    let literals = values.chain(pieces.filter_map(Piece::invented)).filter_map(|value| match value {
         SecretValue::Literal(text) => Some(text.clone()),
         SecretValue::RandomHex(_) => None,
     });

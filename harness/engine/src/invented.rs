@@ -3,11 +3,11 @@
 
 use crate::system::System;
 use gauntlet_cluster::images::PROGRAM;
-use gauntlet_cluster::startup::Problem;
+use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::prerequisites::Prerequisites;
-use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::workload::{RequiredObject, Workload};
+use gauntlet_core::manifests::{Manifest, sops};
 use gauntlet_core::startup::{NotStarted, StartupCause};
 use gauntlet_core::{CheckResult, Outcome};
 use serde_json::{Value, json};
@@ -19,12 +19,30 @@ const NOT_RUN: [i32; 3] = [126, 127, 128];
 impl System {
     /// The invented values that may be the cause of a problem. The values of a contract are its author's.
     pub(crate) fn invented_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
-        let may_be_cause = self.invents_prerequisites()
-            && may_depend_on_values(&problem.cause)
-            && problem.workload.endless_command(snapshot).is_none();
-        let pod = problem.pod_in(snapshot).filter(|_| may_be_cause);
-        let used = |pod| used(&self.contract.prerequisites, json!(pod), problem.container.as_deref());
-        pod.map_or_else(Vec::new, used)
+        let may_be_cause = may_depend_on_values(&problem.cause) && problem.workload.endless_command(snapshot).is_none();
+        let Some(pod) = problem.pod_in(snapshot).filter(|_| may_be_cause) else { return vec![] };
+        let mut invented = self.contract.prerequisites.clone();
+        if !self.invents_prerequisites() {
+            invented.secrets.clear();
+            invented.certificates.retain(|it| !it.aliases.is_empty());
+        }
+        let mut values = used(&invented, json!(pod), problem.container.as_deref());
+        values.extend(self.encrypted_settings(&problem.workload, json!(pod)));
+        values
+    }
+
+    /// The workload itself and the ConfigMaps of its pod, as far as SOPS has encrypted values in them.
+    fn encrypted_settings(&self, workload: &WorkloadRef, pod: Value) -> Vec<String> {
+        let pod = Manifest { object: pod, file: String::new() };
+        let needs = Workload::from_pod(&pod).map(|pod| pod.needs()).unwrap_or_default();
+        let mut own = vec![(workload.kind.as_str(), workload.name.as_str())];
+        own.extend(needs.iter().filter(|it| it.kind == "ConfigMap").map(|it| (it.kind, it.name)));
+        let encrypted: Vec<Value> =
+            self.given.iter().flatten().filter(|it| sops::has_ciphertext(it)).cloned().collect();
+        let encrypted = Manifest::rendered(&encrypted);
+        let used =
+            encrypted.iter().filter(|it| it.namespace() == workload.namespace && own.contains(&(it.kind(), it.name())));
+        used.map(|it| format!("{} {}", it.kind(), it.name())).collect()
     }
 }
 
@@ -39,20 +57,23 @@ pub fn unless_invented(result: CheckResult, invented: Vec<String>) -> CheckResul
 }
 
 /// If invented values may keep one workload from starting, the programs of the others may only be waiting for it.
-pub(crate) fn excuse_dependents(results: &mut [CheckResult]) {
+/// That explains no crash of the `isolated` ones, which call nothing.
+pub(crate) fn excuse_dependents(results: &mut [CheckResult], isolated: &BTreeSet<String>) {
     let not_started = |result: &CheckResult| result.finding.read::<NotStarted>();
     if results.iter().filter_map(not_started).all(|it| it.invented.is_empty()) {
         return;
     }
     for result in results {
-        if not_started(result).is_some_and(|it| may_depend_on_values(&it.cause)) {
+        let Some(NotStarted { cause, .. }) = not_started(result) else { continue };
+        let is_own = matches!(cause, StartupCause::CrashLoop { .. }) && isolated.contains(result.check.subject_name());
+        if may_depend_on_values(&cause) && !is_own {
             result.outcome = Outcome::Unknown;
         }
     }
 }
 
 /// Whether a program ran and failed.
-fn may_depend_on_values(cause: &StartupCause) -> bool {
+pub(crate) fn may_depend_on_values(cause: &StartupCause) -> bool {
     match cause {
         StartupCause::CrashLoop { exit_code, .. } => !exit_code.is_some_and(|code| NOT_RUN.contains(&code)),
         cause => matches!(cause, StartupCause::JobFailed { .. } | StartupCause::NotReady { .. }),
@@ -71,7 +92,12 @@ fn used(prerequisites: &Prerequisites, pod: Value, failed: Option<&str>) -> Vec<
     let certificates = prerequisites.certificates.iter().map(|it| (it.namespace.as_str(), it.secret.as_str()));
     let invented: Vec<(&str, &str)> = secrets.chain(certificates).collect();
     let name = |it: RequiredObject<'_>| it.key.map_or_else(|| it.name.to_owned(), |key| format!("{}/{key}", it.name));
-    let used = pod.secrets().filter(|needed| invented.contains(&(pod.namespace, needed.name)));
+    let is_hidden = |needed: &RequiredObject<'_>| {
+        let sourced = prerequisites.sourced.iter().filter(|it| it.namespace == pod.namespace && it.name == needed.name);
+        let values = sourced.flat_map(|it| &it.values).filter(|(key, _)| needed.key.is_none_or(|it| it == *key));
+        values.flat_map(|(_, pieces)| pieces).any(|piece| piece.invented().is_some())
+    };
+    let used = pod.secrets().filter(|needed| invented.contains(&(pod.namespace, needed.name)) || is_hidden(needed));
     used.map(name).collect::<BTreeSet<String>>().into_iter().collect()
 }
 
@@ -79,6 +105,17 @@ fn used(prerequisites: &Prerequisites, pod: Value, failed: Option<&str>) -> Vec<
 mod tests {
     use super::*;
     use gauntlet_core::{Check, yaml};
+
+    #[test]
+    fn the_invented_values_of_others_do_not_excuse_a_crash_without_calls() {
+        let crash = |name: &str| {
+            let check = Check::new("a.b", "workload-starts", "p").about(gauntlet_core::Subject::workload(name));
+            check.broken(StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) })
+        };
+        let mut results = [unless_invented(crash("db"), vec!["db/user".to_owned()]), crash("web"), crash("mailer")];
+        excuse_dependents(&mut results, &["db".to_owned(), "mailer".to_owned()].into());
+        assert_eq!(results.map(|it| it.is_broken()), [false, false, true]);
+    }
 
     #[test]
     fn only_invented_values_that_a_real_program_gets_are_named() {
@@ -103,7 +140,7 @@ mod tests {
         for (values, is_excused) in [(vec!["db/user".to_owned()], true), (vec![], false)] {
             let missing = broken(StartupCause::MissingObject { object: "ConfigMap a".into() });
             let mut results = [unless_invented(crash(1), values), crash(1), crash(127), missing];
-            excuse_dependents(&mut results);
+            excuse_dependents(&mut results, &BTreeSet::new());
             assert_eq!(results.map(|it| it.outcome == Outcome::Unknown), [is_excused, is_excused, false, false]);
         }
     }

@@ -12,8 +12,10 @@
 //! - [`retained`]: why a cluster is retained; `reuse`: one cluster for run after run
 //! - [`folder`]: the run's folder of reports, and its record for `gauntlet clean`
 //! - [`plan`]: which scenarios run, and which are skipped and why
-//! - [`release`]: the deployed release of a system, and the one to upgrade to
+//! - [`release`]: the deployed release of a system, and the one to upgrade to; `updates`: what an upgrade deletes
 //! - [`setup`]: from an overlay to a system in its steady state
+//! - `controllers`: waiting for what they create
+//! - [`phases`]: the order in which it is applied; `phase_run`: hooks and waits; `removal`: deleting old workloads
 //! - [`startup`]: why a system does not come up
 //! - [`invented`]: failures that values which Gauntlet invented may have caused
 //! - [`histories`]: client histories and check inputs, as files
@@ -41,6 +43,7 @@ pub mod confirmed;
 mod connections;
 mod containers;
 pub mod context;
+mod controllers;
 mod coverage;
 pub mod diagnostics;
 mod diagnostics_session;
@@ -57,12 +60,14 @@ mod options;
 mod outside;
 mod overload;
 mod pause;
+mod phase_run;
 pub mod phases;
 mod placement;
 pub mod plan;
 mod queue;
 mod recorder;
 pub mod release;
+mod removal;
 mod replicas;
 pub mod rerun;
 mod results;
@@ -80,6 +85,7 @@ mod subjects;
 mod supplies;
 pub mod system;
 mod untested;
+mod updates;
 pub mod worker;
 
 pub use context::ScenarioContext;

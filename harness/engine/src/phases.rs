@@ -1,34 +1,186 @@
-//! The order in which a deployment is applied: each phase is up before the next begins, so that an operator and its
-//! webhooks run before the objects that need them.
+//! The order in which a deployment is applied. An input begins when those that it follows are up, and then advances on
+//! its own, in phases: the waves of Argo CD, and custom resources after the webhooks in front of them.
 
+use futures::TryStreamExt;
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use gauntlet_core::manifests::sync::{self, Step};
 use gauntlet_core::manifests::{Manifest, custom};
 use serde_json::Value;
-use std::collections::BTreeMap;
-
-/// For objects of several inputs, the index of the first input that has an object of each kind and name.
-pub type Inputs = BTreeMap<(String, String), usize>;
+use std::collections::{BTreeMap, BTreeSet};
+use tokio_util::sync::CancellationToken;
 
 /// Kinds that put a Service in the way of the API's requests.
 const INTERCEPTING: [&str; 2] = ["MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"];
 
-/// The objects in phases, of which there is at least one. Each input is a phase, except that namespaces come first. The
-/// custom resources of an input that also has webhooks are a further one.
-pub(crate) fn split(objects: &[Value], inputs: &Inputs) -> Vec<Vec<Value>> {
-    let manifests = Manifest::rendered(objects);
-    let input = |it: &Manifest| match it.kind() {
-        "Namespace" => 0,
-        kind => inputs.get(&(kind.to_owned(), it.name().to_owned())).copied().unwrap_or(0),
-    };
-    let is_webhook =
-        |it: &&Manifest| INTERCEPTING.contains(&it.kind()) || it.object["spec"]["conversion"]["strategy"] == "Webhook";
-    let hooked: Vec<usize> = manifests.iter().filter(is_webhook).map(input).collect();
-    let resources = custom::active(&manifests, true);
-    let mut phases = BTreeMap::from([((0, false), Vec::new())]);
-    for manifest in &manifests {
-        let is_later = hooked.contains(&input(manifest)) && resources.iter().any(|it| std::ptr::eq(*it, manifest));
-        phases.entry((input(manifest), is_later)).or_default().push(manifest.object.clone());
+/// Whose rules of order apply to an input.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Rules {
+    /// Those of kubectl and Helm.
+    Plain,
+    /// What follows it also waits for the end of its Jobs.
+    Flux,
+    /// So does each of its waves, and it has hooks.
+    ArgoCd,
+}
+
+impl Rules {
+    /// For objects that no Flux or Argo CD object declares, by their annotations.
+    pub fn from_manifests(manifests: &[Manifest], is_chart: bool) -> Self {
+        if !is_chart && manifests.iter().any(|it| sync::is_annotated(&it.object)) { Self::ArgoCd } else { Self::Plain }
     }
-    phases.into_values().collect()
+}
+
+/// A path of the command line, or an application.
+pub struct Input {
+    objects: BTreeSet<[String; 3]>,
+    rules: Rules,
+    pub(crate) after: Vec<usize>,
+    pub(crate) declaration: Option<Value>,
+}
+
+impl Input {
+    /// `after` has the indices of the earlier inputs that are up before this one begins.
+    pub fn new(manifests: &[Manifest], rules: Rules, after: Vec<usize>) -> Self {
+        Self { objects: manifests.iter().map(|it| id(&it.object)).collect(), rules, after, declaration: None }
+    }
+
+    /// With the object of Flux or Argo CD that declares it.
+    #[must_use]
+    pub fn declared_by(self, declaration: Option<Value>) -> Self {
+        Self { declaration, ..self }
+    }
+}
+
+fn id(object: &Value) -> [String; 3] {
+    let metadata = &object["metadata"];
+    [&object["kind"], &metadata["namespace"], &metadata["name"]].map(|it| it.as_str().unwrap_or("default").to_owned())
+}
+
+/// The first input that has an object. None has what Gauntlet adds.
+pub(crate) fn input_of(object: &Value, inputs: &[Input]) -> Option<usize> {
+    let id = id(object);
+    inputs.iter().position(|input| input.objects.contains(&id))
+}
+
+/// Whether an object is applied by the rules of Argo CD.
+pub(crate) fn is_synced(object: &Value, inputs: &[Input]) -> bool {
+    input_of(object, inputs).is_some_and(|at| inputs[at].rules == Rules::ArgoCd)
+}
+
+/// Objects that are applied together, and what happens before the next phase.
+#[derive(Default)]
+pub(crate) struct Phase {
+    /// The indices of the earlier phases that have ended before it begins.
+    after: Vec<usize>,
+    pub objects: Vec<Value>,
+    /// Those of them that are hooks of Argo CD.
+    pub hooks: Vec<Value>,
+    /// Whether it ends only when its workloads are up.
+    pub is_awaited: bool,
+    /// The Jobs and Pods that must then have succeeded.
+    pub ending: Vec<Value>,
+    /// The hooks that are deleted after that.
+    pub deleted: Vec<Value>,
+}
+
+impl Phase {
+    fn new(objects: Vec<Value>, rules: Rules, after: Vec<usize>) -> Self {
+        let ends = |it: &&Value| match it["kind"].as_str() {
+            Some("Job") => rules != Rules::Plain,
+            Some("Pod") => {
+                rules == Rules::ArgoCd && it["spec"]["restartPolicy"].as_str().is_some_and(|it| it != "Always")
+            }
+            _ => false,
+        };
+        let ending = objects.iter().filter(ends).cloned().collect();
+        let hooks = objects.iter().filter(|it| rules == Rules::ArgoCd && sync::is_hook(it)).cloned().collect();
+        Self { after, objects, hooks, is_awaited: true, ending, deleted: vec![] }
+    }
+}
+
+/// The objects in phases. The first has the namespaces and what is in no input.
+pub(crate) fn split(objects: &[Value], inputs: &[Input]) -> Vec<Phase> {
+    let manifests = Manifest::rendered(objects);
+    let resources = custom::active(&manifests, true);
+    let mut phases = vec![Phase::default()];
+    let mut of_inputs = vec![Vec::new(); inputs.len()];
+    for manifest in &manifests {
+        match input_of(&manifest.object, inputs).filter(|_| manifest.kind() != "Namespace") {
+            Some(at) => of_inputs[at].push(manifest),
+            None => phases[0].objects.push(manifest.object.clone()),
+        }
+    }
+    let mut last_phases: Vec<usize> = Vec::new();
+    for (at, input) in inputs.iter().enumerate() {
+        let first = phases.len();
+        let mut after: Vec<usize> = [0].into_iter().chain(input.after.iter().map(|it| last_phases[*it])).collect();
+        for group in groups(&of_inputs[at], input.rules, &resources) {
+            phases.push(Phase::new(group, input.rules, after));
+            after = vec![phases.len() - 1];
+        }
+        let hooks: Vec<Value> = phases[first..].iter().flat_map(|it| it.hooks.clone()).collect();
+        let last = phases.len() - 1;
+        phases[last].is_awaited = !hooks.is_empty() || inputs.iter().any(|it| it.after.contains(&at));
+        phases[last].deleted = hooks.into_iter().filter(sync::is_deleted_afterwards).collect();
+        last_phases.push(last);
+    }
+    if let [first, only] = &mut phases[..] {
+        // Without an order, everything is applied at once.
+        only.objects.splice(..0, first.objects.drain(..));
+    }
+    phases
+}
+
+/// Does the `work` of each phase as soon as those that it follows have ended.
+///
+/// # Errors
+/// The first error, and the phases that had not begun by then.
+pub(crate) async fn advance<'a, E>(
+    phases: &'a [Phase],
+    work: Vec<BoxFuture<'_, Result<(), E>>>,
+) -> Result<(), (E, Vec<&'a Phase>)> {
+    let ended = &Vec::from_iter(phases.iter().map(|_| CancellationToken::new()));
+    let mut all = Vec::new();
+    for (at, work) in work.into_iter().enumerate() {
+        all.push(async move {
+            for earlier in &phases[at].after {
+                ended[*earlier].cancelled().await;
+            }
+            work.await.map(|()| ended[at].cancel())
+        });
+    }
+    // Unlike `try_join_all`, this never holds an error back behind earlier work.
+    let result = FuturesUnordered::from_iter(all).try_collect::<()>().await;
+    let waits = |phase: &&Phase| phase.after.iter().any(|at| !ended[*at].is_cancelled());
+    result.map_err(|error| (error, phases.iter().filter(waits).collect()))
+}
+
+/// The objects of one input in groups, each of which waits for the one before. There is at least one.
+fn groups(own: &[&Manifest], rules: Rules, resources: &[&Manifest]) -> Vec<Vec<Value>> {
+    let has_webhook = own
+        .iter()
+        .any(|it| INTERCEPTING.contains(&it.kind()) || it.object["spec"]["conversion"]["strategy"] == "Webhook");
+    let mut groups: BTreeMap<(Step, bool), Vec<Value>> = BTreeMap::new();
+    for manifest in own {
+        let is_later = has_webhook && resources.iter().any(|it| std::ptr::eq(*it, *manifest));
+        let steps = if rules == Rules::ArgoCd { steps(manifest, own) } else { [Step::default()].into() };
+        for step in steps {
+            groups.entry((step, is_later)).or_default().push(manifest.object.clone());
+        }
+    }
+    if groups.is_empty() { vec![vec![]] } else { groups.into_values().collect() }
+}
+
+/// Argo CD moves a definition up to the first of its custom resources.
+fn steps(manifest: &Manifest, all: &[&Manifest]) -> BTreeSet<Step> {
+    let own = sync::steps(&manifest.object);
+    if manifest.kind() != "CustomResourceDefinition" {
+        return own;
+    }
+    let spec = &manifest.object["spec"];
+    let resources = all.iter().filter(|it| spec["group"] == it.group() && spec["names"]["kind"] == it.kind());
+    resources.flat_map(|it| sync::steps(&it.object)).chain(own).min().into_iter().collect()
 }
 
 #[cfg(test)]
@@ -36,26 +188,77 @@ mod tests {
     use super::*;
     use serde_json::json;
 
+    fn object(version: &str, kind: &str, name: &str) -> Value {
+        json!({"apiVersion": version, "kind": kind, "metadata": {"name": name}})
+    }
+
+    fn job(name: &str, annotations: &[(&str, &str)]) -> Value {
+        let mut job = object("batch/v1", "Job", name);
+        for (key, value) in annotations {
+            job["metadata"]["annotations"][format!("argocd.argoproj.io/{key}")] = json!(value);
+        }
+        job
+    }
+
+    /// Each phase as those that it follows, its objects, `!` if they are awaited, and the hooks that it deletes.
+    fn outline(given: &[(&[Value], &[usize])], rules: Rules) -> Vec<String> {
+        let inputs =
+            given.iter().map(|(objects, after)| Input::new(&Manifest::rendered(objects), rules, after.to_vec()));
+        let objects: Vec<Value> = given.iter().flat_map(|(objects, _)| objects.to_vec()).collect();
+        let names = |all: Vec<Value>| all.iter().filter_map(|it| it["metadata"]["name"].as_str()).collect::<String>();
+        let phases = split(&objects, &Vec::from_iter(inputs));
+        let line = |it: Phase| {
+            format!("{:?}{}{}{}", it.after, names(it.objects), "!".repeat(it.is_awaited.into()), names(it.deleted))
+        };
+        phases.into_iter().map(line).collect()
+    }
+
     #[test]
     fn later_inputs_and_resources_behind_webhooks_wait() {
-        let object =
-            |version: &str, kind: &str| json!({"apiVersion": version, "kind": kind, "metadata": {"name": "a"}});
-        let mut definition = object("apiextensions.k8s.io/v1", "CustomResourceDefinition");
+        let mut definition = object("apiextensions.k8s.io/v1", "CustomResourceDefinition", "d");
         definition["spec"] = json!({"group": "example.com", "names": {"kind": "Db"}});
-        let objects = [
+        let all = [
             definition,
-            object("example.com/v1", "Db"),
-            object("v1", "Namespace"),
-            object("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration"),
+            object("example.com/v1", "Db", "r"),
+            object("v1", "Namespace", "n"),
+            object("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "w"),
         ];
-        let second = ["Db", "Namespace"].map(|kind| ((kind.to_owned(), "a".to_owned()), 1));
-        for (objects, inputs, expected) in [
-            (&objects[..3], Inputs::new(), vec![3]),
-            (&objects[..3], second.into(), vec![2, 1]),
-            (&objects[..], Inputs::new(), vec![3, 1]),
-            (&[], Inputs::new(), vec![0]),
-        ] {
-            assert_eq!(split(objects, &inputs).iter().map(Vec::len).collect::<Vec<_>>(), expected);
-        }
+        assert_eq!(outline(&[(&all[..3], &[])], Rules::Plain), ["[]", "[0]ndr"]);
+        assert_eq!(outline(&[(&all[..1], &[]), (&all[1..3], &[0])], Rules::Plain), ["[]n", "[0]d!", "[0, 1]r"]);
+        assert_eq!(outline(&[(&all, &[])], Rules::Plain), ["[]n", "[0]dw!", "[1]r"]);
+        assert_eq!(outline(&[], Rules::Plain), ["[]"]);
+    }
+
+    #[test]
+    fn an_input_waits_only_for_those_that_it_follows_also_through_an_empty_one() {
+        let [a, b, c] = ["a", "b", "c"].map(|name| [job(name, &[])]);
+        assert_eq!(
+            outline(&[(&a, &[]), (&b, &[]), (&[], &[0]), (&c, &[2])], Rules::Flux),
+            ["[]", "[0]a!", "[0]b", "[0, 1]!", "[0, 3]c"]
+        );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_phase_that_waits_holds_up_only_those_that_follow_it() {
+        let phases = [vec![], vec![0], vec![], vec![2]].map(|after| Phase { after, ..Phase::default() });
+        let work = [(60, Err("slow")), (0, Err("too early")), (1, Ok(())), (1, Err("independent"))];
+        let work = work.map(async |(seconds, result)| {
+            tokio::time::sleep(std::time::Duration::from_secs(seconds)).await;
+            result
+        });
+        let (error, later) = advance(&phases, work.map(futures::FutureExt::boxed).into()).await.unwrap_err();
+        assert_eq!((error, later.len()), ("independent", 1));
+    }
+
+    #[test]
+    fn hooks_and_waves_order_only_what_argo_cd_syncs() {
+        let all = [
+            job("d", &[("hook", "PostSync"), ("sync-wave", "-9")]),
+            job("c", &[("sync-wave", "10")]),
+            job("b", &[("sync-wave", "2")]),
+            job("a", &[("hook", "PreSync"), ("hook-delete-policy", "HookSucceeded")]),
+        ];
+        assert_eq!(outline(&[(&all, &[])], Rules::ArgoCd), ["[]", "[0]a!", "[1]b!", "[2]c!", "[3]d!a"]);
+        assert_eq!(outline(&[(&all, &[])], Rules::Flux), ["[]", "[0]dcba"]);
     }
 }

@@ -1,21 +1,37 @@
 //! Releases: a system as deployed on one provider's clusters, and upgrades from one release to the next.
 
+use crate::diagnostics;
+use crate::phases;
 use crate::system::{System, used_supplies};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::chart::{Package, hooks};
 use gauntlet_cluster::images::{has_stand_in, listens_on};
-use gauntlet_cluster::startup::{Created, WorkloadRef, workloads};
+use gauntlet_cluster::startup::{Search, WorkloadRef, workloads};
 use gauntlet_cluster::{Provider, jobs, tokens};
 use gauntlet_core::Error;
 use gauntlet_core::contract::{Deployment, objective};
 use gauntlet_core::manifests::custom;
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
 use gauntlet_core::manifests::entrance;
+use gauntlet_core::manifests::sync;
 use gauntlet_core::manifests::undeclared::{UndeclaredPort, undeclared_ports};
 use gauntlet_core::supply::Supplies;
 use serde_json::Value;
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// What the controllers of a deployment have done. Custom resources are given as `Kind namespace/name`.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Created {
+    /// As [`Search::created`] returns them.
+    pub objects: Vec<Value>,
+    /// The custom resources for which nothing was created, and whether each has a status.
+    pub unserved: Vec<(String, bool)>,
+    /// Those whose status says that they are not done.
+    pub unfinished: Vec<String>,
+    /// Those for which nothing is expected.
+    pub settings: Vec<String>,
+}
 
 /// A system as it is deployed.
 #[derive(Clone)]
@@ -31,9 +47,11 @@ pub struct Release {
     pub(crate) undeclared_ports: Arc<[UndeclaredPort]>,
     /// The objects, and on a cluster also those that operators have created.
     pub(crate) deployed: Arc<[Value]>,
-    /// See [`Created::unserved`].
-    pub(crate) unserved: Arc<[(String, bool)]>,
-    /// The chart of each object that Helm creates, both by name.
+    /// Without what is [transient](custom::is_transient).
+    pub(crate) created: Arc<Created>,
+    /// Finds what controllers create later; `None` if it has none, or is on no cluster.
+    pub(crate) search: Option<Arc<Search>>,
+    /// For the name of each object that Helm creates, its release as `namespace/name`.
     pub(crate) of_charts: BTreeMap<String, String>,
 }
 
@@ -43,15 +61,29 @@ impl Release {
         let mut workloads = deployment.map(|it| expected_workloads(it, &objects)).unwrap_or_default();
         let mut of_charts = BTreeMap::new();
         for chart in system.charts() {
-            of_charts.extend(chart.objects.iter().map(|object| (name_of(object), chart.name.clone())));
+            of_charts.extend(chart.objects.iter().map(|object| (name_of(object), release_id(chart))));
             // Helm waits for these itself.
             workloads.retain(|workload| !chart.objects.iter().any(|it| hooks::is_transient(it) && is(it, workload)));
+        }
+        for hook in objects.iter().filter(|it| sync::is_transient(it) && phases::is_synced(it, &system.inputs)) {
+            // Its phase waits for it.
+            workloads.retain(|workload| !is(hook, workload));
         }
         let endpoints = endpoints(&system, &objects);
         let undeclared_ports = undeclared_ports(&objects, listens_on).into();
         let workloads = workloads.into();
         let deployed = objects.clone().into();
-        Self { workloads, endpoints, undeclared_ports, deployed, unserved: Arc::default(), of_charts, system, objects }
+        Self {
+            workloads,
+            endpoints,
+            undeclared_ports,
+            deployed,
+            created: Arc::default(),
+            search: None,
+            of_charts,
+            system,
+            objects,
+        }
     }
 
     /// The release on a cluster on which operators have created more. What is [transient](custom::is_transient) is no
@@ -59,17 +91,23 @@ impl Release {
     pub(crate) fn with_created(&self, mut created: Created) -> Self {
         created.objects.retain(|object| !custom::is_transient(object));
         let further = workloads(&created.objects).into_iter().filter(|it| !self.workloads.contains(it));
-        let deployed: Arc<[Value]> = self.objects.iter().cloned().chain(created.objects).collect();
+        let deployed: Arc<[Value]> = self.objects.iter().cloned().chain(created.objects.clone()).collect();
         let workloads = self.workloads.iter().cloned().chain(further).collect();
         let endpoints = endpoints(&self.system, &deployed);
-        Self { workloads, endpoints, deployed, unserved: created.unserved.into(), ..self.clone() }
+        Self { workloads, endpoints, deployed, created: Arc::new(created), ..self.clone() }
+    }
+
+    /// The namespaces of its system, and those in which controllers have created workloads.
+    pub(crate) fn namespaces(&self) -> BTreeSet<String> {
+        let of_workloads = self.workloads.iter().map(|it| it.namespace.clone());
+        diagnostics::namespaces(&self.system).into_iter().chain(of_workloads).collect()
     }
 
     /// The release after its rollout over the `previous` one. What operators have created for that stays.
     pub(crate) fn over(&self, previous: &Self) -> Self {
         let applied: Vec<String> = self.objects.iter().chain(&previous.objects).map(name_of).collect();
         let objects = previous.deployed.iter().filter(|it| !applied.contains(&name_of(it))).cloned().collect();
-        self.with_created(Created { objects, unserved: previous.unserved.to_vec() })
+        self.with_created(Created { objects, ..Created::clone(&previous.created) })
     }
 
     /// The release for a smoke test, which waits only for the Jobs that a contract's steady state names.
@@ -100,9 +138,13 @@ impl Release {
         self.system.charts()
     }
 
-    /// The name of the chart from which Helm creates an object; `None` if Gauntlet applies it.
+    /// The release of Helm that has an object, as `namespace/name`; `None` if Gauntlet applies it.
     pub(crate) fn chart_of(&self, object: &Value) -> Option<&str> {
         self.of_charts.get(&name_of(object)).map(String::as_str)
+    }
+
+    pub(crate) fn is_of_chart(&self, object: &Value, chart: &Package) -> bool {
+        self.chart_of(object).is_some_and(|id| id == release_id(chart))
     }
 
     /// The release with what Helm has rendered for a chart on a cluster.
@@ -110,15 +152,38 @@ impl Release {
     pub(crate) fn with_rendered(&self, chart: &Package, mut rendered: Vec<Value>) -> Self {
         rendered.retain(hooks::is_installed);
         let (before, others): (Vec<Value>, Vec<Value>) =
-            self.objects.iter().cloned().partition(|object| self.chart_of(object) == Some(chart.name.as_str()));
+            self.objects.iter().cloned().partition(|object| self.is_of_chart(object, chart));
         let lasting: Vec<Value> = rendered.iter().filter(|object| !hooks::is_transient(object)).cloned().collect();
         let has = |objects: &[Value], workload: &WorkloadRef| objects.iter().any(|object| is(object, workload));
         let kept = self.workloads.iter().filter(|it| !has(&before, it) || has(&lasting, it)).cloned();
         let workloads = kept.chain(workloads(&lasting).into_iter().filter(|it| !has(&before, it))).collect();
         let mut of_charts = self.of_charts.clone();
-        of_charts.extend(rendered.iter().map(|object| (name_of(object), chart.name.clone())));
+        of_charts.extend(rendered.iter().map(|object| (name_of(object), release_id(chart))));
         Self { workloads, of_charts, ..Self::new(self.system.clone(), [others, rendered].concat()) }
     }
+}
+
+/// A release while its phases are applied side by side.
+pub(crate) struct InProgress(Mutex<Release>);
+
+impl InProgress {
+    pub fn new(release: &Release) -> Self {
+        Self(Mutex::new(release.clone()))
+    }
+
+    pub fn current(&self) -> Release {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// See [`Release::with_rendered`].
+    pub fn add_rendered(&self, chart: &Package, rendered: Vec<Value>) {
+        let mut release = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        *release = release.with_rendered(chart, rendered);
+    }
+}
+
+fn release_id(chart: &Package) -> String {
+    format!("{}/{}", chart.namespace(), chart.name)
 }
 
 fn is(object: &Value, workload: &WorkloadRef) -> bool {
@@ -128,16 +193,21 @@ fn is(object: &Value, workload: &WorkloadRef) -> bool {
         && metadata["namespace"].as_str().unwrap_or("default") == workload.namespace
 }
 
-/// What Helm has rendered for a chart of the system, with the changes that the system's objects have got: without the
-/// kinds that were left out, with the objects that a later input replaces, and [`adapted`].
+/// What Helm has rendered for a chart of the system, with the changes that the system's objects have got: without
+/// what was left out, with the objects that a later input replaces, and [`adapted`].
 pub(crate) fn post_rendered(
     provider: &dyn Provider,
-    objects: Vec<Value>,
+    mut objects: Vec<Value>,
     chart: &Package,
     system: &System,
 ) -> Vec<Value> {
+    // Objects of Flux and Argo CD were taken out when they were followed.
+    let has = |all: &[Value], object: &Value| all.iter().any(|it| name_of(it) == name_of(object));
+    objects.retain(|it| !has(&chart.objects, it) || system.given.as_ref().is_none_or(|given| has(given, it)));
     let is_left_out = |object: &Value| {
-        system.left_out.iter().any(|it| ["apiVersion", "kind"].iter().all(|key| it[key] == object[key]))
+        let is_alike = |it: &Value| ["apiVersion", "kind"].iter().all(|key| it[key] == object[key]);
+        let is_whole_kind = object["kind"] != "Secret" && !system.known_objects().iter().any(is_alike);
+        system.left_out.iter().any(|it| is_alike(it) && (is_whole_kind || name_of(it) == name_of(object)))
     };
     let others: Vec<&Value> = system.known_objects().iter().filter(|it| !chart.objects.contains(it)).collect();
     let replaced = |object: Value| {

@@ -32,7 +32,7 @@ impl ScenarioContext {
             self.observe(|observations| observations.disabled.insert(result.check.promise));
             return;
         }
-        let result = result.strict(self.is_strict);
+        let result = self.unless_operator_absent(result.strict(self.is_strict));
         let result = match self.answered_by_stand_in(&result) {
             Some(finding) => CheckResult { outcome: Outcome::NotJudged, finding, ..result },
             None => result,

@@ -3,29 +3,32 @@
 use crate::bus::Emitter;
 use crate::confirmed::Confirmed;
 use crate::connections::Connections;
+use crate::controllers::{self, Controllers};
 use crate::diagnostics::{self, Collector, Target};
 use crate::failure::{self, Facts};
 use crate::pause::Pause;
-use crate::phases;
-use crate::release::Release;
+use crate::phase_run::PhaseRun;
+use crate::phases::{self, Phase};
+use crate::release::{InProgress, Release};
+use crate::removal;
 use crate::replicas::Replicas;
 use crate::reuse::{Reused, rollout};
 use crate::spread::Spread;
 use crate::stages::{EventProgress, Stages};
 use crate::startup::{self, HelmRun, Start, StartupFailure};
-use futures::TryFutureExt;
+use futures::{FutureExt, TryFutureExt};
 use gauntlet_cluster::apply::{ApiWarnings, NotApplied};
 use gauntlet_cluster::chart::command::Step;
-use gauntlet_cluster::diagnostics::learn_secrets;
+use gauntlet_cluster::diagnostics::{learn_secrets, namespaces_of};
 use gauntlet_cluster::progress::Progress;
 use gauntlet_cluster::provider::{ClusterSpec, run_of};
 use gauntlet_cluster::self_test::{self, Volume};
-use gauntlet_cluster::startup::{Created, Operators, WorkloadRef, workloads};
+use gauntlet_cluster::startup::Search;
 use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Access, Cluster, Provider, apply, node_loss, prerequisites};
 use gauntlet_core::connections::Edge;
 use gauntlet_core::event::{Event, Stage};
-use gauntlet_core::manifests::{Manifest, custom};
+use gauntlet_core::manifests::Manifest;
 use gauntlet_core::{CheckResult, Error, Finding, findings};
 use k8s_openapi::jiff::Timestamp;
 use serde_json::Value;
@@ -36,18 +39,13 @@ use tokio::sync::{OnceCell, SemaphorePermit};
 use tokio_util::sync::CancellationToken;
 
 findings! {
-    CreatedByOperators { workloads: Vec<String> } = "created-by-operators"
-        => format!("created by operators, and judged too: {}", workloads.join(", "));
-    ResourcesNotTested { resources: Vec<String> } = "resources-not-tested"
-        => format!("not tested, since nothing was created for them: {}", resources.join(", "));
+    LaterObjects { objects: Vec<String> } = "later-objects"
+        => format!("not applied, since they come after what did not start: {}", objects.join(", "));
     ApiWarning { warning: String, objects: Vec<String> } = "api-warning" => api_warning(warning, objects);
 }
 
 /// The time for the diagnostics of an interrupted start. Users interrupt a start that hangs, and then need to know why.
 const COLLECTED_AFTER_INTERRUPT: Duration = Duration::from_secs(8);
-
-/// How often operators may answer ready workloads with further ones.
-const OPERATOR_STEPS: usize = 20;
 
 /// A cluster with the system on it.
 pub struct Deployed {
@@ -69,6 +67,18 @@ pub struct Deployed {
     pub(crate) connections: Arc<Connections>,
     /// The contract once its inferred stores are confirmed on this cluster.
     pub(crate) confirmed: Arc<OnceCell<Confirmed>>,
+}
+
+impl Deployed {
+    /// Goes on with a release in which controllers have created further workloads.
+    pub(crate) fn adopt(&mut self, release: &Arc<Release>, emitter: &Emitter) {
+        let connections = Connections::new(self.cluster.clone(), release, emitter.clone());
+        connections.add(self.connections.graph().edges().to_vec());
+        self.connections = Arc::new(connections);
+        self.spread = Spread::new(&release.workloads, &self.view.snapshot());
+        self.confirmed = Arc::default();
+        self.release = release.clone();
+    }
 }
 
 /// Deploys a system on a cluster of its own.
@@ -212,9 +222,13 @@ impl Deployer<'_> {
             bounds.within = bounds.within.min(COLLECTED_AFTER_INTERRUPT);
         }
         self.collector.collect(cluster, Target { folder: self.diagnostics, scenario: None, bounds }).await;
-        let namespaces = diagnostics::namespaces(&self.release.system);
-        let events =
-            self.interrupted.run_until_cancelled(failure::events(cluster.access(), &namespaces, Timestamp::MIN)).await;
+        let events = async {
+            let mut namespaces = self.release.namespaces();
+            // The collector has reported it if they cannot be listed.
+            namespaces.extend(namespaces_of(cluster.access(), self.run).await.unwrap_or_default());
+            failure::events(cluster.access(), &namespaces, Timestamp::MIN).await
+        };
+        let events = self.interrupted.run_until_cancelled(events).await;
         Facts {
             before: vec![],
             after,
@@ -275,25 +289,20 @@ impl Deployer<'_> {
             view,
             redactor: self.collector.redactor(),
         };
-        let installed = match reused {
-            Some(reused) => self.install_changes(reused, stages, start, &progress).await?,
-            None => self.install_phases(stages, start, &progress).await?,
+        let search = match controllers::are_expected(self.release) {
+            true => Some(Search::new(access, self.run, reused.is_some()).await?),
+            false => None,
         };
-        let created = self.await_operators(&installed, stages, start, &progress).await?;
-        learn_secrets(access, self.collector.redactor(), &namespaces).await.map_err(Error::harness)?;
-        let release = installed.with_created(created);
-        let names = release.workloads[installed.workloads.len()..]
-            .iter()
-            .map(|it| format!("{} {}/{}", it.kind, it.namespace, it.name));
-        if let workloads @ [_, ..] = &names.collect::<Vec<_>>()[..] {
-            self.emitter
-                .emit(Event::Remark { remark: Finding::from(CreatedByOperators { workloads: workloads.to_vec() }) });
-        }
-        let resources: Vec<String> = release.unserved.iter().map(|(resource, _)| resource.clone()).collect();
-        if !resources.is_empty() {
-            self.emitter.emit(Event::Remark { remark: Finding::from(ResourcesNotTested { resources }) });
-        }
-        Ok(if self.is_upgraded { Release { deployed: installed.deployed, ..release } } else { release })
+        let installed = match reused {
+            Some(reused) => self.install_changes(reused, stages, start, &progress).await,
+            None => self.install_phases(stages, start, &progress).await,
+        };
+        let release = match search {
+            Some(search) => self.with_created(installed, search, stages, start, &progress).await?,
+            None => installed?,
+        };
+        learn_secrets(access, self.collector.redactor(), &release.namespaces()).await.map_err(Error::harness)?;
+        Ok(release)
     }
 
     /// Replaces the pods of a workload all at once: old ones must not stay because new ones do not start.
@@ -306,16 +315,16 @@ impl Deployer<'_> {
     ) -> Result<Release, StartupFailure> {
         let access = start.cluster.access();
         start.view.complete().await;
-        stages.stage(Stage::Apply, "deleting old objects", rollout::delete(start, &changes.deleted, progress)).await?;
+        stages.stage(Stage::Apply, "deleting old objects", removal::delete(start, &changes.deleted, progress)).await?;
         self.apply(stages, access, changes.applied.clone()).await?;
-        stages.stage(Stage::Apply, "deleting old pods", rollout::restart(start, &changes.restarted, progress)).await?;
+        stages.stage(Stage::Apply, "deleting old pods", removal::restart(start, &changes.restarted, progress)).await?;
         steady(stages, start, progress).await?;
         start.cluster.flush_dns_cache().await?;
         rollout::check_images(start)?;
         Ok(self.release.clone())
     }
 
-    /// Applies objects and installs charts, each phase when the one before is up.
+    /// Applies objects and installs charts, each phase when what it needs is up.
     /// Returns the release as it was installed.
     async fn install_phases(
         &self,
@@ -323,73 +332,90 @@ impl Deployer<'_> {
         start: Start<'_>,
         progress: &EventProgress,
     ) -> Result<Release, StartupFailure> {
-        let access = start.cluster.access();
-        let mut release = self.release.clone();
-        let mut charts = self.release.charts();
-        let mut phases = phases::split(&self.release.objects, &start.system.inputs).into_iter().peekable();
-        while let Some(objects) = phases.next() {
-            let (of_charts, others): (Vec<Value>, Vec<Value>) =
-                objects.into_iter().partition(|it| release.chart_of(it).is_some());
-            let mut applied = workloads(&others);
-            let is_last = phases.peek().is_none();
-            if !others.is_empty() {
-                self.apply(stages, access, others).await?;
-            }
-            while let Some(at) = charts
-                .iter()
-                .position(|chart| of_charts.iter().any(|it| release.chart_of(it) == Some(chart.name.as_str())))
-            {
-                let chart = charts.remove(at);
-                let helm =
-                    HelmRun { start, step: Step::Install, chart, provider: self.provider, run: self.run, progress };
-                let install = async {
-                    self.report(apply::dry_run_until_admitted(access, self.run, of_charts.clone()).await?);
-                    helm.finish().await
-                };
-                let rendered = judged(stages, Stage::Apply, helm.command(), install).await?;
-                applied.extend(workloads(&rendered));
-                release = release.with_rendered(chart, rendered);
-            }
-            let is_due = |it: &&WorkloadRef| is_last || applied.iter().any(|own| own.without_end() == it.without_end());
-            let own: Vec<WorkloadRef> = release.workloads.iter().filter(is_due).cloned().collect();
-            if is_last || !own.is_empty() {
-                steady(stages, Start { workloads: &own, ..start }, progress).await?;
-            }
+        start.check_order_of_secrets()?;
+        let installed = InProgress::new(self.release);
+        let phases = phases::split(&self.release.objects, &start.system.inputs);
+        let runs = PhaseRun::from_phases(&phases, self.release, start, self.run, progress);
+        let work = runs.iter().map(|phase| self.install_phase(stages, phase, &installed).boxed()).collect();
+        if let Err((failure, later)) = phases::advance(&phases, work).await {
+            self.report_not_applied(&later);
+            return Err(failure);
         }
+        let release = installed.current();
+        steady(stages, Start { workloads: &release.workloads, ..start }, progress).await?;
         Ok(release)
     }
 
-    /// Waits until what operators create for the custom resources is up. They may create more only then.
-    async fn await_operators(
+    fn report_not_applied(&self, later: &[&Phase]) {
+        let objects: Vec<String> = later.iter().flat_map(|phase| &phase.objects).map(apply::name_of).collect();
+        if !objects.is_empty() {
+            self.emitter.emit(Event::Remark { remark: LaterObjects { objects }.into() });
+        }
+    }
+
+    async fn install_phase(
         &self,
-        release: &Release,
+        stages: &Stages<'_>,
+        phase: &PhaseRun<'_>,
+        installed: &InProgress,
+    ) -> Result<(), StartupFailure> {
+        let release = self.release;
+        let PhaseRun { start, run, progress, .. } = *phase;
+        let access = start.cluster.access();
+        let (of_charts, others): (Vec<Value>, Vec<Value>) =
+            phase.begin().await?.into_iter().partition(|it| release.chart_of(it).is_some());
+        if !others.is_empty() {
+            self.apply(stages, access, others).await?;
+        }
+        for &chart in &phase.charts {
+            let helm = HelmRun { start, step: Step::Install, chart, provider: self.provider, run, progress };
+            let own = of_charts.iter().filter(|it| release.is_of_chart(it, chart)).cloned().collect();
+            let install = async {
+                self.report(apply::dry_run_until_admitted(access, run, own).await?);
+                helm.finish().await
+            };
+            let rendered = judged(stages, Stage::Apply, helm.command(), install).await?;
+            installed.add_rendered(chart, rendered);
+        }
+        let release = installed.current();
+        let names: Vec<String> = phase.awaited(&release).into_iter().map(|it| it.name).collect();
+        if names.is_empty() {
+            return phase.finish(&release).await;
+        }
+        judged(stages, Stage::SteadyState, format!("of {}", names.join(", ")), phase.finish(&release)).await
+    }
+
+    /// The installed release with what its controllers create, once that is up.
+    async fn with_created(
+        &self,
+        installed: Result<Release, StartupFailure>,
+        search: Search,
         stages: &Stages<'_>,
         start: Start<'_>,
         progress: &EventProgress,
-    ) -> Result<Created, StartupFailure> {
-        let manifests = Manifest::rendered(&release.objects);
-        // A contract names the workloads of operators that it only assumes.
-        let resources = custom::active(&manifests, !start.system.invents_prerequisites());
-        if resources.is_empty() {
-            return Ok(Created::default());
+    ) -> Result<Release, StartupFailure> {
+        let release = installed.as_ref().unwrap_or(self.release);
+        let controllers = Controllers {
+            start,
+            search: &search,
+            applied: Manifest::rendered(&release.objects),
+            resources: controllers::resources(release),
+            awaits_ends: true,
+            is_wanted: &|_| true,
+        };
+        // The search adds their namespaces to the diagnostics.
+        if installed.is_err()
+            && let Err(error) = controllers.objects().await
+        {
+            progress.note(&error.message);
         }
-        let namespaces = start.namespaces.iter().map(String::as_str).collect();
-        let operators = Operators { access: start.cluster.access(), manifests: &manifests, resources, namespaces };
-        progress.note("waiting for operators to create the objects of custom resources");
-        let begun = tokio::time::Instant::now();
-        let mut awaited = Vec::new();
-        for _ in 1..OPERATOR_STEPS {
-            let created = operators.await_created(begun).await?;
-            let lasting = created.objects.iter().filter(|object| !custom::is_transient(object));
-            let found = workloads(&lasting.cloned().collect::<Vec<Value>>());
-            if found.iter().all(|workload| awaited.contains(workload)) {
-                return Ok(created);
-            }
-            steady(stages, Start { workloads: &found, ..start }, progress).await?;
-            awaited = found;
-        }
-        Err(Error::harness(format!("operators have created further workloads {OPERATOR_STEPS} times, and do not stop"))
-            .into())
+        let installed = installed?;
+        let detail = "of what controllers create".to_owned();
+        let created = judged(stages, Stage::SteadyState, detail, controllers.finish(progress)).await?;
+        controllers.remarks(&created).into_iter().for_each(|remark| self.emitter.emit(Event::Remark { remark }));
+        let mut release = Release { search: Some(Arc::new(search)), ..installed.with_created(created) };
+        release.system.supplies.extend(start.cluster.late_images().await?);
+        Ok(if self.is_upgraded { Release { deployed: installed.deployed, ..release } } else { release })
     }
 
     fn report(&self, warned: ApiWarnings) {

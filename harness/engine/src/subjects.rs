@@ -8,6 +8,7 @@ use crate::{coverage, startup};
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::coverage::is_untested;
 use gauntlet_core::event::Phase;
+use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Subject, findings};
 use std::collections::BTreeSet;
@@ -16,6 +17,10 @@ use std::time::Duration;
 
 findings! {
     StoreUnusable { store: String, why: Finding } = "store-unusable" => format!("clients cannot use {store}: {why}");
+    SameName { namespace: String } = "same-name" => format!(
+        "only its start is judged, since clients and faults take the workload of that name in {namespace}; \
+         run them one at a time"
+    );
     NotSteadyAfterFailure = "not-steady-after-failure"
         => "the system did not return to its steady state after the failure of an earlier subject";
 }
@@ -58,7 +63,9 @@ pub(crate) async fn run(
 ) -> Result<(), Error> {
     let ctx = with_stores(planned.clone(), confirm).await?;
     run_plans(scenario, &ctx).await?;
+    ctx.check_latecomers().await?;
     record_unusable_stores(scenario, &planned, &ctx);
+    record_namesakes(&ctx);
     ctx.observe(|seen| {
         // That is why the scenario had nothing to do, if it had not.
         if seen.checks.iter().any(|result| is_untested(&result.check) && result.outcome == Outcome::Unknown) {
@@ -66,6 +73,23 @@ pub(crate) async fn run(
         }
     });
     Ok(())
+}
+
+/// A model knows workloads by their names alone, and so lacks the second one of a name.
+fn record_namesakes(ctx: &ScenarioContext) {
+    let deployed = Manifest::rendered(ctx.deployed_objects());
+    let manifests = Manifests::new(&deployed);
+    for (own, _) in manifests.unusable.iter().filter(|(it, _)| it.is_serving()) {
+        let first = manifests.workloads.iter().find(|it| it.name == own.name && it.namespace != own.namespace);
+        let Some(first) = first else { continue };
+        let subject = Subject::object(format!("{} {}/{}", own.kind, own.namespace, own.name));
+        let why = SameName { namespace: first.namespace.to_owned() };
+        if ctx.info.name == startup::SCENARIO {
+            ctx.record_gap(subject, why.into());
+        } else if ctx.observe(|seen| !coverage::faults_on(seen, first.namespace, first.name).is_empty()) {
+            ctx.cannot_test(subject, why);
+        }
+    }
 }
 
 /// Records the unusable stores that the scenario would have tested: those for which it had a plan,

@@ -6,7 +6,7 @@ use gauntlet_cluster::images;
 use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_core::Error;
 use gauntlet_core::manifests::known_images::official_image_meant;
-use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::{list, replacement};
 use gauntlet_core::startup::StartupCause;
 use gauntlet_core::supply::Supply;
 use serde_json::Value;
@@ -88,14 +88,13 @@ impl Failing<'_> {
         }
         let last = quoted(self.lines);
         if let Some(host) = self.outside_host(objects) {
-            return Some(
-                Error::harness(format!("it has looked for {host}, which is outside of the cluster{last}")).hint(
-                    format!(
-                        "if this machine reaches it, let pods do so: --allow-host {host}:PORT; or name another server: \
-                         --allow-host {host}:PORT=OTHER:PORT"
-                    ),
-                ),
+            let error = Error::harness(format!("it has looked for {host}, which is outside of the cluster{last}"));
+            let replace = replacement::is_outside(&host).then(|| replacement::hint(&host));
+            let allow = format!(
+                "if this machine reaches it, let pods do so: --allow-host {host}:PORT; or name another server: \
+                 --allow-host {host}:PORT=OTHER:PORT"
             );
+            return Some(replace.into_iter().chain([allow]).fold(error, Error::hint));
         }
         let image = self.container["image"].as_str().unwrap_or_default();
         let error = Error::harness(format!(

@@ -1,6 +1,6 @@
 //! The system under test: its contract, its overlay and the rendered objects.
 
-use crate::phases::Inputs;
+use crate::phases::{self, Input, Rules};
 use gauntlet_cluster::chart::{self, Package};
 use gauntlet_cluster::host::programs;
 use gauntlet_cluster::render::{Rendered, Renderer};
@@ -14,10 +14,10 @@ use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::manifests::lines::Source;
-use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::manifests::{Manifest, Manifests, replacement, sops, sync};
 use gauntlet_core::supply::Supplies;
 use gauntlet_core::{CheckResult, Contract, Error, Finding, Observations, findings};
-use gauntlet_proposal::Model;
+use gauntlet_proposal::{AbsentOperators, Model};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -26,6 +26,8 @@ use tokio::sync::OnceCell;
 
 findings! {
     pub OverlayNote { text: String } = "overlay-note" => text.clone();
+    HooksNotApplied { objects: Vec<String> } = "hooks-not-applied"
+        => format!("not tested, since a sync that succeeds does not apply them: {}", objects.join(", "));
     ExpectationsDisabled { expectations: Vec<String> } = "expectations-disabled"
         => format!("disabled, so not judged: {}", expectations.join(", "));
 }
@@ -60,12 +62,13 @@ pub struct System {
     pub errors_at_most: Option<Percent>,
     /// The names of the CronJobs that are deployed as suspended.
     pub suspended: BTreeSet<String>,
-    /// Custom resources that are not applied because their CRD is missing.
+    /// See [`Model::left_out`].
     pub left_out: Vec<Value>,
+    pub(crate) absent_operators: Arc<AbsentOperators>,
     /// The objects as they were read, where Gauntlet has added to them or left some out.
     pub given: Option<Vec<Value>>,
-    /// Which input each object is from, if there are several.
-    pub inputs: Arc<Inputs>,
+    /// Which input each object is from, and their order. An overlay becomes one input when it is modelled.
+    pub inputs: Arc<[Input]>,
     /// The charts among the inputs before the last.
     pub earlier_charts: Vec<Arc<Package>>,
     /// The previous release, which this one upgrades.
@@ -109,6 +112,7 @@ impl System {
             errors_at_most: None,
             suspended: BTreeSet::new(),
             left_out,
+            absent_operators: Arc::default(),
             previous: None,
             is_previous_implied: false,
             sources: Arc::default(),
@@ -127,14 +131,49 @@ impl System {
     pub async fn modelled(mut self, is_simulated: bool, sections: &[Section]) -> Result<Self, Error> {
         let rendered = self.render().await?;
         let by = rendered.by.clone();
-        let given = rendered.objects.clone();
+        let objects = rendered.objects.clone();
+        let given = self.applied_by_sync(objects, by.chart().is_some());
         let model = Model::new(self.known_deployment()?, &Manifest::rendered(&given), is_simulated, sections)
             .map_err(|problems| Error::input(format!("these manifests cannot be used:\n{problems}")))?;
+        if let Some(object) = model.objects.iter().find(|object| sops::has_ciphertext(object)) {
+            let message = format!("cannot deploy {}: SOPS has encrypted more than its values", apply::name_of(object));
+            return Err(Error::input(message).hint(sops::TO_READ));
+        }
+        self.absent_operators = Arc::new(model.absent_operators);
         self.contract = Arc::new(model.contract);
         self.given = Some(given);
         self.left_out = model.left_out;
         self.remarks.extend(model.remarks);
         Ok(self.with_objects(model.objects, by))
+    }
+
+    /// Checks the Services that replace hosts outside of the cluster, once the system is rendered.
+    ///
+    /// # Errors
+    /// One is invalid, or the cluster would let pods reach the real host.
+    pub fn check_replacements(&self, is_simulated: bool) -> Result<(), Error> {
+        let all = Manifest::rendered(self.known_objects());
+        let manifests = Manifests::new(&all);
+        replacement::check(&manifests).map_err(Error::input)?;
+        let Some(service) = replacement::services(&manifests).pop().filter(|_| !is_simulated) else { return Ok(()) };
+        let hosts = replacement::hosts(&service.object).join(", ");
+        let name = service.name();
+        Err(Error::input(format!(
+            "Service {name} cannot replace {hosts} on this cluster: pods would reach the real host"
+        ))
+        .hint("use --cluster embedded; or remove its annotation, and name the Service in an overlay"))
+    }
+
+    /// These objects without those that Argo CD skips, or creates only when a sync fails or at a deletion.
+    fn applied_by_sync(&mut self, mut given: Vec<Value>, is_chart: bool) -> Vec<Value> {
+        if self.inputs.is_empty() {
+            let manifests = Manifest::rendered(&given);
+            self.inputs = [Input::new(&manifests, Rules::from_manifests(&manifests, is_chart), vec![])].into();
+        }
+        let skipped = given.extract_if(.., |it| sync::steps(it).is_empty() && phases::is_synced(it, &self.inputs));
+        let objects: Vec<String> = skipped.map(|it| apply::name_of(&it)).collect();
+        self.remarks.extend((!objects.is_empty()).then(|| HooksNotApplied { objects }.into()));
+        given
     }
 
     /// Fills in the main container of each workload for which the contract names none.
@@ -170,7 +209,9 @@ impl System {
             mutant: None,
             previous: None,
             given: None,
+            inputs: Arc::default(),
             left_out: vec![],
+            absent_operators: Arc::default(),
             rendered: Arc::default(),
             rendered_steps: Arc::default(),
             ..self.clone()
@@ -182,6 +223,8 @@ impl System {
     pub fn accepting(mut self, today: &str, given: Vec<Accepted>) -> Self {
         let (of_contract, ended) = self.deployment().map(|it| it.accepted(today)).unwrap_or_default();
         self.accepted = of_contract.into_iter().chain(given).collect();
+        let subjects = self.accepted.iter().filter_map(|accepted| accepted.subject.clone());
+        Arc::make_mut(&mut self.contract).origin.accepted_findings = subjects.collect();
         self.remarks.extend(ended);
         self
     }
@@ -325,7 +368,7 @@ impl System {
         let rendered = match &self.mutant {
             Some(mutant) if chart::is_chart(mutant) => {
                 let namespace = overlay.namespace.as_ref().map(|namespace| namespace.as_str());
-                chart::render(mutant, &self.chart_settings, namespace).await.map(Rendered::from)
+                Ok(chart::render(mutant, &self.chart_settings, namespace).await?.into())
             }
             Some(mutant) => {
                 render::mutant(mutant, self.restrictor_of_overlay()).await.map(|it| overlay::in_namespace(it, overlay))

@@ -1,7 +1,6 @@
 //! A worker runs scenarios sequentially. It reuses a cluster while that stays healthy, and otherwise creates a new one.
 
 use crate::context::ScenarioContext;
-use crate::diagnostics;
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::failure::{self, Facts};
 use crate::folder::Folder;
@@ -35,6 +34,7 @@ use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::{Reason, SkipReason};
 use gauntlet_core::{Capability, CheckResult, Error, Observations, Outcome, Verdict, findings};
 use k8s_openapi::api::core::v1::Pod;
+use std::collections::BTreeSet;
 use std::num::NonZeroU8;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -471,7 +471,7 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     deployed.used = true;
     deployed.disturbed_by = deployed.disturbed_by.max((!info.disturbs_nothing).then_some(queued.position));
     placement::record(shared, &ctx);
-    let recorder = Recorder::start(&ctx, diagnostics::namespaces(&shared.options.system));
+    let recorder = Recorder::start(&ctx, namespaces(shared, &ctx));
     let result = match attempt(shared, planned, &ctx).await {
         Ok(()) => Ok(()),
         Err(Broken::Off(error)) => Err(error),
@@ -529,11 +529,19 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     let word = verdict.word();
     finish(shared, (&name, planned), verdict, observations, took_ms, diagnostics);
     if clean {
+        if let Some(release) = ctx.upgraded.get().filter(|_| info.name == startup::SCENARIO) {
+            deployed.adopt(release, &shared.emitter);
+        }
         deployed.connections.forget().await;
         return Some(deployed);
     }
     retire(shared, &deployed, Some(&format!("{name} {word}"))).await;
     None
+}
+
+/// The namespaces of the release under test, and of the one that is deployed.
+fn namespaces(shared: &Shared, ctx: &ScenarioContext) -> BTreeSet<String> {
+    &shared.release.namespaces() | &ctx.release.namespaces()
 }
 
 /// Fails if something other than the deployment may be why checks did not hold. What has ended a scenario may have
@@ -570,7 +578,7 @@ async fn diagnose(
     }
     let after = ctx.view().snapshot().pods;
     let folder = ctx.diagnostics.collect_after_scenario(ctx.cluster(), &after).await;
-    let events = failure::events(ctx.access(), &diagnostics::namespaces(&shared.options.system), ctx.begun).await;
+    let events = failure::events(ctx.access(), &namespaces(shared, ctx), ctx.begun).await;
     let files = shared.collector.files(Path::new(&folder));
     (Some(folder), Facts { before, after, events, calls: calls.unwrap_or_default(), files })
 }

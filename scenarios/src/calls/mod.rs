@@ -34,7 +34,7 @@ pub fn may_have_dependencies(deployment: Deployment<'_>, expectation: Expectatio
     let has_two = deployment.workloads().filter(|workload| workload.kind.is_serving()).count() > 1;
     // What is promised is tried in any case: an operator may create further workloads.
     let is_promised = !promises(deployment, expectation).is_empty();
-    if has_two || is_promised { Ok(()) } else { Err(NoDependencies.into()) }
+    if has_two || is_promised || deployment.contract.origin.has_operators { Ok(()) } else { Err(NoDependencies.into()) }
 }
 
 /// The promises that list the expectation, and those of the records.

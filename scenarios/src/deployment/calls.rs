@@ -1,7 +1,11 @@
 //! Calls that fail although the pods are ready. They are warnings: a program may try what it does not need.
+//! A call that succeeds only because its host was replaced is a failure.
 
 use super::manifests::{InManifests, MANIFESTS_CONSISTENT};
 use gauntlet_cluster::connections::NotResolved;
+use gauntlet_core::connections::declared::CallBlocked;
+use gauntlet_core::connections::{Graph, Peer};
+use gauntlet_core::manifests::{Manifest, Manifests, list, replacement};
 use gauntlet_core::{Finding, Situation, expectation};
 use gauntlet_engine::ScenarioContext;
 use std::collections::BTreeMap;
@@ -12,6 +16,10 @@ pub(super) async fn check(ctx: &ScenarioContext) {
         Ok(calls) => calls,
         Err(error) => return ctx.record(check.not_judged(error)),
     };
+    let mistakes = blocked_outside(&calls, &Manifests::new(&Manifest::rendered(ctx.deployed_objects())));
+    if !mistakes.is_empty() {
+        return ctx.record(check.broken(InManifests { mistakes }));
+    }
     let mut mistakes: BTreeMap<String, Vec<Finding>> = BTreeMap::new();
     // A name may belong to another deployment, or come from a Secret that Gauntlet invented.
     for (caller, obstacle) in calls.obstacles().filter(|(_, obstacle)| !obstacle.is::<NotResolved>()) {
@@ -20,4 +28,23 @@ pub(super) async fn check(ctx: &ScenarioContext) {
     if !mistakes.is_empty() {
         ctx.record(check.warning(InManifests { mistakes }));
     }
+}
+
+/// The calls to replacements that only a rule for pods has let through, by their callers. Jobs may fill a replacement
+/// under its own name.
+fn blocked_outside(calls: &Graph, manifests: &Manifests<'_>) -> BTreeMap<String, Vec<Finding>> {
+    let workload = |peer: &Peer| manifests.workloads.iter().find(|it| Peer::from_manifest(it.manifest) == *peer);
+    let mut blocked: BTreeMap<String, Vec<Finding>> = BTreeMap::new();
+    for edge in calls.edges().iter().filter(|edge| edge.obstacles.is_empty()) {
+        let Some(caller) = workload(&edge.from).filter(|it| it.is_serving()) else { continue };
+        let Some(service) = workload(&edge.to).and_then(|it| replacement::service_of(manifests, it)) else { continue };
+        if let Some(by) =
+            replacement::denial(manifests, caller, &Vec::from_iter(list(&service.object["spec"], "ports")))
+        {
+            let call = format!("the replacement of {}", replacement::hosts(&service.object).join(", "));
+            let by = format!("{by} at every address outside of the cluster");
+            blocked.entry(edge.from.to_string()).or_default().push(CallBlocked { call, by }.into());
+        }
+    }
+    blocked
 }

@@ -7,9 +7,9 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::{self, ACCEPTED, Expectation, REFERS};
 use gauntlet_core::finding::{AsExpected, by_name};
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, check_kinds, findings};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
-use gauntlet_lint::{Findings, Mistake};
+use gauntlet_lint::{EncryptedValues, Findings, Mistake, acceptance, twins};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -22,6 +22,7 @@ findings! {
     pub InManifests { mistakes: BTreeMap<String, Vec<Finding>> } = "in-manifests"
         => by_name(mistakes)
         => "{finding}";
+    NothingToAccept { id: String } = "nothing-to-accept" => format!("{id} is accepted, but matches no finding");
 }
 
 pub struct Manifests;
@@ -56,13 +57,22 @@ impl Scenario for Manifests {
         let refusals = gauntlet_lint::refusals(answers);
         let mut manifests = Manifest::rendered(objects);
         manifests.extend(deployment.claims().map(claim));
-        let Findings { mistakes, unchecked } =
+        let Findings { mut mistakes, mut unchecked } =
             gauntlet_lint::check(&manifests, refusals.as_deref().unwrap_or_default(), crate::stores::needs);
+        // A remark of the run names them as invented.
+        unchecked.retain(|it| !it.problem.kind.is::<EncryptedValues>());
+        let origin = &deployment.contract.origin;
+        let definitions = Manifest::rendered(if origin.twins.is_empty() { objects } else { &origin.twins });
+        mistakes.extend(twins::mistakes(&definitions));
+        let (accepted, mistakes): (Vec<_>, Vec<_>) = gauntlet_lint::one_per_cause(mistakes)
+            .into_iter()
+            .partition(|it| origin.accepted_findings.contains(&it.id()));
+        let advised = if deployment.contract.is_written() { finding } else { with_advice };
         let (warnings, mistakes): (Vec<_>, Vec<_>) = mistakes.into_iter().partition(|it| it.problem.is_warning);
         let results = |expected: Expectation| {
             let promise = deployment.contract.promise_of(expected.id);
             let check = Check::new(self.info().name, MANIFESTS_CONSISTENT, promise).when(Situation::NoFault);
-            let judged = match finding(&mistakes, expected) {
+            let judged = match advised(&mistakes, expected) {
                 // Only a cluster can show that workloads start and nodes can be drained.
                 None => (expected == REFERS).then(|| check.held(AsExpected)),
                 Some(finding) => Some(check.broken(finding)),
@@ -71,9 +81,12 @@ impl Scenario for Manifests {
                 let hints = error.hints.iter().map(|hint| format!("\nhint: {hint}")).collect::<String>();
                 check.unknown(Finding::quote(format!("no API server could be asked: {error}{hints}")))
             });
+            let ids = origin.accepted_findings.iter().filter(|id| id.split(':').next() == Some(expected.id));
+            let singles: Vec<CheckResult> = ids.map(|id| single(&check, id, &accepted, expected)).collect();
             judged
                 .into_iter()
-                .chain(finding(&warnings, expected).map(|finding| check.warning(finding)))
+                .chain(singles)
+                .chain(advised(&warnings, expected).map(|finding| check.warning(finding)))
                 .chain(unasked)
                 .chain(finding(&unchecked, expected).map(|finding| check.not_judged(finding)))
         };
@@ -85,6 +98,25 @@ impl Manifests {
     async fn run(&self, _ctx: &ScenarioContext) -> Result<(), Error> {
         Err(Error::harness("this scenario is decided by the manifests alone"))
     }
+}
+
+/// The result for an accepted finding. Its subject is the id, by which the engine accepts this result and no other.
+fn single(check: &Check, id: &str, accepted: &[Mistake<'_>], expected: Expectation) -> CheckResult {
+    let check = check.clone().about(Subject::entry(id));
+    let own: Vec<Mistake<'_>> = accepted.iter().filter(|it| it.id() == id).cloned().collect();
+    match finding(&own, expected) {
+        Some(finding) if own.iter().all(|it| it.problem.is_warning) => check.warning(finding),
+        Some(finding) => check.broken(finding),
+        None => check.not_judged(NothingToAccept { id: id.to_owned() }),
+    }
+}
+
+/// As [`finding`], with how to accept each mistake.
+fn with_advice(mistakes: &[Mistake<'_>], expected: Expectation) -> Option<Finding> {
+    let all = finding(mistakes, expected)?;
+    let summary = all.message.lines().map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<&str>>().join("; ");
+    let own = mistakes.iter().filter(|it| it.breaks == expected);
+    Some(own.fold(all.summarized(summary), |all, it| all.hint(&acceptance::advice(&[it.id()]))))
 }
 
 /// The mistakes against one expectation, by object; `None` if there are none.

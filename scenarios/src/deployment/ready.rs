@@ -59,6 +59,8 @@ findings! {
             if *has_status { "see its status" } else { "it has no status either, so no operator seems to run" };
         format!("nothing was created for {resource}: {why}")
     };
+    NotDone { resource: String } = "resource-not-done"
+        => format!("the status of {resource} does not say that it is ready, so a part of it may be missing");
     MissingObjects { objects: Vec<String> } = "missing-objects"
         => format!("its pods cannot start without {}", objects.join(", "));
 }
@@ -120,6 +122,7 @@ impl Ready {
         ctx.phase(Phase::Observe);
         // First, since the clients' pods may fill a quota.
         limits::check(ctx).await?;
+        record_dependents(ctx);
         record_unserved_resources(ctx);
         if ctx.workloads.is_empty() {
             let has_cron_jobs = ctx.deployed_objects().iter().any(|object| object["kind"] == "CronJob");
@@ -216,6 +219,10 @@ fn confirm_start(ctx: &ScenarioContext) {
 /// Names the custom resources for which nothing was created. Unless an operator has at least written a status,
 /// a part of the deployment has not run.
 fn record_unserved_resources(ctx: &ScenarioContext) {
+    for resource in ctx.unfinished_resources() {
+        let check = ctx.check(WORKLOAD_STARTS, expectation::STARTS.id).when(Situation::NoFault);
+        ctx.record(check.about(Subject::object(resource)).unknown(NotDone { resource: resource.clone() }));
+    }
     for (resource, has_status) in ctx.unserved_resources() {
         let check = ctx
             .check(WORKLOAD_STARTS, expectation::STARTS.id)
@@ -223,6 +230,14 @@ fn record_unserved_resources(ctx: &ScenarioContext) {
             .about(Subject::object(resource));
         let why = Finding::from(NothingCreated { resource: resource.clone(), has_status: *has_status });
         ctx.record(if *has_status { check.not_judged(why) } else { check.unknown(why) });
+    }
+}
+
+/// A workload may become ready without what an absent operator would create for it.
+fn record_dependents(ctx: &ScenarioContext) {
+    let check = ctx.check(WORKLOAD_STARTS, expectation::STARTS.id).when(Situation::NoFault);
+    for (workload, reason) in ctx.dependents() {
+        ctx.record(check.clone().about(Subject::workload(workload.name)).unknown(reason));
     }
 }
 

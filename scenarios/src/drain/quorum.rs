@@ -18,7 +18,6 @@ use gauntlet_cluster::nodes;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::disruption::EVICTED_PODS_RETURN;
 use gauntlet_core::checks::input::Cuts;
-use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Drain;
 use gauntlet_core::duration::HumanDuration;
@@ -27,7 +26,6 @@ use gauntlet_core::expectation::DRAINS;
 use gauntlet_core::{Capability, Control, Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use gauntlet_histories::checkers::TimeWindow;
-use std::time::Duration;
 
 check_kinds! {
     REQUESTS_NOT_CUT = "requests-not-cut", "pods of {subject} finish in-flight requests before they terminate";
@@ -116,7 +114,13 @@ impl Drains<'_> {
         fleet.enter_with(NODES_DRAINED, self.objective.map(stated_limits).unwrap_or_default());
         ctx.phase(Phase::Inject);
         exhaust_budgets(ctx, &self.watcher).boxed().await?;
-        let is_steady = self.have_pods_returned().await && self.drain_in_turn(fleet).boxed().await?;
+        // Pods that have not returned from their eviction are not waited for again.
+        let is_any_away = ctx.results().iter().any(|it| it.check.is(EVICTED_PODS_RETURN) && it.is_broken());
+        if is_any_away && self.control.is_clean() {
+            // No node is drained then. The evictions that the API has granted need no further proof.
+            ctx.without_fault();
+        }
+        let is_steady = !is_any_away && self.drain_in_turn(fleet).boxed().await?;
         let member = match is_steady && self.watcher.lost_quorum().is_none() {
             true => MemberDown::choose(ctx, &self.watcher.floors).await?,
             false => None,
@@ -130,14 +134,6 @@ impl Drains<'_> {
         }
         fleet.enter(MEMBER_DOWN);
         self.drain(&member.node, Some(&member)).boxed().await
-    }
-
-    /// Pods that have not returned from their eviction are not waited for again.
-    async fn have_pods_returned(&self) -> bool {
-        let ctx = self.ctx;
-        let is_any_away = ctx.results().iter().any(|it| it.check.is(EVICTED_PODS_RETURN) && it.is_broken());
-        let check = ctx.check(STEADY_STATE, self.objective.map_or(DRAINS.id, |it| it.promise.as_str()));
-        !is_any_away || ctx.check_steady_state(&check, Duration::from_secs(1)).await
     }
 
     async fn drain_in_turn(&self, fleet: &Fleet<'_>) -> Result<bool, Error> {

@@ -14,7 +14,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::login::{Candidates, Login};
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, list};
+use gauntlet_core::manifests::{Manifest, Manifests, list, replacement};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::api::{Api, ListParams};
@@ -75,7 +75,9 @@ impl<'a> Sources<'a> {
         let idle = declared::workloads(&manifests).into_iter().filter(|it| pods.iter().all(|pod| pod.0 != it.name));
         all.extend(idle.map(|it| (it.name, it)));
         let own = all.iter().filter(|(name, _)| *name == workload);
-        let hosts: Vec<&str> = own.flat_map(|(_, it)| manifests.services(it)).map(Manifest::name).collect();
+        let services: Vec<&Manifest> = own.flat_map(|(_, it)| manifests.services(it)).collect();
+        let replaced: Vec<String> = services.iter().flat_map(|it| replacement::hosts(&it.object)).collect();
+        let hosts: Vec<&str> = services.iter().map(|it| it.name()).chain(replaced.iter().map(String::as_str)).collect();
         for (name, template) in &all {
             for spec in template.all_containers() {
                 let found = Container { manifests: &manifests, workload: template, spec };

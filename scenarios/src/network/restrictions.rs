@@ -36,7 +36,8 @@ impl Opening<'_> {
         }
         // Exempting a workload from the egress rules of its namespace is usual.
         let open = policies().find(|it| is_ingress && self.effect(it, objects) == Some(Effect::Allowed))?;
-        let opener = name(open);
+        // Gauntlet's own policies open the replacements of outside hosts on purpose.
+        let opener = Some(name(open)).filter(|name| !name.starts_with("gauntlet-"))?;
         if denies(&with_peers(open, join_selectors)) {
             return Some(format!(
                 "NetworkPolicy {opener} has `namespaceSelector: {{}}` and a podSelector as two peers, \

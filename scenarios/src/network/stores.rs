@@ -4,7 +4,7 @@ use crate::driver;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::workload::container_ports;
-use gauntlet_core::manifests::{self, Manifests};
+use gauntlet_core::manifests::{self, Manifests, replacement};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::confirmed::Unusable;
 use std::collections::BTreeSet;
@@ -45,6 +45,10 @@ pub fn find(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Servers> {
             let name = workload.name.to_owned();
             all.push(Servers { store: name.clone(), workload: name, ports, ..Servers::default() });
         }
+    }
+    // The policies of the cluster do not protect the hosts that these stand for.
+    for workload in manifests.workloads.iter().filter(|it| replacement::service_of(manifests, it).is_some()) {
+        all.retain(|servers| servers.workload != workload.name);
     }
     all
 }

@@ -17,6 +17,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::selector::service_selects;
+use gauntlet_core::manifests::sync;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::words::list;
 use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
@@ -155,7 +156,7 @@ async fn check_stores(ctx: &ScenarioContext, mut writers: Fleet<'_>, changed: Ve
 
 /// Names the immutable fields that keep a release from being rolled out. Helm only repeats the API's message.
 async fn check_immutable_fields(ctx: &ScenarioContext, release: &Release) -> Result<(), Error> {
-    let updated = release.objects.iter().filter(|it| it["metadata"]["annotations"]["helm.sh/hook"].is_null());
+    let updated = release.objects.iter().filter(|it| !sync::is_hook(it));
     let updated: Vec<Value> = updated.cloned().collect();
     let refusals = apply::refusals(ctx.access(), &ctx.run, updated).await?;
     let explained =

@@ -2,6 +2,7 @@
 //!
 //! - `releases`: the deployed release, and the one to upgrade to
 //! - `noticed`: background checks that run in every scenario
+//! - `latecomers`: workloads that controllers create during a scenario
 //! - `user_tests`: the contract's `tests`, which run around faults
 //! - `intervals`: when faults were in place, and what they hit
 //! - `back_off`: waits that do not count the back-off that faults have caused
@@ -10,8 +11,10 @@
 
 mod back_off;
 pub(crate) mod controls;
+mod dependents;
 mod excuses;
 pub(crate) mod intervals;
+mod latecomers;
 pub(crate) mod noticed;
 mod releases;
 pub(crate) mod user_tests;
@@ -81,7 +84,7 @@ pub struct ScenarioContext {
     /// The deployed release, and the one to upgrade to.
     pub(crate) release: Arc<Release>,
     pub(crate) next: Option<Arc<Release>>,
-    /// The next release, once it counts as the deployed one.
+    /// The next release, once it counts as the deployed one; or the deployed one with its latecomers.
     pub(crate) upgraded: Arc<OnceLock<Arc<Release>>>,
     /// How the last rollout has ended, until that is checked.
     pub(crate) rolled_out: Arc<Mutex<Option<Result<Release, StartupFailure>>>>,

@@ -2,9 +2,11 @@
 
 use super::ScenarioContext;
 use crate::diagnostics;
-use crate::release::{Release, adapted};
+use crate::phase_run::PhaseRun;
+use crate::release::{InProgress, Release, adapted};
 use crate::startup::{HelmRun, Start, StartupFailure};
 use crate::system::System;
+use crate::{phases, updates};
 use futures::FutureExt;
 use gauntlet_chaos::upgrade::Upgrade;
 use gauntlet_cluster::apply::{self, Refusal, name_of};
@@ -12,8 +14,10 @@ use gauntlet_cluster::chart::Package;
 use gauntlet_cluster::chart::command::Step;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::prerequisites;
-use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::startup::{WorkloadRef, workloads};
+use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::finding::AsExpected;
+use gauntlet_core::manifests::sync;
 use gauntlet_core::manifests::undeclared::UndeclaredPort;
 use gauntlet_core::{Check, CheckResult, Error};
 use serde_json::Value;
@@ -21,6 +25,10 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
+use std::time::Duration;
+
+/// How long the garbage collector may take to begin with the pods of a pruned workload.
+const PRUNED_WITHIN: Duration = Duration::from_secs(60);
 
 impl ScenarioContext {
     /// A copy of the context with the contract and overlay of the release that was deployed first.
@@ -65,7 +73,12 @@ impl ScenarioContext {
 
     /// The custom resources for which nothing was created, as `Kind namespace/name`, and whether each has a status.
     pub fn unserved_resources(&self) -> &[(String, bool)] {
-        &self.release.unserved
+        &self.release.created.unserved
+    }
+
+    /// The custom resources whose status still said that they are not done, as `Kind namespace/name`.
+    pub fn unfinished_resources(&self) -> &[String] {
+        &self.release.created.unfinished
     }
 
     /// The release that is deployed.
@@ -108,30 +121,38 @@ impl ScenarioContext {
     }
 
     /// The objects of a release that the API would refuse. Those of charts are left to Helm:
-    /// a hook may make way for them.
+    /// a hook may make way for them. Hooks of Argo CD that are created anew update nothing.
     ///
     /// # Errors
     /// The API does not answer.
     pub async fn release_refusals(&self, release: &Release) -> Result<Vec<Refusal>, Error> {
-        apply::refusals(self.access(), &self.run, self.without_charts(release)).await
+        let mut updated = self.without_charts(release, &release.objects);
+        updated.retain(|it| !(sync::is_created_anew(it) && phases::is_synced(it, &release.system.inputs)));
+        let forced =
+            Vec::from_iter(updated.iter().filter(|it| updates::is_forced(it, &release.system.inputs)).map(name_of));
+        let is_of_update =
+            |it: &Refusal| ["immutable", "Forbidden: updates"].iter().any(|part| it.message.contains(part));
+        let mut refusals = apply::refusals(self.access(), &self.run, updated).await?;
+        refusals.retain(|it| !(forced.contains(&it.object) && is_of_update(it)));
+        Ok(refusals)
     }
 
-    /// The objects of a release that Gauntlet applies itself. Helm leaves `crds/` alone after the installation.
-    fn without_charts(&self, release: &Release) -> Vec<Value> {
+    /// Those objects of a release that Gauntlet applies itself. Helm leaves `crds/` alone after the installation.
+    fn without_charts(&self, release: &Release, objects: &[Value]) -> Vec<Value> {
         let installed = release.charts().into_iter().filter(|chart| self.is_installed(chart));
         let definitions: Vec<String> = installed.flat_map(|chart| &chart.definitions).map(name_of).collect();
         let is_applied = |it: &&Value| release.chart_of(it).is_none() && !definitions.contains(&name_of(it));
-        release.objects.iter().filter(is_applied).cloned().collect()
+        objects.iter().filter(is_applied).cloned().collect()
     }
 
     fn is_installed(&self, chart: &Package) -> bool {
         self.deployed_release().charts().iter().any(|it| (&it.name, it.namespace()) == (&chart.name, chart.namespace()))
     }
 
-    /// The fault that rolls a release out, which may be the deployed one: charts by `helm upgrade`,
+    /// The fault that rolls a release out, which may be the deployed one, phase by phase: charts by `helm upgrade`,
     /// and other objects by applying them with those `beside`. [`Self::check_release`] records how that has ended.
     pub fn upgrade_to(&self, release: &Arc<Release>, beside: Vec<Value>) -> Upgrade {
-        self.rollout(release, Step::Upgrade, [self.without_charts(release), beside].concat())
+        self.rollout(release, Step::Upgrade, beside)
     }
 
     /// As [`Self::upgrade_to`], for `helm rollback` to the deployed release after one upgrade.
@@ -139,13 +160,15 @@ impl ScenarioContext {
         self.rollout(&self.release, Step::Rollback, vec![])
     }
 
-    fn rollout(&self, release: &Arc<Release>, step: Step, objects: Vec<Value>) -> Upgrade {
-        let parts = (self.clone(), release.clone(), objects);
+    fn rollout(&self, release: &Arc<Release>, step: Step, beside: Vec<Value>) -> Upgrade {
+        let parts = (self.clone(), release.clone(), beside);
         let roll_out = move || {
-            let (ctx, release, objects) = parts.clone();
+            let (ctx, release, beside) = parts.clone();
             let work = async move {
-                apply::apply(ctx.access(), &ctx.run, objects).await?;
-                let ended = ctx.roll_out_charts(&release, step).await;
+                let ended = match step {
+                    Step::Rollback => ctx.roll_back_charts(&release).await,
+                    _ => ctx.roll_out_phases(&release, beside).await,
+                };
                 let has_succeeded = ended.is_ok();
                 *ctx.rolled_out.lock().unwrap_or_else(PoisonError::into_inner) = Some(ended);
                 Ok::<bool, Error>(has_succeeded)
@@ -155,16 +178,63 @@ impl ScenarioContext {
         Upgrade::new(Box::new(roll_out), release.workloads.to_vec())
     }
 
-    async fn roll_out_charts(&self, release: &Release, step: Step) -> Result<Release, StartupFailure> {
-        let mut rolled_out = release.clone();
-        for chart in release.charts() {
-            let rendered =
-                self.helm(release, if self.is_installed(chart) { step } else { Step::Install }, chart).await?;
-            if step != Step::Rollback {
-                rolled_out = rolled_out.with_rendered(chart, rendered);
-            }
+    async fn roll_out_phases(&self, release: &Release, beside: Vec<Value>) -> Result<Release, StartupFailure> {
+        let namespaces = diagnostics::namespaces(&release.system);
+        let start = self.start(release, &namespaces);
+        let rolled_out = InProgress::new(release);
+        let mut phases = phases::split(&release.objects, &release.system.inputs);
+        // With the first objects, which include the namespaces.
+        let first = phases.iter().position(|it| !it.objects.is_empty()).unwrap_or(0);
+        phases[first].objects.extend(beside);
+        let runs = PhaseRun::from_phases(&phases, release, start, &self.run, self.progress());
+        let work = runs.iter().map(|phase| self.roll_out_phase(release, phase, &rolled_out).boxed()).collect();
+        phases::advance(&phases, work).await.map_err(|(failure, _)| failure)?;
+        self.prune(release).await?;
+        Ok(rolled_out.current())
+    }
+
+    async fn roll_out_phase(
+        &self,
+        release: &Release,
+        phase: &PhaseRun<'_>,
+        rolled_out: &InProgress,
+    ) -> Result<(), StartupFailure> {
+        let objects = self.without_charts(release, &phase.begin().await?);
+        if !objects.is_empty() {
+            phase.make_way(&objects).await?;
+            apply::apply(self.access(), &self.run, objects).await?;
         }
-        Ok(rolled_out)
+        for chart in &phase.charts {
+            let step = if self.is_installed(chart) { Step::Upgrade } else { Step::Install };
+            rolled_out.add_rendered(chart, self.helm(release, step, chart).await?);
+        }
+        phase.finish(&rolled_out.current()).await
+    }
+
+    /// Deletes what the applications of the `next` release no longer have.
+    async fn prune(&self, next: &Release) -> Result<(), Error> {
+        let before = self.deployed_release();
+        let mut gone = self.without_charts(before, &before.objects);
+        gone.retain(|it| updates::is_pruned(it, &before.system.inputs, &next.system.inputs));
+        if gone.is_empty() {
+            return Ok(());
+        }
+        self.note(format!("pruning {}", Vec::from_iter(gone.iter().map(name_of)).join(", ")));
+        gone.iter_mut().for_each(|it| apply::label(it, &self.run));
+        apply::delete(self.access(), &gone).await?;
+        let old = workloads(&gone);
+        let are_ending = |snapshot: &Snapshot| {
+            let left = old.iter().find(|it| it.pods(snapshot).any(|pod| pod.metadata.deletion_timestamp.is_none()));
+            left.map_or(Ok(()), |it| Err(format!("{} still has pods", it.name)))
+        };
+        self.view().until("the end of pruned pods", PRUNED_WITHIN, self.progress(), are_ending).await
+    }
+
+    async fn roll_back_charts(&self, release: &Release) -> Result<Release, StartupFailure> {
+        for chart in release.charts() {
+            self.helm(release, Step::Rollback, chart).await?;
+        }
+        Ok(release.clone())
     }
 
     /// Has Helm test or uninstall a deployed chart, and records the result.
@@ -193,7 +263,7 @@ impl ScenarioContext {
         Ok(rendered)
     }
 
-    fn start<'a>(&'a self, release: &'a Release, namespaces: &'a BTreeSet<String>) -> Start<'a> {
+    pub(super) fn start<'a>(&'a self, release: &'a Release, namespaces: &'a BTreeSet<String>) -> Start<'a> {
         Start {
             scenario: self.info.name,
             system: &release.system,

@@ -2,8 +2,8 @@
 
 use super::changes::{Changes, Contents};
 use super::record::Record;
-use super::rollout::workload;
 use crate::release::Release;
+use crate::removal::workload;
 use gauntlet_cluster::apply::{self, api_among};
 use gauntlet_cluster::provider::run_of;
 use gauntlet_cluster::startup::unmet_conditions;

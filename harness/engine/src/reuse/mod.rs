@@ -2,7 +2,7 @@
 //! In every doubt, that run says why and deploys on a new cluster, which takes the place of the old one.
 //!
 //! - `record`: what is on the cluster; `inspection`: whether that is still true
-//! - `changes`: what has to be rolled out; [`rollout`]: removing the old version
+//! - `changes`: what has to be rolled out; [`rollout`]: old clients and images
 
 mod changes;
 mod inspection;
@@ -14,6 +14,7 @@ use crate::options::Options;
 use crate::plan::Planned;
 use crate::release::Release;
 use crate::retained::{self, Keep};
+use crate::{phases, removal};
 use changes::{Changes, Contents, Entry};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::provider::ClusterSpec;
@@ -23,6 +24,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::digest::hash_objects;
 use gauntlet_core::event::Event;
 use gauntlet_core::manifests::pod_template::spec_path;
+use gauntlet_core::manifests::sync;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::supply::Supply;
 use gauntlet_core::{Capability, Error, Finding, Info, findings};
@@ -197,7 +199,7 @@ async fn take_over(
     rollout::delete_clients(cluster.access()).await?;
     cluster.forget_activity().await?;
     let mut calls = old.calls.clone();
-    for it in changes.objects().map(rollout::workload) {
+    for it in changes.objects().map(removal::workload) {
         let caller = Peer { kind: it.kind, namespace: it.namespace, name: it.name };
         calls.retain(|call| call.from != caller);
     }
@@ -218,6 +220,12 @@ async fn contents(provider: &dyn Provider, release: &Release, wanted: &ClusterSp
         Supply::Packaged { version: Some(version), .. } => version.clone(),
         _ => String::new(),
     };
+    let images: BTreeMap<String, String> =
+        system.supplies.iter().map(|(name, it)| (name.clone(), version(it))).collect();
+    let is_ordered = |it: &Value| phases::is_synced(it, &system.inputs) && (sync::is_hook(it) || sync::wave(it) != 0);
+    let synced = release.objects.iter().any(is_ordered).then_some((&release.objects, &images));
+    fixed.push(("something that is synced with hooks or in waves", json!(synced)));
+    fixed.push(("the order of the applications", system.inputs.iter().map(|it| json!(it.after)).collect()));
     let entry = |object: &Value| {
         let is_store = spec_path(object).is_some()
             && deployment.stores().any(|store| object["metadata"]["name"] == store.workload.value);
@@ -225,7 +233,7 @@ async fn contents(provider: &dyn Provider, release: &Release, wanted: &ClusterSp
     };
     Ok(Contents {
         fixed: fixed.into_iter().map(|(name, value)| (name.to_owned(), hash_objects(&[value]))).collect(),
-        images: system.supplies.iter().map(|(name, supply)| (name.clone(), version(supply))).collect(),
+        images,
         objects: release.objects.iter().map(entry).collect(),
     })
 }

@@ -4,15 +4,18 @@ use super::logs::StartLogs;
 use super::{POLL_INTERVAL, Start, StartupFailure};
 use crate::overload::Processors;
 use crate::release::post_rendered;
+use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::chart::Package;
 use gauntlet_cluster::chart::command::{Ended, Helm, Step};
 use gauntlet_cluster::chart::hooks::HOOK;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::progress::Waiting;
-use gauntlet_cluster::startup::{Existing, Problem, WorkloadRef, problems, retried_jobs, unready};
+use gauntlet_cluster::startup::{Existing, Problem, WorkloadRef, problems, retried_jobs, unready, workloads};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{Progress, Provider, ready};
 use gauntlet_core::duration::micros;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, secret_source};
 use gauntlet_core::startup::StartupCause;
 use gauntlet_core::{Check, Error, Finding, Outcome, Situation, Subject, check_kinds, expectation, findings};
 use kube::ResourceExt;
@@ -29,6 +32,8 @@ check_kinds! {
 findings! {
     HookFailed { hook: String, events: String, cause: Finding } = "hook-failed"
         => format!("the hook {hook} ({events}): {cause}");
+    HookBeforeSource { hook: String, secret: String, source: String } = "hook-before-source"
+        => format!("the hook {hook} (pre-install) needs Secret {secret}, but Helm creates {source} only after it");
     HelmFailed { message: String } = "helm-failed" => message;
 }
 
@@ -58,13 +63,18 @@ impl HelmRun<'_> {
     /// Why it has failed, or is certain to.
     pub async fn finish(&self) -> Result<Vec<Value>, StartupFailure> {
         let Self { start, step, chart, run, .. } = *self;
+        if matches!(step, Step::Install)
+            && let Some(finding) = hook_before_source(&chart.objects)
+        {
+            return Err(StartupFailure::Broken(vec![self.check().broken(finding)]));
+        }
         let change = |objects: Vec<Value>| {
             start.redactor.learn(&objects);
             post_rendered(self.provider, objects, chart, start.system)
         };
         let helm = Helm { step, chart, access: start.access(), run, timeout: self.timeout(), change: &change };
         start.view.complete().await;
-        let hooks = Hooks::after(&start.view.snapshot(), start.namespaces);
+        let hooks = Hooks { of_others: self.of_others(), ..Hooks::after(&start.view.snapshot(), start.namespaces) };
         let processors = Processors::from_cluster(start.cluster);
         let Ended { objects, failure } = tokio::select! {
             ended = helm.finish() => ended?,
@@ -89,6 +99,14 @@ impl HelmRun<'_> {
     pub fn check(&self) -> Check {
         let check = Check::new(self.start.scenario, HELM_SUCCEEDS, expectation::HELM.id);
         check.about(Subject::object(self.command())).when(Situation::NoFault)
+    }
+
+    /// The workloads and hooks of other inputs, which may be applied at the same time.
+    fn of_others(&self) -> Vec<WorkloadRef> {
+        let own = Vec::from_iter(self.chart.objects.iter().chain(&self.chart.later_hooks).map(name_of));
+        let mut all = [self.start.system.known_objects(), &self.start.system.later_hooks()].concat();
+        all.retain(|it| !own.contains(&name_of(it)));
+        workloads(&all).into_iter().map(|it| WorkloadRef::new(it.kind, it.namespace, it.name)).collect()
     }
 
     fn timeout(&self) -> Duration {
@@ -163,7 +181,7 @@ impl HelmRun<'_> {
             Err(error) => error.into(),
         };
         if let StartupFailure::Broken(results) = &mut judged
-            && let Some(result) = results.first_mut()
+            && let Some(result) = results.iter_mut().find(|result| result.check.subject_name() == hook.name)
         {
             let hook = format!("{} {}", hook.kind, hook.name);
             let cause = result.finding.clone();
@@ -184,18 +202,36 @@ impl HelmRun<'_> {
     }
 }
 
+/// A hook that would wait for ever for a Secret of its own chart. The invented Secret exists too early to show that.
+fn hook_before_source(objects: &[Value]) -> Option<Finding> {
+    let is_early = |it: &Manifest| {
+        it.object["metadata"]["annotations"][HOOK].as_str().is_some_and(|events| events.contains("pre-install"))
+    };
+    let all = Manifest::rendered(objects);
+    let mut late = secret_source::sources(&Manifests::new(&all));
+    late.retain(|source| !is_early(source.manifest) && !source.merged.iter().any(|it| is_early(it)));
+    let hooks = all.iter().filter(|it| is_early(it) && ["Job", "Pod"].contains(&it.kind()));
+    hooks.filter_map(Workload::started_by).find_map(|hook| {
+        let needs = |name: &str| hook.needs().iter().any(|it| it.kind == "Secret" && it.name == name);
+        let found = late.iter().find(|it| it.namespace == hook.namespace && needs(it.name))?;
+        let [hook, source] = [hook.manifest, found.manifest].map(|it| format!("{} {}", it.kind(), it.name()));
+        Some(HookBeforeSource { hook, secret: found.name.to_owned(), source }.into())
+    })
+}
+
 /// The Jobs and Pods that one command creates as hooks.
 struct Hooks<'a> {
     namespaces: &'a BTreeSet<String>,
     /// The uids of what existed before it.
     earlier: BTreeSet<Option<String>>,
+    of_others: Vec<WorkloadRef>,
     begun: Instant,
 }
 
 impl<'a> Hooks<'a> {
     fn after(snapshot: &Snapshot, namespaces: &'a BTreeSet<String>) -> Self {
         let earlier = jobs_and_pods(snapshot).map(|(_, metadata)| metadata.uid.clone()).collect();
-        Self { namespaces, earlier, begun: Instant::now() }
+        Self { namespaces, earlier, of_others: vec![], begun: Instant::now() }
     }
 
     /// Each with its events.
@@ -207,7 +243,7 @@ impl<'a> Hooks<'a> {
             let is_new = !self.earlier.contains(&it.uid) && it.deletion_timestamp.is_none();
             (is_new && it.owner_references.is_none()).then(|| (WorkloadRef::new(kind, namespace, name), events.clone()))
         };
-        jobs_and_pods(snapshot).filter_map(hook).collect()
+        jobs_and_pods(snapshot).filter_map(hook).filter(|(it, _)| !self.of_others.contains(it)).collect()
     }
 
     /// Why one has not succeeded. Helm runs one at a time.
@@ -240,6 +276,18 @@ mod tests {
     use super::*;
     use serde_json::json;
     use std::sync::Arc;
+
+    #[test]
+    fn a_hook_cannot_use_a_secret_whose_source_is_installed_after_it() {
+        for (of_source, is_stuck) in [(None, true), (Some("pre-install"), false)] {
+            let hook = serde_json::json!({"kind": "Pod",
+                "metadata": {"name": "migrate", "annotations": {HOOK: "pre-install"}},
+                "spec": {"containers": [{"envFrom": [{"secretRef": {"name": "db"}}]}]}});
+            let source = serde_json::json!({"apiVersion": "bitnami.com/v1alpha1", "kind": "SealedSecret",
+                "metadata": {"name": "db", "annotations": {HOOK: of_source}}});
+            assert_eq!(hook_before_source(&[hook, source]).is_some(), is_stuck);
+        }
+    }
 
     #[test]
     fn only_new_hooks_in_the_namespaces_of_the_run_are_followed() {

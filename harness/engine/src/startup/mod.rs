@@ -1,10 +1,13 @@
 //! Waits until a deployment is up or certain to fail, and reports the causes as check results.
 
+mod dependents;
 mod helm;
 mod logs;
+mod part;
 
 pub use helm::HELM_SUCCEEDS;
 pub(crate) use helm::HelmRun;
+pub(crate) use part::Part;
 
 use crate::bus::Emitter;
 use crate::invented::{excuse_dependents, unless_invented};
@@ -13,7 +16,9 @@ use crate::overload::Processors;
 use crate::release::Release;
 use crate::supplies::{self, Failing};
 use crate::system::System;
+use dependents::Patience;
 use gauntlet_cluster::apply::Refusal;
+use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::images;
 use gauntlet_cluster::startup::{
@@ -127,6 +132,11 @@ impl Start<'_> {
     /// # Errors
     /// The reason why the steady state is not reached.
     pub async fn finish(&self, progress: &dyn Progress) -> Result<(), StartupFailure> {
+        self.finish_part(&Part::default(), progress).await
+    }
+
+    /// As [`Self::finish`], where the workloads are only a part of the deployment.
+    pub async fn finish_part(&self, part: &Part, progress: &dyn Progress) -> Result<(), StartupFailure> {
         let deployment = self.system.known_deployment().map_err(StartupFailure::Error)?;
         let within = self.system.contract.steady_state.within.0;
         let mut jobs = AwaitedJobs::default();
@@ -137,6 +147,7 @@ impl Start<'_> {
                 true => unmet_conditions(self.workloads, snapshot, ready::now()),
                 false => jobs.unmet_conditions(Instant::now(), self.workloads, snapshot, ready::now()),
             };
+            lacking.extend(part.unmet_conditions(snapshot));
             if begun.elapsed() < SCALED_WITHIN.min(within / 2) {
                 lacking.extend(below_minimum(self.system.known_objects(), snapshot));
             }
@@ -147,7 +158,7 @@ impl Start<'_> {
                 Ok(()) => return Ok(()),
                 Err(error) => error,
             },
-            certain = self.await_certainty(within, progress) => return Err(match certain {
+            certain = self.await_certainty(&part.beside, within, progress) => return Err(match certain {
                 Ok(problems) => self.judge(deployment, jobs_first(problems), Some(begun.elapsed()), &processors).await,
                 Err(error) => StartupFailure::Error(error),
             }),
@@ -186,18 +197,27 @@ impl Start<'_> {
     ///
     /// # Errors
     /// The cluster lacks the driver of a volume.
-    async fn await_certainty(&self, within: Duration, progress: &dyn Progress) -> Result<Vec<Problem>, Error> {
+    async fn await_certainty(
+        &self,
+        beside: &[WorkloadRef],
+        within: Duration,
+        progress: &dyn Progress,
+    ) -> Result<Vec<Problem>, Error> {
         let mut startup = self.startup(within);
         let mut logs = StartLogs::default();
+        let mut patience = Patience::default();
         let begun = Instant::now();
         self.view.complete().await;
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
             let existing = Existing::read(self.access(), self.namespaces).await;
             let snapshot = self.view.snapshot();
-            logs.read_progress(self, &snapshot, &mut startup).await;
-            let present = self.problems(&snapshot, &existing);
-            let mut certain = startup.permanent_problems(Instant::now(), self.workloads, &snapshot, &present);
+            let beside = Vec::from_iter(beside.iter().filter(|it| it.exists(&snapshot)).cloned());
+            let all = Start { workloads: &[self.workloads, &beside].concat(), ..*self };
+            logs.read_progress(&all, &snapshot, &mut startup).await;
+            let (awaited, present) = patience.judged(&all, all.problems(&snapshot, &existing)).await;
+            let mut certain = startup.permanent_problems(Instant::now(), &awaited, &snapshot, &present);
+            certain.retain(|problem| part::is_judged(problem, &beside, &present, &snapshot));
             if self.is_any_excused(&mut startup, &certain, &snapshot).await {
                 // The other programs may be waiting for that one.
                 certain.retain(|problem| !problem.is_crash());
@@ -208,7 +228,9 @@ impl Start<'_> {
                 {
                     return Err(without_driver(workload, &driver));
                 }
-                certain = startup.stalled_problems(Instant::now(), self.workloads, &snapshot, &existing);
+                certain = startup.stalled_problems(Instant::now(), &awaited, &snapshot, &existing);
+                certain.extend(patience.given_up(self, &awaited, (&snapshot, &existing), begun.elapsed()));
+                certain.retain(|problem| !beside.contains(&problem.workload));
             }
             if !certain.is_empty() {
                 // Only a contract promises that jobs complete.
@@ -260,7 +282,7 @@ impl Start<'_> {
         let snapshot = self.view.snapshot();
         let all = problems.drain(..).map(|problem| (problem, Outcome::Broken));
         let all = all.chain(others.into_iter().map(|problem| (problem, Outcome::Unknown)));
-        let mut all: Vec<(Problem, Outcome)> = all.collect();
+        let (mut all, of_dependents) = self.set_dependents_aside(deployment, all.collect()).await;
         // However many others wait for it, a workload with invented values is named.
         let has_invented = |problem: &Problem| !self.system.invented_values(problem, &snapshot).is_empty();
         if let Some(at) = all.iter().position(|(problem, _)| has_invented(problem)).filter(|at| *at >= NAMED) {
@@ -296,7 +318,8 @@ impl Start<'_> {
                 None => processors.unless_start_overloaded(killed::explained(result, kill)),
             });
         }
-        excuse_dependents(&mut results);
+        excuse_dependents(&mut results, &self.isolated().await);
+        results.extend(of_dependents);
         StartupFailure::Broken(results)
     }
 
@@ -318,12 +341,17 @@ impl Start<'_> {
         }
         let lines: Vec<String> = log.iter().cloned().chain(message).collect();
         let missed_hosts = self.cluster.missed_hosts(&problem.workload.namespace, name).await;
+        let mut supplied = self.system.supplies.clone();
+        if !self.system.contract.packaged_programs {
+            // Without them, the pods of controllers have no excuse.
+            supplied.extend(self.cluster.late_images().await.unwrap_or_default());
+        }
         let is_meant = |container: &&Value| problem.container.as_ref().is_none_or(|name| container["name"] == *name);
         images::containers(&pod).filter(is_meant).find_map(|container| {
             if let Some(error) = self.cluster.shortcoming(&pod["spec"], container, &lines) {
                 return Some(Error { message: error.message + &supplies::quoted(&lines), ..error });
             }
-            let supply = self.system.supplies.get(container["image"].as_str()?)?;
+            let supply = supplied.get(container["image"].as_str()?)?;
             Failing { container, supply, lines: &lines, missed_hosts: &missed_hosts }
                 .excuse(self.system.known_objects())
         })
@@ -374,6 +402,10 @@ pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redacto
     let Some(pod) = &problem.pod else { return vec![] };
     let Some(container) = &problem.container else { return vec![] };
     let place = ContainerRef { namespace: &problem.workload.namespace, pod, container };
+    // A controller may have created its Secrets a moment ago.
+    if let Err(error) = learn_secrets(access, redactor, &[place.namespace.to_owned()].into()).await {
+        return vec![format!("the log is not shown, since it cannot be redacted: {error}")];
+    }
     for previous in [false, true] {
         let text = exec::logs(access, place, previous, Some(READ_LINES)).await;
         if let Ok(text) = text.inspect_err(|error| tracing::debug!(%error, "no log of {place}"))

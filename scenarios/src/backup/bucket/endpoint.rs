@@ -3,7 +3,7 @@
 use gauntlet_cluster::s3;
 use gauntlet_core::address::service_names;
 use gauntlet_core::dns;
-use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::manifests::{Manifest, Manifests, replacement};
 use std::collections::BTreeSet;
 
 /// The domains that clients use if they are given no endpoint.
@@ -52,7 +52,7 @@ impl Endpoint {
             |it: &&Manifest| names.iter().any(|of| (of.service, of.namespace) == (it.name(), it.namespace()));
         if let Some(service) = manifests.by_kind("Service").find(is_named) {
             return match service.object["spec"]["externalName"].as_str() {
-                Some(host) => Place::Outside(Self { host: host.trim_end_matches('.').to_owned(), port: self.port }),
+                Some(host) => Self { host: host.trim_end_matches('.').to_owned(), port: self.port }.outside(manifests),
                 None => Place::Service(service),
             };
         }
@@ -60,7 +60,11 @@ impl Endpoint {
         if self.host.starts_with("127.") || names.last().is_some_and(|it| is_own(it.namespace)) {
             return Place::Nowhere;
         }
-        Place::Outside(self.clone())
+        self.clone().outside(manifests)
+    }
+
+    fn outside<'a>(self, manifests: &Manifests<'a>) -> Place<'a> {
+        replacement::service_for(manifests, &self.host).map_or(Place::Outside(self), Place::Service)
     }
 }
 

@@ -1,0 +1,51 @@
+//! Results about running workloads that depend on an absent operator. Neither a pass nor a failure says how they
+//! behave with it.
+
+use super::ScenarioContext;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::connections::Peer;
+use gauntlet_core::{CheckResult, Finding, Outcome, Subject};
+use gauntlet_proposal::{Dependents, OperatorAbsent};
+use kube::ResourceExt;
+
+impl ScenarioContext {
+    /// The workloads that depend on an absent operator, by their manifests and the calls that have been recorded.
+    pub fn dependents(&self) -> Dependents {
+        let absent = &self.release.system.absent_operators;
+        if absent.is_empty() { Dependents::new() } else { absent.dependents_with(&self.connections()) }
+    }
+
+    /// Changes the outcome to unknown if the check is about dependents only, their pods or their Services.
+    pub(crate) fn unless_operator_absent(&self, result: CheckResult) -> CheckResult {
+        let is_judged = matches!(result.outcome, Outcome::Held | Outcome::Broken);
+        if !is_judged || self.release.system.absent_operators.is_empty() {
+            return result;
+        }
+        let dependents = self.dependents();
+        let meant = result.check.subject.iter().flat_map(|subject| self.workloads_behind(subject));
+        let reasons: Option<Vec<_>> = meant.map(|workload| dependents.get(&workload)).collect();
+        let Some(reason) = reasons.and_then(|mut reasons| reasons.pop()) else { return result };
+        let seen = result.is_broken().then(|| result.finding.clone());
+        let finding = Finding::from(OperatorAbsent { seen, ..reason.clone() });
+        CheckResult { outcome: Outcome::Unknown, finding, ..result }
+    }
+
+    fn workloads_behind(&self, subject: &Subject) -> Vec<Peer> {
+        let absent = &self.release.system.absent_operators;
+        let snapshot = self.view().snapshot();
+        let of_manifests = absent.dependents().keys().map(|it| WorkloadRef::new(&it.kind, &it.namespace, &it.name));
+        let all = self.workloads.iter().cloned().chain(of_manifests);
+        let peer = |WorkloadRef { kind, namespace, name, .. }| Peer { kind, namespace, name };
+        match subject {
+            Subject::Workload(name) => all.filter(|it| it.name == *name).map(peer).collect(),
+            Subject::Pod(name) => {
+                all.filter(|it| it.pods(&snapshot).any(|pod| pod.name_any() == *name)).map(peer).collect()
+            }
+            Subject::Client(name) => {
+                let endpoints = self.endpoints.iter().filter(|endpoint| endpoint.name == *name);
+                endpoints.flat_map(|endpoint| absent.behind(&endpoint.namespace, &endpoint.service)).collect()
+            }
+            _ => vec![],
+        }
+    }
+}

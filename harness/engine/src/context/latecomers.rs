@@ -1,0 +1,158 @@
+//! Judges the workloads that controllers have created after the deployment had come up.
+
+use super::ScenarioContext;
+use crate::controllers::{self, Controllers, CreatedByControllers};
+use crate::release::Created;
+use crate::startup::{self, StartupFailure};
+use gauntlet_cluster::access::RUN_LABEL;
+use gauntlet_cluster::apply::name_of;
+use gauntlet_cluster::ready;
+use gauntlet_cluster::startup::{WorkloadRef, workloads};
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checks::findings::NoLongerReady;
+use gauntlet_core::checks::kinds::{JOB_ENDS, STAYS_READY};
+use gauntlet_core::error::WithContext;
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::manifests::{Manifest, custom};
+use gauntlet_core::{CheckResult, Error, Situation, Subject, expectation, findings};
+use k8s_openapi::api::core::v1::{Event, Pod};
+use kube::ResourceExt;
+use kube::api::{Api, ListParams};
+use serde_json::Value;
+use std::sync::Arc;
+use std::time::Duration;
+
+findings! {
+    DeletedJobFailed { reason: String } = "deleted-job-failed" => format!("it failed ({reason}), and was deleted");
+    CreatedLate = "created-late" => "a controller created it after the deployment was up, so only its start is judged";
+}
+
+/// The reasons of the Events with which Kubernetes gives up a Job.
+const JOB_FAILURES: [&str; 3] = ["BackoffLimitExceeded", "DeadlineExceeded", "PodFailurePolicy"];
+
+/// How long the containers of such a workload must have run, since some fail late.
+const AGE: Duration = Duration::from_secs(30);
+
+impl ScenarioContext {
+    /// To be called at the end of a scenario. After [`startup::SCENARIO`], they are part of the deployed release.
+    ///
+    /// # Errors
+    /// The cluster or the harness keeps one from coming up.
+    pub(crate) async fn check_latecomers(&self) -> Result<(), Error> {
+        if self.info.uninstalls || self.results().iter().any(CheckResult::is_broken) {
+            return Ok(());
+        }
+        let objects = match self.await_latecomers().await {
+            Ok(objects) => objects,
+            Err(StartupFailure::Error(error)) => return Err(error),
+            Err(StartupFailure::Broken(results)) => {
+                results.into_iter().for_each(|result| self.record(result));
+                return Ok(());
+            }
+        };
+        self.check_deleted_jobs().await?;
+        let late = controllers::lasting(&objects);
+        let before = self.view().snapshot();
+        for workload in &late {
+            self.check_stays_ready(workload, &before).await;
+            if !self.info.disturbs_nothing {
+                self.record_gap(Subject::workload(&workload.name), CreatedLate.into());
+            }
+        }
+        if self.info.name == startup::SCENARIO && !late.is_empty() {
+            self.remark(CreatedByControllers { workloads: controllers::names(late) });
+            let earlier = &self.release.created;
+            let created = Created { objects: [earlier.objects.clone(), objects].concat(), ..Created::clone(earlier) };
+            let mut release = self.release.with_created(created);
+            release.system.supplies.extend(self.cluster().late_images().await?);
+            self.upgraded.get_or_init(|| Arc::new(release));
+        }
+        Ok(())
+    }
+
+    async fn await_latecomers(&self) -> Result<Vec<Value>, StartupFailure> {
+        let Some(search) = &self.release.search else { return Ok(vec![]) };
+        let known: Vec<String> = self.release.created.objects.iter().map(name_of).collect();
+        let is_wanted = |object: &Value| {
+            // Other scenarios create objects through kubectl and Helm, and their faults may let a Job fail.
+            let may_be_own = object["metadata"]["labels"][RUN_LABEL].is_string() && !custom::has_custom_owner(object);
+            let is_judged = self.info.name == startup::SCENARIO || !(may_be_own || custom::is_transient(object));
+            is_judged && !known.contains(&name_of(object))
+        };
+        let namespaces = self.release.namespaces();
+        let controllers = Controllers {
+            start: self.start(self.deployed_release(), &namespaces),
+            search,
+            applied: Manifest::rendered(&[&self.release.objects[..], &self.deployed_release().objects].concat()),
+            resources: vec![],
+            awaits_ends: false,
+            is_wanted: &is_wanted,
+        };
+        if workloads(&controllers.objects().await?).is_empty() {
+            return Ok(vec![]);
+        }
+        Ok(Box::pin(controllers.finish(self.progress())).await?.objects)
+    }
+
+    /// Only Events show a created Job that was deleted as soon as it had failed. After faults they say nothing.
+    async fn check_deleted_jobs(&self) -> Result<(), Error> {
+        if self.info.name != startup::SCENARIO || self.release.search.is_none() || self.earlier_runs > 0 {
+            return Ok(());
+        }
+        let of_jobs = ListParams::default().fields("involvedObject.kind=Job");
+        let events = Api::<Event>::all(self.access().client.clone()).list(&of_jobs).await;
+        let events = events.with_context(|| "cannot list the Events of Jobs")?;
+        let job = |it: &Event| {
+            WorkloadRef::new(
+                "Job",
+                it.namespace().unwrap_or_default(),
+                it.involved_object.name.clone().unwrap_or_default(),
+            )
+        };
+        let applied = Manifest::rendered(&self.release.objects);
+        for event in &events {
+            let Some(reason) = event.reason.clone().filter(|it| JOB_FAILURES.contains(&it.as_str())) else { continue };
+            let failed = job(event);
+            let is_others = self.access().is_shared && !self.release.namespaces().contains(&failed.namespace);
+            let is_scheduled = applied.iter().any(|it| it.kind() == "CronJob" && failed.name.starts_with(it.name()));
+            let is_redone = events.iter().any(|it| it.reason.as_deref() == Some("Completed") && job(it) == failed);
+            if !(is_others || is_scheduled || is_redone || failed.exists(&self.view().snapshot())) {
+                let check = self.check(JOB_ENDS, expectation::STARTS.id).when(Situation::NoFault);
+                self.record(check.about(Subject::workload(&failed.name)).broken(DeletedJobFailed { reason }));
+            }
+        }
+        Ok(())
+    }
+
+    /// Watches the pods that were ready `before`, until their containers have their [`AGE`].
+    async fn check_stays_ready(&self, workload: &WorkloadRef, before: &Snapshot) {
+        let restarts = |pod: &Pod| ready::statuses(pod).map(|it| it.restart_count).sum::<i32>();
+        let failed = |snapshot: &Snapshot| -> Vec<String> {
+            let staying = workload.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
+            let has_failed = |pod: &&Arc<Pod>| {
+                let earlier = workload.pods(before).find(|it| it.uid() == pod.uid());
+                earlier.is_some_and(|it| !ready::is_ready(pod) || restarts(pod) > restarts(it))
+            };
+            staying.filter(has_failed).map(|pod| ready::named_with_end(pod)).collect()
+        };
+        let is_decided = |snapshot: &Snapshot| match failed(snapshot) {
+            pods if pods.is_empty() && workload.pods(before).any(|pod| is_young(pod)) => Err("it is new".to_owned()),
+            pods => Ok(pods),
+        };
+        let what = format!("{} to stay ready", workload.name);
+        // At the deadline nothing has failed, whatever the clock of its node says.
+        let pods = self.view().wait_for(&what, AGE, self.progress(), is_decided).await.unwrap_or_default();
+        let check = self.check(STAYS_READY, expectation::STAYS_READY.id).when(Situation::NoFault);
+        let check = check.about(Subject::workload(&workload.name));
+        if !pods.is_empty() {
+            self.record(check.broken(NoLongerReady { pods }));
+        } else if self.info.name == startup::SCENARIO {
+            self.record(check.held(AsExpected));
+        }
+    }
+}
+
+fn is_young(pod: &Pod) -> bool {
+    let mut starts = ready::statuses(pod).filter_map(|it| it.state.as_ref()?.running.as_ref()?.started_at.as_ref());
+    starts.any(|start| Duration::try_from(ready::now().duration_since(start.0)).unwrap_or_default() < AGE)
+}

@@ -1,0 +1,272 @@
+//! Waits until what the controllers of a deployment create is up. They may create more only then.
+
+use crate::overload::Processors;
+use crate::release::{Created, Release};
+use crate::startup::{Start, StartupFailure};
+use gauntlet_cluster::apply::{self, name_of};
+use gauntlet_cluster::diagnostics::learn_secrets;
+use gauntlet_cluster::startup::{Search, WorkloadRef, workloads};
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{Progress, images, ready};
+use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, controllers, custom};
+use gauntlet_core::{Error, Finding, findings};
+use kube::api::ListParams;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::time::Instant;
+
+findings! {
+    pub CreatedByControllers { workloads: Vec<String> } = "created-by-controllers"
+        => format!("created by controllers, and judged too: {}", workloads.join(", "));
+    OnlyAwaited { workloads: Vec<String> } = "only-awaited"
+        => format!("created by controllers, and awaited until they ended: {}", workloads.join(", "));
+    StillRunning { workloads: Vec<String> } = "still-running"
+        => format!("created by controllers, and not tested, since they have not ended: {}", workloads.join(", "));
+    ResourcesNotTested { resources: Vec<String> } = "resources-not-tested"
+        => format!("not tested, since nothing was created for them: {}", resources.join(", "));
+    OnlySettings { resources: Vec<String> } = "only-settings"
+        => format!("taken as settings and not waited for, since they get no status: {}", resources.join(", "));
+}
+
+/// How long a ready controller may take to create the first object for a resource.
+const BEGINS_WITHIN: Duration = Duration::from_secs(30);
+
+/// How long the end of Jobs and pods is awaited while no further workload appears.
+const ENDS_WITHIN: Duration = Duration::from_secs(45);
+
+/// The same for a resource whose status says that it is not done.
+const DONE_WITHIN: Duration = Duration::from_secs(120);
+
+/// Few controllers say when they are done. They count as done once they have created nothing for so long.
+const QUIET_FOR: Duration = Duration::from_secs(3);
+
+/// The interval between lists. A watch for each kind would cost more for these few seconds.
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// How many attempts of a Job may fail by chance.
+const CHANCE_FAILURES: i32 = 2;
+
+/// How often controllers may change their set of workloads.
+const STEPS: usize = 50;
+
+/// Whether anything may be created for a release. Stand-ins are no controllers.
+pub(crate) fn are_expected(release: &Release) -> bool {
+    let system = &release.system;
+    let all = Manifest::rendered(system.known_objects());
+    let is_real = |it: &Workload<'_>| !images::is_substitute(&it.spec()["containers"][0], &system.contract.images);
+    !resources(release).is_empty() || controllers::find(&Manifests::new(&all)).iter().any(is_real)
+}
+
+/// The custom resources that controllers may act upon. A contract names the workloads of those that it only assumes.
+pub(crate) fn resources(release: &Release) -> Vec<Manifest> {
+    let applied = Manifest::rendered(&release.objects);
+    custom::active(&applied, !release.system.invents_prerequisites()).into_iter().cloned().collect()
+}
+
+/// The controllers on one cluster.
+pub(crate) struct Controllers<'a> {
+    pub start: Start<'a>,
+    pub search: &'a Search,
+    pub applied: Vec<Manifest>,
+    /// The custom resources to wait for.
+    pub resources: Vec<Manifest>,
+    /// Whether to wait for what runs to completion.
+    pub awaits_ends: bool,
+    /// Which of the created objects count.
+    pub is_wanted: &'a (dyn Fn(&Value) -> bool + Sync),
+}
+
+impl Controllers<'_> {
+    /// # Errors
+    /// A created workload does not come up, or the controllers do not come to rest.
+    pub async fn finish(&self, progress: &dyn Progress) -> Result<Created, StartupFailure> {
+        let begun = Instant::now();
+        let mut awaited = BTreeSet::new();
+        for _ in 0..STEPS {
+            let created = self.await_step(&awaited, begun).await?;
+            let found = lasting(&created.objects);
+            tokio::select! {
+                up = self.await_up(&created.objects, progress) => up?,
+                changed = self.await_change(&found) => {
+                    changed?;
+                    continue;
+                }
+            }
+            if found == awaited {
+                self.await_retries(&created.objects, begun, progress).await?;
+                return Ok(created);
+            }
+            awaited = found;
+        }
+        Err(Error::harness(format!("controllers have changed their workloads {STEPS} times, and do not stop")).into())
+    }
+
+    /// What is worth knowing about the result of [`Self::finish`].
+    pub fn remarks(&self, created: &Created) -> Vec<Finding> {
+        let snapshot = self.start.view.snapshot();
+        let (running, ended): (Vec<_>, Vec<_>) =
+            ending(&created.objects).into_iter().partition(|it| it.is_pending(&snapshot));
+        let remark = |names: Vec<String>, new: fn(Vec<String>) -> Finding| (!names.is_empty()).then(|| new(names));
+        let unserved = created.unserved.iter().map(|(resource, _)| resource.clone()).collect();
+        let remarks = [
+            remark(names(lasting(&created.objects)), |workloads| CreatedByControllers { workloads }.into()),
+            remark(names(ended), |workloads| OnlyAwaited { workloads }.into()),
+            remark(names(running), |workloads| StillRunning { workloads }.into()),
+            remark(unserved, |resources| ResourcesNotTested { resources }.into()),
+            remark(created.settings.clone(), |resources| OnlySettings { resources }.into()),
+        ];
+        remarks.into_iter().flatten().collect()
+    }
+
+    /// What has been created so far.
+    pub async fn objects(&self) -> Result<Vec<Value>, Error> {
+        let mut objects = self.search.created(self.start.cluster.access(), &self.applied).await?;
+        objects.retain(self.is_wanted);
+        Ok(objects)
+    }
+
+    /// Waits until there are other workloads than the `awaited` ones, or nothing more is to be expected.
+    async fn await_step(&self, awaited: &BTreeSet<WorkloadRef>, begun: Instant) -> Result<Created, Error> {
+        let started = Instant::now();
+        let mut last_work = started;
+        let mut known = Vec::new();
+        let mut was_unfinished = false;
+        loop {
+            let (created, is_silent) = self.look().await?;
+            let snapshot = self.start.view.snapshot();
+            let ending = ending(&created.objects);
+            let present: Vec<String> = created.objects.iter().map(name_of).collect();
+            let runs = self.awaits_ends && ending.iter().any(|it| it.is_pending(&snapshot));
+            if (self.awaits_ends && present != known) || runs || !created.unfinished.is_empty() {
+                last_work = Instant::now();
+                known = present;
+            }
+            was_unfinished |= !created.unfinished.is_empty();
+            let is_at_rest = last_work.elapsed() >= QUIET_FOR && (!is_silent || begun.elapsed() >= BEGINS_WITHIN);
+            let has_news = lasting(&created.objects) != *awaited || ending.iter().any(|it| it.has_failed(&snapshot));
+            let within = if was_unfinished { DONE_WITHIN } else { ENDS_WITHIN };
+            if is_at_rest || has_news || started.elapsed() >= within {
+                return Ok(created);
+            }
+            tokio::time::sleep(INTERVAL).await;
+        }
+    }
+
+    /// The present state, and whether the work on a resource may not have begun.
+    async fn look(&self) -> Result<(Created, bool), Error> {
+        let mut created = Created { objects: self.objects().await?, ..Created::default() };
+        let resources = self.live_resources().await?;
+        let mut objects = Manifest::rendered(&created.objects);
+        objects.extend(resources.iter().filter(|it| custom::is_created(it, &self.applied)).cloned());
+        let manifests = Manifests::new(&self.applied);
+        let mut is_silent = false;
+        for resource in &resources {
+            let name = name_of(&resource.object);
+            match controllers::is_done(resource) {
+                Some(false) => created.unfinished.push(name),
+                _ if objects.iter().any(|it| it.object != resource.object && custom::is_for(it, resource)) => {}
+                _ if controllers::is_settings(&manifests, resource) => created.settings.push(name),
+                is_done => {
+                    let has_status = resource.object["status"].as_object().is_some_and(|it| !it.is_empty());
+                    is_silent |= is_done.is_none();
+                    created.unserved.push((name, has_status));
+                }
+            }
+        }
+        Ok((created, is_silent))
+    }
+
+    /// The resources with their status. On a cluster of the run, also the others of their kinds and namespaces:
+    /// one may stand for further ones.
+    async fn live_resources(&self) -> Result<Vec<Manifest>, Error> {
+        let access = self.start.cluster.access();
+        let mut places = BTreeSet::new();
+        let mut live = Vec::new();
+        for resource in &self.resources {
+            if places.insert((resource.group(), resource.kind(), resource.namespace()))
+                && let Some(api) = apply::api_of(access, &resource.object).await?
+            {
+                let listed = api.list(&ListParams::default()).await;
+                let listed = listed.with_context(|| format!("cannot list the objects of kind {}", resource.kind()))?;
+                live.extend(listed.iter().map(|it| Manifest { object: json!(it), file: String::new() }));
+            }
+        }
+        live.retain(|it| !access.is_shared || !custom::is_created(it, &self.applied));
+        Ok(live)
+    }
+
+    async fn await_up(&self, objects: &[Value], progress: &dyn Progress) -> Result<(), StartupFailure> {
+        let workloads: Vec<WorkloadRef> = lasting(objects).into_iter().chain(ending(objects)).collect();
+        let namespaces = workloads.iter().map(|it| it.namespace.clone()).collect();
+        learn_secrets(self.start.cluster.access(), self.start.redactor, &namespaces).await.map_err(Error::harness)?;
+        Start { workloads: &workloads, namespaces: &namespaces, ..self.start }.finish(progress).await
+    }
+
+    /// Follows what runs to completion and has crashed, although everything else is up: a retry is no success.
+    async fn await_retries(
+        &self,
+        objects: &[Value],
+        begun: Instant,
+        progress: &dyn Progress,
+    ) -> Result<(), StartupFailure> {
+        let before = self.start.view.snapshot();
+        for job in ending(objects).into_iter().filter(|it| failures(it, &before) > 0) {
+            let allowed = failures(&job, &before).max(CHANCE_FAILURES);
+            let fails = |now: &Snapshot| match job.is_pending(now) {
+                true if !job.has_failed(now) && failures(&job, now) <= allowed => Err("it is retried".to_owned()),
+                is_pending => Ok(is_pending),
+            };
+            let processors = Processors::from_cluster(self.start.cluster);
+            let ended = self.start.view.wait_for(&format!("{} to end", job.name), DONE_WITHIN, progress, fails).await;
+            if ended.unwrap_or_else(|_| failures(&job, &self.start.view.snapshot()) > failures(&job, &before)) {
+                let namespaces = [job.namespace.clone()].into();
+                let workloads = [WorkloadRef { may_run_on: false, ..job }];
+                let start = Start { workloads: &workloads, namespaces: &namespaces, ..self.start };
+                return Err(start.explain(start.system.known_deployment()?, begun.elapsed(), &processors).await);
+            }
+        }
+        Ok(())
+    }
+
+    /// A workload that starts may need a later one, and one that its controller has removed never comes up.
+    async fn await_change(&self, known: &BTreeSet<WorkloadRef>) -> Result<(), Error> {
+        loop {
+            tokio::time::sleep(QUIET_FOR).await;
+            if lasting(&self.objects().await?) != *known {
+                return Ok(());
+            }
+        }
+    }
+}
+
+/// How often the containers of a workload have failed.
+fn failures(workload: &WorkloadRef, snapshot: &Snapshot) -> i32 {
+    let statuses = workload.pods(snapshot).flat_map(|pod| ready::statuses(pod));
+    let counts = statuses.map(|status| {
+        let is_down = status.state.as_ref().is_some_and(|state| match &state.terminated {
+            Some(end) => end.exit_code != 0,
+            None => state.waiting.as_ref().is_some_and(|it| it.reason.as_deref() == Some("CrashLoopBackOff")),
+        });
+        status.restart_count + i32::from(is_down)
+    });
+    counts.sum()
+}
+
+/// The workloads among created objects that are meant to stay.
+pub(crate) fn lasting(objects: &[Value]) -> BTreeSet<WorkloadRef> {
+    workloads(&Vec::from_iter(objects.iter().filter(|it| !custom::is_transient(it)).cloned())).into_iter().collect()
+}
+
+/// Those that run to completion. They are up while they run, and their controller may delete them.
+fn ending(objects: &[Value]) -> Vec<WorkloadRef> {
+    let found = workloads(&Vec::from_iter(objects.iter().filter(|it| custom::is_transient(it)).cloned()));
+    found.into_iter().map(|it| WorkloadRef { is_deleted_at_end: true, may_run_on: true, ..it }).collect()
+}
+
+/// Each as `Kind namespace/name`.
+pub(crate) fn names(workloads: impl IntoIterator<Item = WorkloadRef>) -> Vec<String> {
+    workloads.into_iter().map(|it| format!("{} {}/{}", it.kind, it.namespace, it.name)).collect()
+}

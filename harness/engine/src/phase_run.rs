@@ -1,0 +1,162 @@
+//! What happens on a cluster before and after the objects of a phase are applied, in installations and in upgrades.
+
+use crate::phases::Phase;
+use crate::release::Release;
+use crate::startup::{Part, Start, StartupFailure};
+use crate::{removal, updates};
+use gauntlet_cluster::Progress;
+use gauntlet_cluster::access::RUN_LABEL;
+use gauntlet_cluster::apply::{self, api_among, name_of};
+use gauntlet_cluster::chart::Package;
+use gauntlet_cluster::poll::{Pace, poll_with};
+use gauntlet_cluster::startup::{WorkloadRef, workloads};
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::sync;
+use kube::core::ObjectMeta;
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// How long the watch cache may take to show what was applied.
+const SHOWS_WITHIN: Duration = Duration::from_secs(60);
+
+const PACE: Pace = Pace::Every(Duration::from_millis(200));
+
+/// A hook gets this field only once it has succeeded: a Job that has failed and is gone would count as complete.
+const TIME_TO_LIVE: &str = "ttlSecondsAfterFinished";
+
+pub(crate) struct PhaseRun<'a> {
+    pub phase: &'a Phase,
+    /// The charts that Helm installs or upgrades in it.
+    pub charts: Vec<&'a Package>,
+    pub start: Start<'a>,
+    pub run: &'a str,
+    pub progress: &'a dyn Progress,
+}
+
+impl<'a> PhaseRun<'a> {
+    /// One for each phase of a release. A chart belongs to the first that has one of its objects.
+    pub fn from_phases(
+        phases: &'a [Phase],
+        release: &'a Release,
+        start: Start<'a>,
+        run: &'a str,
+        progress: &'a dyn Progress,
+    ) -> Vec<Self> {
+        let mut left = release.charts();
+        let new = |phase: &'a Phase| {
+            let charts = left.extract_if(.., |chart| phase.objects.iter().any(|it| release.is_of_chart(it, chart)));
+            Self { phase, charts: charts.collect(), start, run, progress }
+        };
+        phases.iter().map(new).collect()
+    }
+
+    /// Deletes the hooks that are created anew, and returns the objects to apply.
+    pub async fn begin(&self) -> Result<Vec<Value>, Error> {
+        let Phase { objects, hooks, .. } = self.phase;
+        self.delete(hooks.iter().filter(|it| sync::is_created_anew(it)).collect()).await?;
+        let mut objects = objects.clone();
+        for hook in objects.iter_mut().filter(|it| hooks.contains(it)) {
+            self.progress.note(&format!("creating the hook {}", name_of(hook)));
+            if let Some(Value::Object(spec)) = hook.get_mut("spec") {
+                spec.remove(TIME_TO_LIVE);
+            }
+        }
+        Ok(objects)
+    }
+
+    /// Deletes those of these objects that cannot be updated, where their application says so.
+    pub async fn make_way(&self, objects: &[Value]) -> Result<(), Error> {
+        let forced =
+            Vec::from_iter(objects.iter().filter(|it| updates::is_forced(it, &self.start.system.inputs)).cloned());
+        if forced.is_empty() {
+            return Ok(());
+        }
+        let refusals = apply::refusals(self.start.cluster.access(), self.run, forced.clone()).await?;
+        self.delete(forced.iter().filter(|it| refusals.iter().any(|refusal| refusal.object == name_of(it))).collect())
+            .await
+    }
+
+    /// Waits for what the next phase needs, and deletes the hooks of the syncs that have thereby ended.
+    pub async fn finish(&self, release: &Release) -> Result<(), StartupFailure> {
+        let awaited = self.awaited(release);
+        if !awaited.is_empty() {
+            self.await_view().await?;
+            let mut beside = workloads(&release.objects);
+            beside.retain(|it| !is_among(it, &awaited));
+            let part = Part { ending: workloads(&self.phase.ending), beside };
+            Start { workloads: &awaited, ..self.start }.finish_part(&part, self.progress).await?;
+        }
+        for hook in self.phase.hooks.iter().filter(|it| !it["spec"][TIME_TO_LIVE].is_null()) {
+            apply::apply(self.start.cluster.access(), self.run, vec![hook.clone()]).await?;
+        }
+        Ok(self.delete(self.phase.deleted.iter().collect()).await?)
+    }
+
+    /// The workloads that the next phase needs. Those of a chart are the ones that Helm has rendered on the cluster.
+    pub fn awaited(&self, release: &Release) -> Vec<WorkloadRef> {
+        let Phase { is_awaited: true, objects: awaited, ending, hooks, .. } = self.phase else { return vec![] };
+        let charts: BTreeSet<&str> = awaited.iter().filter_map(|it| release.chart_of(it)).collect();
+        let rendered = release.objects.iter().filter(|it| release.chart_of(it).is_some_and(|it| charts.contains(it)));
+        let named = workloads(&Vec::from_iter(awaited.iter().chain(rendered).cloned()));
+        let ending = workloads(ending);
+        let lasting = release.workloads.iter().filter(|it| is_among(it, &named));
+        let lasting =
+            lasting.map(|it| WorkloadRef { may_run_on: it.may_run_on && !is_among(it, &ending), ..it.clone() });
+        Vec::from_iter(BTreeSet::from_iter(lasting.chain(workloads(hooks))))
+    }
+
+    /// Waits until the view no longer shows the awaited workloads as they were before they were applied.
+    async fn await_view(&self) -> Result<(), Error> {
+        let is_shown =
+            |it: &&Value| ["Deployment", "StatefulSet", "DaemonSet", "Job"].iter().any(|kind| it["kind"] == *kind);
+        let objects: Vec<&Value> = self.phase.objects.iter().filter(is_shown).collect();
+        let look = || async {
+            let live = self.live(&objects).await?;
+            let snapshot = self.start.view.snapshot();
+            let missing = live.iter().find(|(_, metadata)| !shows(&snapshot, metadata));
+            missing.map_or(Ok(()), |(object, _)| Err(Error::harness(format!("it lacks {}", name_of(object)))))
+        };
+        let shown = poll_with(PACE, self.progress, "the watch cache", SHOWS_WITHIN, look).await;
+        shown.map_err(|late| Error::harness(late.to_string()))
+    }
+
+    /// Deletes those of these objects that this run has created.
+    async fn delete(&self, objects: Vec<&Value>) -> Result<(), Error> {
+        if objects.is_empty() {
+            return Ok(());
+        }
+        let mut live = self.live(&objects).await?;
+        live.retain(|(_, it)| it.labels.as_ref().and_then(|it| it.get(RUN_LABEL)).is_some_and(|run| run == self.run));
+        let own: Vec<Value> = live.into_iter().map(|(object, _)| object).collect();
+        removal::delete(self.start, &own, self.progress).await
+    }
+
+    /// Those of these objects that exist, each with its metadata on the cluster.
+    async fn live(&self, objects: &[&Value]) -> Result<Vec<(Value, ObjectMeta)>, Error> {
+        let access = self.start.cluster.access();
+        let kinds = access.kinds().await.with_context(|| "cannot discover the API's kinds")?;
+        let mut live = Vec::new();
+        for &object in objects {
+            let Some(api) = api_among(access, &kinds, object) else { continue };
+            let found = api.get_opt(&removal::workload(object).name).await;
+            let found = found.with_context(|| format!("cannot get {}", name_of(object)))?;
+            live.extend(found.map(|found| (object.clone(), found.metadata)));
+        }
+        Ok(live)
+    }
+}
+
+fn is_among(workload: &WorkloadRef, others: &[WorkloadRef]) -> bool {
+    others.iter().any(|it| it.without_end() == workload.without_end())
+}
+
+fn shows(snapshot: &Snapshot, live: &ObjectMeta) -> bool {
+    let is_it = |seen: &ObjectMeta| seen.uid == live.uid && seen.generation >= live.generation;
+    snapshot.deployments.iter().any(|it| is_it(&it.metadata))
+        || snapshot.stateful_sets.iter().any(|it| is_it(&it.metadata))
+        || snapshot.daemon_sets.iter().any(|it| is_it(&it.metadata))
+        || snapshot.jobs.iter().any(|it| is_it(&it.metadata))
+}

@@ -1,0 +1,139 @@
+//! The start of workloads that depend on an absent operator. They are not awaited for long, and only their own
+//! mistakes count. All other workloads are judged as usual.
+
+use super::{NAMED, Start, last_lines, result};
+use crate::invented::may_depend_on_values;
+use crate::system::System;
+use gauntlet_cluster::connections;
+use gauntlet_cluster::startup::{Existing, Problem, WorkloadRef, unready};
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::connections::{Graph, Peer, declared};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::startup::StartupCause;
+use gauntlet_core::{CheckResult, Finding, Outcome};
+use gauntlet_proposal::{Dependents, OperatorAbsent};
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long the other workloads must stay up: longer than a program that fails at startup needs to exit.
+const OTHERS_UP_FOR: Duration = Duration::from_secs(15);
+
+impl Start<'_> {
+    /// The problems that no absent operator explains, and an unknown result for each workload with others.
+    pub(super) async fn set_dependents_aside(
+        &self,
+        deployment: Deployment<'_>,
+        problems: Vec<(Problem, Outcome)>,
+    ) -> (Vec<(Problem, Outcome)>, Vec<CheckResult>) {
+        let dependents = self.dependents().await;
+        let snapshot = self.view.snapshot();
+        let mut own = Vec::new();
+        let mut named = BTreeSet::new();
+        let mut results = Vec::new();
+        for (problem, outcome) in problems {
+            let Some(reason) = cause(self.system, &dependents, &problem) else {
+                own.push((problem, outcome));
+                continue;
+            };
+            if results.len() < NAMED && named.insert(problem.workload.clone()) {
+                let log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
+                let seen = result(self.scenario, deployment, problem, Outcome::Unknown, log, (false, vec![]));
+                let finding = Finding::from(OperatorAbsent { seen: Some(seen.finding), ..reason.clone() });
+                results.push(CheckResult { finding, ..seen });
+            }
+        }
+        (own, results)
+    }
+
+    /// The dependents that the manifests and the calls so far show.
+    async fn dependents(&self) -> Dependents {
+        let absent = &self.system.absent_operators;
+        let calls = if absent.is_empty() { None } else { self.calls().await };
+        calls.map_or_else(|| absent.dependents().clone(), |calls| absent.dependents_with(&calls))
+    }
+
+    /// The names of the workloads that can wait for no other: they have no calls, and no claim that others may fill.
+    pub(super) async fn isolated(&self) -> BTreeSet<String> {
+        let Some(mut calls) = self.calls().await else { return BTreeSet::new() };
+        let all = Manifest::rendered(self.system.known_objects());
+        let manifests = Manifests::new(&all);
+        calls.add(declared::graph(&manifests).edges().to_vec());
+        let mut workloads = declared::workloads(&manifests);
+        workloads.retain(|it| {
+            it.spec()["hostNetwork"] != true
+                && it.needs().iter().all(|needed| needed.kind != "PersistentVolumeClaim")
+                && calls.edges().iter().all(|edge| edge.from.name != it.name)
+        });
+        workloads.iter().map(|it| it.name.to_owned()).collect()
+    }
+
+    /// All calls that pods have tried. Only a simulated cluster shows them.
+    async fn calls(&self) -> Option<Graph> {
+        if !self.cluster.is_simulated() {
+            return None;
+        }
+        let manifests = Manifest::rendered(self.system.known_objects());
+        let calls = connections::observed(self.cluster, &Manifests::new(&manifests)).await;
+        calls.inspect_err(|error| tracing::debug!(%error, "the calls of pods cannot be read")).ok()
+    }
+}
+
+/// The absent operator that may be the cause of a problem.
+fn cause<'a>(system: &System, dependents: &'a Dependents, problem: &Problem) -> Option<&'a OperatorAbsent> {
+    let may_follow = match &problem.cause {
+        StartupCause::MissingObject { object } => object
+            .split_once(' ')
+            .is_some_and(|(kind, name)| system.absent_operators.may_create(kind, &problem.workload.namespace, name)),
+        cause => may_depend_on_values(cause),
+    };
+    dependents.get(&peer(&problem.workload)).filter(|_| may_follow)
+}
+
+fn peer(WorkloadRef { kind, namespace, name, .. }: &WorkloadRef) -> Peer {
+    Peer { kind: kind.clone(), namespace: namespace.clone(), name: name.clone() }
+}
+
+/// Decides when only dependents are left to wait for.
+#[derive(Default)]
+pub(super) struct Patience {
+    /// Workloads that have crashed for a reason of their own.
+    crashed: BTreeSet<WorkloadRef>,
+    others_up_since: Option<Instant>,
+}
+
+impl Patience {
+    /// The workloads that are awaited, and the problems that no absent operator explains.
+    pub async fn judged(&mut self, start: &Start<'_>, mut problems: Vec<Problem>) -> (Vec<WorkloadRef>, Vec<Problem>) {
+        let dependents = start.dependents().await;
+        problems.retain(|problem| cause(start.system, &dependents, problem).is_none());
+        self.crashed.extend(problems.iter().filter(|it| it.is_crash()).map(|it| it.workload.clone()));
+        if !problems.is_empty() {
+            self.others_up_since = None;
+        }
+        let is_awaited = |it: &&WorkloadRef| self.crashed.contains(*it) || !dependents.contains_key(&peer(it));
+        (start.workloads.iter().filter(is_awaited).cloned().collect(), problems)
+    }
+
+    /// The problems of the dependents, once the `awaited` workloads have stayed up. `waited` is the time so far.
+    pub fn given_up(
+        &mut self,
+        start: &Start<'_>,
+        awaited: &[WorkloadRef],
+        (snapshot, existing): (&Snapshot, &Existing),
+        waited: Duration,
+    ) -> Vec<Problem> {
+        let others: Vec<WorkloadRef> = awaited.iter().map(WorkloadRef::without_end).collect();
+        if !unready(&others, snapshot, existing, &[], waited).is_empty() {
+            self.others_up_since = None;
+        }
+        if self.others_up_since.get_or_insert_with(Instant::now).elapsed() < OTHERS_UP_FOR {
+            return vec![];
+        }
+        let rest: Vec<WorkloadRef> = start.workloads.iter().filter(|it| !awaited.contains(it)).cloned().collect();
+        let mut found = Start { workloads: &rest, ..*start }.problems(snapshot, existing);
+        found.extend(unready(&rest, snapshot, existing, &found, waited));
+        found
+    }
+}
