@@ -2,7 +2,7 @@
 
 use clap::Args;
 use gauntlet_cluster::chart::{Settings, is_chart, is_remote};
-use gauntlet_core::Error;
+use gauntlet_core::{Error, dns};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Args)]
@@ -20,19 +20,47 @@ pub struct ChartArgs {
     /// Version of a chart from a repository (default: the latest)
     #[arg(long, value_name = "VERSION", hide_short_help = true)]
     pub version: Option<String>,
+
+    /// Name of the release of a Helm chart (default: the name of the chart)
+    #[arg(long, value_name = "NAME", value_parser = release_name, hide_short_help = true)]
+    pub release_name: Option<String>,
+
+    /// API that charts see besides those of Kubernetes, as with `helm template` (can be repeated)
+    #[arg(long, value_name = "GROUP/VERSION[/KIND]", value_delimiter = ',', value_parser = api, hide_short_help = true)]
+    pub api_versions: Vec<String>,
+}
+
+fn release_name(text: &str) -> Result<String, &'static str> {
+    /// Helm's limit.
+    const LONGEST: usize = 53;
+    let is_valid = dns::is_subdomain(text) && text.len() <= LONGEST;
+    is_valid.then(|| text.to_owned()).ok_or("use up to 53 lower-case letters, digits, `-` and `.`")
+}
+
+fn api(text: &str) -> Result<String, &'static str> {
+    let is_valid = text.split('/').count() <= 3 && text.to_ascii_lowercase().split('/').all(dns::is_subdomain);
+    is_valid.then(|| text.to_owned()).ok_or("expected an API such as monitoring.coreos.com/v1")
 }
 
 impl ChartArgs {
     pub fn settings(&self) -> Settings {
-        Settings { values: self.values.clone(), set: self.set.clone(), version: self.version.clone() }
+        Settings {
+            values: self.values.clone(),
+            set: self.set.clone(),
+            version: self.version.clone(),
+            release_name: self.release_name.clone(),
+            api_versions: self.api_versions.clone(),
+            ..Settings::default()
+        }
     }
 
-    /// One of the options that are given.
+    /// One of the given options that are for a chart of the command line. `--api-versions` is for all that are met.
     fn given(&self) -> Option<&'static str> {
         let all = [
             ("--values", self.values.is_empty()),
             ("--set", self.set.is_empty()),
             ("--version", self.version.is_none()),
+            ("--release-name", self.release_name.is_none()),
         ];
         all.into_iter().find(|(_, is_absent)| !is_absent).map(|(option, _)| option)
     }
@@ -40,7 +68,7 @@ impl ChartArgs {
     /// Checks that the options have an effect on these inputs.
     ///
     /// # Errors
-    /// None is a chart, or `--version` is not for exactly one.
+    /// None is a chart, or `--version` or `--release-name` is not for exactly one.
     pub fn check(&self, inputs: &[impl AsRef<Path>]) -> Result<(), Error> {
         let paths = || inputs.iter().map(|input| input.as_ref());
         if let Some((option, path)) = self.given().zip(paths().next()).filter(|_| !paths().any(is_chart)) {
@@ -49,6 +77,9 @@ impl ChartArgs {
         if self.version.is_some() && paths().filter(|path| is_remote(path)).count() != 1 {
             return Err(Error::input("--version is for exactly one chart from a repository")
                 .hint("name it as REPOSITORY/CHART after `helm repo add`, or as oci://..."));
+        }
+        if self.release_name.is_some() && paths().filter(|path| is_chart(path)).count() > 1 {
+            return Err(Error::input("--release-name is for exactly one chart, and several are named"));
         }
         Ok(())
     }

@@ -99,7 +99,7 @@ pub enum Command {
     /// Check manifests for mistakes without a cluster
     ///
     /// Finds what the API server would refuse and references to objects that do not exist.
-    /// Exits with 1 if there are mistakes.
+    /// Exits with 1 if there are mistakes, and otherwise with 3 if an application could not be read.
     Lint(LintArgs),
     /// List scenarios and systems
     List(ListArgs),
@@ -183,6 +183,7 @@ pub struct InitArgs {
 
     /// Confirm all promises of a proposed contract, after you have read it
     #[arg(long, conflicts_with_all = ["values", "set", "version", "load_restrictor", "name", "force"])]
+    #[arg(conflicts_with_all = ["release_name", "api_versions"])]
     pub accept: bool,
 
     #[command(flatten)]
@@ -210,9 +211,13 @@ pub struct InitArgs {
 
 #[derive(Debug, Args)]
 pub struct LintArgs {
-    /// Kustomization, Helm chart, folder or file of manifests, or `-` for standard input
-    #[arg(value_name = "PATH")]
-    pub manifests: String,
+    /// Top of a repository, kustomization, Helm chart, folder or file of manifests, or `-` for standard input
+    #[arg(value_name = "PATH", required = true)]
+    pub manifests: Vec<String>,
+
+    /// Report only this application or overlay of a repository, and those that it declares (can be repeated)
+    #[arg(long = "app", value_name = "NAME", value_delimiter = ',')]
+    pub apps: Vec<String>,
 
     /// Overlay to read, if PATH is the folder of a contract (default: its default one)
     #[arg(long, value_name = "NAME", hide_short_help = true)]
@@ -231,6 +236,10 @@ pub struct LintArgs {
     /// Fail on warnings too
     #[arg(long)]
     pub strict: bool,
+
+    /// Accept one finding, or all against an expectation: they are reported, but do not fail (can be repeated)
+    #[arg(long, value_name = "ID=REASON")]
+    pub accept: Vec<String>,
 
     /// Leave out mistakes against an expectation, such as kubernetes.drains (can be repeated)
     #[arg(long, value_name = "EXPECTATION")]
@@ -395,7 +404,7 @@ mod tests {
         for (arguments, message, hint) in [
             (&["run", "--onyl"][..], "this command has no option `--onyl`", "did you mean `--only`?"),
             (&["run", "--bogus"], "this command has no option `--bogus`", "see --help for usage"),
-            (&["lint", "a", "b"], "unexpected argument `b`", "see --help for usage"),
+            (&["check", "a", "b"], "unexpected argument `b`", "see --help for usage"),
             (&["doctr"], "there is no command `doctr`", "did you mean `doctor`?"),
         ] {
             let error = explained(&Cli::try_parse_from(["gauntlet"].iter().chain(arguments)).unwrap_err()).unwrap();

@@ -14,8 +14,7 @@ use std::path::PathBuf;
 #[derive(Debug, Args)]
 #[command(after_help = RUN_EXAMPLES)]
 pub struct RunArgs {
-    /// Kustomization, Helm chart, folder or file of manifests, or a system with a contract (a folder,
-    /// or a bundled name)
+    /// Repository, kustomization, Helm chart, manifests, or a system with a contract (a folder, or a bundled name)
     ///
     /// `-` reads manifests from standard input. The folder of a system has a system.yaml. A chart may also be
     /// REPOSITORY/CHART, oci://... or the URL of its archive.
@@ -24,6 +23,12 @@ pub struct RunArgs {
     /// then what needs it.
     #[arg(value_name = "DEPLOYMENT", conflicts_with = "system")]
     pub deployments: Vec<String>,
+
+    /// Application of a repository, with what it needs
+    ///
+    /// Several are separated by commas. Without this option, a repository that has several lists them.
+    #[arg(long = "app", value_name = "NAME", value_delimiter = ',')]
+    pub apps: Vec<String>,
 
     #[command(flatten)]
     pub chart: ChartArgs,
@@ -145,7 +150,7 @@ pub struct RunArgs {
     pub seed: Option<u64>,
 
     /// Accept failures of a promise: they are reported, but do not fail the run (can be repeated).
-    /// Reports show the ids, also those of expectations such as kubernetes.drains
+    /// Reports show the ids, also those of expectations such as kubernetes.drains and of single findings in manifests
     #[arg(long, value_name = "PROMISE=REASON", hide_short_help = true)]
     pub accept: Vec<String>,
 
@@ -221,7 +226,7 @@ pub struct RunArgs {
     )]
     pub parallel: Option<u16>,
 
-    /// Keep clusters running after the run
+    /// Keep the clusters
     ///
     /// All, or with --keep=failed only those on which a scenario did not pass. `gauntlet cluster list` shows them.
     #[arg(

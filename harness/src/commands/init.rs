@@ -2,6 +2,7 @@
 
 use crate::cli::{ChartArgs, InitArgs};
 use crate::console::print_line;
+use crate::deployment::selection::controllers::is_declaration;
 use crate::deployment::{ensure_renderer, manifests};
 use gauntlet_cluster::chart::is_remote;
 use gauntlet_core::error::WithContext;
@@ -28,6 +29,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
         manifests::read(path, &into, &arguments.chart.settings(), None, arguments.render.restrictor()).await?;
     arguments.chart.check(&[path])?;
     arguments.render.check([path])?;
+    check_deployed_directly(&read, path)?;
     if gauntlet_proposal::workloads(&read.manifests) == 0 {
         let count = read.manifests.len();
         let from = path.display();
@@ -38,7 +40,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
             nameless => error.hint(format!("{nameless} of them have no `metadata.name` and are left out")),
         });
     }
-    let name = arguments.name.clone().unwrap_or_else(|| read.system_name());
+    let name = arguments.name.clone().unwrap_or_else(|| manifests::system_name(&read.manifests, &read.overlay));
     let values = values(&arguments.chart, &mut read, &into).await?;
     let fetched = read.by.chart().filter(|_| is_remote(path));
     if fetched.is_some() {
@@ -80,6 +82,14 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
     }
     proposal.left_out.iter().map(missing).for_each(print_line);
     Ok(ExitCode::Passed)
+}
+
+/// The overlay of a contract is not followed to other applications.
+fn check_deployed_directly(read: &manifests::Read, path: &Path) -> Result<(), Error> {
+    let Some(found) = read.manifests.iter().find(|it| is_declaration(it)) else { return Ok(()) };
+    let path = path.display();
+    Err(Error::input(format!("{path} has {} {}, which a contract cannot follow", found.kind(), found.name()))
+        .hint(format!("name the overlay or the chart that it deploys; `gauntlet run {path}` needs no contract")))
 }
 
 /// The overlay's files of values, relative to the contract. A contract has no `--set`, and names only files below the
@@ -193,6 +203,12 @@ fn print_summary(arguments: &InitArgs, contract: &Contract, files: &[(PathBuf, V
         contract.workloads.len(),
         contract.promises.len(),
     ));
+    let release = arguments.chart.release_name.iter().map(|name| format!(" --release-name {name}"));
+    let apis = arguments.chart.api_versions.iter().map(|api| format!(" --api-versions {api}"));
+    let options: String = release.chain(apis).collect();
+    if !options.is_empty() {
+        print_line(format!("a contract does not record these options, so give them to `run` and `lint` too:{options}"));
+    }
     if contract.promises.is_empty() {
         print_line(format!(
             "no promise beyond what every run judges: add what your documentation promises to {into}/{CONTRACT}"

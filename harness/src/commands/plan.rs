@@ -4,6 +4,8 @@
 use super::schedule;
 use crate::cli::RunArgs;
 use crate::deployment;
+use crate::deployment::selection::ApplicationsDeployed;
+use gauntlet_cluster::notice::notice;
 use gauntlet_core::{Error, Finding, Info, Selection, findings};
 use gauntlet_engine::plan::{self, Planned};
 use gauntlet_engine::system::System;
@@ -69,6 +71,7 @@ impl RunPlan {
 /// The input is invalid.
 pub async fn list(arguments: &RunArgs) -> Result<Vec<String>, Error> {
     let plan = RunPlan::new(arguments, selected(arguments)?, false).await?;
+    plan.system.remarks.iter().filter(|it| it.is::<ApplicationsDeployed>()).for_each(|it| notice(it.message.clone()));
     Ok(plan.applying().map(Planned::name).collect())
 }
 

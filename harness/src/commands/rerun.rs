@@ -37,9 +37,12 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     let kind = &arguments.kind;
     words.0.extend(arguments.deployments.iter().map(|deployment| quoted(deployment)));
     words.options("--system", arguments.deployments.is_empty().then_some(&arguments.system));
+    words.options("--app", &arguments.apps);
     words.options("--values", arguments.chart.values.iter().map(|file| file.display()));
     words.options("--set", &arguments.chart.set);
     words.options("--version", &arguments.chart.version);
+    words.options("--release-name", &arguments.chart.release_name);
+    words.options("--api-versions", &arguments.chart.api_versions);
     words.options("--load-restrictor", &arguments.render.load_restrictor);
     words.options("--namespace", &arguments.namespace);
     words.options("--overlay", overlay);

@@ -1,68 +1,215 @@
-//! Reads the manifests that the command line names, which have no contract.
+//! Reads the manifests and repositories that the command line names, which have no contract.
 
 use super::manifests::{self, Read, STANDARD_INPUT};
 use super::namespace::{self, namespace_advice};
-use super::{ensure_renderer, revision, sources};
+use super::repository::{self, Application};
+use super::selection::{BaseReplaced, Selection, Unit, choice, shared_service};
+use super::{ensure_renderer, revision, sources, unread};
 use crate::cli::RunArgs;
+use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::chart::Settings;
+use gauntlet_cluster::render::{Renderer, references};
 use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::Manifests;
+use gauntlet_core::manifests::{Manifest, Manifests, custom, replacement, sync};
 use gauntlet_core::{Contract, Error, findings};
-use gauntlet_engine::phases::Inputs;
+use gauntlet_engine::phases::{Input, Rules};
 use gauntlet_engine::system::System;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 findings! {
     OtherNamespace { namespace: String } = "other-namespace"
         => format!("objects refer to others in another namespace: {}", namespace_advice(namespace));
+    ObjectsReplaced { input: String, objects: Vec<String> } = "objects-replaced"
+        => format!("tested only as {input} has them, not as an earlier input does: {}", objects.join(", "));
+}
+
+/// What a path of the command line has.
+struct Found {
+    path: String,
+    /// Its own manifests; `None` for a repository.
+    read: Option<Read>,
+    /// Empty for manifests that declare none.
+    applications: Vec<Application>,
+    /// The indices of those that are to run.
+    named: Vec<usize>,
+}
+
+impl Found {
+    /// Reads one input. `settings` are for a chart.
+    async fn new(path: &str, settings: &Settings, arguments: &RunArgs) -> Result<Self, Error> {
+        let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
+        let namespace = arguments.namespace.as_deref();
+        let restrictor = arguments.render.restrictor();
+        let no_install = arguments.no_install;
+        let is_exhaustive = !arguments.apps.is_empty();
+        let options = repository::Options { here: &here, settings, namespace, restrictor, no_install, is_exhaustive };
+        let input = Path::new(path);
+        let found = |read, applications| Ok(Self { path: path.to_owned(), read, applications, named: vec![] });
+        if let Some(repository) = repository::discover(input, &options).await? {
+            return found(None, repository.applications);
+        }
+        let read = if path == STANDARD_INPUT {
+            manifests::read_standard_input(namespace)?.0
+        } else {
+            ensure_renderer(input, no_install).await?;
+            manifests::read(input, &here, settings, namespace, restrictor).await?
+        };
+        if read.manifests.is_empty() {
+            return Err(Error::input(format!("{path} has no Kubernetes objects")));
+        }
+        let followed = repository::follow(input, &read, &options).await?;
+        found(Some(read), followed.map(|it| it.applications).unwrap_or_default())
+    }
+
+    fn selection(&self) -> Result<Selection, Error> {
+        let Some(read) = self.read.as_ref().filter(|_| self.applications.is_empty()) else {
+            return Selection::new(&self.applications, &self.named);
+        };
+        let rules = Rules::from_manifests(&read.manifests, read.by.chart().is_some());
+        let manifests = [&read.replaced[..], &read.manifests].concat();
+        let unit = Unit { manifests, by: Some(read.by.clone()), rules, declaration: None, after: vec![] };
+        Ok(Selection { units: vec![unit], ..Selection::default() })
+    }
+
+    /// Such an input comes first, unless it needs the operator of another one.
+    fn replaces_outside_host(&self) -> bool {
+        self.read.as_ref().is_some_and(|Read { manifests, .. }| {
+            manifests.iter().any(|it| !replacement::hosts(&it.object).is_empty())
+                && custom::active(manifests, false).is_empty()
+        })
+    }
+
+    /// Whether it is built upon another input, and their pods would answer for each other.
+    fn replaces_base(&self, base: &Self) -> bool {
+        let [own, other] = [self, base].map(|it| Some((it.read.as_ref()?, Path::new(&it.path).canonicalize().ok()?)));
+        own.zip(other).is_some_and(|((own, folder), (other, base))| {
+            folder != base
+                && shared_service(&own.manifests, &other.manifests).is_some()
+                && references::local_paths(&folder).contains(&base)
+        })
+    }
+
+    /// The applications that no other one declares.
+    fn roots(&self) -> Vec<usize> {
+        (0..self.applications.len()).filter(|at| self.applications[*at].parent.is_none()).collect()
+    }
+
+    fn overlay(&self) -> String {
+        match &self.read {
+            Some(read) if self.named == self.roots() => read.overlay.clone(),
+            _ => Vec::from_iter(self.named.iter().map(|at| self.applications[*at].name.replace('/', "-"))).join("+"),
+        }
+    }
+
+    /// The files and folders that it is rendered from.
+    fn sources(&self, deployed: &[Manifest]) -> Vec<PathBuf> {
+        let is_deployed = |own: &Manifest| deployed.iter().any(|it| it.object == own.object);
+        let used =
+            self.applications.iter().filter(|it| it.content.iter().flat_map(|it| &it.manifests).any(is_deployed));
+        used.filter_map(|it| it.path.clone()).chain(self.read.iter().map(|_| PathBuf::from(&self.path))).collect()
+    }
 }
 
 /// The system of these inputs, with an empty contract. The last one names it.
 pub async fn load(paths: &[String], settings: &Settings, arguments: &RunArgs) -> Result<System, Error> {
-    let (path, earlier) = paths.split_last().ok_or_else(|| Error::input("no deployment is named"))?;
-    let mut inputs = Inputs::new();
-    let mut all = Vec::new();
-    let mut charts = Vec::new();
-    for path in earlier {
-        let Read { manifests, by, .. } = read(path, settings, arguments).await?;
-        all.push(manifests);
-        charts.extend(by.chart().cloned());
+    let mut inputs = Vec::new();
+    for path in paths {
+        inputs.push(Box::pin(Found::new(path, settings, arguments)).await?);
     }
-    let mut read = read(path, settings, arguments).await?;
-    all.push(std::mem::take(&mut read.manifests));
-    for (index, manifest) in all.iter().enumerate().flat_map(|(index, all)| all.iter().map(move |it| (index, it))) {
-        inputs.entry((manifest.kind().to_owned(), manifest.name().to_owned())).or_insert(index);
+    choose(&mut inputs, &arguments.apps)?;
+    let mut all = Selection::default();
+    let mut ordered = Vec::from_iter(&inputs);
+    ordered.sort_by_cached_key(|input| !input.replaces_outside_host());
+    for input in ordered {
+        match inputs.iter().find(|it| it.replaces_base(input)) {
+            Some(it) => all.remarks.push(BaseReplaced { base: input.path.clone(), overlay: it.path.clone() }.into()),
+            None => append(&mut all, input.selection()?, &input.path),
+        }
     }
-    read.manifests = if earlier.is_empty() { all.concat() } else { manifests::last_of_each(all.concat()) };
-    let mut contract = Contract::empty(&read.system_name(), &read.overlay, path)
+    if inputs.iter().any(|it| !it.applications.is_empty()) {
+        all.leave_to_controllers();
+    }
+    all.remarks.extend(unread::remarks(all.unread.into_iter().map(|it| it.error).collect(), &arguments.accept)?);
+    let mut system = system(&inputs, all.units)?;
+    system.remarks.extend(all.remarks);
+    Ok(system)
+}
+
+/// Finds the applications of these names. Without any, manifests stand for all that they declare.
+fn choose(inputs: &mut [Found], names: &[String]) -> Result<(), Error> {
+    for name in names {
+        let mut is_known = false;
+        for input in inputs.iter_mut() {
+            let found = choice::named(&input.applications, name)?;
+            is_known |= found.is_some();
+            input.named.extend(found);
+        }
+        if !is_known {
+            return Err(choice::unknown(inputs.iter().flat_map(|it| &it.applications), name));
+        }
+    }
+    for input in inputs.iter_mut().filter(|it| it.named.is_empty()) {
+        input.named =
+            if input.read.is_some() { input.roots() } else { vec![choice::obvious(&input.applications, &input.path)?] };
+    }
+    Ok(())
+}
+
+/// Adds an input, which waits for all earlier ones.
+fn append(all: &mut Selection, next: Selection, input: &str) {
+    let earlier = all.units.iter().flat_map(|it| &it.manifests).map(|it| (name_of(&it.object), &it.object));
+    let earlier = BTreeMap::from_iter(earlier);
+    let own = next.units.iter().flat_map(|it| &it.manifests).map(|it| &it.object);
+    let replacing =
+        own.filter(|own| own["kind"] != "Namespace" && earlier.get(&name_of(own)).is_some_and(|it| it != own));
+    let objects: Vec<String> = replacing.map(name_of).collect();
+    all.remarks.extend((!objects.is_empty()).then(|| ObjectsReplaced { input: input.to_owned(), objects }.into()));
+    let count = all.units.len();
+    for unit in next.units {
+        all.units.push(Unit { after: (0..count).chain(unit.after.iter().map(|at| at + count)).collect(), ..unit });
+    }
+    all.unread.extend(next.unread);
+    all.remarks.extend(next.remarks);
+}
+
+/// The last definition of each object. A namespace without labels never replaces one that has some.
+fn merged(units: &[Unit]) -> Vec<Manifest> {
+    let numbered = || units.iter().enumerate().flat_map(|(at, unit)| unit.manifests.iter().map(move |it| (at, it)));
+    let last = BTreeMap::from_iter(numbered().map(|(at, it)| (name_of(&it.object), at)));
+    // Only within a unit may hooks share a name.
+    let stays = |(at, it): &(usize, &Manifest)| !sync::is_hook(&it.object) || last[&name_of(&it.object)] == *at;
+    let all = || numbered().filter(stays).map(|(_, it)| it);
+    let has_labels = |it: &Manifest| it.object["metadata"]["labels"].is_object();
+    let labelled = Vec::from_iter(all().filter(|it| it.kind() == "Namespace" && has_labels(it)).map(Manifest::name));
+    let kept = all().filter(|it| it.kind() != "Namespace" || has_labels(it) || !labelled.contains(&it.name()));
+    manifests::last_of_each(kept.cloned().collect())
+}
+
+fn system(inputs: &[Found], mut units: Vec<Unit>) -> Result<System, Error> {
+    let last = inputs.last().ok_or_else(|| Error::input("no deployment is named"))?;
+    let overlay = last.overlay();
+    let manifests = merged(&units);
+    if manifests.is_empty() {
+        return Err(Error::input(format!("{overlay} has no Kubernetes objects to deploy")));
+    }
+    let mut contract = Contract::empty(&manifests::system_name(&manifests, &overlay), &overlay, &last.path)
         .map_err(|problems| Error::input(format!("these manifests cannot be used:\n{problems}")))?;
-    let Read { manifests, by, overlay, .. } = read;
-    let has_chart = charts.iter().chain(by.chart()).any(|chart| !chart.objects.is_empty());
+    let mut renderers: Vec<Renderer> = units.iter_mut().filter_map(|it| it.by.take()).collect();
+    let has_chart = renderers.iter().filter_map(Renderer::chart).any(|chart| !chart.objects.is_empty());
     contract.overlays.values_mut().for_each(|overlay| overlay.has_chart = has_chart);
+    contract.origin.twins = units.iter().flat_map(|it| gauntlet_lint::twins::definitions(&it.manifests)).collect();
     let mut system = System::new(contract, PathBuf::new(), overlay, None);
     let mistakes = gauntlet_lint::mistakes(&Manifests::new(&manifests));
     let suggested = namespace::suggested(mistakes.iter().map(|mistake| &mistake.problem));
     system.remarks.extend(suggested.map(|namespace| OtherNamespace { namespace: namespace.to_owned() }.into()));
-    system.inputs = Arc::new(inputs);
-    system.earlier_charts = charts;
-    system.commit = revision::head(Path::new(path));
-    system.sources = sources::from_inputs(&paths.iter().map(Into::into).collect::<Vec<_>>(), &manifests).into();
+    let input =
+        |it: Unit| Input::new(&it.manifests, it.rules, it.after).declared_by(it.declaration.map(|it| it.object));
+    system.inputs = units.into_iter().map(input).collect();
+    let by = renderers.pop().unwrap_or_else(|| Renderer::File(PathBuf::from(&last.path)));
+    system.earlier_charts = renderers.iter().filter_map(Renderer::chart).cloned().collect();
+    system.commit = revision::head(Path::new(&last.path));
+    let sources = Vec::from_iter(inputs.iter().flat_map(|it| it.sources(&manifests)));
+    system.sources = sources::from_inputs(&sources, &manifests).into();
     Ok(system.with_objects(manifests.into_iter().map(|manifest| manifest.object).collect(), by))
-}
-
-/// Reads one input. `settings` are for a chart.
-async fn read(path: &str, settings: &Settings, arguments: &RunArgs) -> Result<Read, Error> {
-    let namespace = arguments.namespace.as_deref();
-    let read = if path == STANDARD_INPUT {
-        manifests::read_standard_input(namespace)?.0
-    } else {
-        ensure_renderer(Path::new(path), arguments.no_install).await?;
-        let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
-        manifests::read(Path::new(path), &here, settings, namespace, arguments.render.restrictor()).await?
-    };
-    if read.manifests.is_empty() {
-        return Err(Error::input(format!("{path} has no Kubernetes objects")));
-    }
-    Ok(read)
 }

@@ -2,12 +2,14 @@
 //! file.
 
 use gauntlet_cluster::chart::{self, Chart, Settings};
+use gauntlet_cluster::render::tools::Tool;
 use gauntlet_cluster::render::{self, KUSTOMIZATIONS, NotRendered, Rendered, Renderer, is_kustomization};
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::with_default_namespace;
 use gauntlet_core::{Error, yaml};
+use gauntlet_lint::twins;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
@@ -15,6 +17,8 @@ use std::path::{Component, Path, PathBuf};
 /// Manifests and where they were read from.
 pub struct Read {
     pub manifests: Vec<Manifest>,
+    /// Earlier definitions of objects in `manifests`.
+    pub replaced: Vec<Manifest>,
     pub by: Renderer,
     /// The name for the overlay.
     pub overlay: String,
@@ -31,16 +35,14 @@ const IS_OF_CHART: &str = "Helm templates are rendered with their whole chart: n
 /// The annotation in which kustomize records an object's source file.
 const ORIGIN: &str = "config.kubernetes.io/origin";
 
-impl Read {
-    /// The default system name: the namespace of most objects, or else the overlay's name.
-    pub fn system_name(&self) -> String {
-        let mut count: BTreeMap<&str, usize> = BTreeMap::new();
-        for namespace in self.manifests.iter().filter_map(Manifest::stated_namespace) {
-            *count.entry(namespace).or_default() += 1;
-        }
-        let most = count.into_iter().filter(|(name, _)| *name != "default").max_by_key(|(_, n)| *n);
-        most.map_or_else(|| self.overlay.clone(), |(name, _)| name.to_owned())
+/// The default system name: the namespace of most objects, or else the overlay's name.
+pub fn system_name(manifests: &[Manifest], overlay: &str) -> String {
+    let mut count: BTreeMap<&str, usize> = BTreeMap::new();
+    for namespace in manifests.iter().filter_map(Manifest::stated_namespace) {
+        *count.entry(namespace).or_default() += 1;
     }
+    let most = count.into_iter().filter(|(name, _)| *name != "default").max_by_key(|(_, n)| *n);
+    most.map_or(overlay, |(name, _)| name).to_owned()
 }
 
 /// The path that means stdin, as in `kubectl apply -f -`.
@@ -56,10 +58,10 @@ pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Er
     let manifests = objects.into_iter().map(|object| Manifest { object, file: "standard input".to_owned() }).collect();
     let overlay = "stdin".to_owned();
     let path = STANDARD_INPUT.to_owned();
-    let manifests = last_of_each(with_default_namespace(manifests, namespace));
+    let (manifests, replaced) = twins::split(with_default_namespace(manifests, namespace));
     let by = Renderer::File("standard input".into());
     let restrictor = LoadRestrictor::RootOnly;
-    Ok((Read { manifests, by, overlay, path, restrictor, further: vec![] }, text))
+    Ok((Read { manifests, replaced, by, overlay, path, restrictor, further: vec![] }, text))
 }
 
 /// Reads manifests for a contract in the folder `into`, which need not exist. A chart is rendered with these settings.
@@ -86,17 +88,24 @@ pub async fn read(
     if chart::is_chart(&found) {
         return Ok(from_chart(chart::render(&found, settings, namespace).await?, &found, into));
     }
+    if let Some(tool) = Tool::of(from) {
+        return Err(tool.refusal(from));
+    }
     let name = found.file_stem().and_then(|name| name.to_str()).unwrap_or("base").to_owned();
     let path = relative(&found, into);
     let read = |manifests, by, path, restrictor, further| {
-        let manifests = last_of_each(with_default_namespace(manifests, namespace));
-        Ok(Read { manifests, by, overlay: name.clone(), path, restrictor, further })
+        let (manifests, replaced) = twins::split(with_default_namespace(manifests, namespace));
+        Ok(Read { manifests, replaced, by, overlay: name.clone(), path, restrictor, further })
     };
     if found.is_file() {
-        return read(file(&found, into)?, Renderer::File(from.to_owned()), path, LoadRestrictor::RootOnly, vec![]);
+        let manifests = file(&found, into)?;
+        if manifests.iter().any(|manifest| manifest.group() == "skaffold") {
+            return Err(Tool::Skaffold.refusal(from));
+        }
+        return read(manifests, Renderer::File(from.to_owned()), path, LoadRestrictor::RootOnly, vec![]);
     }
     if is_kustomization(&found) {
-        let (manifests, by) = kustomization(&found, into, restrictor).await?;
+        let (manifests, by) = kustomization(&found, into, restrictor, &settings.api_versions).await?;
         return read(manifests, by, path, restrictor, vec![]);
     }
     let files = manifests_in(&found)?;
@@ -121,10 +130,7 @@ pub async fn read(
 
 /// Keeps only the last of duplicate objects, as `kubectl apply -f` does.
 pub fn last_of_each(manifests: Vec<Manifest>) -> Vec<Manifest> {
-    let id = |it: &Manifest| [it.group(), it.kind(), it.namespace(), it.name()].map(str::to_owned);
-    let last: BTreeMap<[String; 4], usize> = manifests.iter().enumerate().map(|(n, it)| (id(it), n)).collect();
-    let is_kept = |n: usize, it: &Manifest| it.name().is_empty() || last.get(&id(it)) == Some(&n);
-    manifests.into_iter().enumerate().filter(|(n, it)| is_kept(*n, it)).map(|(_, manifest)| manifest).collect()
+    twins::split(manifests).0
 }
 
 /// Converts a rendered chart.
@@ -133,9 +139,17 @@ fn from_chart(Chart { package, documents, by }: Chart, found: &Path, into: &Path
         let file = relative(&found.join(&document.template), into);
         document.objects.into_iter().map(move |object| Manifest { object, file: file.clone() })
     });
-    let manifests = with_default_namespace(manifests.collect(), package.namespace.as_deref());
+    let (manifests, replaced) = twins::split(with_default_namespace(manifests.collect(), package.namespace.as_deref()));
     let path = relative(found, into);
-    Read { manifests, by, overlay: package.name.clone(), path, restrictor: LoadRestrictor::RootOnly, further: vec![] }
+    Read {
+        manifests,
+        replaced,
+        by,
+        overlay: package.name.clone(),
+        path,
+        restrictor: LoadRestrictor::RootOnly,
+        further: vec![],
+    }
 }
 
 /// The manifest files of a folder, as `kubectl apply -f` reads it, or those of its subfolders if it has none. Sorted by
@@ -215,17 +229,21 @@ async fn kustomization(
     folder: &Path,
     into: &Path,
     restrictor: LoadRestrictor,
+    api_versions: &[String],
 ) -> Result<(Vec<Manifest>, Renderer), NotRendered> {
     let scratch = temporary();
-    let result = origins(&[folder.to_owned()], &[], &scratch, restrictor).await;
+    let result = origins(&[folder.to_owned()], &[], &scratch, restrictor, api_versions).await;
     let _ = std::fs::remove_dir_all(&scratch);
     let shown = relative(folder, into);
     if let Err(NotRendered::Exceeded { limit, .. }) = result {
         return Err(NotRendered::Exceeded { overlay: folder.to_owned(), limit });
     }
+    if let Err(why @ NotRendered::Unavailable(_)) = result {
+        return Err(why);
+    }
     let Ok((asked, Rendered { objects, by })) = result else {
         // Render it directly, so that an error refers to the user's kustomization.
-        let Rendered { objects, by } = render::render(folder, None, restrictor).await?;
+        let Rendered { objects, by } = render::render_for(folder, None, restrictor, api_versions).await?;
         return Ok((objects.into_iter().map(|object| Manifest { object, file: shown.clone() }).collect(), by));
     };
     let manifest = |mut object: Value| {
@@ -247,7 +265,7 @@ pub async fn without_patches(
 ) -> Result<Vec<Manifest>, Error> {
     let scratch = temporary();
     // The kustomization has rendered with its restrictor, and its files are outside of the scratch folder.
-    let result = origins(resources, components, &scratch, LoadRestrictor::Off).await;
+    let result = origins(resources, components, &scratch, LoadRestrictor::Off, &[]).await;
     let _ = std::fs::remove_dir_all(&scratch);
     let (_, Rendered { objects, .. }) = result?;
     let manifest = |mut object: Value| {
@@ -267,6 +285,7 @@ async fn origins(
     components: &[PathBuf],
     scratch: &Path,
     restrictor: LoadRestrictor,
+    api_versions: &[String],
 ) -> Result<(PathBuf, Rendered), NotRendered> {
     let doing = || format!("cannot use {}", scratch.display());
     std::fs::create_dir_all(scratch).with_context(doing)?;
@@ -276,12 +295,12 @@ async fn origins(
     let text = json!({"resources": resources, "components": components, "buildMetadata": ["originAnnotations"]});
     let text = text.to_string();
     std::fs::write(scratch.join(KUSTOMIZATIONS[0]), text).with_context(doing)?;
-    let rendered = render::render(&scratch, None, restrictor).await?;
+    let rendered = render::render_for(&scratch, None, restrictor, api_versions).await?;
     Ok((scratch, rendered))
 }
 
 /// Removes and returns an object's origin annotation. A generated object's origin is the kustomization that defines it.
-fn taken_origin(object: &mut Value) -> Option<String> {
+pub(super) fn taken_origin(object: &mut Value) -> Option<String> {
     let metadata = object.get_mut("metadata")?.as_object_mut()?;
     let annotations = metadata.get_mut("annotations")?.as_object_mut()?;
     let origin = annotations.remove(ORIGIN)?;
@@ -381,15 +400,7 @@ mod tests {
         for (namespaces, name) in
             [(vec![Some("shop"), Some("monitoring"), Some("shop")], "shop"), (vec![None, Some("default")], "base")]
         {
-            let manifests = namespaces.into_iter().map(manifest).collect();
-            let by = Renderer::File("f".into());
-            let overlay = "base".to_owned();
-            let path = "f".to_owned();
-            assert_eq!(
-                Read { manifests, by, overlay, path, restrictor: LoadRestrictor::RootOnly, further: vec![] }
-                    .system_name(),
-                name
-            );
+            assert_eq!(system_name(&Vec::from_iter(namespaces.into_iter().map(manifest)), "base"), name);
         }
     }
 

@@ -6,9 +6,11 @@
 //! - [`manifests`]: manifests as objects, each with its file
 //! - [`namespace`]: advice on `--namespace` for objects that set none
 //! - `previous`: manifests from before an upgrade, deployed by the contract of the new ones
+//! - [`repository`]: the applications of a repository, also those of Flux and Argo CD
 //! - `requests`: the URLs of `--get`
 //! - [`revision`]: the files of a git revision
 //! - `schedule`: the experiments of `--schedule`
+//! - [`selection`]: the applications that a run deploys; `unread`: what it needs and has not read
 //! - `sources`: the files that manifests are rendered from; [`kustomization`]: those of a kustomization
 
 pub mod images;
@@ -18,20 +20,25 @@ pub mod manifests;
 pub mod namespace;
 pub mod overlays;
 mod previous;
+pub mod repository;
 mod requests;
 pub mod revision;
 mod schedule;
+pub mod selection;
 mod sources;
+mod unread;
 
 use crate::cli::RunArgs;
 use gauntlet_cluster::chart::{is_chart, is_remote};
 use gauntlet_cluster::host;
 use gauntlet_cluster::render::is_kustomization;
+use gauntlet_cluster::render::references::References;
 use gauntlet_core::accepted::Accepted;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::manifests::apart;
 use gauntlet_core::{Contract, Error, expectation, findings, suggest};
 use gauntlet_engine::system::System;
+use gauntlet_lint::acceptance::Acceptance;
 use gauntlet_systems as systems;
 use manifests::STANDARD_INPUT;
 use scenarios::registry;
@@ -50,7 +57,9 @@ findings! {
 /// The deployment does not exist or cannot be read.
 pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
     let mut system = named(arguments).await?.modelled(!pulls_images, &registry::sections()).await?;
+    system.check_replacements(!pulls_images)?;
     check_names(&system).await?;
+    system.remarks.extend(unread::remarks(unread::of_overlay(&system.left_out), &arguments.accept)?);
     let nodes = apart::nodes_needed(&system.render().await?.objects);
     let has_size = arguments.nodes.is_some() || system.deployment().is_some_and(|it| it.overlay.nodes.is_some());
     if !has_size && u64::from(nodes) > apart::MIN_NODES {
@@ -70,6 +79,10 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     let system = requests::with_urls(system, &arguments.get)?;
     let overlays = [Some(&system), system.previous.as_deref()].into_iter().flatten();
     let overlays = overlays.filter_map(|it| Some(it.folder.join(&it.deployment()?.overlay.path.value)));
+    // The overlays of a repository are among its sources.
+    let overlays = overlays.chain(
+        system.sources.iter().filter_map(|it| Some(Path::new(&it.file).parent()?.into()).filter(|_| it.has_patches)),
+    );
     arguments.render.check(overlays.chain(system.mutant.clone()).chain(arguments.from.iter().map(Into::into)))?;
     Ok(system)
 }
@@ -77,6 +90,7 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
 /// A release with the model of its own manifests, and with the requests of the next one.
 async fn as_previous(release: System, arguments: &RunArgs, pulls_images: bool) -> Result<Arc<System>, Error> {
     let release = release.modelled(!pulls_images, &registry::sections()).await?;
+    release.check_replacements(!pulls_images)?;
     requests::with_urls(release, &arguments.get).map(Arc::new)
 }
 
@@ -143,10 +157,15 @@ async fn named(arguments: &RunArgs) -> Result<System, Error> {
             ))
             .hint("set `namespace` in its overlay"));
         }
+        if !arguments.apps.is_empty() {
+            return Err(Error::input(format!("--app is for a repository, and {named} is a system with a contract"))
+                .hint("name the folder of the repository, or choose a variant of the system with --overlay"));
+        }
         return overlays::load(named, arguments).await;
     }
     if let Some(named) = arguments.deployments.iter().find(|it| *it != STANDARD_INPUT && !is_found(it)) {
-        return Err(unknown(named));
+        let hint = Path::new(&arguments.deployments[0]).is_dir().then(|| format!("for an application: --app {named}"));
+        return Err(hint.into_iter().fold(unknown(named), Error::hint));
     }
     for (option, is_given) in [("--overlay", arguments.overlay.is_some()), ("--mutant", arguments.mutant.is_some())] {
         if is_given {
@@ -158,7 +177,7 @@ async fn named(arguments: &RunArgs) -> Result<System, Error> {
     inputs::load(&arguments.deployments, &arguments.chart.settings(), arguments).await
 }
 
-/// Failures that the command accepts, given as `PROMISE=REASON`.
+/// Failures that the command accepts, given as `PROMISE=REASON`, or with the id of one finding in the manifests.
 ///
 /// # Errors
 /// No promise or expectation has that id, or there is no reason.
@@ -167,6 +186,19 @@ pub fn accepted(contract: &Contract, given: &[String]) -> Result<Vec<Accepted>, 
     let known: Vec<&str> = ids.chain(expectation::ALL.map(|expected| expected.id)).collect();
     let accepted = |text: &String| {
         let (id, reason) = text.split_once('=').unwrap_or((text, ""));
+        let entry = |promise: &str, subject: Option<String>| Accepted {
+            promise: promise.to_owned(),
+            check: None,
+            subject,
+            cause: None,
+            reason: reason.to_owned(),
+            link: None,
+            until: None,
+        };
+        if !known.contains(&id) && id.contains(':') {
+            let Acceptance { expectation, id, .. } = Acceptance::parse(text)?;
+            return Ok(entry(contract.promise_of(expectation.id), Some(id)));
+        }
         if !known.contains(&id) {
             let error = Error::input(format!("--accept: no promise is called `{id}`"));
             return Err(suggest::sentence(id, known.iter().copied()).into_iter().fold(error, Error::hint));
@@ -182,15 +214,7 @@ pub fn accepted(contract: &Contract, given: &[String]) -> Result<Vec<Accepted>, 
             return Err(Error::input(format!("--accept: `{id}` is judged as the promise `{promise}`"))
                 .hint("accept that promise, or one check of it under `accepted` in the contract"));
         }
-        Ok(Accepted {
-            promise: id.to_owned(),
-            check: None,
-            subject: None,
-            cause: None,
-            reason: reason.to_owned(),
-            link: None,
-            until: None,
-        })
+        Ok(entry(id, None))
     };
     given.iter().map(accepted).collect()
 }
@@ -243,12 +267,12 @@ pub fn overlay<'a>(contract: &'a Contract, name: Option<&str>) -> Result<Deploym
 /// The program is missing, and cannot or must not be installed.
 pub async fn ensure_renderer(manifests: &Path, no_install: bool) -> Result<(), Error> {
     if is_kustomization(manifests) {
-        host::ensure_renderer(no_install).await
-    } else if is_chart(manifests) {
-        host::ensure_helm(no_install).await
-    } else {
-        Ok(())
+        host::ensure_renderer(no_install).await?;
     }
+    if References::from_folder(manifests).has_charts() || is_chart(manifests) {
+        host::ensure_helm(no_install).await?;
+    }
+    Ok(())
 }
 
 /// The error for an unknown deployment. Suggests `--only` if the name matches a scenario.

@@ -14,6 +14,7 @@ use gauntlet_core::manifests::lines;
 use gauntlet_engine::system::System;
 use gauntlet_systems as systems;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// The system with the contract of that name, at the overlay or the mutant that the arguments select.
 pub async fn load(name: &str, arguments: &RunArgs) -> Result<System, Error> {
@@ -35,12 +36,14 @@ pub async fn load(name: &str, arguments: &RunArgs) -> Result<System, Error> {
 ///
 /// # Errors
 /// A program is missing, and cannot or must not be installed; or a folder of plain manifests cannot be read.
-pub async fn renderable(system: System, no_install: bool) -> Result<System, Error> {
+pub async fn renderable(mut system: System, no_install: bool) -> Result<System, Error> {
     let overlay = overlay(&system.contract, Some(&system.overlay))?.overlay;
     let path = path(&system)?;
     if path.is_dir() && !is_kustomization(&path) && !is_chart(&path) {
         check_keys(&path, overlay)?;
         let read = read(&system, &path, &Settings::default()).await?;
+        let definitions = [&read.replaced[..], &read.manifests].concat();
+        Arc::make_mut(&mut system.contract).origin.twins = gauntlet_lint::twins::definitions(&definitions);
         return Ok(system.with_objects(read.manifests.into_iter().map(|manifest| manifest.object).collect(), read.by));
     }
     // Mutants have no rendered copies.

@@ -47,7 +47,10 @@ async fn at_revision(from: &str, system: &System, arguments: &RunArgs) -> Result
         let values = arguments.chart.values.iter().map(|file| checkout.version_or_current(file)).collect();
         inputs::load(&inputs, &Settings { values, ..arguments.chart.settings() }, arguments).await
     };
-    previous.map_err(|error| error.doing(format!("--from: cannot read the revision {from}")))
+    let mut previous = previous.map_err(|error| error.doing(format!("--from: cannot read the revision {from}")))?;
+    // That of the checkout is the new release's.
+    previous.commit = None;
+    Ok(previous)
 }
 
 /// The system with the manifests at `path` in place of its overlay. A chart gets the values of that overlay, as the

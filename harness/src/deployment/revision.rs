@@ -46,6 +46,9 @@ impl Checkout {
             command.env("GIT_INDEX_FILE", scratch.path().join("index")).arg("--work-tree").arg(&files).args(words);
             output(&mut command).map_err(|why| Error::input(format!("{}: {why}", doing())))?;
         }
+        // It marks the top of the repository, and its remotes say which sources of Flux and Argo CD are local.
+        let git_dir = output(git(&repository).args(["rev-parse", "--absolute-git-dir"])).map_err(Error::input)?;
+        std::fs::write(files.join(".git"), format!("gitdir: {git_dir}\n")).with_context(doing)?;
         Ok(Ok(Self { revision: revision.to_owned(), repository, files, _scratch: scratch }))
     }
 

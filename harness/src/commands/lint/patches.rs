@@ -1,5 +1,7 @@
 //! Attributes mistakes that a kustomization introduces to its patches instead of the files of the patched objects.
 
+use super::lines::Lines;
+use super::validation::ask;
 use crate::deployment::kustomization::Kustomization;
 use crate::deployment::manifests::{self, relative};
 use gauntlet_cluster::render::is_kustomization;
@@ -7,10 +9,8 @@ use gauntlet_core::Error;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::lines::line_of;
-
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::Located;
-
 use std::path::{Path, PathBuf};
 
 /// The mistakes of one kustomization, as indexes into the list of all mistakes.
@@ -56,7 +56,9 @@ pub async fn locate(overlay: &Path, here: &Path, settings: Settings<'_>, found: 
 type Settings<'a> = (Option<&'a str>, Option<ControlPlane>);
 
 async fn mistakes(manifests: &[Manifest], server: Option<ControlPlane>) -> Result<Vec<Located>, Error> {
-    Ok(super::findings(manifests, None, &super::ask(server, manifests).await?).0)
+    let found = gauntlet_lint::check(manifests, &ask(server, manifests).await?, scenarios::stores::needs);
+    let mut lines = Lines::default();
+    Ok(found.mistakes.iter().chain(&found.unchecked).map(|mistake| lines.locate(mistake, "")).collect())
 }
 
 /// Removes from `open` the mistakes that also occur in `there`, and returns them.
@@ -142,7 +144,7 @@ fn words(line: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Splits `Kind namespace/name` or `Kind name`.
-fn kind_and_name(object: &str) -> (&str, &str) {
+pub fn kind_and_name(object: &str) -> (&str, &str) {
     let (kind, name) = object.split_once(' ').unwrap_or((object, ""));
     (kind, name.rsplit('/').next().unwrap_or(name))
 }

@@ -1,0 +1,63 @@
+//! A mistake in a file that several applications use is one finding.
+
+use super::inputs::Entry;
+use super::patches::kind_and_name;
+use gauntlet_core::{Finding, findings};
+use gauntlet_report::lint::{Located, Report};
+
+findings! {
+    UnlessOverlay { mistake: Finding } = "unless-overlay"
+        => format!("{mistake}, unless it is deployed only through its overlays");
+}
+
+/// One finding for each cause, sorted by file and line.
+pub fn merged(mut found: Vec<Located>) -> Vec<Located> {
+    found.sort_by(|a, b| (&a.file, a.line).cmp(&(&b.file, b.line)));
+    let mut causes: Vec<Located> = Vec::new();
+    for next in found {
+        let is_it = |it: &&mut Located| {
+            is_same_cause(it, &next)
+                && (&it.accepted, it.problem.is_warning) == (&next.accepted, next.problem.is_warning)
+                && next.applications.iter().all(|name| !it.applications.contains(name))
+        };
+        let Some(cause) = causes.iter_mut().find(is_it) else {
+            causes.push(next);
+            continue;
+        };
+        cause.applications.extend(next.applications);
+        cause.ids.retain(|id| !next.ids.contains(id));
+        cause.ids.extend(next.ids);
+    }
+    causes
+}
+
+/// A base need not work alone: its findings count only if one of its overlays has them too.
+pub fn excuse_bases(entries: &[Entry], report: &mut Report) {
+    let selected = || entries.iter().filter(|entry| entry.is_selected).map(|entry| &entry.application);
+    for base in selected().filter(|base| selected().any(|it| base.overlays.contains(&it.name))) {
+        let is_of_overlay = |it: &&Located| it.applications.iter().any(|name| base.overlays.contains(name));
+        let of_overlays: Vec<Located> = report.found.iter().filter(is_of_overlay).cloned().collect();
+        let is_excused = |it: &mut Located| {
+            it.applications.contains(&base.name) && !of_overlays.iter().any(|other| is_same_cause(it, other))
+        };
+        for mut excused in report.found.extract_if(.., is_excused) {
+            excused.problem.kind = UnlessOverlay { mistake: excused.problem.kind }.into();
+            report.unchecked.push(excused);
+        }
+    }
+}
+
+/// Whether both say the same of the same place, apart from the name and the namespace that an overlay gives.
+fn is_same_cause(one: &Located, other: &Located) -> bool {
+    if (&one.file, one.line, one.breaks) != (&other.file, other.line, other.breaks) {
+        return false;
+    }
+    let [own, others] = [one, other].map(|it| kind_and_name(&it.object));
+    // Objects whose line is not known are all on the first.
+    let is_same_object = own == others || (own.0 == others.0 && one.line > 1);
+    let general = |it: &Located| {
+        let names = it.object.split([' ', '/']).skip(1);
+        names.fold(it.problem.kind.message.clone(), |message, name| message.replace(name, ""))
+    };
+    is_same_object && (one.problem.kind == other.problem.kind || general(one) == general(other))
+}

@@ -1,0 +1,44 @@
+//! Finds the lines of objects in their files.
+
+use gauntlet_cluster::apply::name_of;
+use gauntlet_cluster::render;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::lines::line_of;
+use gauntlet_lint::Mistake;
+use gauntlet_report::lint::Located;
+use std::collections::HashMap;
+use std::path::PathBuf;
+
+#[derive(Default)]
+pub struct Lines {
+    /// The folder that the names of files are relative to.
+    pub here: PathBuf,
+    /// The texts that have been read, by name. Standard input is among them.
+    pub files: HashMap<String, String>,
+}
+
+impl Lines {
+    pub fn new(here: PathBuf) -> Self {
+        Self { here, files: HashMap::new() }
+    }
+
+    pub fn locate(&mut self, mistake: &Mistake<'_>, application: &str) -> Located {
+        Located {
+            breaks: mistake.breaks,
+            file: mistake.manifest.file.clone(),
+            line: self.line_number(mistake.manifest),
+            object: name_of(&mistake.manifest.object),
+            problem: mistake.problem.clone(),
+            ids: vec![mistake.id()],
+            applications: vec![application.to_owned()],
+            accepted: None,
+        }
+    }
+
+    /// The line with the object's name, or 1 if it cannot be found.
+    pub fn line_number(&mut self, manifest: &Manifest) -> usize {
+        let read = || render::text_of(&self.here.join(&manifest.file)).unwrap_or_default();
+        let text = self.files.entry(manifest.file.clone()).or_insert_with(read);
+        line_of(text, [manifest.kind(), manifest.name(), manifest.namespace()]).unwrap_or(1)
+    }
+}

@@ -1,0 +1,47 @@
+//! Mistakes in the order of an application: its pods need what comes only after them.
+
+use super::inputs::Entry;
+use crate::deployment::repository::Tool;
+use crate::deployment::selection;
+use gauntlet_core::expectation::STARTS;
+use gauntlet_core::findings;
+use gauntlet_core::manifests::deadlock::{self, Deadlock};
+use gauntlet_engine::phases::Rules;
+use gauntlet_lint::{Mistake, Problem};
+
+findings! {
+    InLaterWave { object: String } = "in-later-wave"
+        => format!("its pods need {object}, which Argo CD applies only after them or skips, so the sync hangs");
+    InDependent { object: String, application: String } = "in-dependent"
+        => format!("its pods need {object} of {application}, which waits for them by `dependsOn`");
+}
+
+/// `cluster` has the entry and its siblings.
+pub fn mistakes<'a>(entry: &'a Entry, cluster: &[&'a Entry]) -> Vec<Mistake<'a>> {
+    let own = entry.manifests();
+    let application = &entry.application;
+    let mut found = Vec::new();
+    let mut add = |Deadlock { workload, object, .. }: Deadlock<'a>, finding: gauntlet_core::Finding| {
+        let has_it = |it: &&&Entry| deadlock::between(own, it.manifests()).iter().any(|it| it.object == object);
+        if cluster.iter().filter(has_it).count() == 1 {
+            found.push(Mistake { breaks: STARTS, manifest: workload.manifest, problem: Problem::new(object, finding) });
+        }
+    };
+    if selection::rules(application) == Rules::ArgoCd {
+        for deadlock in deadlock::in_waves(own) {
+            let finding = InLaterWave { object: deadlock.object.clone() };
+            add(deadlock, finding.into());
+        }
+    }
+    let is_awaited = application.declaration.as_ref().map(|it| &it.object["spec"]).is_some_and(|spec| {
+        spec["wait"] == true || (application.tool == Tool::HelmRelease && spec["install"]["disableWait"] != true)
+    });
+    let siblings = cluster.iter().filter(|it| is_awaited && it.application.tool == application.tool);
+    for later in siblings.filter(|it| it.application.depends_on.contains(&application.name)) {
+        for deadlock in deadlock::between(own, later.manifests()) {
+            let finding = InDependent { object: deadlock.object.clone(), application: later.application.name.clone() };
+            add(deadlock, finding.into());
+        }
+    }
+    found
+}

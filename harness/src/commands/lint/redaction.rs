@@ -1,0 +1,19 @@
+//! Takes the values of Secrets out of messages. They get there as variables of Flux, and as values of charts.
+
+use super::inputs::Entry;
+use gauntlet_core::redact::Redactor;
+use gauntlet_report::lint::Report;
+
+pub fn apply(entries: &[Entry], report: &mut Report) {
+    if entries.iter().all(|entry| entry.application.declaration.is_none()) {
+        return;
+    }
+    let manifests = || entries.iter().flat_map(Entry::manifests);
+    let redactor =
+        Redactor::with_exempt_names(manifests().flat_map(|it| [it.name(), it.namespace()]).map(str::to_owned));
+    redactor.learn(manifests().filter(|it| it.kind() == "Secret").map(|it| &it.object));
+    let of_findings = report.found.iter_mut().chain(&mut report.unchecked).map(|it| &mut it.problem.kind.message);
+    for message in of_findings.chain(report.gaps.iter_mut().map(|gap| &mut gap.error.message)) {
+        *message = redactor.lines(message).trim_end().to_owned();
+    }
+}

@@ -1,0 +1,107 @@
+//! Applies the rules to all objects of a cluster, and gives each finding to the applications that have its object.
+
+use super::clusters::Cluster;
+use super::inputs::Entry;
+use super::lines::Lines;
+use super::{order, patches, unread};
+use gauntlet_cluster::render;
+use gauntlet_core::expectation::ACCEPTED;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::{Finding, findings, yaml};
+use gauntlet_lint::{Findings, Mistake, Unread, twins};
+use gauntlet_provider_embedded::ControlPlane;
+use gauntlet_report::lint::{Located, Report};
+use scenarios::stores::needs;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+findings! {
+    UnlessSetting { mistake: Finding } = "unless-setting"
+        => format!("{mistake}, unless a setting that is not understood changes that");
+}
+
+/// Adds the findings of a cluster. With a `server`, refusals are traced to patches too.
+pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: &mut Lines, report: &mut Report) {
+    let all = || cluster.members.iter().chain(&cluster.suppliers);
+    let unread: Vec<Unread> = all().flat_map(|entry| unread::supplies(entry)).collect();
+    let Findings { mistakes, unchecked } = match all().count() {
+        1 => gauntlet_lint::check(&cluster.manifests, &cluster.refused, needs),
+        _ => gauntlet_lint::check_siblings(&cluster.manifests, &cluster.refused, needs, &unread),
+    };
+    let definitions = definitions(cluster);
+    let twins = twins::mistakes(&definitions);
+    for entry in &cluster.judged {
+        let name = &entry.application.name;
+        let secrets = unrendered_secrets(entry, &cluster.manifests);
+        let order = order::mistakes(entry, &Vec::from_iter(all().copied()));
+        let mut found = Vec::new();
+        let is_unknown = |it: &Mistake<'_>| may_follow_from_unknown(entry, it);
+        let own = [&mistakes, &secrets, &order, &twins].into_iter().flatten().filter(|it| has(entry, it));
+        let (unknown, known): (Vec<_>, Vec<_>) = own.cloned().partition(is_unknown);
+        for mistake in gauntlet_lint::one_per_cause(known).iter().chain(&unknown) {
+            let mut located = lines.locate(mistake, name);
+            if is_unknown(mistake) {
+                located.problem.kind = UnlessSetting { mistake: located.problem.kind }.into();
+                report.unchecked.push(located);
+            } else if mistake.breaks == ACCEPTED && server.is_none() {
+                report.found.push(located);
+            } else {
+                found.push(located);
+            }
+        }
+        report.found.extend(traced(entry, server, lines, found).await);
+        report.unchecked.extend(unchecked.iter().filter(|it| has(entry, it)).map(|it| lines.locate(it, name)));
+    }
+}
+
+/// A warning may rest on any value of its object.
+fn may_follow_from_unknown(entry: &Entry, Mistake { manifest, problem, .. }: &Mistake<'_>) -> bool {
+    let mut unknowns = entry.application.unknowns.iter().filter(|unknown| unknown.affects(manifest));
+    unknowns.any(|unknown| problem.is_warning || unknown.may_cause(&problem.kind.to_string()))
+}
+
+fn has(entry: &Entry, mistake: &Mistake<'_>) -> bool {
+    let id = twins::identity(mistake.manifest);
+    let is_it =
+        |own: &Manifest| if id.is_some() { twins::identity(own) == id } else { own.object == mistake.manifest.object };
+    entry.input.is_enabled(mistake.breaks) && entry.manifests().iter().any(is_it)
+}
+
+/// The definitions that are known as they are applied. A controller takes over the files that it is set up from.
+fn definitions(cluster: &Cluster<'_>) -> Vec<Manifest> {
+    let declared = cluster.members.iter().filter(|entry| entry.application.declaration.is_some());
+    let files: BTreeSet<&String> = declared.flat_map(|entry| entry.manifests()).map(|it| &it.file).collect();
+    let mut all = Vec::new();
+    for entry in &cluster.members {
+        let is_applied = |it: &&Manifest| entry.application.declaration.is_some() || !files.contains(&it.file);
+        let is_known = |it: &&Manifest| !entry.application.unknowns.iter().any(|unknown| unknown.affects(it));
+        all.extend(entry.manifests().iter().filter(is_applied).filter(is_known).cloned());
+    }
+    all
+}
+
+/// The mistakes of an overlay, with those that patches introduce located at the patches.
+async fn traced(entry: &Entry, server: Option<ControlPlane>, lines: &Lines, mut found: Vec<Located>) -> Vec<Located> {
+    let folder = entry.application.path.as_ref().filter(|path| render::is_kustomization(path));
+    if let Some(folder) = folder.filter(|_| entry.application.declaration.is_none() && !found.is_empty()) {
+        patches::locate(folder, &lines.here, (entry.input.namespace.as_deref(), server), &mut found).await;
+    }
+    found
+}
+
+fn unrendered_secrets<'a>(entry: &Entry, manifests: &'a [Manifest]) -> Vec<Mistake<'a>> {
+    let chart = entry.application.content.as_ref().ok().and_then(|content| content.by.chart());
+    let known = chart.and_then(|chart| Some((chart, values_of_chart(entry)?)));
+    known.map(|(chart, values)| gauntlet_lint::unrendered_secrets(manifests, &chart.name, &values)).unwrap_or_default()
+}
+
+/// The defaults of a chart's folder and all values that are given. `None` for an archive, for a declared release,
+/// and for YAML that only Helm accepts.
+fn values_of_chart(Entry { input, application, .. }: &Entry) -> Option<Value> {
+    let folder = application.path.as_ref().filter(|path| path.is_dir() && application.declaration.is_none())?;
+    let defaults = Some(folder.join("values.yaml")).filter(|file| file.exists());
+    let files = defaults.iter().chain(&input.settings.values);
+    let read = files.map(|file| yaml::parse_all("values", &render::text_of(file).ok()?).ok().map(Value::from));
+    let set = input.settings.set.iter().flat_map(|set| set.split(',')).filter_map(|pair| pair.split_once('='));
+    read.chain(set.map(|(key, value)| Some(json!({key: value})))).collect()
+}

@@ -1,0 +1,102 @@
+//! Applications that were not read, and settings that are not understood: how they are reported, and what they may
+//! supply to their siblings.
+
+use super::inputs::Entry;
+use super::lines::Lines;
+use crate::deployment::manifests::relative;
+use crate::deployment::repository::NotRead;
+use gauntlet_cluster::apply::name_of;
+use gauntlet_cluster::render::{self, references};
+use gauntlet_core::expectation::ACCEPTED;
+use gauntlet_core::{Error, findings, yaml};
+use gauntlet_lint::{Problem, Unread};
+use gauntlet_report::lint::{Gap, GapKind, Located, Report};
+use serde_json::Value;
+use std::path::Path;
+
+findings! {
+    OutsideFile { file: String } = "outside-file"
+        => format!("it reads {file}, outside of its folder, so `kubectl apply -k` refuses it");
+    NotDeployable { message: String } = "not-deployable" => message.clone();
+}
+
+/// Adds what is not known of an application. A mistake that hides its objects cannot be accepted.
+pub fn record(entry: &Entry, lines: &mut Lines, report: &mut Report) {
+    let application = &entry.application;
+    let (file, line, object) = place(entry, lines);
+    let gap = |kind, error| Gap { kind, application: application.name.clone(), file: file.clone(), line, error };
+    for unknown in &application.unknowns {
+        report.gaps.push(gap(GapKind::Setting { affects_all: unknown.affects_all() }, Error::input(&unknown.setting)));
+    }
+    match &application.content {
+        Ok(_) => {}
+        Err(NotRead::Mistake(error)) if entry.input.is_enabled(ACCEPTED) => {
+            let message = error.message.replace(&format!("{}/", lines.here.display()), "");
+            let (file, line) = named_line(&message).unwrap_or((file, line));
+            let problem = match &entry.outside {
+                Some([root, file]) => Problem::new("", OutsideFile { file: relative(file, root) }),
+                None => Problem::new("", NotDeployable { message }),
+            };
+            let applications = vec![application.name.clone()];
+            report.found.push(Located {
+                breaks: ACCEPTED,
+                file,
+                line,
+                object,
+                problem,
+                ids: vec![],
+                applications,
+                accepted: None,
+            });
+            report.remarks.extend(error.hints.iter().map(|hint| format!("hint: {}: {hint}", application.name)));
+        }
+        Err(why) => report.gaps.push(gap(GapKind::NotRead, why.error().clone())),
+    }
+}
+
+/// The `FILE:LINE:` with which the error of a parser begins.
+fn named_line(message: &str) -> Option<(String, usize)> {
+    let (file, rest) = message.split_once(':').filter(|(file, _)| Path::new(file).is_file())?;
+    Some((file.to_owned(), rest.split_once(':')?.0.parse().ok()?))
+}
+
+/// The file, the line and the object that stand for an application.
+fn place(Entry { application, outside, .. }: &Entry, lines: &mut Lines) -> (String, usize, String) {
+    if let Some(declaration) = &application.declaration {
+        return (declaration.file.clone(), lines.line_number(declaration), name_of(&declaration.object));
+    }
+    let path = outside.as_ref().map(|[root, _]| root).or(application.path.as_ref());
+    let Some(kustomization) = path.and_then(|path| render::kustomization_of(path)) else {
+        let file = path.map_or_else(|| application.name.clone(), |path| relative(path, &lines.here));
+        return (file, 1, "manifests".to_owned());
+    };
+    let line = outside.as_ref().and_then(|[root, file]| {
+        render::text_of(&kustomization).ok()?.lines().position(|line| line.contains(&relative(file, root)))
+    });
+    (relative(&kustomization, &lines.here), line.map_or(1, |line| line + 1), "Kustomization".to_owned())
+}
+
+/// What an application may have beyond its known objects.
+pub fn supplies(entry: &Entry) -> Vec<Unread> {
+    let application = &entry.application;
+    let namespace = application.namespace.as_deref();
+    let mut all = Vec::new();
+    if application.content.is_err() || application.unknowns.iter().any(|it| it.affects_all()) {
+        let declaration = application.declaration.as_ref().map(|it| it.object.clone());
+        let documents: Vec<Value> =
+            declaration.into_iter().chain(application.path.iter().flat_map(|it| written(it))).collect();
+        all.push(Unread::from_documents(&application.name, namespace, &documents));
+    }
+    let affected = entry.manifests().iter().filter(|it| application.unknowns.iter().any(|unknown| unknown.affects(it)));
+    all.extend(affected.map(|manifest| Unread::from_object(&application.name, manifest)));
+    all
+}
+
+/// The documents of a kustomization or a folder, as far as they can be read.
+fn written(folder: &Path) -> Vec<Value> {
+    let mut files = references::local_paths(folder);
+    if files.is_empty() {
+        files.extend(std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()));
+    }
+    files.iter().filter_map(|file| yaml::parse_all("", &render::text_of(file).ok()?).ok()).flatten().collect()
+}

@@ -1,0 +1,138 @@
+//! Asks an API server about the objects. Clusters share one, unless that could change an answer.
+
+use super::clusters::Cluster;
+use gauntlet_cluster::validation::Validator;
+use gauntlet_core::Error;
+use gauntlet_core::expectation::ACCEPTED;
+use gauntlet_core::manifests::pod_template::service_account;
+use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_lint::Refusals;
+use gauntlet_provider_embedded::ControlPlane;
+use gauntlet_report::lint::{Gap, GapKind};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+/// What an API server refuses of these manifests; nothing without one.
+pub async fn ask(server: Option<ControlPlane>, manifests: &[Manifest]) -> Refusals {
+    let Some(server) = server else { return Ok(vec![]) };
+    let objects: Vec<Value> = manifests.iter().map(|manifest| manifest.object.clone()).collect();
+    gauntlet_lint::refusals(&server.answers(&objects, None).await)
+}
+
+/// Records the refusals of each cluster. The server validates an object before it sees that its name is taken.
+///
+/// # Errors
+/// No API server could be asked.
+pub async fn ask_for_all(server: ControlPlane, clusters: &mut [Cluster<'_>]) -> Result<(), Error> {
+    let is_wanted = |cluster: &&mut Cluster<'_>| cluster.judged.iter().any(|entry| entry.input.is_enabled(ACCEPTED));
+    let mut clusters: Vec<&mut Cluster<'_>> = clusters.iter_mut().filter(is_wanted).collect();
+    let states: Vec<State<'_>> = clusters.iter().map(|cluster| State::new(&cluster.manifests)).collect();
+    for batch in batches(&states) {
+        let mut seen = HashSet::new();
+        let all = batch.iter().flat_map(|at| &clusters[*at].manifests);
+        let distinct: Vec<Manifest> = all.filter(|it| seen.insert(&it.object)).cloned().collect();
+        let refused = ask(Some(server), &distinct).await?.into_iter();
+        let refused: HashMap<&Value, String> = refused.map(|(at, message)| (&distinct[at].object, message)).collect();
+        for at in batch {
+            let own = clusters[at].manifests.iter().enumerate();
+            clusters[at].refused = own.filter_map(|(at, it)| Some((at, refused.get(&it.object)?.clone()))).collect();
+        }
+    }
+    Ok(())
+}
+
+/// What a report says if no server could be asked about the input.
+pub fn gap(input: &str, error: Error) -> Gap {
+    let error = error.hint("--rules-only needs no API server");
+    Gap { kind: GapKind::Validation, application: input.to_owned(), file: input.to_owned(), line: 1, error }
+}
+
+/// What the objects of a cluster leave in a server, and what their answers depend on.
+#[derive(Default)]
+struct State<'a> {
+    defined: BTreeMap<String, Vec<&'a Value>>,
+    used: BTreeSet<String>,
+}
+
+impl<'a> State<'a> {
+    fn new(manifests: &'a [Manifest]) -> Self {
+        let mut state = Self::default();
+        for manifest in manifests {
+            let claims = claims(manifest);
+            state.used.extend(claims.iter().cloned().chain(needs(manifest)));
+            for key in claims.into_iter().chain([format!("{} {}", manifest.kind(), manifest.name())]) {
+                state.defined.entry(key).or_default().push(&manifest.object);
+            }
+        }
+        state
+    }
+
+    fn is_changed_by(&self, other: &Self) -> bool {
+        self.used.iter().any(|key| other.defined.get(key).is_some_and(|theirs| self.defined.get(key) != Some(theirs)))
+    }
+}
+
+/// What a server has only once.
+fn claims(manifest: &Manifest) -> Vec<String> {
+    let spec = &manifest.object["spec"];
+    match manifest.kind() {
+        "CustomResourceDefinition" => vec![format!("group {}", spec["group"].as_str().unwrap_or_default())],
+        "PriorityClass" if manifest.object["globalDefault"] == true => vec!["default priority".to_owned()],
+        "RuntimeClass" => vec!["runtimes".to_owned()],
+        "Service" => {
+            let ports = list(spec, "ports").map(|port| &port["nodePort"]).chain([&spec["healthCheckNodePort"]]);
+            ports.filter_map(Value::as_u64).map(|port| format!("node port {port}")).collect()
+        }
+        _ => vec![],
+    }
+}
+
+/// What a server looks up when it admits the object.
+fn needs(manifest: &Manifest) -> Vec<String> {
+    if manifest.kind() != "Pod" {
+        return vec![format!("group {}", manifest.group())];
+    }
+    let spec = &manifest.object["spec"];
+    vec![
+        format!("Namespace {}", manifest.namespace()),
+        format!("ServiceAccount {}", service_account(spec)),
+        format!("PriorityClass {}", spec["priorityClassName"].as_str().unwrap_or_default()),
+        "runtimes".to_owned(),
+    ]
+}
+
+/// The indexes of the clusters for each server.
+fn batches(states: &[State<'_>]) -> Vec<Vec<usize>> {
+    let mut batches: Vec<Vec<usize>> = Vec::new();
+    for (at, state) in states.iter().enumerate() {
+        let fits = |other: &usize| !state.is_changed_by(&states[*other]) && !states[*other].is_changed_by(state);
+        match batches.iter_mut().find(|batch| batch.iter().all(fits)) {
+            Some(batch) => batch.push(at),
+            None => batches.push(vec![at]),
+        }
+    }
+    batches
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::yaml;
+
+    #[test]
+    fn clusters_share_a_server_unless_one_changes_the_answers_of_another() {
+        let definition = "{kind: CustomResourceDefinition, spec: {group: a.example}}";
+        let service = "{kind: Service, metadata: {name: web}, spec: {ports: [{nodePort: 30080}]}}";
+        for (one, other, servers) in [
+            ("{kind: Deployment, spec: {replicas: 1}}", "{kind: Deployment, spec: {replicas: 2}}", 1),
+            (definition, definition, 1),
+            (definition, "{apiVersion: a.example/v1, kind: Store}", 2),
+            (service, service, 1),
+            (service, &service.replace("web", "live-web"), 2),
+            ("{kind: Pod}", "{kind: Namespace, metadata: {name: default}}", 2),
+        ] {
+            let clusters = [one, other].map(|text| Manifest::rendered(&yaml::parse_all("all.yaml", text).unwrap()));
+            assert_eq!(batches(&clusters.each_ref().map(|it| State::new(it))).len(), servers, "{one} {other}");
+        }
+    }
+}

@@ -1,0 +1,242 @@
+//! Finds what looks deployable below a folder, without rendering: kustomizations, charts and folders of manifests.
+
+use super::checkout::files_below;
+use crate::deployment::manifests::is_contract;
+use gauntlet_cluster::chart::CHART;
+use gauntlet_cluster::render::references::local_paths;
+use gauntlet_cluster::render::{self, tools};
+use gauntlet_core::manifests::{Manifest, list, sops};
+use gauntlet_core::{Error, yaml};
+use gauntlet_gitops::checkout::has_extension;
+use gauntlet_gitops::environments::USUAL_NAMES;
+use gauntlet_gitops::is_of_controller;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+/// Folders with the files of other projects, or with the inputs of tests.
+const SKIPPED: [&str; 3] = ["node_modules", "vendor", "testdata"];
+
+/// The hidden folders that are searched.
+const HIDDEN: [&str; 6] = [".argocd", ".deploy", ".flux", ".helm", ".k8s", ".kubernetes"];
+
+/// How the `apiVersion` begins in files that look like manifests, and that programs read without a cluster.
+const NOT_FOR_CLUSTERS: [&str; 9] = [
+    "skaffold/",
+    "kustomize.config.k8s.io",
+    "builtin",
+    "kind.x-k8s.io",
+    "k3d.io",
+    "eksctl.io",
+    "kpt.dev",
+    "backstage.io",
+    "v1alpha1",
+];
+
+#[derive(Clone, PartialEq)]
+pub enum Form {
+    Kustomization,
+    Chart,
+    /// The manifests that are directly in the folder.
+    Files,
+    /// A manifest with placeholders, which a script fills in.
+    Template,
+    Other(tools::Tool),
+}
+
+#[derive(Clone)]
+pub struct Candidate {
+    pub path: PathBuf,
+    pub form: Form,
+    /// The files and folders that it is rendered from.
+    pub reads: BTreeSet<PathBuf>,
+}
+
+impl Candidate {
+    /// Whether it seems to have objects that deploy folders.
+    pub fn declares(&self) -> bool {
+        let is_own = |text: String| states(&text, "apiVersion", "kustomize.toolkit.fluxcd.io/") || is_of_argo(&text);
+        self.reads.iter().filter(|file| is_yaml(file)).any(|file| render::text_of(file).is_ok_and(is_own))
+    }
+}
+
+pub struct Candidates {
+    pub all: Vec<Candidate>,
+    /// Whether some YAML or JSON file is a part of none.
+    has_other_files: bool,
+}
+
+impl Candidates {
+    pub fn from_folder(top: &Path) -> Result<Self, Error> {
+        let files = files_below(top, is_searched)?;
+        let folders: BTreeSet<&Path> = files.iter().filter_map(|file| file.parent()).collect();
+        let mut all: Vec<Candidate> = Vec::new();
+        for folder in folders {
+            let is_in_chart = all.iter().any(|it| it.form == Form::Chart && folder.starts_with(&it.path));
+            all.extend(rendered(folder, &files).filter(|_| !is_in_chart));
+        }
+        let mut loose: BTreeMap<&Path, BTreeSet<PathBuf>> = BTreeMap::new();
+        let mut has_other_files = false;
+        for file in files.iter().filter(|file| is_yaml(file) && !is_hidden(file) && !is_contract(file)) {
+            match form_of_file(file, top, &all) {
+                Some(Form::Files) => drop(loose.entry(unit_of(file, &files)).or_default().insert(file.clone())),
+                Some(form) => all.push(Candidate { path: file.clone(), form, reads: [file.clone()].into() }),
+                None => has_other_files = true,
+            }
+        }
+        all.retain(|candidate| !is_only_part(candidate));
+        all.extend(loose.into_iter().map(|(path, reads)| Candidate { path: path.into(), form: Form::Files, reads }));
+        all.sort_by(|a, b| a.path.cmp(&b.path));
+        Ok(Self { all, has_other_files })
+    }
+
+    /// False for a folder that is one input: that of another tool, or one that `kubectl apply -f` is meant for.
+    pub fn are_repository(&self, top: &Path, is_exhaustive: bool) -> bool {
+        let declares = self.all.iter().any(Candidate::declares);
+        let has_git = top.join(".git").exists();
+        let (own, below): (Vec<&Candidate>, Vec<&Candidate>) = self.all.iter().partition(|it| it.path == top);
+        let is_readable = |it: &&Candidate| !matches!(it.form, Form::Template | Form::Other(_));
+        match (own.first().map(|it| &it.form), &below[..]) {
+            (Some(Form::Other(tools::Tool::Jsonnet)), _) => {
+                // Plain manifests are probably its output.
+                declares || below.iter().any(|it| matches!(it.form, Form::Kustomization | Form::Chart))
+            }
+            (Some(Form::Other(_)), _) => declares,
+            (Some(Form::Kustomization), _) => {
+                let reads = &own[0].reads;
+                reads.iter().all(|it| it.starts_with(top)) && below.iter().any(|it| !reads.contains(&it.path))
+            }
+            (Some(_), _) if render::is_kustomization(top) => true,
+            (Some(_), []) => self.has_other_files && (has_git || declares),
+            (Some(_), _) => has_git || declares || (is_exhaustive && below.iter().any(is_readable)),
+            (None, [only]) if only.form == Form::Files => self.has_other_files,
+            (None, _) => below.iter().any(|it| it.form != Form::Template),
+        }
+    }
+}
+
+/// Whether a folder has a kustomization. Flux's object of that kind may be in a file of the same name.
+pub fn is_for_kustomize(folder: &Path) -> bool {
+    let is_of_flux = |file: &Path| Manifest::rendered(&documents_in(file)).iter().any(is_of_controller);
+    render::kustomization_of(folder).is_some_and(|file| !is_of_flux(&file))
+}
+
+/// What a file of manifests is deployed as: its folder, or itself if it is one of several named after environments.
+fn unit_of<'a>(file: &'a Path, all: &[PathBuf]) -> &'a Path {
+    let is_variant = |it: &Path| is_yaml(it) && USUAL_NAMES.iter().any(|name| it.file_stem() == Some(name.as_ref()));
+    let is_alone =
+        is_variant(file) && all.iter().any(|it| it != file && it.parent() == file.parent() && is_variant(it));
+    file.parent().filter(|_| !is_alone).unwrap_or(file)
+}
+
+/// The objects of Flux and Argo CD below a folder, as they are written. Files that cannot be read are reported where
+/// they are used.
+pub fn of_controllers(top: &Path) -> Result<Vec<Manifest>, Error> {
+    let is_relevant = |text: &String| {
+        (text.contains(".fluxcd.io/") || is_of_argo(text)) && !states(text, "kind", "CustomResourceDefinition")
+    };
+    let files = files_below(top, is_searched)?.into_iter().filter(|file| is_yaml(file) && !file.is_symlink());
+    let texts = files.filter_map(|file| render::text_of(&file).ok()).filter(is_relevant);
+    let objects: Vec<Value> = texts.flat_map(|text| yaml::parse_all("", &text).unwrap_or_default()).collect();
+    Ok(Manifest::rendered(&objects).into_iter().filter(is_of_controller).collect())
+}
+
+/// Whether a text is meant to have Kubernetes objects, even if it is malformed.
+pub fn looks_like_manifests(text: &str) -> bool {
+    ["apiVersion", "kind", "metadata"].iter().all(|key| states(text, key, ""))
+        || yaml::parse_all("", text).is_ok_and(|documents| documents.iter().any(is_object))
+}
+
+/// Whether a document is meant for a cluster. Of one that is encrypted as a whole, that is not known.
+fn is_object(document: &Value) -> bool {
+    let [version, kind] = ["apiVersion", "kind"].map(|key| document[key].as_str().unwrap_or_default());
+    let is_other = sops::is_encrypted(kind) || NOT_FOR_CLUSTERS.iter().any(|start| version.starts_with(start));
+    [version, kind] != ["", ""] && document.get("metadata").is_some() && !is_other
+}
+
+/// The folders that a chart depends on by `file://`, at any depth and with links resolved.
+pub fn local_subcharts(chart: &Path) -> BTreeSet<PathBuf> {
+    let mut found = BTreeSet::new();
+    let mut open = vec![chart.to_owned()];
+    while let Some(chart) = open.pop() {
+        let documents = [CHART, "requirements.yaml"].map(|name| documents_in(&chart.join(name))).concat();
+        let dependencies = documents.iter().flat_map(|it| list(it, "dependencies"));
+        let paths = dependencies.filter_map(|it| it["repository"].as_str()?.strip_prefix("file://"));
+        open.extend(paths.filter_map(|it| chart.join(it).canonicalize().ok()).filter(|it| found.insert(it.clone())));
+    }
+    found
+}
+
+/// None if the file cannot be read, which its renderer reports.
+fn documents_in(file: &Path) -> Vec<Value> {
+    render::text_of(file).ok().and_then(|text| yaml::parse_all("", &text).ok()).unwrap_or_default()
+}
+
+/// The candidate of a folder that takes a program to render.
+fn rendered(folder: &Path, files: &[PathBuf]) -> Option<Candidate> {
+    let (form, reads) = if folder.join(CHART).is_file() {
+        (
+            Form::Chart,
+            files.iter().filter(|file| file.starts_with(folder)).cloned().chain(local_subcharts(folder)).collect(),
+        )
+    } else if is_for_kustomize(folder) {
+        (Form::Kustomization, local_paths(folder))
+    } else {
+        (Form::Other(tools::Tool::of(folder)?), vec![])
+    };
+    Some(Candidate { path: folder.to_owned(), form, reads: reads.into_iter().collect() })
+}
+
+/// `None` if the file has no manifests, or belongs to one of these. A kustomization does not deploy the files below
+/// it that it omits, but its Application is often kept there.
+fn form_of_file(file: &Path, top: &Path, others: &[Candidate]) -> Option<Form> {
+    if others.iter().any(|other| other.reads.contains(file)) {
+        return None;
+    }
+    let is_in = |folder: &Path| if folder == top { file.parent() == Some(top) } else { file.starts_with(folder) };
+    let is_omitted = others.iter().any(|it| it.form == Form::Kustomization && is_in(&it.path));
+    // The reader reports why a YAML file cannot be read.
+    let Ok(text) = render::text_of(file) else { return (!has_extension(file, &["json"])).then_some(Form::Files) };
+    if !states(&text, "metadata", "") || (is_omitted && !is_of_argo(&text)) {
+        return None;
+    }
+    match yaml::parse_all("", &text) {
+        Ok(documents) => documents.iter().any(is_object).then_some(Form::Files),
+        Err(_) if !looks_like_manifests(&text) => None,
+        Err(_) if ["{{", "{%", "${"].iter().any(|mark| text.contains(mark)) => Some(Form::Template),
+        Err(_) => Some(Form::Files),
+    }
+}
+
+/// Whether it is a component or a library chart.
+fn is_only_part(candidate: &Candidate) -> bool {
+    let has = |file: &Path, key: &str, value: &str| documents_in(file).iter().any(|document| document[key] == value);
+    has(&candidate.path.join(CHART), "type", "library")
+        || render::kustomization_of(&candidate.path).is_some_and(|file| has(&file, "kind", "Component"))
+}
+
+fn is_of_argo(text: &str) -> bool {
+    states(text, "apiVersion", "argoproj.io/") && states(text, "kind", "Application")
+}
+
+/// Whether YAML, JSON or a template has the key, with a value that begins so.
+fn states(text: &str, key: &str, start: &str) -> bool {
+    let mut values = text.split(key).skip(1).filter_map(|rest| rest.trim_start_matches(['"', ' ']).strip_prefix(':'));
+    values.any(|value| value.trim_start_matches([' ', '"', '\'']).starts_with(start))
+}
+
+fn is_searched(folder: &Path) -> bool {
+    let is_among = |names: &[&str]| names.iter().any(|name| folder.ends_with(name));
+    let has_mutants = folder.ends_with("mutants") && is_contract(&folder.with_file_name(gauntlet_systems::CONTRACT));
+    let is_proposed = folder.ends_with("gauntlet") && is_contract(&folder.join(gauntlet_systems::CONTRACT));
+    let is_generated = is_proposed || ["CACHEDIR.TAG", "events.jsonl"].iter().any(|mark| folder.join(mark).exists());
+    is_among(&HIDDEN) || !(is_hidden(folder) || is_among(&SKIPPED) || has_mutants || is_generated)
+}
+
+fn is_hidden(path: &Path) -> bool {
+    path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'))
+}
+
+fn is_yaml(file: &Path) -> bool {
+    has_extension(file, &["yaml", "yml", "json"])
+}

@@ -1,0 +1,111 @@
+//! The repository on disk: where its top is, its remotes, and its files. Git is not started.
+
+use gauntlet_cluster::render;
+use gauntlet_core::Error;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_gitops::checkout::outside;
+use gauntlet_gitops::identity::Identity;
+use gauntlet_gitops::{Checkout, Objects, declaration};
+use std::path::{Path, PathBuf};
+
+/// How far above the input the top is looked for, if nothing marks it.
+const LEVELS: usize = 4;
+
+pub struct Folder {
+    /// Absolute, with links resolved.
+    pub top: PathBuf,
+}
+
+impl Folder {
+    /// The folder at or above `input` that has most of the paths which these manifests declare.
+    /// Among equals it is the one with `.git`, or else the nearest.
+    pub fn around(input: &Path, manifests: &[Manifest], here: &Path) -> Self {
+        let mut objects = Objects::default();
+        objects.add(manifests);
+        let mentions = declaration::mentions(manifests, &objects);
+        let start = input.ancestors().find(|it| it.is_dir()).unwrap_or(input);
+        let rank = |it: &Self| (mentions.iter().filter(|mention| mention.fits(it)).count(), it.has_git());
+        let folders = possible_tops(start, here).into_iter().rev().map(|top| Self { top: top.to_owned() });
+        folders.max_by_key(rank).unwrap_or_else(|| Self { top: start.to_owned() })
+    }
+
+    pub fn has_git(&self) -> bool {
+        self.top.join(".git").exists()
+    }
+
+    /// What its remotes say. Without a readable configuration it has none.
+    pub fn identity(&self) -> Identity {
+        let text = |file: &Path| render::text_of(file).unwrap_or_default();
+        // In a linked work tree and in a submodule, `.git` is a file that names the folder.
+        let own = self.top.join(text(&self.top.join(".git")).trim().strip_prefix("gitdir: ").unwrap_or(".git"));
+        let configuration = text(&own.join(text(&own.join("commondir")).trim()).join("config"));
+        let remotes = configuration.split('[').filter(|section| section.starts_with("remote "));
+        let settings = remotes.flat_map(str::lines).filter_map(|line| line.split_once('='));
+        Identity::from_remotes(settings.filter(|(key, _)| key.trim() == "url").map(|(_, url)| url.trim()))
+    }
+
+    /// The absolute path, with links resolved.
+    ///
+    /// # Errors
+    /// It does not exist, or is outside.
+    pub fn resolved(&self, path: &Path) -> Result<PathBuf, Error> {
+        let found = self.top.join(path).canonicalize().map_err(|error| unreadable(path, &error))?;
+        // The configuration in `.git` may have a token.
+        let is_inside = found.strip_prefix(&self.top).is_ok_and(|own| own.iter().all(|name| name != ".git"));
+        if is_inside { Ok(found) } else { Err(outside(path.display())) }
+    }
+}
+
+impl Checkout for Folder {
+    fn exists(&self, path: &Path) -> bool {
+        self.top.join(path).exists()
+    }
+
+    fn may_be_above(&self, path: &Path) -> bool {
+        possible_tops(&self.top, Path::new("")).iter().skip(1).any(|top| top.join(path).exists())
+    }
+
+    fn files(&self, folder: &Path) -> Result<Vec<PathBuf>, Error> {
+        let found = self.resolved(folder)?;
+        let files = files_below(&found, |folder| !folder.ends_with(".git"))?;
+        Ok(files.iter().filter_map(|file| Some(folder.join(file.strip_prefix(&found).ok()?))).collect())
+    }
+
+    fn text(&self, file: &Path) -> Result<String, Error> {
+        render::text_of(&self.resolved(file)?)
+    }
+}
+
+/// The files of a folder and of the subfolders that are entered, sorted. Links to folders are not followed.
+pub fn files_below(folder: &Path, is_entered: fn(&Path) -> bool) -> Result<Vec<PathBuf>, Error> {
+    let mut files = Vec::new();
+    let mut open = vec![folder.to_owned()];
+    while let Some(folder) = open.pop() {
+        for entry in std::fs::read_dir(&folder).map_err(|error| unreadable(&folder, &error))? {
+            let path = entry.map_err(|error| unreadable(&folder, &error))?.path();
+            if path.is_file() {
+                files.push(path);
+            } else if path.is_dir() && !path.is_symlink() && is_entered(&path) {
+                open.push(path);
+            }
+        }
+    }
+    files.sort();
+    Ok(files)
+}
+
+/// The folders up to the one with `.git`, or else up to the working directory. Without `.git`, a folder above the
+/// start is none if it has unrelated things, as a home folder has.
+fn possible_tops<'a>(start: &'a Path, here: &Path) -> Vec<&'a Path> {
+    if let Some(level) = start.ancestors().position(|it| it.join(".git").exists()) {
+        return start.ancestors().take(level + 1).collect();
+    }
+    let general = [std::env::home_dir(), Some(std::env::temp_dir())];
+    let is_general = |it: &Path| it.parent().is_none() || general.iter().flatten().any(|own| own.starts_with(it));
+    let levels = start.ancestors().position(|it| it == here).unwrap_or(LEVELS);
+    start.ancestors().take(levels + 1).take_while(|it| *it == start || !is_general(it)).collect()
+}
+
+fn unreadable(path: &Path, error: &std::io::Error) -> Error {
+    Error::input(format!("cannot read {}: {error}", path.display()))
+}

@@ -1,0 +1,229 @@
+//! Follows declarations to what they deploy, and the declarations in that, until none is left.
+
+use super::checkout::Folder;
+use super::rendering::Rendering;
+use super::{Content, Node, NotRead, Options, Place, Role, Tool, Unknown, lineage};
+use crate::deployment::manifests::plain;
+use gauntlet_core::Error;
+use gauntlet_core::manifests::namespace::with_default_namespace;
+use gauntlet_core::manifests::{Manifest, sync};
+use gauntlet_gitops::identity::Identity;
+use gauntlet_gitops::{Context, Objects, Reference, Resolution, Source, declaration, is_source};
+use std::collections::BTreeSet;
+
+/// How many applications are followed, and how deep. Templates can declare new ones without end.
+const APPLICATIONS: usize = 2000;
+const DEPTH: usize = 32;
+
+/// How often a folder may be among the applications that lead to it. A chart of Applications may serve several levels.
+const REPEATS: usize = 3;
+
+pub struct Follower<'a> {
+    rendering: Rendering<'a>,
+    identity: Identity,
+    sources: Vec<Manifest>,
+    /// Clusters share most of their sources.
+    rendered: Vec<(Source, Result<Content, NotRead>)>,
+}
+
+/// A declaration that has not been followed yet.
+struct Pending {
+    declaration: Manifest,
+    parent: usize,
+    /// Whether it deploys the file that it is in.
+    manages_itself: bool,
+}
+
+/// What the controller of one cluster has seen so far.
+struct Controller {
+    objects: Objects,
+    pending: Vec<Pending>,
+    followed: Vec<Manifest>,
+}
+
+impl Controller {
+    /// Lets a declaration wait as long as another one may bring what it refers to.
+    fn next(&mut self) -> Option<Pending> {
+        let rank = |it: &Pending| {
+            let waits = declaration::references(&it.declaration).iter().any(|it| !self.objects.has(it));
+            (!it.manages_itself, waits, it.declaration.kind() == "HelmRelease")
+        };
+        let index = (0..self.pending.len()).min_by_key(|index| rank(&self.pending[*index]))?;
+        let next = self.pending.remove(index);
+        self.followed.push(next.declaration.clone());
+        Some(next)
+    }
+}
+
+impl<'a> Follower<'a> {
+    /// `written` are the objects of the controllers in all files of the repository.
+    pub fn new(checkout: &'a Folder, written: &[Manifest], options: &'a Options<'a>) -> Self {
+        let sources: Vec<Manifest> = written.iter().filter(|it| is_source(it)).cloned().collect();
+        let mut objects = Objects::new(sources.clone());
+        objects.add(&sources);
+        let mut identity = checkout.identity();
+        identity.learn(&declaration::mentions(written, &objects), checkout);
+        Self { rendering: Rendering { checkout, options }, identity, sources, rendered: vec![] }
+    }
+
+    /// The roots, and then all that they deploy. A base is followed through its overlays only.
+    pub async fn follow(&mut self, mut nodes: Vec<Node>) -> Vec<Node> {
+        let roots = nodes.len();
+        let places: BTreeSet<Place> = nodes.iter().map(|root| root.place.clone()).collect();
+        for place in places.iter().filter(|place| place.role != Role::Base) {
+            let objects = Objects::new(self.sources.clone());
+            let mut controller = Controller { objects, pending: vec![], followed: vec![] };
+            let shared = nodes.iter().filter(|it| it.place.environment.is_empty() && it.place.may_supply(place));
+            shared.for_each(|node| controller.objects.add(node.manifests()));
+            for root in (0..roots).filter(|root| nodes[*root].place == *place) {
+                self.register(&nodes, root, &mut controller);
+            }
+            while let Some(Pending { declaration, parent, .. }) = controller.next() {
+                for generated in declaration::expanded(&declaration, &self.context(&controller.objects)) {
+                    let node = match generated {
+                        Ok(own) => self.read(&own, &declaration, &nodes, parent, &controller.objects).await,
+                        Err(why) => declared(&declaration, &nodes, parent, Err(why)),
+                    };
+                    nodes.push(node);
+                    self.register(&nodes, nodes.len() - 1, &mut controller);
+                    add_unread_sources(&mut nodes);
+                }
+            }
+        }
+        nodes
+    }
+
+    fn context<'b>(&'b self, objects: &'b Objects) -> Context<'b> {
+        Context { checkout: self.rendering.checkout, identity: &self.identity, objects }
+    }
+
+    /// Shows the objects of an application to the controller. A declaration that returns is not followed again.
+    fn register(&mut self, nodes: &[Node], parent: usize, controller: &mut Controller) {
+        let Rendering { checkout, options } = self.rendering;
+        let manifests = nodes[parent].manifests();
+        controller.objects.add(manifests);
+        self.identity.learn(&declaration::mentions(manifests, &controller.objects), checkout);
+        for own in manifests.iter().filter(|it| Tool::of(it).is_some()) {
+            if controller.followed.iter().any(|earlier| is_repeated(earlier, own)) {
+                continue;
+            }
+            controller.pending.retain(|earlier| earlier.parent == parent || !is_repeated(&earlier.declaration, own));
+            let file = plain(&options.here.join(&own.file));
+            let mentions = declaration::mentions(std::slice::from_ref(own), &controller.objects);
+            let manages_itself = mentions.iter().any(|it| file.starts_with(checkout.top.join(&it.path)));
+            controller.pending.push(Pending { declaration: own.clone(), parent, manages_itself });
+        }
+    }
+
+    /// `written` is `own`, or the ApplicationSet that has generated it.
+    async fn read(
+        &mut self,
+        own: &Manifest,
+        written: &Manifest,
+        nodes: &[Node],
+        parent: usize,
+        objects: &Objects,
+    ) -> Node {
+        let rendering = self.rendering;
+        self.identity.learn(&declaration::mentions(std::slice::from_ref(own), objects), rendering.checkout);
+        let (mut resolution, sources) = declaration::resolve(own, &self.context(objects));
+        let inherited = nodes[parent].application.unknowns.iter().filter(|it| it.affects(written));
+        resolution.unknowns.extend(inherited.map(Unknown::inherited));
+        let path = sources.iter().flatten().find_map(Source::path).map(|it| plain(&rendering.checkout.top.join(it)));
+        let repeats = lineage(nodes, parent).filter(|it| path.is_some() && nodes[*it].application.path == path).count();
+        let mut unread_sources = Vec::new();
+        let content = match &sources {
+            Err(why) => Err(why.clone()),
+            Ok(_) if repeats > REPEATS || lineage(nodes, parent).count() > DEPTH => {
+                let error = Error::input("applications declare each other in a circle, under ever new names");
+                Err(error.hint("move its declaration out of what it deploys").into())
+            }
+            Ok(_) if nodes.len() > APPLICATIONS => {
+                Err(NotRead::unavailable(format!("there are more than {APPLICATIONS} applications")))
+            }
+            Ok(sources) => {
+                let parts = self.parts(sources, &mut unread_sources).await;
+                parts.and_then(|parts| self.content(own, parts, &mut resolution))
+            }
+        };
+        let mut node = declared(own, nodes, parent, content.map_err(|why| resolution.excused(why)));
+        node.reads = sources.iter().flatten().flat_map(|source| rendering.reads(source)).collect();
+        node.created = resolution.created_namespace().cloned();
+        node.unread_sources = unread_sources;
+        node.application.path = path;
+        node.application.namespace = resolution.namespace;
+        node.application.unknowns = resolution.unknowns;
+        node.application.remarks = resolution.remarks;
+        node
+    }
+
+    /// Renders the sources. Those that cannot be had go to `unread`, unless no other one is left.
+    async fn parts(&mut self, sources: &[Source], unread: &mut Vec<NotRead>) -> Result<Vec<Content>, NotRead> {
+        let mut parts = Vec::new();
+        for source in sources {
+            match self.rendered(source).await {
+                Err(why @ NotRead::Unavailable(_)) if unread.len() + 1 < sources.len() => unread.push(why),
+                part => parts.push(part?),
+            }
+        }
+        Ok(parts)
+    }
+
+    fn content(&self, own: &Manifest, parts: Vec<Content>, resolution: &mut Resolution) -> Result<Content, NotRead> {
+        let mut all: Vec<Manifest> = Vec::new();
+        let mut renderer = None;
+        for Content { manifests, by } in parts {
+            let manifests = with_default_namespace(manifests, resolution.namespace.as_deref());
+            let later: BTreeSet<Reference> = manifests.iter().map(Reference::to).collect();
+            all.retain(|earlier| earlier.name().is_empty() || !later.contains(&Reference::to(earlier)));
+            all.extend(manifests);
+            renderer = Some(by);
+        }
+        all.iter_mut().filter(|it| it.file.is_empty()).for_each(|it| it.file.clone_from(&own.file));
+        if Tool::of(own) == Some(Tool::ArgoCd) {
+            all.iter_mut().for_each(|it| it.object = sync::named(it.object.take()));
+        }
+        let manifests = with_default_namespace(resolution.finish(all)?, self.rendering.options.namespace);
+        Ok(Content { manifests, by: renderer.ok_or_else(|| Error::input("it has no source"))? })
+    }
+
+    async fn rendered(&mut self, source: &Source) -> Result<Content, NotRead> {
+        if let Some((_, content)) = self.rendered.iter().find(|(known, _)| known == source) {
+            return content.clone();
+        }
+        let content = self.rendering.source(source).await;
+        self.rendered.push((source.clone(), content.clone()));
+        content
+    }
+}
+
+/// Gives the last application a child for each source that it lacks.
+fn add_unread_sources(nodes: &mut Vec<Node>) {
+    let parent = nodes.len() - 1;
+    let Some(own) = nodes[parent].application.declaration.clone() else { return };
+    for why in std::mem::take(&mut nodes[parent].unread_sources) {
+        let mut node = declared(&own, nodes, parent, Err(why));
+        node.application.name.push_str("/source");
+        node.application.namespace.clone_from(&nodes[parent].application.namespace);
+        nodes.push(node);
+    }
+}
+
+fn declared(own: &Manifest, nodes: &[Node], parent: usize, content: Result<Content, NotRead>) -> Node {
+    let mut node = Node::from_overlay(own.name().to_owned(), None, content);
+    let above = nodes[parent].place.clone();
+    node.place = Place { destination: declaration::destination(own).or(above.destination), ..above };
+    node.parent = Some(parent);
+    node.application.tool = Tool::of(own).unwrap_or(Tool::Overlay);
+    node.application.declaration = Some(own.clone());
+    node
+}
+
+/// Whether `later` is the same object once more. It may have been given a namespace, or have been patched.
+pub fn is_repeated(earlier: &Manifest, later: &Manifest) -> bool {
+    earlier.name() == later.name()
+        && earlier.kind() == later.kind()
+        && earlier.stated_namespace().is_none_or(|namespace| namespace == later.namespace())
+        && declaration::destination(earlier) == declaration::destination(later)
+        && (earlier.file == later.file || earlier.object == later.object)
+}

@@ -1,0 +1,213 @@
+//! Renders overlays and the sources of applications, from files inside of the repository.
+
+use super::candidates::{Candidate, Form, local_subcharts, looks_like_manifests};
+use super::checkout::Folder;
+use super::{Content, NotRead, Options};
+use crate::deployment::ensure_renderer;
+use crate::deployment::manifests::{self, relative, taken_origin};
+use gauntlet_cluster::chart::{self, Settings, hooks};
+use gauntlet_cluster::host;
+use gauntlet_cluster::render::mirror::Mirror;
+use gauntlet_cluster::render::references::References;
+use gauntlet_cluster::render::tools::Tool;
+use gauntlet_cluster::render::{self, KUSTOMIZATIONS, NotRendered, Rendered, Renderer};
+use gauntlet_core::Error;
+use gauntlet_core::contract::model::LoadRestrictor;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::namespace::with_default_namespace;
+use gauntlet_gitops::{Chart, Checkout, Location, Source};
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+/// Parts of Helm's errors by which a chart asks for values.
+const ASKS_FOR_VALUES: [&str; 2] = ["execution error at", "specifications of the schema"];
+
+#[derive(Clone, Copy)]
+pub struct Rendering<'a> {
+    pub checkout: &'a Folder,
+    pub options: &'a Options<'a>,
+}
+
+impl Rendering<'_> {
+    /// Renders a candidate as if the command line had named it.
+    pub async fn overlay(self, candidate: &Candidate) -> Result<Content, NotRead> {
+        let Options { here, namespace, restrictor, .. } = *self.options;
+        let Candidate { path, form, reads } = candidate;
+        self.check_inside(reads)?;
+        match form {
+            Form::Template => Err(NotRead::unavailable("it is a template, and not valid YAML".to_owned())),
+            Form::Other(tool) => Err(self.refusal(tool, path)),
+            Form::Files => {
+                let Content { manifests, by } = self.files(path, reads)?;
+                Ok(Content { manifests: with_default_namespace(manifests, namespace), by })
+            }
+            Form::Kustomization | Form::Chart => {
+                ensure_renderer(path, self.options.no_install).await.map_err(NotRead::Unavailable)?;
+                let settings = Settings { api_versions: self.api_versions().to_vec(), ..Settings::default() };
+                let asks = |it: &Error| ASKS_FOR_VALUES.iter().any(|part| it.message.contains(part));
+                match manifests::read(path, here, &settings, namespace, restrictor).await.map_err(not_read) {
+                    Ok(read) => Ok(Content { manifests: [read.replaced, read.manifests].concat(), by: read.by }),
+                    Err(NotRead::Mistake(error)) if *form == Form::Chart && asks(&error) => {
+                        Err(NotRead::Unavailable(error.hint("name the chart itself, with --values")))
+                    }
+                    Err(why) => Err(why),
+                }
+            }
+        }
+    }
+
+    /// The existing files and folders that a source is rendered from, with links resolved.
+    pub fn reads(self, source: &Source) -> Vec<PathBuf> {
+        let top = &self.checkout.top;
+        let further = match source {
+            Source::Kustomization { folder, content, .. } => {
+                References::from_content(&top.join(folder), content).local_paths()
+            }
+            Source::Files { files, .. } => files.clone(),
+            Source::Jsonnet(file) => file.parent().into_iter().map(Path::to_owned).collect(),
+            Source::Chart(Location::Local(chart), _) => local_subcharts(&top.join(chart)).into_iter().collect(),
+            Source::Plugin { folder, .. } => References::from_folder(&top.join(folder)).local_paths(),
+            Source::Chart(..) => vec![],
+        };
+        let all = further.iter().map(PathBuf::as_path).chain(source.path());
+        all.filter_map(|path| top.join(path).canonicalize().ok()).collect()
+    }
+
+    pub async fn source(self, source: &Source) -> Result<Content, NotRead> {
+        let top = &self.checkout.top;
+        let reads = self.reads(source);
+        self.check_inside(&reads)?;
+        match source {
+            Source::Kustomization { folder, content, ignore } => {
+                let mut files = reads.iter().filter(|it| it.is_file()).filter_map(|it| it.strip_prefix(top).ok());
+                if let Some(file) = files.find(|file| ignore.excludes(file)) {
+                    let error = Error::input(format!("it needs {}, which its source excludes", file.display()));
+                    return Err(error.hint("correct .sourceignore, or the source's `ignore`").into());
+                }
+                self.kustomization(&self.checkout.resolved(folder)?, content).await
+            }
+            Source::Files { folder, files } => {
+                let is_other = |file: &PathBuf| self.checkout.text(file).is_ok_and(|it| !looks_like_manifests(&it));
+                Ok(self.files(&top.join(folder), files.iter().filter(|file| !is_other(file)))?)
+            }
+            Source::Chart(location, chart) => self.chart(location, chart).await,
+            Source::Jsonnet(file) => Err(self.refusal(&Tool::Jsonnet, file)),
+            Source::Plugin { folder, application } => {
+                Err(self.refusal(&Tool::ArgoPlugin { application: application.clone() }, folder))
+            }
+        }
+    }
+
+    fn files<'a>(self, folder: &Path, files: impl IntoIterator<Item = &'a PathBuf>) -> Result<Content, Error> {
+        let mut manifests = Vec::new();
+        for path in files {
+            let file = self.shown(path);
+            let objects = render::parse(&file, &self.checkout.text(path)?)?;
+            manifests.extend(objects.into_iter().map(|object| Manifest { object, file: file.clone() }));
+        }
+        Ok(Content { manifests, by: Renderer::File(self.shown(folder).into()) })
+    }
+
+    /// Renders a copy of the folder, whose kustomization has this content.
+    async fn kustomization(self, folder: &Path, content: &Value) -> Result<Content, NotRead> {
+        let mirror = Mirror::new()?;
+        mirror.add_references(References::from_content(folder, content))?;
+        let copy = mirror.path(folder);
+        let mut content = content.clone();
+        content["buildMetadata"] = json!(["originAnnotations"]);
+        let file = render::kustomization_of(&copy).unwrap_or_else(|| copy.join(KUSTOMIZATIONS[0]));
+        std::fs::write(&file, content.to_string()).with_context(|| format!("cannot write {}", file.display()))?;
+        ensure_renderer(&copy, self.options.no_install).await.map_err(NotRead::Unavailable)?;
+        let rendered = render::render_for(&copy, None, LoadRestrictor::Off, self.api_versions()).await;
+        let Rendered { objects, by } = rendered.map_err(|why| without_prefix(not_read(why), mirror.root()))?;
+        let manifest = |mut object: Value| {
+            let file = self.shown(&folder.join(taken_origin(&mut object).unwrap_or_default()));
+            Manifest { object, file }
+        };
+        Ok(Content { manifests: objects.into_iter().map(manifest).collect(), by })
+    }
+
+    /// The manifests of a remote chart have no file.
+    async fn chart(self, location: &Location, own: &Chart) -> Result<Content, NotRead> {
+        host::ensure_helm(self.options.no_install).await.map_err(NotRead::Unavailable)?;
+        if !own.post_renderers.is_empty() {
+            host::ensure_renderer(self.options.no_install).await.map_err(NotRead::Unavailable)?;
+        }
+        let mut settings = self.settings(own.clone());
+        let path = match location {
+            Location::Local(path) => self.checkout.resolved(path)?,
+            Location::Remote { repository, name, version } => {
+                settings.repository = Some(repository.clone());
+                settings.version.clone_from(version);
+                name.into()
+            }
+        };
+        let chart = chart::render(&path, &settings, own.namespace.as_deref()).await.map_err(not_read)?;
+        let manifest = |object: &Value, template: &Path| {
+            let file = if settings.repository.is_some() { String::new() } else { self.shown(&path.join(template)) };
+            Manifest { object: object.clone(), file }
+        };
+        let mut manifests = Vec::new();
+        for document in &chart.documents {
+            manifests.extend(document.objects.iter().map(|object| manifest(object, &document.template)));
+        }
+        if own.is_release {
+            return Ok(Content { manifests, by: chart.by });
+        }
+        let later = chart.package.later_hooks.iter().filter(|hook| !hooks::is_test(hook));
+        manifests.extend(later.map(|hook| manifest(hook, Path::new(chart::CHART))));
+        Ok(Content { manifests, by: Renderer::File(path) })
+    }
+
+    fn settings(self, chart: Chart) -> Settings {
+        Settings {
+            release_name: Some(chart.release_name),
+            inline_values: chart.values,
+            set: chart.set,
+            set_string: chart.set_string,
+            api_versions: [&chart.api_versions[..], self.api_versions()].concat(),
+            kube_version: chart.kube_version,
+            skip_crds: chart.skip_crds,
+            skip_schema_validation: chart.skip_schema_validation,
+            post_renderers: chart.post_renderers,
+            ..Settings::default()
+        }
+    }
+
+    fn api_versions(&self) -> &[String] {
+        &self.options.settings.api_versions
+    }
+
+    fn check_inside<'a>(self, paths: impl IntoIterator<Item = &'a PathBuf>) -> Result<(), Error> {
+        paths.into_iter().try_for_each(|path| self.checkout.resolved(path).map(drop))
+    }
+
+    fn refusal(self, tool: &Tool, path: &Path) -> NotRead {
+        not_read(tool.refusal(Path::new(&self.shown(path))))
+    }
+
+    fn shown(self, path: &Path) -> String {
+        relative(&self.checkout.top.join(path), self.options.here)
+    }
+}
+
+fn not_read(why: NotRendered) -> NotRead {
+    match why {
+        NotRendered::OtherTool(error) => NotRead::OtherTool(error),
+        NotRendered::Unavailable(error) => NotRead::Unavailable(error),
+        NotRendered::Exceeded { .. } => NotRead::Unavailable(why.into()),
+        why => Error::from(why).into(),
+    }
+}
+
+/// Makes an error name the originals of the files in a mirror.
+fn without_prefix(mut why: NotRead, mirror: &Path) -> NotRead {
+    let (NotRead::Unavailable(error) | NotRead::OtherTool(error) | NotRead::Mistake(error)) = &mut why;
+    // A command on the mirror cannot be repeated.
+    error.hints.retain(|hint| !hint.starts_with("see it for yourself"));
+    for text in error.hints.iter_mut().chain([&mut error.message]) {
+        *text = text.replace(&*mirror.to_string_lossy(), "");
+    }
+    why
+}

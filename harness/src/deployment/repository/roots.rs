@@ -1,0 +1,155 @@
+//! Chooses the candidates from which a repository is followed. What an application deploys is read only as that
+//! application, with its patches, values and variables.
+
+use super::candidates::{self, Candidate, Candidates, Form};
+use super::checkout::Folder;
+use super::following::Follower;
+use super::rendering::Rendering;
+use super::{Node, Options, Role, Unknown};
+use crate::deployment::manifests::relative;
+use gauntlet_cluster::render::repository_root;
+use gauntlet_core::Error;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_gitops::{Objects, declaration, environments};
+use std::path::{Path, PathBuf};
+
+/// Folders whose content is applied when a controller is set up, without a declaration.
+const APPLIED_FIRST: [&str; 3] = ["bootstrap", "cluster", "clusters"];
+
+/// Folders whose content supplies nothing to a real deployment.
+const EXAMPLES: [&str; 8] = ["docs", "example", "examples", "samples", "test", "tests", "fixtures", "e2e"];
+
+/// All applications below a folder, and whether that is the top of the repository.
+pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) -> Result<(Vec<Node>, bool), Error> {
+    let is_base = |own: &Candidate| own.form != Form::Files && found.all.iter().any(|it| it.reads.contains(&own.path));
+    let (mut declaring, others): (Vec<_>, Vec<_>) = found.all.iter().partition(|it| !is_base(it) && it.declares());
+    let boundary = Folder { top: repository_root(input) };
+    let mut written = candidates::of_controllers(input)?;
+    for chart in declaring.iter().filter(|it| it.form == Form::Chart) {
+        let content = Rendering { checkout: &boundary, options }.overlay(chart).await;
+        written.extend(content.into_iter().flat_map(|content| content.manifests));
+    }
+    let checkout = Folder::around(input, &written, options.here);
+    if checkout.has_git() && checkout.top != input {
+        written.extend(candidates::of_controllers(&checkout.top)?);
+    }
+    let widest = if checkout.top.starts_with(&boundary.top) { &boundary } else { &checkout };
+    let mut search = Search {
+        input,
+        top: if written.is_empty() { input } else { &checkout.top },
+        rendering: Rendering { checkout: widest, options },
+        follower: Follower::new(&checkout, &written, options),
+    };
+    // Those that no declaration seems to deploy come first, which spares rendering most of the others.
+    let mentions = declaration::mentions(&written, &Objects::default());
+    let deployers = |own: &Path| mentions.iter().filter(|it| own.starts_with(checkout.top.join(&it.path))).count();
+    declaring.sort_by_cached_key(|it| deployers(&it.path));
+    let mut roots = search.entrances(&declaring).await;
+    let deployed = search.follow(roots.clone()).await;
+    roots.extend(search.remaining(&[declaring, others].concat(), &deployed).await);
+    Ok((search.follow(roots).await, checkout.top == input))
+}
+
+struct Search<'a> {
+    input: &'a Path,
+    /// The folder below which names of folders say something about environments.
+    top: &'a Path,
+    rendering: Rendering<'a>,
+    follower: Follower<'a>,
+}
+
+impl Search<'_> {
+    /// Those of the candidates that no other one leads to.
+    async fn entrances(&mut self, declaring: &[&Candidate]) -> Vec<Node> {
+        let mut trees: Vec<(Candidate, Vec<Node>)> = Vec::new();
+        for candidate in declaring {
+            let rest = trees.iter().try_fold((*candidate).clone(), |rest, (_, tree)| not_read_by(&rest, &tree[1..]));
+            let Some(candidate) = rest else { continue };
+            let root = self.root(&candidate).await;
+            let tree = self.follower.follow(vec![root]).await;
+            trees.retain(|(earlier, _)| not_read_by(earlier, &tree[1..]).is_some());
+            trees.push((candidate, tree));
+        }
+        trees.into_iter().filter_map(|(_, tree)| tree.into_iter().next()).collect()
+    }
+
+    /// The candidates that are no part of what is deployed.
+    async fn remaining(&self, candidates: &[&Candidate], deployed: &[Node]) -> Vec<Node> {
+        let declared: Vec<&Node> = deployed.iter().filter(|it| it.parent.is_some()).collect();
+        let folders: Vec<&PathBuf> = declared.iter().filter_map(|it| it.application.path.as_ref()).collect();
+        // An application has left these files out on purpose.
+        let is_excluded = |own: &Candidate| {
+            matches!(own.form, Form::Files | Form::Template)
+                && folders.iter().any(|folder| *folder != self.top && own.path.starts_with(folder))
+        };
+        let rest = candidates.iter().filter_map(|it| not_read_by(it, deployed));
+        let rest: Vec<Candidate> = rest.filter(|it| !is_excluded(it)).collect();
+        let mut nodes = Vec::new();
+        for own in &rest {
+            let mut node = self.root(own).await;
+            let is_overlay = |it: &Candidate| it.reads.contains(&own.path) && !own.reads.contains(&it.path);
+            if own.form != Form::Files && rest.iter().any(is_overlay) {
+                node.place.role = Role::Base;
+            } else if !declared.is_empty() && !is_below(&own.path, self.top, &APPLIED_FIRST) {
+                mark_undeclared(&mut node, &declared);
+            } else if declared.is_empty() && is_below(&own.path, self.input, &EXAMPLES) {
+                node.place.role = Role::Undeclared;
+            }
+            // The overlays of a base show whether it renders with what they add.
+            let has_failed = node.application.content.is_err() && node.place.role != Role::Base;
+            nodes.extend((has_failed || !node.manifests().is_empty()).then_some(node));
+        }
+        nodes
+    }
+
+    async fn root(&self, candidate: &Candidate) -> Node {
+        let path = &candidate.path;
+        let name = relative(path, path.parent().filter(|_| path == self.input).unwrap_or(self.input));
+        let mut node = Node::from_overlay(name, Some(path.clone()), self.rendering.overlay(candidate).await);
+        node.reads.clone_from(&candidate.reads);
+        node.reads.extend((candidate.form != Form::Files).then(|| path.clone()));
+        node
+    }
+
+    /// Puts the roots into their environments, and follows them.
+    async fn follow(&mut self, mut roots: Vec<Node>) -> Vec<Node> {
+        for role in [Role::Deployed, Role::Undeclared, Role::Base] {
+            let own: Vec<&mut Node> = roots.iter_mut().filter(|it| it.place.role == role).collect();
+            let path = |node: &Node| relative(node.application.path.as_deref().unwrap_or(self.top), self.top);
+            let paths: Vec<String> = own.iter().map(|node| path(node)).collect();
+            let overlays: Vec<_> = paths.iter().zip(&own).map(|(path, it)| (path.as_str(), it.manifests())).collect();
+            let names = if role == Role::Base { paths.clone() } else { environments::assign(&overlays) };
+            own.into_iter().zip(names).for_each(|(node, name)| node.place.environment = name);
+        }
+        self.follower.follow(roots).await
+    }
+}
+
+/// Whether a folder between `top` and the path has one of these names.
+fn is_below(path: &Path, top: &Path, names: &[&str]) -> bool {
+    relative(path, top).split('/').any(|name| names.contains(&name))
+}
+
+/// What is left of a candidate without that which these applications read.
+fn not_read_by(candidate: &Candidate, nodes: &[Node]) -> Option<Candidate> {
+    let is_read = |path: &Path| {
+        let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+        nodes.iter().any(|node| node.reads.contains(&path))
+    };
+    let mut rest = candidate.clone();
+    if rest.form != Form::Files {
+        return (!is_read(&rest.path)).then_some(rest);
+    }
+    rest.reads.retain(|file| !is_read(file));
+    (!rest.reads.is_empty()).then_some(rest)
+}
+
+fn mark_undeclared(node: &mut Node, declared: &[&Node]) {
+    node.place.role = Role::Undeclared;
+    node.application.remarks.push("no application that was read deploys it".to_owned());
+    let mut declarations = declared.iter().filter_map(|it| it.application.declaration.as_ref());
+    let has_variable = |it: &Manifest| it.object.to_string().contains("${");
+    if declarations.any(|it| it.object["spec"]["postBuild"].is_object()) && node.manifests().iter().any(has_variable) {
+        node.application.unknowns.push(Unknown::new("it has variables, which no Kustomization sets".to_owned()));
+    }
+}

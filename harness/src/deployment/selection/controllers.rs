@@ -1,0 +1,61 @@
+//! What is left to Flux and Argo CD themselves. A run deploys what it has read, and no controller gets to see the
+//! objects that declare it. Only a controller that the input installs syncs the rest.
+
+use super::{Selection, Unread, is_same};
+use gauntlet_cluster::apply::name_of;
+use gauntlet_core::findings;
+use gauntlet_core::manifests::{Manifest, Manifests, absent};
+
+findings! {
+    SyncedByController { objects: Vec<String> } = "synced-by-controller"
+        => format!("not read, and left to the controller in the manifests: {}", objects.join(", "));
+    FluxLeftOut = "flux-left-out" => "Flux itself is not deployed, since nothing is left for it to sync";
+}
+
+/// Whether an object declares applications.
+pub fn is_declaration(manifest: &Manifest) -> bool {
+    gauntlet_gitops::Tool::of(manifest).is_some()
+}
+
+/// Whether `flux bootstrap` has written an object.
+pub fn is_part_of_flux(manifest: &Manifest) -> bool {
+    manifest.object["metadata"]["labels"]["app.kubernetes.io/part-of"] == "flux"
+}
+
+/// Whether a controller would deploy to its own cluster.
+fn stays_here(declaration: &Manifest) -> bool {
+    let spec = &declaration.object["spec"];
+    let destination = &spec.pointer("/template/spec").unwrap_or(spec)["destination"];
+    let is_own = |key: &str, own: &str| destination[key].as_str().is_none_or(|it| it.is_empty() || it == own);
+    spec["kubeConfig"].is_null() && is_own("server", "https://kubernetes.default.svc") && is_own("name", "in-cluster")
+}
+
+impl Selection {
+    /// Takes out the objects of Flux and Argo CD, but for those that an installed controller needs for what is unread.
+    pub fn leave_to_controllers(&mut self) {
+        let all = Vec::from_iter(self.units.iter().flat_map(|unit| &unit.manifests).cloned());
+        let unserved = absent::resources(&Manifests::new(&all));
+        let has_controller = |custom: &Manifest| !unserved.iter().any(|it| is_same(it, custom));
+        let is_left = |unread: &mut Unread| {
+            let mut own = unread.declaration.iter();
+            own.any(|own| has_controller(own) && stays_here(own) && all.iter().any(|it| is_same(it, own)))
+        };
+        let left = Vec::from_iter(self.unread.extract_if(.., is_left).filter_map(|it| it.declaration));
+        let drops_flux = left.is_empty() && all.iter().any(is_declaration) && all.iter().any(is_part_of_flux);
+        let stays = |it: &Manifest| match gauntlet_gitops::is_of_controller(it) {
+            true if is_declaration(it) => left.iter().any(|own| is_same(own, it)),
+            true => !left.is_empty() && has_controller(it),
+            false => !(drops_flux && is_part_of_flux(it)),
+        };
+        for unit in &mut self.units {
+            unit.manifests.retain(stays);
+            // A chart that only declares applications leaves nothing for Helm.
+            unit.by.take_if(|_| unit.manifests.iter().all(|it| it.kind() == "Namespace"));
+        }
+        self.remarks.extend(drops_flux.then(|| FluxLeftOut.into()));
+        if !left.is_empty() {
+            let objects = left.iter().map(|it| name_of(&it.object)).collect();
+            self.remarks.push(SyncedByController { objects }.into());
+        }
+    }
+}

@@ -1,0 +1,234 @@
+//! Which applications of a repository a run deploys, with what they need, and in which order. Pure.
+//!
+//! - [`choice`]: those that the command line means
+//! - `needs`: the siblings that supply what they refer to; `surroundings`: single objects of others that affect them
+//! - `order`: which of them waits for which
+//! - [`controllers`]: what is left to Flux and Argo CD themselves
+
+pub mod choice;
+pub mod controllers;
+mod needs;
+mod order;
+mod surroundings;
+#[cfg(test)]
+mod tests;
+
+use super::repository::{Application, NotRead, Tool};
+use gauntlet_cluster::apply::name_of;
+use gauntlet_cluster::render::Renderer;
+use gauntlet_core::manifests::selector::service_selects;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, sync};
+use gauntlet_core::{Error, Finding, findings};
+use gauntlet_engine::phases::Rules;
+use needs::Supplier;
+use std::collections::{BTreeMap, BTreeSet};
+
+findings! {
+    pub ApplicationsDeployed { names: Vec<String>, of: usize } = "applications-deployed"
+        => format!("{} of {of} applications, in this order: {}", names.len(), names.join(", "));
+    pub BaseReplaced { base: String, overlay: String } = "base-replaced"
+        => format!("{base} is tested only as {overlay} changes it, since they cannot run side by side");
+    ApplicationNote { applications: Vec<String>, text: String } = "application-note"
+        => format!("{}: {text}", applications.join(", "));
+    ObjectsOfOthers { objects: Vec<String> } = "objects-of-others"
+        => format!("taken from other applications, since they affect these: {}", objects.join(", "));
+}
+
+/// Manifests that are deployed as a whole: an application, or an input that has none.
+pub struct Unit {
+    pub manifests: Vec<Manifest>,
+    /// `None` if it has nothing of its own to deploy.
+    pub by: Option<Renderer>,
+    pub rules: Rules,
+    /// The object of Flux or Argo CD that declares it.
+    pub declaration: Option<Manifest>,
+    /// The indices of the earlier units that are up before it begins.
+    pub after: Vec<usize>,
+}
+
+/// An application that a run needs, and that was not read in full.
+pub struct Unread {
+    pub declaration: Option<Manifest>,
+    pub error: Error,
+}
+
+#[derive(Default)]
+pub struct Selection {
+    pub units: Vec<Unit>,
+    pub unread: Vec<Unread>,
+    pub remarks: Vec<Finding>,
+}
+
+impl Selection {
+    /// The applications with the indices `named`, those that they declare, and all that these need.
+    ///
+    /// # Errors
+    /// They cannot be on one cluster.
+    pub fn new(all: &[Application], named: &[usize]) -> Result<Self, Error> {
+        let mut selection = Self::default();
+        let suppliers = needs::suppliers(all);
+        let mut reasons = closure(all, named, &suppliers);
+        selection.drop_replaced_bases(all, &mut reasons);
+        let chosen = Vec::from_iter(reasons.keys().copied());
+        check_conflicts(all, &chosen)?;
+        let ordered = order::ordered(all, &chosen, &suppliers);
+        let names = ordered.iter().map(|(at, _)| all[*at].name.clone()).collect();
+        selection.remarks.push(ApplicationsDeployed { names, of: all.len() }.into());
+        selection.remarks.extend(notes(all, &reasons));
+        let manifests = surroundings::objects(all, &chosen);
+        if !manifests.is_empty() {
+            let objects = manifests.iter().map(|it| name_of(&it.object)).collect();
+            selection.remarks.push(ObjectsOfOthers { objects }.into());
+            selection.units.push(Unit { manifests, by: None, rules: Rules::Plain, declaration: None, after: vec![] });
+        }
+        let first = selection.units.len();
+        for (at, after) in ordered {
+            let after = (0..first).chain(after.iter().map(|it| it + first)).collect();
+            selection.add(&all[at], after, reasons[&at].as_deref());
+        }
+        Ok(selection)
+    }
+
+    fn drop_replaced_bases(&mut self, all: &[Application], reasons: &mut Reasons) {
+        let chosen: Vec<&Application> = reasons.keys().map(|at| &all[*at]).collect();
+        reasons.retain(|at, _| {
+            let base = &all[*at];
+            let replaces = |it: &&&Application| base.overlays.contains(&it.name) && conflict(base, it).is_some();
+            let Some(overlay) = chosen.iter().find(replaces) else { return true };
+            self.remarks.push(BaseReplaced { base: base.name.clone(), overlay: overlay.name.clone() }.into());
+            false
+        });
+    }
+
+    fn add(&mut self, application: &Application, after: Vec<usize>, reason: Option<&str>) {
+        let manifests = manifests_of(application).to_vec();
+        let rules = rules(application);
+        let by = application.content.as_ref().ok().map(|content| content.by.clone());
+        self.units.push(Unit { manifests, by, rules, declaration: application.declaration.clone(), after });
+        let name = reason.map_or(application.name.clone(), |reason| format!("{} ({reason})", application.name));
+        if let Err(why) = &application.content {
+            let new = if matches!(why, NotRead::Unavailable(_)) { Error::harness } else { Error::input };
+            let error = new(format!("{name} was not read: {}", why.error().message));
+            let error = Error { hints: why.error().hints.clone(), ..error };
+            self.unread.push(Unread { declaration: application.declaration.clone(), error });
+        }
+        for unknown in &application.unknowns {
+            self.unread
+                .push(Unread { declaration: None, error: Error::harness(format!("{name}: {}", unknown.setting)) });
+        }
+    }
+}
+
+/// The rules by which the objects of an application are ordered.
+pub fn rules(application: &Application) -> Rules {
+    match application.tool {
+        Tool::ArgoCd => Rules::ArgoCd,
+        Tool::FluxKustomization | Tool::HelmRelease => Rules::Flux,
+        Tool::Overlay => Rules::from_manifests(manifests_of(application), is_release(application)),
+    }
+}
+
+/// Why applications are deployed, and their remarks. Those with the same text share a line.
+fn notes(all: &[Application], reasons: &Reasons) -> Vec<Finding> {
+    let mut notes: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for (at, reason) in reasons {
+        for text in reason.iter().map(|it| format!("deployed too, since {it}")).chain(all[*at].remarks.clone()) {
+            notes.entry(text).or_default().push(all[*at].name.clone());
+        }
+    }
+    notes.into_iter().map(|(text, applications)| ApplicationNote { applications, text }.into()).collect()
+}
+
+/// Applications by their index, each with the reason if only another one needs it.
+type Reasons = BTreeMap<usize, Option<String>>;
+
+fn closure(all: &[Application], named: &[usize], suppliers: &[Vec<Supplier>]) -> Reasons {
+    let meant = (0..all.len()).filter(|at| lineage(all, *at).any(|it| named.contains(&it)));
+    let mut reasons: Reasons = meant.map(|at| (at, None)).collect();
+    let mut open = Vec::from_iter(reasons.keys().copied());
+    while let Some(at) = open.pop() {
+        let name = &all[at].name;
+        let declared = dependencies(all, at).into_iter().map(|it| (it, format!("{name} depends on it")));
+        let required = suppliers[at].iter().filter(|it| it.is_required);
+        for (needed, reason) in declared.chain(required.map(|it| (it.at, format!("{name} needs {}", it.of)))) {
+            reasons.entry(needed).or_insert_with(|| {
+                open.push(needed);
+                Some(reason)
+            });
+        }
+    }
+    reasons
+}
+
+fn position(all: &[Application], name: &str) -> Option<usize> {
+    all.iter().position(|it| it.name == name)
+}
+
+/// An application, the one that declares it, and so on.
+fn lineage(all: &[Application], at: usize) -> impl Iterator<Item = usize> {
+    std::iter::successors(Some(at), |at| position(all, all[*at].parent.as_ref()?)).take(all.len())
+}
+
+/// What an application and those that declare it depend on.
+fn dependencies(all: &[Application], at: usize) -> BTreeSet<usize> {
+    lineage(all, at).flat_map(|it| &all[it].depends_on).filter_map(|name| position(all, name)).collect()
+}
+
+fn manifests_of(application: &Application) -> &[Manifest] {
+    application.content.as_ref().map_or(&[], |content| &content.manifests)
+}
+
+fn is_release(application: &Application) -> bool {
+    application.content.as_ref().is_ok_and(|content| content.by.chart().is_some())
+}
+
+/// Why two applications cannot be on one cluster.
+fn conflict(one: &Application, other: &Application) -> Option<String> {
+    let [first, second] = [&one.name, &other.name];
+    if let Some(found) = shared_object(one, other) {
+        return Some(format!("{} is defined twice: by {first} and by {second}", name_of(&found.object)));
+    }
+    let service = (one.cluster != other.cluster).then(|| shared_service(manifests_of(one), manifests_of(other)))??;
+    Some(format!("{} selects the pods of both {first} and {second}", name_of(&service.object)))
+}
+
+/// A Service that would send its requests to the pods of both.
+pub fn shared_service<'a>(one: &'a [Manifest], other: &'a [Manifest]) -> Option<&'a Manifest> {
+    let selects = |service: &Manifest, among: &[Manifest]| {
+        let mut beside = among.iter().filter_map(Workload::started_by).filter(|it| it.namespace == service.namespace());
+        beside.any(|it| service_selects(&service.object["spec"]["selector"], &it.labels()))
+    };
+    one.iter().chain(other).find(|it| it.kind() == "Service" && selects(it, one) && selects(it, other))
+}
+
+/// An object that two applications would take from each other. Helm refuses even an equal one of another release.
+fn shared_object<'a>(one: &'a Application, other: &Application) -> Option<&'a Manifest> {
+    let are_releases = is_release(one) && is_release(other);
+    let may_be_shared = |it: &Manifest| {
+        ["Namespace", "CustomResourceDefinition"].contains(&it.kind())
+            || (are_releases && sync::is_hook(&it.object))
+            || gauntlet_gitops::is_of_controller(it)
+    };
+    manifests_of(one)
+        .iter()
+        .filter(|it| !may_be_shared(it))
+        .find(|own| manifests_of(other).iter().any(|it| is_same(own, it) && (are_releases || it.object != own.object)))
+}
+
+fn is_same(one: &Manifest, other: &Manifest) -> bool {
+    [Manifest::name, Manifest::kind, Manifest::namespace, Manifest::group].iter().all(|part| part(one) == part(other))
+}
+
+fn check_conflicts(all: &[Application], chosen: &[usize]) -> Result<(), Error> {
+    for (count, one) in chosen.iter().map(|at| &all[*at]).enumerate() {
+        for other in chosen[..count].iter().map(|at| &all[*at]) {
+            let Some(error) = conflict(other, one).map(Error::input) else { continue };
+            return Err(error.hint(match one.cluster == other.cluster {
+                true => "leave it to one of them",
+                false => "they are alternatives, and a run has one cluster: name one with --app, or `lint` all at once",
+            }));
+        }
+    }
+    Ok(())
+}

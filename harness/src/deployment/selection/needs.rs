@@ -1,0 +1,165 @@
+//! The siblings that supply what an application refers to and lacks.
+
+use super::{manifests_of, position};
+use crate::deployment::repository::Application;
+use gauntlet_core::address::service_names;
+use gauntlet_core::connections::{Graph, Peer, declared};
+use gauntlet_core::manifests::pod_template::service_account;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, Manifests, custom, is_of_kubernetes, list, rights, secret_source};
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+/// These stand in the place of a kind, for what a custom resource needs.
+const DEFINITION: &str = "the definition of";
+const OPERATOR: &str = "the operator of";
+
+/// What every cluster has.
+const BUILT_IN: [(&str, &str); 4] = [
+    ("ConfigMap", "kube-root-ca.crt"),
+    ("ServiceAccount", "default"),
+    ("Service", "kubernetes"),
+    ("Service", "kube-dns"),
+];
+
+#[derive(Clone)]
+pub struct Supplier {
+    /// The index of the application.
+    pub at: usize,
+    /// What it supplies, such as `ConfigMap settings`.
+    pub of: String,
+    /// Otherwise a run can do without it, and it only comes first if it is deployed anyway.
+    pub is_required: bool,
+    /// Whether the API refuses objects until it is there.
+    pub defines_kind: bool,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Reference {
+    kind: String,
+    /// Empty for what has none.
+    namespace: String,
+    name: String,
+}
+
+impl Reference {
+    fn new(kind: &str, namespace: &str, name: &str) -> Self {
+        let namespace = if kind.starts_with("ClusterRole") || kind.ends_with("Class") { "" } else { namespace };
+        Self { kind: kind.to_owned(), namespace: namespace.to_owned(), name: name.to_owned() }
+    }
+
+    fn from_manifest(manifest: &Manifest) -> Self {
+        Self::new(manifest.kind(), manifest.namespace(), manifest.name())
+    }
+
+    /// Charts and operators name objects after their release or resource.
+    fn is_named_after(&self, other: &Manifest) -> bool {
+        format!("-{}-", self.name).contains(&format!("-{}-", other.name()))
+    }
+}
+
+/// The suppliers of each application.
+pub fn suppliers(all: &[Application]) -> Vec<Vec<Supplier>> {
+    let mut suppliers = vec![Vec::new(); all.len()];
+    let offers: Vec<BTreeSet<Reference>> = all.iter().map(|it| offers(&Manifests::new(manifests_of(it)))).collect();
+    for cluster in BTreeSet::from_iter(all.iter().map(|it| &it.cluster)) {
+        let members: Vec<usize> = (0..all.len()).filter(|at| all[*at].cluster == *cluster).collect();
+        let shared = all[members[0]].suppliers.iter().filter_map(|name| position(all, name));
+        let siblings: Vec<usize> = members.iter().copied().chain(shared).collect();
+        let whole: Vec<Manifest> = siblings.iter().flat_map(|at| manifests_of(&all[*at])).cloned().collect();
+        let whole = Manifests::new(&whole);
+        let calls = declared::graph(&whole);
+        for own in members {
+            let references = references(&Manifests::new(manifests_of(&all[own])), &whole, &calls);
+            for (wanted, is_required) in references.into_iter().filter(|(it, _)| !offers[own].contains(it)) {
+                let certain = siblings.iter().copied().find(|at| offers[*at].contains(&wanted));
+                let found = certain.or_else(|| likely(all, &siblings, &wanted)).filter(|at| *at != own);
+                let doubt = if certain.is_some() { "" } else { ", which it may supply" };
+                let of = format!("{} {}{doubt}", wanted.kind, wanted.name);
+                let defines_kind = wanted.kind == DEFINITION;
+                suppliers[own].extend(found.map(|at| Supplier { at, of, is_required, defines_kind }));
+            }
+        }
+    }
+    suppliers
+}
+
+/// The sibling that may supply an object which is in no manifest: by an operator, or by what was not read.
+fn likely(all: &[Application], siblings: &[usize], wanted: &Reference) -> Option<usize> {
+    let first = |is_it: &dyn Fn(&Application) -> bool| siblings.iter().copied().find(|at| is_it(&all[*at]));
+    let is_unread = |it: &Application| it.content.is_err() && it.namespace.as_ref() == Some(&wanted.namespace);
+    let is_its_resource = |it: &Manifest| {
+        it.namespace() == wanted.namespace && wanted.is_named_after(it) && !gauntlet_gitops::is_of_controller(it)
+    };
+    first(&|it| custom::active(manifests_of(it), false).into_iter().any(is_its_resource))
+        .or_else(|| first(&|it| is_unread(it) && it.declaration.iter().any(|it| wanted.is_named_after(it))))
+        // Other Secrets are invented.
+        .or_else(|| first(&is_unread).filter(|_| wanted.kind != "Secret"))
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+fn offers(own: &Manifests<'_>) -> BTreeSet<Reference> {
+    let mut offers: BTreeSet<Reference> = own.all.iter().copied().map(Reference::from_manifest).collect();
+    offers.extend(secret_source::sources(own).iter().map(|it| Reference::new("Secret", it.namespace, it.name)));
+    for spec in own.by_kind("CustomResourceDefinition").map(|it| &it.object["spec"]) {
+        offers.insert(definition(text(&spec["names"]["kind"]), text(&spec["group"])));
+    }
+    let roles = own.by_kind("ClusterRole").chain(own.by_kind("Role")).filter(|_| !own.workloads.is_empty());
+    let writes = |rule: &&Value| list(rule, "verbs").any(|verb| ["update", "patch", "*"].contains(&text(verb)));
+    let groups = roles.flat_map(|it| list(&it.object, "rules")).filter(writes).flat_map(|it| list(it, "apiGroups"));
+    offers.extend(groups.map(|group| Reference::new(OPERATOR, "", text(group))));
+    offers
+}
+
+fn definition(kind: &str, group: &str) -> Reference {
+    Reference::new(DEFINITION, "", &format!("{kind}.{group}"))
+}
+
+/// What an application refers to, each with whether it [is required](Supplier::is_required).
+fn references(own: &Manifests<'_>, whole: &Manifests<'_>, calls: &Graph) -> BTreeSet<(Reference, bool)> {
+    let mut found = BTreeSet::new();
+    for workload in declared::workloads(own) {
+        found.extend(of_pods(&workload, whole, calls).into_iter().map(|it| (it, true)));
+        found.insert((Reference::new("PriorityClass", "", text(&workload.spec()["priorityClassName"])), false));
+    }
+    for manifest in own.all.iter().filter(|it| !gauntlet_gitops::is_of_controller(it)) {
+        let Manifest { object, .. } = manifest;
+        let beside = |kind: &str, name: &Value| Reference::new(kind, manifest.namespace(), text(name));
+        found.insert((beside(text(&object["roleRef"]["kind"]), &object["roleRef"]["name"]), true));
+        let paths = list(&object["spec"], "rules").flat_map(|rule| list(&rule["http"], "paths"));
+        found.extend(paths.map(|path| (beside("Service", &path["backend"]["service"]["name"]), true)));
+        let claims = list(&object["spec"], "volumeClaimTemplates").chain([object]);
+        found.extend(claims.map(|claim| (beside("StorageClass", &claim["spec"]["storageClassName"]), false)));
+        if !is_of_kubernetes(manifest.group()) {
+            let wanted =
+                [definition(manifest.kind(), manifest.group()), Reference::new(OPERATOR, "", manifest.group())];
+            found.extend(wanted.map(|it| (it, !custom::is_passive(manifest))));
+        }
+    }
+    found.retain(|(it, _)| !it.name.is_empty() && !BUILT_IN.contains(&(it.kind.as_str(), it.name.as_str())));
+    found
+}
+
+/// What pods mount, their account with its bindings, and whom they call.
+fn of_pods(workload: &Workload<'_>, whole: &Manifests<'_>, calls: &Graph) -> Vec<Reference> {
+    let namespace = workload.namespace;
+    let account = service_account(workload.spec());
+    let mut found = vec![Reference::new("ServiceAccount", namespace, account)];
+    found.extend(workload.needs().iter().map(|it| Reference::new(it.kind, namespace, it.name)));
+    let names_it = |binding: &&Manifest| list(&binding.object, "subjects").any(|it| it["name"] == account);
+    found
+        .extend(rights::bindings(whole, namespace, account).into_iter().filter(names_it).map(Reference::from_manifest));
+    let caller = Peer::from_manifest(workload.manifest);
+    for peer in calls.edges().iter().filter(|edge| edge.from == caller).map(|edge| &edge.to) {
+        if *peer == Peer::host(&peer.name) {
+            let names = service_names(&peer.name, namespace).into_iter().filter(|it| it.pod.is_none());
+            found.extend(names.map(|it| Reference::new("Service", it.namespace, it.service)));
+        } else {
+            found.push(Reference::new(&peer.kind, &peer.namespace, &peer.name));
+        }
+    }
+    found
+}

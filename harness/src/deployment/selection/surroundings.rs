@@ -1,0 +1,40 @@
+//! Objects of siblings that are not deployed, and that affect the pods of those that are. A pod that its namespace
+//! refuses, or that a policy cuts off, would pass without them.
+
+use super::manifests_of;
+use crate::deployment::repository::Application;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::selector::service_selects;
+use gauntlet_core::manifests::workload::Workload;
+
+pub fn objects(all: &[Application], chosen: &[usize]) -> Vec<Manifest> {
+    let own = || chosen.iter().flat_map(|at| manifests_of(&all[*at]));
+    let mut found = Vec::new();
+    for (_, other) in all.iter().enumerate().filter(|(at, it)| !chosen.contains(at) && it.overlays.is_empty()) {
+        let siblings = chosen
+            .iter()
+            .map(|at| &all[*at])
+            .filter(|it| it.cluster == other.cluster || it.suppliers.contains(&other.name))
+            .flat_map(manifests_of);
+        let workloads =
+            Vec::from_iter(siblings.filter_map(|it| Workload::from_manifest(it).or(Workload::from_pod(it))));
+        let affecting = manifests_of(other).iter().filter(|it| workloads.iter().any(|pods| affects(it, pods)));
+        let is_new = |it: &&Manifest| it.kind() == "Namespace" || !own().any(|own| super::is_same(own, it));
+        found.extend(affecting.filter(is_new).cloned());
+    }
+    found
+}
+
+fn affects(manifest: &Manifest, workload: &Workload<'_>) -> bool {
+    let spec = &manifest.object["spec"];
+    match manifest.kind() {
+        "Namespace" => manifest.name() == workload.namespace && manifest.object["metadata"]["labels"].is_object(),
+        _ if manifest.namespace() != workload.namespace => false,
+        "LimitRange" | "ResourceQuota" => true,
+        "NetworkPolicy" => spec["podSelector"].is_null() || workload.is_selected(&spec["podSelector"]),
+        "PodDisruptionBudget" => workload.is_selected(&spec["selector"]),
+        "Service" => service_selects(&spec["selector"], &workload.labels()),
+        "HorizontalPodAutoscaler" => workload.is_scaled_by(manifest),
+        _ => false,
+    }
+}

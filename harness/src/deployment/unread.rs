@@ -1,0 +1,62 @@
+//! A run does not begin while something that it has to deploy is unread, unless the user accepts that.
+
+use super::selection::controllers::is_declaration;
+use gauntlet_cluster::apply::name_of;
+use gauntlet_core::expectation::COMPLETE;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::{Error, ExitCode, Finding, findings};
+use serde_json::Value;
+
+findings! {
+    UnreadAccepted { what: String, reason: String } = "unread-accepted"
+        => format!("not tested (accepted: {reason}): {what}");
+}
+
+/// The remarks for what is `unread`. `accepted` are the values of `--accept`.
+///
+/// # Errors
+/// The input is invalid, or the gap is not accepted. The error names all that is unread.
+pub fn remarks(unread: Vec<Error>, accepted: &[String]) -> Result<Vec<Finding>, Error> {
+    let lines: Vec<String> = unread.iter().map(|it| it.message.clone()).collect();
+    let reason = accepted.iter().find_map(|it| it.strip_prefix(COMPLETE.id)?.strip_prefix('='));
+    let Some(worst) = unread.into_iter().min_by_key(|it| it.exit_code() != ExitCode::BadInput) else {
+        return Ok(vec![]);
+    };
+    let error = Error { message: lines.join("\n  "), ..worst };
+    match reason {
+        _ if error.exit_code() == ExitCode::BadInput => Err(error),
+        None => {
+            Err(error.hint(format!("nothing was deployed; to test what was read: --accept '{}=REASON'", COMPLETE.id)))
+        }
+        Some(reason) => {
+            Ok(lines.into_iter().map(|what| UnreadAccepted { what, reason: reason.into() }.into()).collect())
+        }
+    }
+}
+
+/// The objects of Flux and Argo CD among those that are left out of a contract's overlay.
+pub fn of_overlay(left_out: &[Value]) -> Vec<Error> {
+    let error = |it: Manifest| {
+        Error::harness(format!("{} was not read: the overlay of a contract is not followed", name_of(&it.object)))
+            .hint("set the overlay's `path` to what it deploys, or run these manifests without the contract")
+    };
+    Manifest::rendered(left_out).into_iter().filter(is_declaration).map(error).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_accepted_gap_lets_a_run_begin() {
+        let gap = || Error::harness("no answer");
+        for (unread, accepted, expected) in [
+            (vec![], "other=why", Ok(0)),
+            (vec![gap()], "other=why", Err(ExitCode::Inconclusive)),
+            (vec![gap()], "coverage.complete=why", Ok(1)),
+            (vec![gap(), Error::input("no such path")], "coverage.complete=why", Err(ExitCode::BadInput)),
+        ] {
+            assert_eq!(remarks(unread, &[accepted.into()]).map(|it| it.len()).map_err(|it| it.exit_code()), expected);
+        }
+    }
+}
