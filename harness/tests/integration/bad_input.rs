@@ -172,7 +172,7 @@ fn lint_leaves_out_what_is_disabled_and_refuses_unknown_expectations() {
         "{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}\n";
     std::fs::write(place.path("web.yaml"), service).unwrap();
     for (id, code) in [("kubernetes.drains", 1), ("kubernetes.refers-to-what-exists", 0), ("kubernetes.refers", 2)] {
-        let ended = place.gauntlet(&["lint", "web.yaml", "--disable", id]);
+        let ended = place.gauntlet(&["lint", "web.yaml", "--strict", "--disable", id]);
         assert_eq!(ended.code, code, "{id}: {}{}", ended.stdout, ended.stderr);
     }
 }

@@ -6,12 +6,15 @@ mod baseline;
 mod cleanup;
 mod defects;
 mod diff;
+mod gitops;
 mod installed;
 mod kind;
+mod lint;
 mod live;
 mod manifests;
 mod programs;
 mod recheck;
+mod renderers;
 mod support;
 mod tidy;
 mod workflows;
@@ -25,6 +28,9 @@ fn main() -> std::process::ExitCode {
         agent_image::tests(),
         defects::tests(),
         manifests::tests(),
+        lint::tests(),
+        renderers::tests(),
+        gitops::tests(),
         bad_input::tests(),
         baseline::tests(),
         diff::tests(),

@@ -2,7 +2,7 @@
 
 use crate::support::Place;
 
-const WEB: &str = "apiVersion: apps/v1
+pub const WEB: &str = "apiVersion: apps/v1
 kind: Deployment
 metadata: {name: web}
 spec:
@@ -14,9 +14,9 @@ spec:
 ";
 
 const OFF: &str = "--load-restrictor LoadRestrictionsNone";
-const ONLY: &str = "--only deployment.manifests";
+pub const ONLY: &str = "--only deployment.manifests";
 
-fn place(files: &[(&str, &str)]) -> Place {
+pub fn place(files: &[(&str, &str)]) -> Place {
     let place = Place::new();
     for (name, text) in files {
         std::fs::create_dir_all(place.path(name).parent().unwrap()).unwrap();
@@ -27,7 +27,7 @@ fn place(files: &[(&str, &str)]) -> Place {
 
 /// Asserts the exit code and a part of the output, and returns the output.
 #[track_caller]
-fn ends(place: &Place, command: &str, code: i32, says: &str) -> String {
+pub fn ends(place: &Place, command: &str, code: i32, says: &str) -> String {
     let ended = place.gauntlet(&command.split(' ').collect::<Vec<&str>>());
     let output = ended.stdout + &ended.stderr;
     assert!(ended.code == code && output.contains(says), "`{command}` ended with {}:\n{output}", ended.code);

@@ -1,5 +1,6 @@
 //! End-to-end runs, most of them on embedded clusters.
 
+mod argo_cd;
 mod backups;
 mod claims;
 mod coverage;
@@ -13,16 +14,21 @@ mod manifests;
 mod operators;
 mod ordinary_user;
 mod outside;
+mod platform;
 mod policies;
 mod procedures;
 mod remarks;
 mod replicas;
+mod repositories;
+mod secrets;
 mod setup_fails;
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::concat([
         ordinary_user::tests(),
         operators::tests(),
+        argo_cd::tests(),
+        repositories::tests(),
         init::tests(),
         existing_cluster::tests(),
         procedures::tests(),
@@ -34,10 +40,12 @@ pub fn tests() -> Vec<live_test::Test> {
         logins::tests(),
         manifests::tests(),
         outside::tests(),
+        platform::tests(),
         policies::tests(),
         diagnostics_secrets::tests(),
         remarks::tests(),
         replicas::tests(),
+        secrets::tests(),
         setup_fails::tests(),
     ])
 }

@@ -39,14 +39,14 @@ fn queue(size: u8) -> String {
 }
 
 /// Runs a command in a folder with these files.
-fn with_files(files: &[(&str, &str)], arguments: &[&str]) -> Ended {
+pub(super) fn with_files(files: &[(&str, &str)], arguments: &[&str]) -> Ended {
     let place = Place::new();
     files.iter().for_each(|(name, text)| std::fs::write(place.path(name), text).unwrap());
     place.gauntlet(arguments)
 }
 
 #[track_caller]
-fn assert_says(ended: &Ended, code: i32, says: &[&str]) {
+pub(super) fn assert_says(ended: &Ended, code: i32, says: &[&str]) {
     let output = format!("{}{}", ended.stdout, ended.stderr);
     let words = output.split_whitespace().collect::<Vec<_>>().join(" ");
     assert_eq!(ended.code, code, "{output}");

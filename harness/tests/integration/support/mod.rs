@@ -99,7 +99,7 @@ pub fn ended(output: Output) -> Ended {
     }
 }
 
-fn copy_folder(from: &Path, to: &Path) {
+pub fn copy_folder(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).expect("a folder can be made");
     for entry in std::fs::read_dir(from).expect("the folder is there").flatten() {
         let target = to.join(entry.file_name());

@@ -1,0 +1,3 @@
+cherries: 20
+pears: 20
+plums: 20

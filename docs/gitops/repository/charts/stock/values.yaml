@@ -1,0 +1,4 @@
+apples: 10
+cherries: 10
+pears: 10
+plums: 10

@@ -1,0 +1,1 @@
+resources: [prepare.yaml, web.yaml, check.yaml]

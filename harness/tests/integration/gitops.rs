@@ -1,0 +1,85 @@
+//! Flux's and Argo CD's settings reach the real renderers. Each ends up in the name of a ConfigMap that is missing.
+
+use crate::manifests::{WEB, ends, place};
+use crate::support::Place;
+
+const OWN: &str = "sourceRef: {kind: GitRepository, name: flux-system}";
+
+fn web_that_needs(name: &str) -> String {
+    WEB.replace("image:", &format!("envFrom: [{{configMapRef: {{name: '{name}'}}}}], image:"))
+}
+
+fn object(group: &str, kind: &str, name: &str, spec: &str) -> String {
+    format!("---\napiVersion: {group}/v1\nkind: {kind}\nmetadata: {{name: {name}}}\nspec: {{{spec}}}\n")
+}
+
+fn flux(name: &str, spec: &str) -> String {
+    object("kustomize.toolkit.fluxcd.io", "Kustomization", name, &format!("{OWN}, {spec}"))
+}
+
+/// A repository without `.git` in the folder `shop`, whose cluster has these objects.
+fn repository(cluster: &str) -> Place {
+    place(&[
+        ("private/web.yaml", WEB),
+        ("shop/cluster/all.yaml", cluster),
+        ("shop/web/kustomization.yaml", "{resources: [web.yaml], namePrefix: old-}"),
+        ("shop/web/web.yaml", &web_that_needs("${zone:=none}")),
+        ("shop/zone/zone.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: zone}, data: {zone: eu}}"),
+        ("shop/escape/kustomization.yaml", "Resources: [../../private/web.yaml]"),
+        ("shop/chart/Chart.yaml", "{apiVersion: v2, name: web, version: 1.0.0}"),
+        ("shop/chart/templates/web.yaml", &web_that_needs("{{ .Release.Name }}-{{ .Values.zone }}")),
+    ])
+}
+
+#[track_caller]
+fn lint(cluster: &str, code: i32, says: &str) -> String {
+    ends(&repository(cluster), "lint shop/cluster --rules-only", code, says)
+}
+
+fn a_kustomization_has_its_settings_and_the_variables_of_a_later_sibling() {
+    let spec = "path: web, targetNamespace: live, namePrefix: new-, commonMetadata: {labels: {a: b}},
+        postBuild: {substituteFrom: [{kind: ConfigMap, name: zone}]}";
+    let output = lint(&(flux("web", spec) + &flux("zone", "path: zone")), 1, "ConfigMap eu");
+    assert!(output.contains("shop/web/web.yaml:") && output.contains("live/new-web"), "{output}");
+    assert!(!lint(&flux("web", spec), 0, "${zone}").contains("no mistakes"));
+}
+
+fn a_release_has_its_name_values_and_post_renderers() {
+    let patch = "{target: {kind: Deployment}, patch: '- {op: replace, path: /metadata/name, value: patched}'}";
+    let spec = format!(
+        "chart: {{spec: {{chart: chart, {OWN}}}}}, targetNamespace: live, values: {{zone: eu}},
+        postRenderers: [{{kustomize: {{patches: [{patch}]}}}}]"
+    );
+    let output = lint(&object("helm.toolkit.fluxcd.io", "HelmRelease", "web", &spec), 1, "ConfigMap live-web-eu");
+    assert!(output.contains("live/patched"), "{output}");
+}
+
+fn an_application_has_its_options() {
+    for (source, says) in [
+        ("path: chart, helm: {values: 'zone: us', parameters: [{name: zone, value: eu}]}", "ConfigMap shop-eu"),
+        ("path: web, kustomize: {namePrefix: new-}", "live/new-web"),
+    ] {
+        let spec = format!("source: {{repoURL: 'https://example.com/a', {source}}}, destination: {{namespace: live}}");
+        lint(&object("argoproj.io", "Application", "shop", &spec), 1, says);
+    }
+}
+
+fn circles_end_and_paths_stay_inside() {
+    lint(&flux("root", "path: cluster"), 0, "no mistakes");
+    lint(&flux("a", "path: zone, dependsOn: [{name: a}]"), 1, "circle");
+    lint(&flux("a", "path: escape"), 1, "outside of the repository");
+    let spec = "source: {repoURL: 'https://example.com/a', path: chart}";
+    let application = |name: &str| object("argoproj.io", "Application", name, spec);
+    let place = repository(&application("a"));
+    std::fs::write(place.path("shop/chart/templates/web.yaml"), application("a{{ .Release.Name }}")).unwrap();
+    ends(&place, "lint shop/cluster --rules-only", 1, "circle");
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        a_kustomization_has_its_settings_and_the_variables_of_a_later_sibling,
+        a_release_has_its_name_values_and_post_renderers,
+        an_application_has_its_options,
+        circles_end_and_paths_stay_inside,
+    ]
+}

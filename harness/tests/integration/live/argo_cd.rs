@@ -1,0 +1,161 @@
+//! The real Argo CD syncs the repository of `docs/gitops` on one cluster, and Gauntlet deploys it on another.
+//! Both API servers add the same defaults, so all other fields can be compared.
+
+use super::operators::assert_says;
+use crate::support::{Place, copy_folder, ended, releases};
+use gauntlet_cluster::apply::name_of;
+use gauntlet_cluster::host::apt;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::process::Command;
+
+/// Keys by which Argo CD, Gauntlet and Kubernetes track objects.
+const TRACKING: [&str; 8] = [
+    "argocd.argoproj.io/tracking-id",
+    "kubectl.kubernetes.io/last-applied-configuration",
+    "gauntlet.test/run",
+    "deployment.kubernetes.io/revision",
+    "batch.kubernetes.io/controller-uid",
+    "batch.kubernetes.io/job-name",
+    "controller-uid",
+    "job-name",
+];
+
+/// Fields that each cluster fills in differently.
+const OF_CLUSTER: [&str; 7] =
+    ["status", "uid", "resourceVersion", "generation", "creationTimestamp", "clusterIP", "clusterIPs"];
+
+/// Kinds that only Kubernetes writes here.
+const DERIVED: [&str; 3] = ["Endpoints", "Event", "PodMetrics"];
+
+/// Each field of each object, as `Kind namespace/name/path = value`.
+type Fields = BTreeSet<String>;
+
+fn add_fields(path: &str, value: &Value, fields: &mut Fields) {
+    let children: BTreeMap<String, &Value> = match value {
+        Value::Object(map) => map.iter().map(|(key, it)| (key.clone(), it)).collect(),
+        Value::Array(items) => items.iter().enumerate().map(|(at, it)| (at.to_string(), it)).collect(),
+        _ => BTreeMap::new(),
+    };
+    if children.is_empty() {
+        fields.insert(format!("{path} = {value}"));
+    }
+    for (key, child) in children.iter().filter(|(key, _)| !TRACKING.iter().chain(&OF_CLUSTER).any(|it| it == key)) {
+        add_fields(&format!("{path}/{key}"), child, fields);
+    }
+}
+
+fn is_of_repository(object: &Value) -> bool {
+    let metadata = &object["metadata"];
+    let namespace = metadata["namespace"].as_str().or(metadata["name"].as_str()).unwrap();
+    !["kube-", "gauntlet", "argocd"].iter().any(|prefix| namespace.starts_with(prefix))
+        && !DERIVED.iter().any(|kind| object["kind"] == *kind)
+        && !["kube-root-ca.crt", "kubernetes"].iter().any(|name| metadata["name"] == *name)
+        && metadata["ownerReferences"].is_null()
+}
+
+fn fields(objects: &[Value]) -> Fields {
+    let mut fields = Fields::new();
+    objects.iter().filter(|it| is_of_repository(it)).for_each(|it| add_fields(&name_of(it), it, &mut fields));
+    fields
+}
+
+/// The cluster that a run has left in a place. It is deleted also if the test fails.
+struct Retained<'a>(&'a Place);
+
+impl Retained<'_> {
+    fn kubectl(&self, arguments: &[&str]) -> String {
+        let clusters = std::fs::read_dir(self.0.path("state/clusters")).unwrap();
+        let kubeconfig = clusters.map(|it| it.unwrap().path().join("kubeconfig")).find(|it| it.exists()).unwrap();
+        let output = Command::new(releases::kubectl()).arg("--kubeconfig").arg(kubeconfig).args(arguments).output();
+        let ended = ended(output.unwrap());
+        assert_eq!(ended.code, 0, "{}", ended.stderr);
+        ended.stdout
+    }
+}
+
+impl Drop for Retained<'_> {
+    fn drop(&mut self) {
+        for cluster in std::fs::read_dir(self.0.path("state/clusters")).into_iter().flatten().flatten() {
+            self.0.gauntlet(&["cluster", "down", &cluster.file_name().to_string_lossy()]);
+        }
+    }
+}
+
+/// All namespaces and their objects after a run that disturbs nothing.
+fn deployed(place: &Place, run: &[&str]) -> Fields {
+    let cluster = Retained(place);
+    let ended = place.gauntlet(&[run, &["--smoke", "--skip", "manifests", "--keep"]].concat());
+    assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
+    let kinds = cluster.kubectl(&["api-resources", "--namespaced", "--verbs=list", "--output=name"]);
+    let kinds = Vec::from_iter(kinds.lines().chain(["namespaces"])).join(",");
+    let list: Value = cluster.kubectl(&["get", &kinds, "--all-namespaces", "--output=json"]).parse().unwrap();
+    let objects = list["items"].as_array().unwrap();
+    assert_order(objects);
+    fields(objects)
+}
+
+/// Each step of the application `web` has waited for the one before. Of its last hook only events are left.
+fn assert_order(objects: &[Value]) {
+    let steps = [
+        ("Job shop/live-prepare", "/status/completionTime"),
+        ("Deployment shop/live-web", "/metadata/creationTimestamp"),
+        ("Deployment shop/live-web", "/status/conditions/0/lastUpdateTime"),
+        ("PodDisruptionBudget shop/live-web", "/metadata/creationTimestamp"),
+        ("Event shop/live-check.", "/metadata/creationTimestamp"),
+    ];
+    let times = steps.map(|(name, field)| {
+        let named = objects.iter().filter(|it| name_of(it).starts_with(name));
+        named.filter_map(|it| it.pointer(field)?.as_str()).min().expect(name)
+    });
+    assert!(times.is_sorted(), "{steps:?}: {times:?}");
+}
+
+fn argo_cd_syncs_what_gauntlet_resolves_and_that_passes_the_default_run() {
+    live_test::require_root();
+    tokio::runtime::Runtime::new().unwrap().block_on(apt::install(&["mmdebstrap"])).unwrap();
+    let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/gitops");
+    let checkout = Place::new();
+    copy_folder(&example.join("repository"), &checkout.path(""));
+    let resolved = deployed(&checkout, &["run", ".", "--app", "shop"]);
+
+    // Here the repository is only in the image of the Git server.
+    let place = Place::new();
+    assert!(Command::new(example.join("build-image")).arg(place.path("argocd.tar")).status().unwrap().success());
+    std::fs::copy(example.join("argocd.yaml"), place.path("argocd.yaml")).unwrap();
+    std::fs::copy(example.join("repository/shop.yaml"), place.path("shop.yaml")).unwrap();
+    let run = ["run", "argocd.yaml", "shop.yaml", "--image-archive", "argocd.tar"];
+    let synced = deployed(&place, &run);
+    assert!(synced == resolved, "only Argo CD: {:#?}\nonly Gauntlet: {:#?}", &synced - &resolved, &resolved - &synced);
+    for expected in
+        ["Deployment shop/live-web/spec/replicas = 2", "ConfigMap shop/europe", "Job stock/north-post-upgrade"]
+    {
+        assert!(synced.iter().any(|field| field.starts_with(expected)), "{expected} is not in {synced:#?}");
+    }
+
+    let says = ["judged too: Deployment shop/live-web", "pod.kill passed", "drain.nodes passed"];
+    let ended = place.gauntlet(&run);
+    assert_says(&ended, 0, &says);
+    let mut coverage = ended.stdout.lines().chain(ended.stderr.lines()).filter(|it| it.starts_with("  live-web "));
+    assert!(coverage.any(|line| line.contains("probes") && line.contains("kill-pods")), "{}", ended.stdout);
+}
+
+fn the_comparison_sees_every_field_and_object_but_those_for_tracking() {
+    let object =
+        |labels: Value| json!({"kind": "Secret", "metadata": {"name": "a", "namespace": "b", "labels": labels}});
+    let base = fields(&[object(json!({"app": "web"}))]);
+    assert_eq!(fields(&[object(json!({"app": "web", "gauntlet.test/run": "1"}))]), base);
+    for labels in [json!({"app": "db"}), json!({"app": "web", "stage": "live"}), json!({})] {
+        assert_ne!(fields(&[object(labels)]), base);
+    }
+    assert_ne!(fields(&[]), base);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        #[slow]
+        argo_cd_syncs_what_gauntlet_resolves_and_that_passes_the_default_run,
+        the_comparison_sees_every_field_and_object_but_those_for_tracking,
+    ]
+}

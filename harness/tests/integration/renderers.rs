@@ -1,0 +1,83 @@
+//! Options of charts, charts in kustomizations, remote sources, and tools that are not started.
+
+use crate::manifests::{WEB, ends, place};
+use crate::support::Place;
+
+const API: &str = "--api-versions a.example/v1";
+
+/// A checkout with a chart that needs an API and the release name `live`, and an overlay on this base.
+fn with_chart(base: &str) -> Place {
+    let guards = r#"{{ if not (.Capabilities.APIVersions.Has "a.example/v1") }}{{ fail "no API" }}{{ end }}
+{{ if ne .Release.Name "live" }}{{ fail "other name" }}{{ end }}"#;
+    place(&[
+        ("private/shop/values.yaml", "{}"),
+        ("shop/.git/HEAD", ""),
+        ("shop/base/charts/shop/Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}"),
+        ("shop/base/charts/shop/values.yaml", "{}"),
+        ("shop/base/charts/shop/templates/web.yaml", &format!("{guards}\n{WEB}")),
+        ("shop/base/kustomization.yaml", base),
+        ("shop/live/kustomization.yaml", "resources: [../base]"),
+    ])
+}
+
+fn a_chart_sees_its_release_name_and_the_given_apis() {
+    let place = with_chart("helmCharts: [{name: shop, releaseName: live}]");
+    let chart = "shop/base/charts/shop";
+    ends(&place, &format!("lint {chart} --release-name live"), 2, "no API");
+    ends(&place, &format!("lint {chart} {API}"), 2, "other name");
+    for (command, says) in [("lint --rules-only", "no mistakes"), ("run --list", "release.helm"), ("init", API)] {
+        ends(&place, &format!("{command} {chart} {API} --release-name live --set a=b"), 0, says);
+    }
+    ends(&place, "lint shop/live", 2, "no API");
+    ends(&place, &format!("lint shop/live --rules-only {API}"), 0, "1 object, no mistakes");
+}
+
+fn a_chart_in_a_kustomization_neither_leaves_the_repository_nor_passes_options() {
+    for (base, says) in [
+        ("{helmGlobals: {chartHome: ../../private}, helmCharts: [{name: shop}]}", "outside of"),
+        ("helmCharts: [{name: shop, valuesFile: ../../private/shop/values.yaml}]", "outside of"),
+        ("helmCharts: [{name: shop, releaseName: --output-dir=out}]", "would be an option of Helm"),
+    ] {
+        ends(&with_chart(base), "lint shop/live --load-restrictor LoadRestrictionsNone", 2, says);
+    }
+}
+
+fn a_remote_source_that_cannot_be_had_is_named_and_inconclusive() {
+    let url = "http://127.0.0.1:1/shop";
+    let dependency = format!("dependencies: [{{name: db, version: 1.0.0, repository: '{url}'}}]");
+    for (file, text) in [
+        ("app/kustomization.yaml", format!("resources: ['{url}/all.yaml']")),
+        ("app/kustomization.yaml", format!("helmCharts: [{{name: db, version: 1.0.0, repo: '{url}'}}]")),
+        ("app/Chart.yaml", format!("{{apiVersion: v2, name: shop, version: 1.0.0, {dependency}}}")),
+    ] {
+        let place = place(&[(file, &text)]);
+        ends(&place, "lint app", 3, url);
+        ends(&place, "run app", 3, url);
+        assert_eq!(std::fs::read_dir(place.path("app")).unwrap().count(), 1, "{text}");
+    }
+}
+
+fn input_of_another_tool_is_refused_with_the_command_that_pipes_it_in() {
+    let plugin = "generators: ['{apiVersion: viaduct.ai/v1, kind: ksops, metadata: {name: secrets}}']";
+    for (file, text, says) in [
+        ("app/helmfile.yaml", "releases: []", "helmfile template"),
+        ("app/skaffold.yaml", "{apiVersion: skaffold/v4beta11, kind: Config}", "skaffold render"),
+        ("app/main.jsonnet", "[]", "jsonnet --yaml-stream app/main.jsonnet | gauntlet lint -"),
+        ("app/kustomization.yaml", plugin, "kustomize build --enable-alpha-plugins"),
+    ] {
+        let place = place(&[(file, text), ("deploy/web.yaml", WEB)]);
+        for command in ["lint app", "run app", "init app"] {
+            ends(&place, command, 2, says);
+        }
+        ends(&place, "lint app deploy --rules-only", 3, says);
+    }
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        a_chart_sees_its_release_name_and_the_given_apis,
+        a_chart_in_a_kustomization_neither_leaves_the_repository_nor_passes_options,
+        a_remote_source_that_cannot_be_had_is_named_and_inconclusive,
+        input_of_another_tool_is_refused_with_the_command_that_pipes_it_in,
+    ]
+}
