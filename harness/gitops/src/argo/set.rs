@@ -49,6 +49,13 @@ pub fn applications(set: &Manifest, context: &Context<'_>) -> Vec<Result<Manifes
             Err(why) => all.push(Err(why)),
         }
     }
+    let mut names = BTreeSet::new();
+    let twin = all.iter().flatten().map(Manifest::name).find(|name| !names.insert(*name)).map(str::to_owned);
+    if let Some(name) = twin {
+        let error =
+            Error::input(format!("it generates several Applications with the name {name}, which Argo CD refuses"));
+        all.push(Err(error.hint("add a parameter that tells them apart to the template's name").into()));
+    }
     if all.is_empty() {
         let error = Error::harness("its generators yield no application").hint("check their paths and elements");
         all.push(Err(NotRead::Unavailable(error)));

@@ -93,6 +93,7 @@ fn generators_make_applications_or_are_named() {
         (folders.as_str(), "{{path.basename}}", "chart overlay"),
         (&matrix, "{{ .zone }}-{{index .path.segments 1}}", "eu-chart eu-overlay"),
         (&files, "{{team.name}}-{{path[1]}}", "blue-plain"),
+        (&matrix, "{{.zone}}", "eu eu it generates several Applications with the name eu, which Argo CD refuses"),
         (list, "{{.zone | upper}}", "the template {{.zone | upper}} is not understood"),
         ("clusters: {}", "a", "spec.generators[].clusters of the ApplicationSet is not understood"),
     ] {

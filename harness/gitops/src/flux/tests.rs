@@ -92,6 +92,19 @@ fn a_release_has_its_name_and_its_values_in_order() {
 }
 
 #[test]
+fn a_value_that_helm_would_split_is_refused_without_quoting_it() {
+    let entry = "{kind: Secret, name: b, valuesKey: key, targetPath: password}";
+    let own = release(&format!("chart: {{spec: {{{OWN}, chart: chart}}}}, valuesFrom: [{entry}]"));
+    for (value, is_set) in [("a,hunter2", false), ("a\\,hunter2", true), ("{a,hunter2}", true), ("a,b=hunter2", true)] {
+        let secret = format!("---\n{{kind: Secret, metadata: {{name: b}}, stringData: {{key: '{value}'}}}}");
+        match FILES.resolve(&(own.clone() + &secret)).1 {
+            Ok(_) => assert!(is_set, "{value}"),
+            Err(why) => assert!(!is_set && !why.error().message.contains("hunter2"), "{why:?}"),
+        }
+    }
+}
+
+#[test]
 fn remote_charts_are_found_through_their_sources() {
     let expected =
         Location::Remote { repository: "oci://example.com".into(), name: "web".into(), version: Some("1.x".into()) };

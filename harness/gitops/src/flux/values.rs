@@ -27,6 +27,11 @@ pub fn add(chart: &mut Chart, release: &Manifest, objects: &Objects, resolution:
             None => Err(format!("valuesFrom names {reference}, which is not in the manifests")),
         };
         match (value, stated(&entry["targetPath"])) {
+            // Helm's message would quote a part of it.
+            (Ok(value), Some(_)) if has_stray_comma(value) => {
+                let error = Error::input(format!("{key} of {reference} has a comma, which `targetPath` cannot set"));
+                return Err(error.hint("write it as `\\,`"));
+            }
             (Ok(value), Some(path)) => set(chart, path, value),
             // The parser's message could quote a secret.
             (Ok(value), None) => chart.values.push(
@@ -52,6 +57,12 @@ fn set(chart: &mut Chart, path: &str, value: &str) {
         Some(text) => chart.set_string.push(format!("{path}={text}")),
         None => chart.set.push(format!("{path}={value}")),
     }
+}
+
+/// Whether `--set` would take a part of the value for a further key, which has no value.
+fn has_stray_comma(value: &str) -> bool {
+    let value = value.trim_matches(['"', '\'']).replace("\\,", "");
+    !value.starts_with('{') && value.split(',').skip(1).any(|part| !part.is_empty() && !part.contains('='))
 }
 
 /// The values that make these files replace the `values.yaml` of a chart's folder. Subcharts keep their defaults.
