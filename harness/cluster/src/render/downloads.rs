@@ -1,7 +1,7 @@
 //! Whether renderers may fetch charts and bases, and the error for one that cannot be had.
 
 use super::NotRendered;
-use gauntlet_core::Error;
+use gauntlet_core::{Error, Redactor};
 use gauntlet_programs::source::upstream::VARIABLE;
 use std::net::IpAddr;
 
@@ -12,9 +12,10 @@ fn is_forbidden() -> bool {
     std::env::var(VARIABLE).is_ok_and(|value| value == "never")
 }
 
-/// The error for a chart or a base, which `what` names. Logins in addresses are left out.
+/// The error for a chart or a base, which `what` names. Logins and tokens in addresses are left out.
 pub(super) fn unavailable(what: &str, why: &str) -> NotRendered {
-    NotRendered::Unavailable(Error::harness(without_logins(&format!("{what} cannot be fetched: {why}"))))
+    let message = without_logins(&format!("{what} cannot be fetched: {why}"));
+    NotRendered::Unavailable(Error::harness(Redactor::default().text(&message)))
 }
 
 /// Refuses to fetch `what` from another machine if downloads are turned off.
@@ -72,5 +73,7 @@ mod tests {
     fn an_address_is_named_without_its_login() {
         let error = Error::from(unavailable("https://me:hunter2@example.com/a@b", "no"));
         assert_eq!(error.message, "https://example.com/a@b cannot be fetched: no");
+        let error = Error::from(unavailable("https://example.com/a?ref=v1&token=hunter2", "no"));
+        assert!(error.message.contains("ref=v1") && !error.message.contains("hunter2"), "{}", error.message);
     }
 }
