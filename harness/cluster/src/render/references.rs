@@ -5,15 +5,29 @@ use gauntlet_core::manifests::list;
 use gauntlet_core::yaml;
 use serde_json::Value;
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 /// The keys that list manifests and other kustomizations.
 const BASES: [&str; 3] = ["resources", "bases", "components"];
 /// The keys that list configurations of plugins: as files, as kustomizations or inline.
 const PLUGINS: [&str; 3] = ["generators", "transformers", "validators"];
 /// The other keys whose values are files, in a kustomization and in the configuration of a built-in plugin.
-const FILES: [&str; 9] =
-    ["path", "paths", "files", "env", "envs", "crds", "configurations", "patchesStrategicMerge", "targetFilePath"];
+const FILES: [&str; 12] = [
+    "path",
+    "paths",
+    "files",
+    "env",
+    "envs",
+    "crds",
+    "configurations",
+    "patchesStrategicMerge",
+    "targetFilePath",
+    "values",
+    "valuesFile",
+    "additionalValuesFiles",
+];
+/// The keys of a kustomization that passes its resources on unchanged.
+const PLAIN: [&str; 4] = ["apiVersion", "kind", "metadata", "resources"];
 /// The keys whose values are data of the user, whatever keys they have.
 const DATA: [&str; 7] =
     ["metadata", "labels", "commonLabels", "annotations", "commonAnnotations", "valuesInline", "fieldSpecs"];
@@ -27,6 +41,7 @@ pub struct References {
     pub(super) remote: Vec<String>,
     pub(super) charts: Vec<ChartEntry>,
     visited: BTreeSet<PathBuf>,
+    is_open: bool,
 }
 
 /// An entry of `helmCharts`.
@@ -57,7 +72,7 @@ impl References {
     pub fn from_content(folder: &Path, content: &Value) -> Self {
         let mut references = Self::default();
         references.paths.extend(kustomization_of(folder).into_iter().chain([folder.to_owned()]));
-        references.add_content(folder, content);
+        references.add_content(&folder.canonicalize().unwrap_or_else(|_| folder.to_owned()), content);
         references
     }
 
@@ -73,10 +88,40 @@ impl References {
         !self.charts.is_empty()
     }
 
+    /// Whether kustomize may read further files, whose names only it can tell: as those in the configuration of a
+    /// plugin that is fetched or patched.
+    pub fn is_open(&self) -> bool {
+        self.is_open
+    }
+
+    /// The path that kustomize opens for an entry. It drops `NAME/..` from a relative one, whatever `NAME` is.
+    fn joined(&mut self, root: &Path, entry: &str) -> PathBuf {
+        if Path::new(entry).is_absolute() {
+            return entry.into();
+        }
+        let mut path = root.to_owned();
+        for component in Path::new(entry).components() {
+            match component {
+                // What climbs above `/` leads elsewhere from a copy.
+                Component::ParentDir => self.is_open |= !path.pop(),
+                Component::Normal(name) => path.push(name),
+                _ => {}
+            }
+        }
+        path
+    }
+
+    /// Kustomize may accept a file that cannot be parsed here.
+    fn documents(&mut self, file: &Path) -> Vec<Value> {
+        let documents = documents_in(file);
+        self.is_open |= documents.is_none();
+        documents.unwrap_or_default()
+    }
+
     fn visit(&mut self, folder: &Path) {
         let Some(root) = folder.canonicalize().ok().filter(|root| self.visited.insert(root.clone())) else { return };
         let Some(file) = kustomization_of(&root) else { return };
-        let documents = documents_in(&file);
+        let documents = self.documents(&file);
         self.paths.insert(file);
         documents.iter().for_each(|own| self.add_content(&root, own));
     }
@@ -89,7 +134,7 @@ impl References {
     }
 
     fn add_base(&mut self, root: &Path, entry: &str) {
-        let path = root.join(entry);
+        let path = self.joined(root, entry);
         if path.exists() {
             self.visit(&path);
             self.paths.insert(path);
@@ -100,17 +145,32 @@ impl References {
 
     /// The files of a plugin are relative to the kustomization that uses it.
     fn add_plugins(&mut self, root: &Path, entry: &str) {
-        let configurations = match root.join(entry).canonicalize() {
-            Ok(path) if path.is_file() => documents_in(&path),
-            Ok(path) => self.paths.iter().filter(|it| it.starts_with(&path)).flat_map(|it| documents_in(it)).collect(),
+        let configurations = match self.joined(root, entry).canonicalize() {
+            Ok(path) if path.is_file() => self.documents(&path),
+            Ok(path) => self.configurations_in(&path),
             Err(_) => yaml::parse_all("plugin", entry).unwrap_or_default(),
         };
-        for configuration in configurations.iter().filter(|it| it["apiVersion"] == "builtin") {
+        self.is_open |= !configurations.iter().any(Value::is_object);
+        let is_built_in = |it: &&Value| it["apiVersion"].as_str().is_some_and(|version| version.ends_with("builtin"));
+        for configuration in configurations.iter().filter(is_built_in) {
             self.add_files(root, configuration, false);
             if configuration["kind"] == "HelmChartInflationGenerator" {
                 self.add_chart(root, configuration, configuration);
             }
         }
+    }
+
+    /// The configurations of plugins in a kustomization, as they are written.
+    fn configurations_in(&mut self, folder: &Path) -> Vec<Value> {
+        let mut files: BTreeSet<PathBuf> = BTreeSet::new();
+        for own in kustomization_of(folder).and_then(|file| documents_in(&file)).unwrap_or_default() {
+            self.is_open |= own.as_object().is_none_or(|fields| fields.keys().any(|key| !is_among(key, &PLAIN)));
+            files.extend(entries(&own, &BASES).map(|entry| self.joined(folder, entry)));
+        }
+        let mut configurations: Vec<Value> = files.iter().flat_map(|file| self.documents(file)).collect();
+        let below = self.paths.iter().filter(|it| it.starts_with(folder) && !files.contains(*it));
+        configurations.extend(below.filter_map(|file| documents_in(file)).flatten());
+        configurations
     }
 
     fn add_files(&mut self, root: &Path, value: &Value, is_file: bool) {
@@ -124,7 +184,8 @@ impl References {
             Value::String(text) if is_file => {
                 // A generator may name a file as `KEY=FILE`.
                 let names = [text.as_str()].into_iter().chain(text.split_once('=').map(|(_, file)| file));
-                self.paths.extend(names.map(|name| root.join(name)).filter(|path| path.is_file()));
+                let paths: Vec<PathBuf> = names.map(|name| self.joined(root, name)).collect();
+                self.paths.extend(paths.into_iter().filter(|path| path.is_file()));
             }
             _ => {}
         }
@@ -132,13 +193,13 @@ impl References {
 
     fn add_chart(&mut self, root: &Path, globals: &Value, chart: &Value) {
         let name = chart["name"].as_str().unwrap_or_default();
-        let home = root.join(globals["chartHome"].as_str().unwrap_or("charts"));
+        let home = self.joined(root, globals["chartHome"].as_str().unwrap_or("charts"));
         let of_version = chart["version"].as_str().map(|version| home.join(format!("{name}-{version}")).join(name));
         let mut paths: Vec<PathBuf> =
             of_version.into_iter().chain([home.join(name)]).filter(|it| it.is_dir()).collect();
         let fetched_from = chart["repo"].as_str().filter(|_| paths.is_empty()).map(str::to_owned);
         let values = entries(chart, &["additionalValuesFiles"]).chain(chart["valuesFile"].as_str());
-        paths.extend(values.map(|file| root.join(file)).filter(|file| file.exists()));
+        paths.extend(values.map(|file| self.joined(root, file)).filter(|file| file.exists()));
         self.charts.push(ChartEntry { root: root.to_owned(), name: name.to_owned(), fetched_from, paths });
     }
 }
@@ -153,8 +214,8 @@ fn is_among(key: &str, keys: &[&str]) -> bool {
     keys.iter().any(|known| known.to_uppercase() == key.to_uppercase())
 }
 
-fn documents_in(file: &Path) -> Vec<Value> {
-    text_of(file).ok().and_then(|text| yaml::parse_all("kustomization", &text).ok()).unwrap_or_default()
+fn documents_in(file: &Path) -> Option<Vec<Value>> {
+    yaml::parse_all("kustomization", &text_of(file).ok()?).ok()
 }
 
 /// Whether kustomize takes the entry for something on a server.
@@ -188,5 +249,37 @@ mod tests {
         assert_eq!(references.remote, ["git@example.com:a/b"]);
         let paths = local_paths(&root.join("live"));
         assert_eq!(files.map(|(name, _)| paths.contains(&root.join(name))), [true, true, true, true, false]);
+    }
+
+    #[test]
+    fn a_file_that_kustomize_would_read_is_found_or_the_list_is_open() {
+        let place = tempfile::tempdir().unwrap();
+        let root = place.path().canonicalize().unwrap();
+        for (name, text) in [
+            ("private", ""),
+            ("live/plugin.yaml", "{apiVersion: /builtin, envs: [../private]}"),
+            ("live/plain/kustomization.yaml", "resources: [../plugin.yaml]"),
+            ("live/nested/kustomization.yaml", "resources: [../plain]"),
+            ("live/patched/kustomization.yaml", "{resources: [../plugin.yaml], patches: []}"),
+            ("live/broken/kustomization.yaml", "["),
+        ] {
+            std::fs::create_dir_all(root.join(name).parent().unwrap()).unwrap();
+            std::fs::write(root.join(name), text).unwrap();
+        }
+        for (content, is_found, is_open) in [
+            ("resources: [absent/../../private]", true, false),
+            ("configMapGenerator: [{files: [key=absent/../../private]}]", true, false),
+            ("helmChartInflationGenerator: [{values: ../private}]", true, false),
+            ("generators: [plain]", true, false),
+            ("generators: [nested]", false, true),
+            ("generators: [patched]", true, true),
+            ("generators: ['https://example.com/plugin.yaml']", false, true),
+            ("resources: [broken]", false, true),
+            (&format!("resources: [{}a]", "../".repeat(50)), false, true),
+        ] {
+            let references = References::from_content(&root.join("live"), &yaml::parse("", content).unwrap());
+            assert_eq!(references.is_open(), is_open, "{content}");
+            assert_eq!(references.local_paths().contains(&root.join("private")), is_found, "{content}");
+        }
     }
 }
