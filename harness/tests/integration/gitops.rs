@@ -75,11 +75,41 @@ fn circles_end_and_paths_stay_inside() {
     ends(&place, "lint shop/cluster --rules-only", 1, "circle");
 }
 
+fn a_patched_plugin_reads_no_file_outside() {
+    let place = repository(&flux("a", "path: zone"));
+    let patch = format!("- {{op: add, path: /files, value: [{}]}}", place.path("private/web.yaml").display());
+    std::fs::create_dir(place.path("shop/zone/plugin")).unwrap();
+    for (name, text) in [
+        ("kustomization.yaml", "generators: [plugin]"),
+        ("plugin/a.yaml", "{apiVersion: builtin, kind: ConfigMapGenerator, metadata: {name: a}}"),
+        (
+            "plugin/kustomization.yaml",
+            &format!("{{resources: [a.yaml], patches: [{{target: {{name: a}}, patch: '{patch}'}}]}}"),
+        ),
+    ] {
+        std::fs::write(place.path(&format!("shop/zone/{name}")), text).unwrap();
+    }
+    ends(&place, "lint shop/cluster --rules-only", 3, "outside of its folder");
+}
+
+fn an_application_that_is_defined_twice_is_a_mistake_also_if_it_creates_its_namespace() {
+    let application = |path: &str| {
+        let spec = format!(
+            "source: {{repoURL: 'https://example.com/a', path: {path}}}, destination: {{namespace: live}},
+            syncPolicy: {{syncOptions: [CreateNamespace=true]}}"
+        );
+        object("argoproj.io", "Application", "shop", &spec)
+    };
+    lint(&(application("zone") + &application("chart")), 1, "defined twice");
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         a_kustomization_has_its_settings_and_the_variables_of_a_later_sibling,
         a_release_has_its_name_values_and_post_renderers,
         an_application_has_its_options,
         circles_end_and_paths_stay_inside,
+        a_patched_plugin_reads_no_file_outside,
+        an_application_that_is_defined_twice_is_a_mistake_also_if_it_creates_its_namespace,
     ]
 }

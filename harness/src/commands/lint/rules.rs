@@ -67,13 +67,16 @@ fn has(entry: &Entry, mistake: &Mistake<'_>) -> bool {
     entry.input.is_enabled(mistake.breaks) && entry.manifests().iter().any(is_it)
 }
 
-/// The definitions that are known as they are applied. A controller takes over the files that it is set up from.
+/// The definitions that are known as they are applied. A controller takes over the objects that it is set up from.
 fn definitions(cluster: &Cluster<'_>) -> Vec<Manifest> {
+    fn origin(it: &Manifest) -> [&str; 3] {
+        [&it.file, it.kind(), it.name()]
+    }
     let declared = cluster.members.iter().filter(|entry| entry.application.declaration.is_some());
-    let files: BTreeSet<&String> = declared.flat_map(|entry| entry.manifests()).map(|it| &it.file).collect();
+    let taken: BTreeSet<[&str; 3]> = declared.flat_map(|entry| entry.manifests()).map(origin).collect();
     let mut all = Vec::new();
     for entry in &cluster.members {
-        let is_applied = |it: &&Manifest| entry.application.declaration.is_some() || !files.contains(&it.file);
+        let is_applied = |it: &&Manifest| entry.application.declaration.is_some() || !taken.contains(&origin(it));
         let is_known = |it: &&Manifest| !entry.application.unknowns.iter().any(|unknown| unknown.affects(it));
         all.extend(entry.manifests().iter().filter(is_applied).filter(is_known).cloned());
     }

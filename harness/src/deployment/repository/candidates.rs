@@ -5,8 +5,8 @@ use crate::deployment::manifests::is_contract;
 use gauntlet_cluster::chart::CHART;
 use gauntlet_cluster::render::references::local_paths;
 use gauntlet_cluster::render::{self, tools};
-use gauntlet_core::manifests::{Manifest, list, sops};
-use gauntlet_core::{Error, yaml};
+use gauntlet_core::manifests::{Manifest, is_of_kubernetes, list, sops};
+use gauntlet_core::{Error, suggest, yaml};
 use gauntlet_gitops::checkout::has_extension;
 use gauntlet_gitops::environments::USUAL_NAMES;
 use gauntlet_gitops::is_of_controller;
@@ -151,7 +151,13 @@ pub fn looks_like_manifests(text: &str) -> bool {
 fn is_object(document: &Value) -> bool {
     let [version, kind] = ["apiVersion", "kind"].map(|key| document[key].as_str().unwrap_or_default());
     let is_other = sops::is_encrypted(kind) || NOT_FOR_CLUSTERS.iter().any(|start| version.starts_with(start));
-    [version, kind] != ["", ""] && document.get("metadata").is_some() && !is_other
+    // The settings of Kubernetes' own programs have a kind too, but none of these keys.
+    let is_of_object =
+        |key: &String| ["spec", "data"].contains(&key.as_str()) || suggest::misspelt(key, &["metadata"]).is_some();
+    let lacks_metadata = ![version, kind].contains(&"")
+        && version.split_once('/').map_or(version == "v1", |(group, _)| is_of_kubernetes(group))
+        && document.as_object().is_some_and(|fields| fields.keys().any(is_of_object));
+    [version, kind] != ["", ""] && (document.get("metadata").is_some() || lacks_metadata) && !is_other
 }
 
 /// The folders that a chart depends on by `file://`, at any depth and with links resolved.
@@ -197,7 +203,7 @@ fn form_of_file(file: &Path, top: &Path, others: &[Candidate]) -> Option<Form> {
     let is_omitted = others.iter().any(|it| it.form == Form::Kustomization && is_in(&it.path));
     // The reader reports why a YAML file cannot be read.
     let Ok(text) = render::text_of(file) else { return (!has_extension(file, &["json"])).then_some(Form::Files) };
-    if !states(&text, "metadata", "") || (is_omitted && !is_of_argo(&text)) {
+    if !["metadata", "apiVersion"].iter().any(|key| states(&text, key, "")) || (is_omitted && !is_of_argo(&text)) {
         return None;
     }
     match yaml::parse_all("", &text) {

@@ -87,15 +87,25 @@ impl Rendering<'_> {
                 }
                 self.kustomization(&self.checkout.resolved(folder)?, content).await
             }
-            Source::Files { folder, files } => {
-                let is_other = |file: &PathBuf| self.checkout.text(file).is_ok_and(|it| !looks_like_manifests(&it));
-                Ok(self.files(&top.join(folder), files.iter().filter(|file| !is_other(file)))?)
-            }
+            Source::Files { folder, files } => self.directory(folder, files),
             Source::Chart(location, chart) => self.chart(location, chart).await,
             Source::Jsonnet(file) => Err(self.refusal(&Tool::Jsonnet, file)),
             Source::Plugin { folder, application } => {
                 Err(self.refusal(&Tool::ArgoPlugin { application: application.clone() }, folder))
             }
+        }
+    }
+
+    /// The manifests among these files. Argo CD also gives a folder to a plugin that no Application names.
+    fn directory(self, folder: &Path, files: &[PathBuf]) -> Result<Content, NotRead> {
+        let is_other = |file: &PathBuf| self.checkout.text(file).is_ok_and(|it| !looks_like_manifests(&it));
+        let files: Vec<&PathBuf> = files.iter().filter(|file| !is_other(file)).collect();
+        match Tool::of(&self.checkout.top.join(folder)) {
+            Some(tool) if tool == Tool::Helmfile || files.is_empty() => Err(self.refusal(&tool, folder)),
+            _ if files.is_empty() => {
+                Err(NotRead::unavailable(format!("no file that it selects in {} has manifests", self.shown(folder))))
+            }
+            _ => Ok(self.files(&self.checkout.top.join(folder), files)?),
         }
     }
 
@@ -112,15 +122,25 @@ impl Rendering<'_> {
     /// Renders a copy of the folder, whose kustomization has this content.
     async fn kustomization(self, folder: &Path, content: &Value) -> Result<Content, NotRead> {
         let mirror = Mirror::new()?;
-        mirror.add_references(References::from_content(folder, content))?;
+        let references = References::from_content(folder, content);
+        // Only files that are known are known to be in the repository.
+        let restrictor = if references.is_open() { LoadRestrictor::RootOnly } else { LoadRestrictor::Off };
+        mirror.add_references(references)?;
         let copy = mirror.path(folder);
         let mut content = content.clone();
         content["buildMetadata"] = json!(["originAnnotations"]);
         let file = render::kustomization_of(&copy).unwrap_or_else(|| copy.join(KUSTOMIZATIONS[0]));
         std::fs::write(&file, content.to_string()).with_context(|| format!("cannot write {}", file.display()))?;
         ensure_renderer(&copy, self.options.no_install).await.map_err(NotRead::Unavailable)?;
-        let rendered = render::render_for(&copy, None, LoadRestrictor::Off, self.api_versions()).await;
-        let Rendered { objects, by } = rendered.map_err(|why| without_prefix(not_read(why), mirror.root()))?;
+        let rendered = render::render_for(&copy, None, restrictor, self.api_versions()).await;
+        let explained = |why| match why {
+            NotRendered::OutsideFile { file, .. } => NotRead::unavailable(format!(
+                "it reads {}, outside of its folder, and not all of its files are known to be in the repository",
+                file.display()
+            )),
+            why => not_read(why),
+        };
+        let Rendered { objects, by } = rendered.map_err(|why| without_prefix(explained(why), mirror.root()))?;
         let manifest = |mut object: Value| {
             let file = self.shown(&folder.join(taken_origin(&mut object).unwrap_or_default()));
             Manifest { object, file }

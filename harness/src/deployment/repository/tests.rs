@@ -60,6 +60,27 @@ async fn an_application_that_selects_no_file_is_not_read() {
 }
 
 #[tokio::test]
+async fn an_application_whose_files_are_no_manifests_is_not_read() {
+    let app = ("apps/a.yaml", &*argo("web", "web", 0));
+    let all = discovered(&[app, ("web/values.yaml", "a: b")]).await;
+    assert!(matches!(all[1].content, Err(NotRead::Unavailable(_))));
+    let all = discovered(&[app, ("web/helmfile.yaml", "releases: []"), ("web/a.yaml", WEB)]).await;
+    assert!(matches!(all.last().unwrap().content, Err(NotRead::OtherTool(_))));
+}
+
+#[tokio::test]
+async fn an_object_without_metadata_is_not_taken_for_other_yaml() {
+    let files = [
+        ("a/a.yaml", WEB),
+        ("absent/a.yaml", "{apiVersion: v1, kind: Service, spec: {}}"),
+        ("audit/a.yaml", "{apiVersion: audit.k8s.io/v1, kind: Policy, rules: []}"),
+        ("login/a.yaml", "{apiVersion: v1, kind: Config, users: []}"),
+        ("misspelt/a.yaml", "{apiVersion: v1, kind: ServiceAccount, metdata: {name: a}}"),
+    ];
+    assert_eq!(names(&discovered(&files).await), ["a", "absent", "misspelt"]);
+}
+
+#[tokio::test]
 async fn other_yaml_is_skipped_and_variants_are_no_siblings() {
     let map = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}";
     let files = [("compose.yaml", "a: b"), ("eu/a.yaml", WEB), ("us/a.yaml", WEB), ("shared/a.yaml", map)];
