@@ -10,6 +10,12 @@ use std::sync::LazyLock;
 /// A quoted or unquoted value, including one whose closing quote is truncated.
 const VALUE: &str = r#"\\"(?:[^"\\]|\\\\(?:\\"|\\\\|[^"\\]))*\\"|"(?:[^"\\]|\\.)*"|'[^']*'|\\?["'][^\s"'\\][^"'\\\n]*|\$\([^)\n]*\)|\$\{[^}\n]*\}|[^\s,;&|"'{}\[\]()<>\\](?:[^\s"'<>\\]|\\[^\s"'nrtu])*"#;
 
+/// What precedes a password in the configuration of Redis, Valkey and Sentinel.
+const REDIS_DIRECTIVES: &str = concat!(
+    "requirepass|masterauth|primaryauth|tls(?:-client)?-key-file-pass|",
+    r"sentinel[ \t]+(?:sentinel-pass|auth-pass[ \t]+\S+|set[ \t]+\S+[ \t]+auth-pass)"
+);
+
 const WORDS: [&str; 32] = [
     "pass",
     "pwd",
@@ -162,7 +168,7 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
             ),
         ),
         (OF_NAMES, format!(r#"(?i)((?:^|[\s"'])--?[\w-]*(?:{FLAGS})[ \t]+)("[^"]*"|'[^']*'|[^\s"'|;&-][^\s"'|;&]*)"#)),
-        (&["pass", "auth"], r#"(?i)(\b(?:requirepass|masterauth)[ \t]+)("[^"]*"|'[^']*'|[^\s"'|;&]+)"#.to_owned()),
+        (&["pass", "auth"], format!(r#"(?i)(\b(?:{REDIS_DIRECTIVES})[ \t]+)("[^"]*"|'[^']*'|[^\s"'|;&]+)"#)),
         (&["redis-cli"], r#"(\bredis-cli\b[^\n|;&]*?\s-a[ \t]+)("[^"]*"|'[^']*'|[^\s"'|;&]+)"#.to_owned()),
         (&["curl"], r#"(\bcurl\b[^\n|;&]*?\s(?:-u[ \t]*|--user[ =]))("[^"]*"|'[^']*'|[^\s"'|;&]+)"#.to_owned()),
         (&["--user"], r#"(--user[ =][\w.-]+:)([^\s"':]*(?:[0-9][^\s"':0-9]|[^\s"':0-9][0-9])[^\s"':]*)"#.to_owned()),
