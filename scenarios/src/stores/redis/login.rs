@@ -60,10 +60,14 @@ fn add_line(line: &str, found: &mut Candidates) {
         ..Login::default()
     };
     let mut user = None;
-    for (before, &word) in words.iter().zip(words.iter().skip(1)) {
+    for (place, (before, &word)) in words.iter().zip(words.iter().skip(1)).enumerate() {
         match before.trim_start_matches("--").to_ascii_lowercase().as_str() {
             "user" | "setuser" => user = Some(word),
-            "requirepass" | "masterauth" | "primaryauth" => found.logins.push(login(None, Some(word))),
+            "requirepass" | "masterauth" | "primaryauth" | "sentinel-pass" => {
+                found.logins.push(login(None, Some(word)))
+            }
+            // The name of the primary comes first, except in `SENTINEL SET`.
+            "auth-pass" => found.logins.push(login(None, Some(words.get(place + 2).copied().unwrap_or(word)))),
             "-a" if line.contains("-cli ") => found.logins.push(login(user, Some(word))),
             _ if user.is_none() => {}
             _ if word == "nopass" || word.starts_with('#') => found.logins.push(login(user, None)),
@@ -91,6 +95,8 @@ mod tests {
             ("echo 'user app on >word %R~a:* ~{b}:*' >> /acl", Some("app"), Some("word"), &[]),
             ("redis-server --user app on #5e88 ~shop:*:* --port 1", Some("app"), None, &["shop:g:"]),
             ("# requirepass old\nrequirepass \"word\"\nmasterauth $UNKNOWN", None, Some("word"), &[]),
+            ("sentinel auth-pass orders word", None, Some("word"), &[]),
+            ("redis-cli sentinel set orders auth-pass word", None, Some("word"), &[]),
         ] {
             let found = Rules.stated(text);
             let logins: Vec<_> = found.logins.iter().map(|it| (it.user.as_deref(), it.password.as_deref())).collect();
