@@ -41,6 +41,8 @@ const STATUS: &[StatusQuery] = &[
     StatusQuery::Cli(&["CLUSTER", "INFO"]),
 ];
 
+const DUMP_COMMANDS: &[&str] = &["--rdb", "--cluster backup"];
+
 fn kind() -> StoreKind {
     StoreKind { image: "redis", status: &STATUS[..2], password_variable: Some("REDISCLI_AUTH"), ..StoreKind::default() }
 }
@@ -63,7 +65,7 @@ impl Driver for Cluster {
     }
 
     fn dump_commands(&self) -> &'static [&'static str] {
-        &["--rdb", "--cluster backup"]
+        DUMP_COMMANDS
     }
 
     fn model(&self) -> Model {
@@ -202,7 +204,7 @@ impl Driver for Single {
     }
 
     fn dump_commands(&self) -> &'static [&'static str] {
-        &["--rdb", "--cluster backup"]
+        DUMP_COMMANDS
     }
 
     fn model(&self) -> Model {
@@ -276,6 +278,14 @@ impl Driver for Sentinel {
 
     fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
         super::needs(server)
+    }
+
+    fn restores(&self) -> Option<&dyn Restores> {
+        Some(&super::restore::Snapshots)
+    }
+
+    fn dump_commands(&self) -> &'static [&'static str] {
+        DUMP_COMMANDS
     }
 
     fn model(&self) -> Model {
@@ -370,5 +380,20 @@ fn client(connection: &Connection<'_>) -> ClientSpec {
         password: Some("REDIS_PASSWORD"),
         tls: Some("REDIS"),
         settings: Some(json!({"prefix": connection.session})),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_backups_of_every_kind_of_redis_are_recognised_and_restored() {
+        let drivers: [&dyn Driver; 3] = [
+            &Cluster { primaries: 3, replicas_per_primary: 1, node_timeout_ms: 1, append_only: true },
+            &Single { append_only: true, saves: true, replicas: 0, is_sharded: false },
+            &Sentinel { replicas: 1, append_only: true, down_after: None, quorum: 2 },
+        ];
+        assert_eq!(drivers.map(|it| it.restores().is_some() && it.dump_commands().contains(&"--rdb")), [true; 3]);
     }
 }
