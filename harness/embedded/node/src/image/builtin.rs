@@ -146,6 +146,16 @@ pub(super) mod tests {
     }
 
     #[test]
+    fn postgres_has_the_group_of_the_official_image() {
+        let data = tempfile::tempdir().unwrap();
+        std::fs::write(data.path().join("PG_VERSION"), "15").unwrap();
+        let mut entrypoint = entrypoint("postgres:15");
+        entrypoint[2] = format!("PGDATA={}\n{}", data.path().display(), entrypoint[2]);
+        let printed = run(&entrypoint, &["postgres"], &[("id", "echo 0"), ("chown", ""), ("setpriv", "echo $@")]);
+        assert!(printed.contains("--groups=999,"), "{printed}");
+    }
+
+    #[test]
     fn envoy_does_not_stay_root() {
         let as_root = [("envoy", "echo envoy $@"), ("id", "echo 0"), ("setpriv", "echo $@")];
         let left = "--reuid=101 --regid=101 --clear-groups envoy --config-path a\n";

@@ -9,7 +9,8 @@ if [ "$(id -u)" = 0 ]; then
   # The server refuses to run as root.
   # A standby looks for its client certificate there, and cannot read the home of root.
   export HOME=/var/lib/postgresql
-  as_postgres="setpriv --reuid=postgres --regid=postgres --clear-groups"
+  # Pods give their keys to the group that it has in the images: 999, or 70 with Alpine.
+  as_postgres="setpriv --reuid=postgres --regid=postgres --groups=999,70"
   chown -R postgres:postgres "$PGDATA" || exit 1
 fi
 chmod 0700 "$PGDATA" 2> /dev/null
