@@ -50,7 +50,7 @@ pub async fn back_up_without_servers(trial: &Trial<'_>, good: &Taken) -> Result<
     let observe = async {
         let job = trial.start("outage", 1).await?;
         ctx.record(match await_end(ctx, trial.namespace(), &job, good.took + GIVES_UP_WITHIN).await {
-            Ok(ended) if ended.succeeded => judge_success(trial, &check, &ended, trial.written(&job).await),
+            Ok(ended) if ended.succeeded => judge_success(trial, good, &check, &ended, trial.written(&job).await),
             Ok(ended) => match trial.written(&job).await.map(|all| files::named_like(&good.files, all)) {
                 Ok(left) if !left.is_empty() => {
                     check.warning(PartialDumpLeft { cron_job: trial.name(), files: files::named(&left) })
@@ -84,13 +84,37 @@ fn holds(members: &Members<'_>) -> Vec<HoldContainer> {
     names.map(|pod| HoldContainer::new(members.namespace(), &pod, members.container(&pod))).collect()
 }
 
-fn judge_success(trial: &Trial<'_>, check: &Check, ended: &Ended, written: Result<Files, Finding>) -> CheckResult {
-    let has_empty_dump = written.as_ref().is_ok_and(|it| !it.is_empty() && !files::have_content(it));
-    if !trial.candidate.names_stores && !has_empty_dump {
+/// Whether the job is known to save the store that is down. A Secret may hide which one it names.
+fn saves_store(names_stores: bool, good: &Taken, written: Option<&Files>) -> bool {
+    let has_empty_dump = written.is_some_and(|it| !it.is_empty() && !files::have_content(it));
+    names_stores || good.is_restored || has_empty_dump
+}
+
+fn judge_success(
+    trial: &Trial<'_>,
+    good: &Taken,
+    check: &Check,
+    ended: &Ended,
+    written: Result<Files, Finding>,
+) -> CheckResult {
+    if !saves_store(trial.candidate.names_stores, good, written.as_ref().ok()) {
         return check.warning(MayDumpElsewhere);
     }
     let left = written.map(|it| files::named(&it).into_iter().collect()).map_err(|why| why.message);
     let result = incomplete(check, Some(ended), left, GIVES_UP_WITHIN);
     let summary = format!("the backup job {} reports success{{during}}", trial.name());
     CheckResult { finding: result.finding.hint(HIDDEN_FAILURE).summarized(summary), ..result }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_job_whose_dump_had_the_data_of_a_store_saves_it_without_naming_it() {
+        for is_restored in [true, false] {
+            let good = Taken { files: Files::new(), took: Duration::ZERO, is_restored };
+            assert_eq!(saves_store(false, &good, Some(&Files::new())), is_restored);
+        }
+    }
 }
