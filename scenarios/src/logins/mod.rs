@@ -13,6 +13,7 @@ pub mod section;
 mod settings;
 mod sources;
 
+pub use given::Given;
 pub use sources::Sources;
 
 use gauntlet_core::Error;

@@ -1,54 +1,87 @@
 //! Which of a server's databases the application uses. Pure.
 
 use crate::driver::restore::{Contents, Databases};
+use crate::logins::Given;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::Snapshot;
+use gauntlet_core::manifests::Manifests;
 use gauntlet_core::manifests::container::Container;
-use gauntlet_core::manifests::{Manifests, list};
+use regex::Regex;
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
-/// What may be names of databases in the variables of a store's callers. If it has none, as behind a proxy, those of
-/// all other workloads.
-pub fn named(manifests: &Manifests<'_>, store: &Store) -> BTreeSet<String> {
+/// The scheme, the hosts and the database of an address. Go's client of MySQL has no scheme.
+static ADDRESS: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"(?:([a-z0-9+]+)://(?:[^[:space:]"']*@)?|@tcp\()([^[:space:]/@"']+)/([[:word:].-]+)"#)
+        .expect("it is valid")
+});
+
+/// `NAME: VALUE`, `NAME=VALUE` or `--NAME VALUE` with a name such as `DB_NAME`. The value may begin an address.
+static SETTING: LazyLock<Regex> = LazyLock::new(|| {
+    let name = "(?:db|database)(?:[_.-]*name)?";
+    Regex::new(&format!(r#"(?i-u)(?:{name}["']? *[=:] *|--[\w.-]*{name} +)["']?([\w.:-]+)"#)).expect("it is valid")
+});
+
+/// What may be names of databases in the variables, arguments and files of a store's callers.
+pub struct Names {
+    /// Those in an address, or in a setting for a database. If no caller has any, as behind a proxy, those of all other
+    /// workloads.
+    stated: BTreeSet<String>,
+    /// All words: a program may have its own name for that setting.
+    mentioned: BTreeSet<String>,
+}
+
+pub fn named(manifests: &Manifests<'_>, store: &Store) -> Names {
     let serving = manifests.workloads.iter().filter(|it| it.is_serving());
     let (members, others): (Vec<_>, Vec<_>) = serving.partition(|it| store.runs_in(it.name));
-    let hosts: Vec<&str> = members.into_iter().flat_map(|it| manifests.services(it)).map(|it| it.name()).collect();
-    let containers = others.into_iter().flat_map(|it| Container::all(manifests, it));
-    named_for(&hosts, &containers.map(|it| variables(&it)).collect::<Vec<_>>())
+    let hosts: Vec<&str> = members.iter().copied().flat_map(|it| manifests.services(it)).map(|it| it.name()).collect();
+    let [servers, others] = [members, others].map(|workloads| {
+        let containers = workloads.into_iter().flat_map(|it| Container::all(manifests, it));
+        containers.map(|it| Given::new(String::new(), &it)).collect::<Vec<_>>()
+    });
+    names_for(&hosts, &servers, &others)
 }
 
-fn variables(container: &Container<'_>) -> Vec<(String, String)> {
-    let plain = container.manifests.environment(container.workload.namespace, container.spec);
-    let listed = list(container.spec, "env").filter_map(|it| it["name"].as_str());
-    let names = listed.chain(plain.keys().map(String::as_str)).chain(["DATABASE_URL"]);
-    names.filter_map(|name| Some((name.to_owned(), container.variable(&[name])?.text?))).collect()
-}
-
-fn named_for(hosts: &[&str], containers: &[Vec<(String, String)>]) -> BTreeSet<String> {
-    let has_host =
-        |value: &str| value.split(|it: char| !it.is_alphanumeric() && it != '-').any(|it| hosts.contains(&it));
-    let mut of_callers = BTreeSet::new();
+fn names_for(hosts: &[&str], servers: &[Given], others: &[Given]) -> Names {
+    let mut names = Names { stated: BTreeSet::new(), mentioned: BTreeSet::new() };
     let mut of_all = BTreeSet::new();
-    for variables in containers {
-        let is_caller = variables.iter().any(|(_, value)| has_host(value));
-        for (variable, value) in variables {
-            let Some(name) = database_in(variable, value) else { continue };
-            of_all.insert(name.to_owned());
-            if has_host(value) || (is_caller && !value.contains("://")) {
-                of_callers.insert(name.to_owned());
-            }
+    for given in others {
+        let texts: Vec<_> =
+            given.texts().into_iter().map(|(name, it)| (name.to_owned(), given.expanded(&it))).collect();
+        let addresses: Vec<_> = texts.iter().flat_map(|(_, text)| in_addresses(text)).collect();
+        let own = addresses.iter().filter(|(host, _)| words(host).any(|it| hosts.contains(&it)));
+        let own: Vec<String> = own.map(|(_, name)| name.clone()).collect();
+        // A caller with an address may import the server's variables for the sake of a password.
+        let is_meant = |it: &&(String, String)| own.is_empty() || servers.iter().all(|of| !of.variables.contains(it));
+        let set: Vec<String> = texts.iter().filter(is_meant).flat_map(|(name, text)| in_settings(name, text)).collect();
+        of_all.extend(addresses.into_iter().map(|(_, name)| name).chain(set.clone()));
+        if given.mentions(hosts) {
+            names.stated.extend(own.into_iter().chain(set));
+            names.mentioned.extend(texts.iter().flat_map(|(_, text)| words(text)).map(str::to_owned));
         }
     }
-    if of_callers.is_empty() { of_all } else { of_callers }
+    if names.stated.is_empty() {
+        names.stated = of_all;
+    }
+    names
 }
 
-fn database_in<'a>(variable: &str, value: &'a str) -> Option<&'a str> {
-    if let Some((scheme, rest)) = value.split_once("://") {
-        return rest.split('?').next()?.rsplit_once('/').map(|(_, name)| name).filter(|_| !scheme.starts_with("http"));
-    }
-    let variable = variable.to_uppercase().replace('_', "");
-    let is_name = ["DB", "DATABASE", "DBNAME", "DATABASENAME"].iter().any(|end| variable.ends_with(end));
-    value.split(' ').find_map(|word| word.strip_prefix("dbname=")).or(is_name.then_some(value))
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|it: char| !it.is_alphanumeric() && it != '-' && it != '_')
+}
+
+/// The hosts of each address, with its database.
+fn in_addresses(text: &str) -> Vec<(String, String)> {
+    let all = ADDRESS.captures_iter(text).filter(|it| !it.get(1).is_some_and(|it| it.as_str().starts_with("http")));
+    all.map(|it| (it[2].to_owned(), it[3].to_owned())).collect()
+}
+
+/// The databases in a variable or a file of this name.
+fn in_settings(name: &str, text: &str) -> Vec<String> {
+    let whole = format!("{name}={text}");
+    let lines = whole.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let values = lines.flat_map(|line| SETTING.captures_iter(line)).map(|it| it[1].to_owned());
+    values.filter(|it| !it.contains(':') && it.parse::<u16>().is_err()).collect()
 }
 
 /// Whether a database has tables beside Gauntlet's.
@@ -57,12 +90,13 @@ pub fn has_tables(database: &Snapshot) -> bool {
 }
 
 /// The databases with the best evidence. Exporters name the built-in one too, so it counts only with tables.
-pub fn used(held: &Contents, known: Databases<'_>, named: &BTreeSet<String>) -> Vec<String> {
+pub fn used(held: &Contents, known: Databases<'_>, names: &Names) -> Vec<String> {
     let evidence = |name: &String| {
         let has_tables = has_tables(&held[name]);
         let counts = has_tables || name != known.built_in;
-        let is_named = counts && named.contains(name);
-        [is_named, is_named || has_tables, is_named || (counts && name == known.configured), counts]
+        let is_named = counts && names.stated.contains(name);
+        let is_likely = counts && (name == known.configured || names.mentioned.contains(name));
+        [is_named, is_named || has_tables, is_named || is_likely, counts]
     };
     let best = held.keys().map(evidence).max();
     held.keys().filter(|name| Some(evidence(name)) == best).cloned().collect()
@@ -73,26 +107,37 @@ mod tests {
     use super::*;
     use serde_json::json;
 
+    fn given(items: &[&str]) -> Given {
+        Given::from_items(Default::default(), items)
+    }
+
     #[test]
     fn the_databases_of_other_servers_count_only_if_no_caller_is_known() {
-        let variable = |name: &str, value: &str| (name.to_owned(), value.to_owned());
-        let containers =
-            [vec![variable("DB_HOST", "one"), variable("DB_NAME", "shop")], vec![variable("DSN", "mysql://two/money")]];
+        let others = [given(&["DB_HOST=one", "DB_NAME=shop"]), given(&["DSN=mysql://two/money"])];
         for (host, expected) in [("one", &["shop"][..]), ("two", &["money"]), ("three", &["money", "shop"])] {
-            assert_eq!(Vec::from_iter(named_for(&[host], &containers)), expected, "{host}");
+            assert_eq!(Vec::from_iter(names_for(&[host], &[], &others).stated), expected, "{host}");
         }
     }
 
     #[test]
-    fn a_database_is_named_by_an_address_or_by_a_variable_for_it() {
-        for (variable, value, expected) in [
-            ("URL", "jdbc:postgresql://db:5432/shop?sslrootcert=/ca", Some("shop")),
-            ("DSN", "host=db dbname=shop", Some("shop")),
-            ("DB_NAME", "shop", Some("shop")),
-            ("DB_USER", "shop", None),
-            ("URL", "https://example.com/shop", None),
+    fn a_database_is_named_in_variables_arguments_and_files() {
+        let servers = [given(&["POSTGRES_DB=main"])];
+        for (items, expected) in [
+            (&["URL=jdbc:postgresql://db:5432/shop?sslrootcert=/ca"][..], "shop"),
+            (&["DSN=host=db dbname=shop"], "shop"),
+            (&["DSN=app:word@tcp(db:3306)/shop"], "shop"),
+            (&["DB_NAME=shop"], "shop"),
+            (&["NAME=shop", "DB=postgres://app:a/b@db/$(NAME)"], "shop"),
+            (&["--host=db", "--database", "shop"], "shop"),
+            (&["/app.yaml=store:\n  url: postgres://app@db:5432/shop"], "shop"),
+            (&["/app.yaml=host: db\n# database: old\ndatabase: 'shop'"], "shop"),
+            (&["POSTGRES_DB=main", "URL=postgres://db/shop"], "shop"),
+            (&["POSTGRES_DB=main", "HOST=db"], "main"),
+            (&["DB_USER=shop"], ""),
+            (&["URL=https://example.com/shop"], ""),
         ] {
-            assert_eq!(database_in(variable, value), expected, "{value}");
+            let stated = Vec::from_iter(names_for(&["db"], &servers, &[given(items)]).stated);
+            assert_eq!(stated.join(" "), expected, "{items:?}");
         }
     }
 
@@ -102,11 +147,13 @@ mod tests {
             "contents": {"rows": {"count": 0, "digest": ""}}});
         for (with_tables, named, expected) in [
             ("", "", "app"),
-            ("", "postgres", "app"),
+            ("", "DB=postgres", "app"),
             ("shop", "", "shop"),
             ("postgres", "", "postgres"),
             ("app shop", "", "app"),
-            ("app", "shop", "shop"),
+            ("app", "DB=shop", "shop"),
+            ("", "STORE=shop", "app shop"),
+            ("app", "STORE=shop", "app"),
         ] {
             let database = |name: &str| {
                 let relations = if with_tables.contains(name) { json!({"t": table}) } else { json!({}) };
@@ -114,7 +161,8 @@ mod tests {
             };
             let held = ["app", "postgres", "shop"].map(database).into();
             let known = Databases { configured: "app", built_in: "postgres" };
-            assert_eq!(used(&held, known, &[named.to_owned()].into()), [expected], "{with_tables}, {named}");
+            let names = names_for(&["one"], &[], &[given(&["HOST=one", named])]);
+            assert_eq!(used(&held, known, &names).join(" "), expected, "{with_tables}, {named}");
         }
     }
 }
