@@ -55,10 +55,8 @@ impl<'a> Lint<'a, '_> {
                 }
                 (None, _) if needed.kind == "Secret" => problems.extend(self.misnamed(workload.namespace, needed.name)),
                 (None, _)
-                    if !BUILT_IN_CONFIG_MAPS.contains(&needed.name)
-                        && !(needed.kind == "PersistentVolumeClaim"
-                            && self.is_claimed(workload.namespace, needed.name)) =>
-                {
+                    if needed.kind == "PersistentVolumeClaim" && self.is_claimed(workload.namespace, needed.name) => {}
+                (None, _) if !BUILT_IN_CONFIG_MAPS.contains(&needed.name) => {
                     let missing = self.missing(workload.manifest, Reference::Pods, needed.kind, needed.name);
                     problems.push(spare_volume(workload, &needed).filter(|_| missing.is_checked()).unwrap_or(missing));
                 }

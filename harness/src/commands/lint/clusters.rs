@@ -51,7 +51,8 @@ pub fn all(entries: &[Entry]) -> Vec<Cluster<'_>> {
 /// A note if files are alternatives because they differ in an object: they may be all the files of one folder.
 pub fn note_on_files(entries: &[Entry]) -> Option<String> {
     let files = entries.iter().filter(|entry| entry.input.path.is_file() && entry.application.declaration.is_none());
-    let definitions: Vec<Manifest> = files.flat_map(|entry| twins::split(entry.manifests().to_vec()).0).collect();
+    let of_files = files.map(|entry| entry.manifests().to_vec());
+    let definitions: Vec<Manifest> = of_files.flat_map(|manifests| twins::split(manifests).0).collect();
     let object = twins::mistakes(&definitions).first()?.manifest.origin();
     Some(format!(
         "note: {object} differs from that of an earlier file, so they were checked as alternatives; \
