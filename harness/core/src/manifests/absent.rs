@@ -27,10 +27,15 @@ fn may_operate(manifests: &Manifests<'_>, workload: &Workload<'_>, (group, kind)
         let text = workload.manifest.object.to_string();
         let mut words = group.rsplit('.').skip(1).filter(|word| word.len() > "k8s".len());
         text.contains(group)
-            || words.any(|word| text.contains(word))
+            || words.any(|word| text.contains(word) || has_same_stem(workload.name, word))
             || ["operator", kind].iter().any(|word| workload.name.contains(&word.to_lowercase()))
     };
     has(group) || (has("*") && is_related())
+}
+
+/// A program and its group are often named after one project, as `argocd` and `argoproj.io` are.
+fn has_same_stem(name: &str, word: &str) -> bool {
+    word.get(.."kube".len()).is_some_and(|stem| stem != "kube" && name.starts_with(stem))
 }
 
 #[cfg(test)]
@@ -51,10 +56,15 @@ mod tests {
 ";
 
     #[test]
-    fn an_unrelated_workload_with_all_permissions_is_no_operator() {
-        let text = SHOP.replace("[db.example]", "['*']").replace("name: operator", "name: dashboard");
-        let all = Manifest::rendered(&yaml::parse_all("a", &text).unwrap());
-        assert_eq!(resources(&Manifests::new(&all)).len(), 1);
+    fn a_workload_with_all_permissions_is_an_operator_only_if_it_is_related_to_the_group() {
+        for (name, group, absent) in
+            [("dashboard", "db.example", 1), ("argocd", "argoproj.io", 0), ("kubernetes-dashboard", "kubevirt.io", 1)]
+        {
+            let text = SHOP.replace("[db.example]", "['*']").replace("db.example", group);
+            let text = text.replace("name: operator", &format!("name: {name}"));
+            let all = Manifest::rendered(&yaml::parse_all("a", &text).unwrap());
+            assert_eq!(resources(&Manifests::new(&all)).len(), absent, "{name}");
+        }
     }
 
     #[test]

@@ -118,7 +118,8 @@ fn an_installed_controller_gets_only_what_is_unread_and_meant_for_its_own_cluste
         binding["roleRef"] = json!({"kind": "ClusterRole", "name": "cluster-admin"});
         binding["subjects"] = json!([{"kind": "ServiceAccount", "name": "default"}]);
         let definition = object("CustomResourceDefinition", "d", &spec);
-        let root = application("root", &[declared.clone(), definition, binding, object("Deployment", "c", &json!({}))]);
+        let controller = object("Deployment", "argocd", &json!({}));
+        let root = application("root", &[declared.clone(), definition, binding, controller]);
         let web = if is_read { application("web", &[]) } else { unread("web") };
         let web = Application { declaration: Manifest::rendered(&[declared]).pop(), ..web };
         let mut selection = Selection::new(&[root, web], &[0, 1]).unwrap();
