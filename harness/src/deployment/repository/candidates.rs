@@ -115,6 +115,20 @@ impl Candidates {
     }
 }
 
+/// What may be deployable below a folder and is no candidate: archives of charts outside of a chart's or a
+/// kustomization's folder, and links to folders elsewhere.
+pub fn passed_over(top: &Path, candidates: &Candidates) -> Result<Vec<PathBuf>, Error> {
+    let files = files_below(top, is_searched)?;
+    let folders: BTreeSet<&Path> = files.iter().flat_map(|file| file.ancestors().skip(1)).collect();
+    let own = folders.into_iter().filter(|folder| folder.starts_with(top));
+    let entries = own.filter_map(|folder| std::fs::read_dir(folder).ok()).flatten().flatten().map(|it| it.path());
+    let leads_out = |it: &Path| it.is_dir() && it.canonicalize().is_ok_and(|target| !target.starts_with(top));
+    let rendered = || candidates.all.iter().filter(|it| matches!(it.form, Form::Chart | Form::Kustomization));
+    let is_archive = |it: &Path| has_extension(it, &["tgz"]) && !rendered().any(|own| it.starts_with(&own.path));
+    let found: BTreeSet<PathBuf> = entries.filter(|it| is_archive(it) || (is_searched(it) && leads_out(it))).collect();
+    Ok(found.into_iter().collect())
+}
+
 /// Whether a folder has a kustomization. Flux's object of that kind may be in a file of the same name.
 pub fn is_for_kustomize(folder: &Path) -> bool {
     let is_of_flux = |file: &Path| Manifest::rendered(&documents_in(file)).iter().any(is_of_controller);

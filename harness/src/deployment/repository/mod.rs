@@ -17,11 +17,12 @@ mod tests;
 
 pub use gauntlet_gitops::{NotRead, Tool, Unknown};
 
-use super::manifests::{Read, STANDARD_INPUT};
+use super::manifests::{Read, STANDARD_INPUT, relative};
 use candidates::Candidates;
 use checkout::Folder;
 use following::Follower;
 use gauntlet_cluster::chart::{Settings, is_chart};
+use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render::Renderer;
 use gauntlet_core::Error;
 use gauntlet_core::contract::model::LoadRestrictor;
@@ -173,6 +174,9 @@ pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Repo
     let candidates = Candidates::from_folder(&folder)?;
     if !candidates.are_repository(&folder, options.is_exhaustive) {
         return Ok(None);
+    }
+    for path in candidates::passed_over(&folder, &candidates)? {
+        notice(format!("note: {} was not read; name it to check it", relative(&path, options.here)));
     }
     let (nodes, is_whole) = roots::followed(&folder, candidates, options).await?;
     Ok(Some(relations::repository(nodes, is_whole)).filter(|it| !it.applications.is_empty()))

@@ -116,3 +116,17 @@ async fn no_path_leads_out_of_the_repository() {
         assert!(matches!(&all[2].content, Err(NotRead::Mistake(it)) if it.message.contains("outside")), "{path}");
     }
 }
+
+#[test]
+fn archives_and_links_that_lead_out_are_named_as_passed_over() {
+    let place = tempfile::tempdir().unwrap();
+    let top = place.path().canonicalize().unwrap().join("top");
+    for file in ["packed/web-1.tgz", "chart/Chart.yaml", "chart/charts/db-1.tgz"] {
+        std::fs::create_dir_all(top.join(file).parent().unwrap()).unwrap();
+        std::fs::write(top.join(file), "").unwrap();
+    }
+    std::os::unix::fs::symlink("..", top.join("outside")).unwrap();
+    std::os::unix::fs::symlink("chart", top.join("inside")).unwrap();
+    let found = super::candidates::passed_over(&top, &super::Candidates::from_folder(&top).unwrap()).unwrap();
+    assert_eq!(found, [top.join("outside"), top.join("packed/web-1.tgz")]);
+}
