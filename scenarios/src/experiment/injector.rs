@@ -47,7 +47,10 @@ struct State {
     work: BTreeMap<usize, Work>,
     healed: BTreeSet<usize>,
     has_failed: bool,
-    injected_us: Option<u64>,
+    /// Why a fault has found no target.
+    unaimed: Option<Error>,
+    /// When each injection began, by the index of the fault.
+    injected_us: BTreeMap<usize, u64>,
     first_healed_us: Option<u64>,
 }
 
@@ -74,8 +77,18 @@ impl<'a> LiveInjector<'a> {
     pub fn times(&self) -> Times {
         let state = self.state();
         let [injected_us, first_healed_us] =
-            [state.injected_us, state.first_healed_us].map(|at| at.unwrap_or_else(now_us));
+            [state.injected_us.values().min().copied(), state.first_healed_us].map(|at| at.unwrap_or_else(now_us));
         Times { injected_us, first_healed_us, ..Times::default() }
+    }
+
+    /// When each injection began, by the index of the fault.
+    pub fn injections_us(&self) -> BTreeMap<usize, u64> {
+        self.state().injected_us.clone()
+    }
+
+    /// Why a fault has found no target after an earlier one, if that has happened.
+    pub fn unaimed(&self) -> Option<Error> {
+        self.state().unaimed.clone()
     }
 
     /// Whether a wait for pods has broken the check of the steady state.
@@ -175,10 +188,16 @@ impl<'a> LiveInjector<'a> {
 
 #[async_trait]
 impl Injector for LiveInjector<'_> {
-    async fn aim(&self, index: usize) -> Result<(), Error> {
-        let aim = self.resolve(index).await?;
-        self.state().aims.insert(index, aim);
-        Ok(())
+    async fn aim(&self, index: usize) -> Result<bool, Error> {
+        let aim = self.resolve(index).await;
+        let mut state = self.state();
+        match aim {
+            Ok(aim) => state.aims.extend([(index, aim)]),
+            // Its pods may be missing since the system does not recover, which is judged first.
+            Err(error) if !state.injected_us.is_empty() => state.unaimed = Some(error),
+            Err(error) => return Err(error),
+        }
+        Ok(state.aims.contains_key(&index))
     }
 
     async fn inject(&self, index: usize) -> Result<(), Error> {
@@ -187,7 +206,7 @@ impl Injector for LiveInjector<'_> {
         let (parts, work) = faults::build(self.stage, &self.step.faults[index].fault, &aim).await?;
         self.state().work.extend(work.map(|work| (index, work)));
         ctx.save_endangered_logs(parts.iter().map(|part| part.disturbance()).collect()).await;
-        self.state().injected_us.get_or_insert_with(now_us);
+        self.state().injected_us.insert(index, now_us());
         for part in parts {
             let ongoing = ctx.inject(part, self.stage.control.clone()).await?;
             self.parts[index].lock().await.push(ongoing);

@@ -26,7 +26,7 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::{Error, Situation, findings};
 use gauntlet_engine::ScenarioContext;
 use std::sync::OnceLock;
-use step::StepRun;
+use step::{Played, StepRun};
 
 findings! {
     StepsLeftOut { after: String } = "steps-left-out"
@@ -88,14 +88,15 @@ impl Experiment {
         let ctx = stage.ctx;
         let faults: Vec<&Fault> = self.steps.iter().flat_map(|step| &step.faults).map(|timed| &timed.fault).collect();
         let witness = faults::start_witness(ctx, &faults).await?;
-        let mut steps = Vec::new();
-        let recovery = self.take_steps(&mut stage, observer, &mut steps).boxed().await;
+        let mut taken = Vec::new();
+        let recovery = self.take_steps(&mut stage, observer, &mut taken).boxed().await;
         let has_recovered = matches!(recovery, Ok(true));
         let (histories, of_writers) = stage.finish(recovery).boxed().await?;
         if let Some(witness) = witness {
             witness.remove().await?;
         }
-        let record = Record { histories, of_writers, steps, has_recovered };
+        let (steps, injections_us) = taken.into_iter().map(|played| (played.times, played.injections_us)).unzip();
+        let record = Record { histories, of_writers, steps, injections_us, has_recovered };
         if !record.steps.is_empty() {
             ctx.phase(Phase::Judge);
             observer.add_checks(ctx, &record);
@@ -103,12 +104,12 @@ impl Experiment {
         Ok(record)
     }
 
-    /// Adds the times of each step that was taken, and returns whether the system has recovered from the last.
+    /// Adds each step that was taken, and returns whether the system has recovered from the last.
     async fn take_steps(
         &self,
         stage: &mut Stage<'_>,
         observer: &mut dyn Observer,
-        taken: &mut Vec<Times>,
+        taken: &mut Vec<Played>,
     ) -> Result<bool, Error> {
         let mut replay = Vec::new();
         for (number, step) in self.steps.iter().enumerate() {
@@ -123,7 +124,7 @@ impl Experiment {
             let step = &terms.reduced.take().unwrap_or_else(|| step.clone());
             let run = StepRun { step, number, promise: &self.promise, terms };
             let Some(played) = run.play(stage, observer).boxed().await? else { return Ok(false) };
-            taken.push(played.times);
+            taken.push(played.clone());
             replay.push(played.replay(step));
             save(stage.ctx, self.is_at_start, &replay)?;
             if !run.recover(stage, observer, &played).boxed().await? {

@@ -52,6 +52,8 @@ pub struct Terms {
     pub victims: BTreeMap<usize, Vec<String>>,
     /// What is left of the step, if earlier results have made some of its faults pointless.
     pub reduced: Option<Step>,
+    /// A fault without a target or a proven effect ends only the step's injections, and not the experiment.
+    pub may_skip_faults: bool,
 }
 
 impl Terms {
@@ -68,6 +70,7 @@ impl Terms {
             limits: step.services.iter().map(stated).collect(),
             victims: BTreeMap::new(),
             reduced: None,
+            may_skip_faults: false,
         }
     }
 }
@@ -94,6 +97,8 @@ pub struct Record {
     pub of_writers: Option<Histories>,
     /// The steps that were taken.
     pub steps: Vec<Times>,
+    /// For each of them, when each injection began, by the index of the fault. In microseconds since 1970.
+    pub injections_us: Vec<BTreeMap<usize, u64>>,
     /// Whether the system has recovered from the last step, whose faults were all proven.
     pub has_recovered: bool,
 }

@@ -13,6 +13,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::{Check, Error};
 use gauntlet_engine::ScenarioContext;
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 pub(super) struct StepRun<'a> {
@@ -22,10 +23,14 @@ pub(super) struct StepRun<'a> {
     pub terms: Terms,
 }
 
-/// A step whose faults were proven, and are healed.
-#[derive(Default)]
+/// A step whose faults are healed.
+#[derive(Clone, Default)]
 pub(super) struct Played {
     pub times: Times,
+    /// As in [`Record::injections_us`].
+    pub injections_us: BTreeMap<usize, u64>,
+    /// Why a fault has found no target.
+    unaimed: Option<Error>,
     /// How long the observer has kept the faults in place.
     observed_for: Duration,
     /// No result says so far that the system will not recover.
@@ -52,7 +57,7 @@ impl StepRun<'_> {
         self.step.recovers_within.unwrap_or(ctx.deployment().contract.steady_state.within).0
     }
 
-    /// `None` if a fault had no proven effect.
+    /// `None` if a fault had no proven effect, and may not be skipped.
     pub async fn play(&self, stage: &Stage<'_>, observer: &mut dyn Observer) -> Result<Option<Played>, Error> {
         let ctx = stage.ctx;
         let tests = ctx.begin_tests(!self.step.faults.iter().any(|timed| timed.fault.is_api_outage())).await?;
@@ -78,7 +83,9 @@ impl StepRun<'_> {
         let times =
             Times { effective_us: played.times.effective_us, observed_us, healed_us: now_us(), ..injector.times() };
         let halt = if injector.has_failed() { Some(Halt::Failed) } else { halt };
-        Ok((halt != Some(Halt::Unproven)).then_some(Played { times, halt, ..played }))
+        let played =
+            Played { times, halt, injections_us: injector.injections_us(), unaimed: injector.unaimed(), ..played };
+        Ok((halt != Some(Halt::Unproven) || self.terms.may_skip_faults).then_some(played))
     }
 
     async fn observe(
@@ -97,7 +104,7 @@ impl StepRun<'_> {
         }
         timeline.await_end().await;
         preview(stage, observer, times).await?;
-        Ok(Played { times, observed_for, may_recover, halt: None })
+        Ok(Played { times, observed_for, may_recover, ..Played::default() })
     }
 
     /// Returns whether the system has recovered. No wait follows one that has failed.
@@ -120,6 +127,11 @@ impl StepRun<'_> {
             let error = Error::harness(format!("{place} was not injected, since its `after` never held"));
             return Err(error.hint("give it a longer `atMost`, or another condition"));
         }
+        match played.unaimed.clone().filter(|_| is_fit) {
+            Some(error) if self.terms.may_skip_faults => ctx.note(format!("a fault is skipped: {}", error.message)),
+            Some(error) => return Err(error),
+            None => {}
+        }
         Ok(is_fit)
     }
 
@@ -139,6 +151,7 @@ async fn preview(stage: &Stage<'_>, observer: &mut dyn Observer, times: Times) -
     if let Some(writers) = &stage.writers {
         writers.preview(&preview).await?;
     }
-    observer.add_checks(&preview, &Record { histories, of_writers: None, steps, has_recovered: false });
+    let record = Record { histories, of_writers: None, steps, injections_us: vec![], has_recovered: false };
+    observer.add_checks(&preview, &record);
     Ok(())
 }

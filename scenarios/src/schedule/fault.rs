@@ -7,6 +7,7 @@ use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::duration::HumanDuration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
 /// What is done, and to whom.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -172,6 +173,14 @@ pub enum CallsAre {
 }
 
 impl Fault {
+    /// Its key in a schedule, such as `kill`.
+    pub fn key(&self) -> String {
+        match json!(self) {
+            Value::Object(entry) => entry.keys().cloned().collect(),
+            word => word.as_str().unwrap_or_default().to_owned(),
+        }
+    }
+
     /// The targets whose pods it hits.
     pub fn pods(&self) -> Option<&Targets> {
         match self {
@@ -180,6 +189,19 @@ impl Fault {
             Self::Pause(Pause { of, .. }) | Self::Cut(Cut { of, .. }) => Some(of),
             Self::HoldSidecar(sidecar) => Some(&sidecar.of),
             _ => self.nodes(),
+        }
+    }
+
+    /// As [`Self::pods`], to change them.
+    pub fn pods_mut(&mut self) -> Option<&mut Targets> {
+        match self {
+            Self::Kill(of) | Self::Stop(of) | Self::Hold(of) | Self::LoseVolumeOf(of) => Some(of),
+            Self::CutFromPeers(of) | Self::CutFromClients(of) | Self::ApiOutageAfterKill(of) => Some(of),
+            Self::Pause(Pause { of, .. }) | Self::Cut(Cut { of, .. }) => Some(of),
+            Self::HoldSidecar(sidecar) => Some(&mut sidecar.of),
+            Self::StopNodeOf(of) | Self::FreezeNodeOf(of) | Self::IsolateNodeOf(of) | Self::DrainNodeOf(of) => Some(of),
+            Self::CordonNodeOf(of) | Self::NodeTraffic(NodeTraffic { of, .. }) => Some(of),
+            _ => None,
         }
     }
 

@@ -17,8 +17,8 @@ use tokio::time::{Instant, sleep, sleep_until};
 /// Acts on a cluster. Faults are known by their index in the step.
 #[async_trait]
 pub trait Injector: Sync {
-    /// Waits until the fault's targets have their pods.
-    async fn aim(&self, index: usize) -> Result<(), Error>;
+    /// Waits until the fault's targets have their pods. Returns `false` if they have none after an earlier fault.
+    async fn aim(&self, index: usize) -> Result<bool, Error>;
 
     async fn inject(&self, index: usize) -> Result<(), Error>;
 
@@ -45,6 +45,8 @@ pub enum Halt {
     Failed,
     /// The condition for the begin of the fault with this index never held.
     NeverDue(usize),
+    /// The fault with this index found no target, after an earlier fault.
+    NoTarget(usize),
 }
 
 #[derive(Default)]
@@ -144,7 +146,10 @@ impl<'a> Timeline<'a> {
 
     /// Returns when the fault was injected, if it has had its effect.
     async fn begin(&self, index: usize) -> Result<Option<Instant>, Error> {
-        self.injector.aim(index).await?;
+        if !self.injector.aim(index).await? {
+            self.halt(Halt::NoTarget(index));
+            return Ok(None);
+        }
         let proving = self.proving.lock().await;
         self.injector.inject(index).await?;
         let began = Instant::now();

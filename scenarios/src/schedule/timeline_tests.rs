@@ -3,7 +3,8 @@
 use super::*;
 use gauntlet_core::yaml;
 
-/// A proof takes a second, that of a node 20, and a condition 7. Nothing has an effect on the workload `numb`.
+/// A proof takes a second, that of a node 20, and a condition 7. Nothing has an effect on the workload `numb`,
+/// and `gone` has no pods.
 struct Fake {
     step: Step,
     began: Instant,
@@ -18,8 +19,8 @@ impl Fake {
 
 #[async_trait]
 impl Injector for Fake {
-    async fn aim(&self, _: usize) -> Result<(), Error> {
-        Ok(())
+    async fn aim(&self, index: usize) -> Result<bool, Error> {
+        Ok(self.step.faults[index].fault.workloads() != ["gone"])
     }
 
     async fn inject(&self, index: usize) -> Result<(), Error> {
@@ -77,10 +78,11 @@ async fn faults_begin_and_end_at_their_moments_and_no_healing_is_proven_under_an
 }
 
 #[tokio::test(start_paused = true)]
-async fn nothing_begins_after_a_fault_without_an_effect_or_a_condition_that_never_holds() {
+async fn nothing_begins_after_a_fault_without_an_effect_or_a_target_or_after_a_condition_that_never_holds() {
     for (faults, expected, halt) in [
         ("{hold: a, for: 60s}, {hold: numb}, {kill: b}", "+0@0 +1@1 -1@2 -0@2 ?1@2 ?0@2", Halt::Unproven),
         ("{hold: a}, {kill: b, after: {ready: numb}}, {kill: c}", "+0@0 -0@8 ?0@8", Halt::NeverDue(1)),
+        ("{hold: a, for: 60s}, {kill: gone}, {kill: c}", "+0@0 -0@1 ?0@1", Halt::NoTarget(1)),
     ] {
         assert_eq!(play(faults).await, (expected.to_owned(), Some(halt)), "{faults}");
     }

@@ -18,8 +18,7 @@ const LONGEST_WAIT: Duration = Duration::from_secs(1800);
 /// Mistakes without a place of their own are reported at the experiment's `name`.
 pub fn check(step: &Step, name: &Ref, validation: &mut Validation<'_>) {
     for (index, timed) in step.faults.iter().enumerate() {
-        let problem = in_settings(&timed.fault).or_else(|| in_timing(timed)).map(str::to_owned);
-        if let Some(problem) = problem.or_else(|| in_references(step, index)).or_else(|| conflict(step, index)) {
+        if let Some(problem) = step.problem(index) {
             validation.add(timed, problem);
         }
         if let Fault::Mistake(cause) = &timed.fault {
@@ -36,6 +35,20 @@ pub fn check(step: &Step, name: &Ref, validation: &mut Validation<'_>) {
     }
     for limits in step.services.iter().filter(|it| it.errors_at_most.is_none() && it.unavailable_at_most.is_none()) {
         validation.add(&limits.name, "the Service needs `errorsAtMost` or `unavailableAtMost`");
+    }
+}
+
+impl Step {
+    /// Why the fault with this index cannot be injected, whatever the deployment is.
+    pub fn problem(&self, index: usize) -> Option<String> {
+        let timed = &self.faults[index];
+        let problem = in_settings(&timed.fault).or_else(|| in_timing(timed)).map(str::to_owned);
+        problem.or_else(|| in_references(self, index)).or_else(|| conflict(self, index))
+    }
+
+    /// Whether none of its faults has a [`Self::problem`].
+    pub fn can_run(&self) -> bool {
+        (0..self.faults.len()).all(|index| self.problem(index).is_none())
     }
 }
 
