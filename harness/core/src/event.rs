@@ -15,6 +15,7 @@ use crate::proof::Proof;
 use crate::property::Compared;
 use crate::run::{ExitCode, RunId};
 use crate::scenario::ClusterNeed;
+use crate::search::Status;
 use crate::seed::Seed;
 use crate::shard::Whole;
 use crate::timeline::{Action, DiagnosticsFile, KubernetesEvent, PodObservation, Series};
@@ -272,7 +273,7 @@ impl Phase {
     }
 }
 
-/// An event of a run. `scenario` is always a name from [`RunHeader::scenarios`].
+/// An event of a run. `scenario` is a name from [`RunHeader::scenarios`], or that of a trial of a search.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case", tag = "event")]
@@ -348,6 +349,21 @@ pub enum Event {
     /// The scenario was inconclusive while the run's own clusters overloaded the machine.
     /// It starts anew when it can run alone, and its events so far do not count.
     ScenarioPostponed {
+        scenario: String,
+    },
+    /// A search is about to begin a trial, which has the events of a scenario under a name of its own.
+    SearchAdvanced {
+        scenario: String,
+        status: Status,
+    },
+    /// A trial has ended. Its verdict counts only if a `scenario-finished` follows, which may have another one.
+    TrialFinished {
+        scenario: String,
+        verdict: Verdict,
+        took_ms: u64,
+    },
+    /// A trial will not be reported, and its files are removed.
+    TrialDiscarded {
         scenario: String,
     },
     PhaseStarted {

@@ -24,6 +24,7 @@
 //! - [`login`]: how a client logs in to a store
 //! - [`node_agent`]: requests and responses of the node agent
 //! - [`database_migration`]: requests and responses of the stand-in that migrates a database schema
+//! - [`search`]: the progress, the findings and the coverage of a search
 //! - [`seed`]: random choices that a run can repeat
 //! - [`run`]: names of runs, and exit codes
 //! - [`quantile`]: percentiles of measured times
@@ -77,6 +78,7 @@ pub mod redact;
 pub mod run;
 pub mod scaling;
 pub mod scenario;
+pub mod search;
 pub mod seed;
 pub mod shard;
 pub mod startup;

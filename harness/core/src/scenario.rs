@@ -60,6 +60,9 @@ pub struct Info {
     pub migrates: bool,
     /// It removes the deployment, so no scenario follows it on its cluster.
     pub uninstalls: bool,
+    /// Its faults may add up to more than limits of availability allow for. Requests are measured while they last, and
+    /// no `tests` run then; data and recovery are judged as always.
+    pub suspends_availability: bool,
 }
 
 impl Info {
@@ -84,6 +87,7 @@ impl Info {
         disturbs_nothing: false,
         migrates: false,
         uninstalls: false,
+        suspends_availability: false,
     };
 }
 

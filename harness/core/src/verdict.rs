@@ -13,6 +13,7 @@ use crate::coverage::Coverage;
 use crate::finding::Finding;
 use crate::interval::FaultInterval;
 use crate::proof::Proof;
+use crate::search::{Found, Searched};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -162,6 +163,12 @@ pub struct Observations {
     /// What the scenario has tested of each workload.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub coverage: Vec<Coverage>,
+    /// Set if these are the observations of a finding of a search.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub found: Option<Box<Found>>,
+    /// Set if they are those of all rounds of a search.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub searched: Option<Box<Searched>>,
 }
 
 /// Proof that a verdict came from [`Observations::judge`]. The only other way to construct it is to deserialize a run's
@@ -185,7 +192,7 @@ impl Passed {
 #[serde(rename_all = "kebab-case", tag = "verdict")]
 pub enum Verdict {
     Passed(Passed),
-    /// At least one check is broken, and the faults up to then were proven.
+    /// At least one check is broken, and the faults up to then were proven. A search fails with its findings.
     Failed,
     /// Neither a pass nor a failure could be established.
     Inconclusive {

@@ -167,6 +167,7 @@ mod tests {
                       --mutant redis.failover/no-replicas"
                 .into(),
             selection: "--only redis.failover".into(),
+            search: None,
         };
         let redactor = redactor(&contract, &rerun, &[]);
         let words =

@@ -22,6 +22,7 @@
 //! - [`listing`]: the files of a system, by digest
 //! - [`header`]: the run header
 //! - [`worker`]: scenarios one after the other on clusters; `replicas`, `spread`: whether one fits the next
+//! - [`trials`]: scenarios that are planned as they go
 //! - `queue`: which scenario runs next; `capacity`: how many clusters the machine has room for
 //! - [`failure`]: what is known when a scenario has failed; `pause`: stopping at a failure
 //! - [`recorder`]: records pod changes and Kubernetes Events while a scenario runs
@@ -84,6 +85,7 @@ pub mod startup;
 mod subjects;
 mod supplies;
 pub mod system;
+pub mod trials;
 mod untested;
 mod updates;
 pub mod worker;

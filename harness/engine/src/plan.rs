@@ -29,12 +29,23 @@ pub struct Planned {
     pub repetition: u32,
     /// Set if the run has several versions of Kubernetes.
     pub kubernetes: Option<Kubernetes>,
+    /// Counted from 1, if this is one of the scenario's [trials](crate::trials).
+    pub trial: Option<u32>,
 }
 
 impl Planned {
+    /// The first repetition, on the run's version of Kubernetes.
+    pub fn new(scenario: &'static dyn Scenario) -> Self {
+        Self { scenario, repetition: 1, kubernetes: None, trial: None }
+    }
+
     /// Unique within the run.
     pub fn name(&self) -> String {
-        name_of(self.scenario.info().name, self.kubernetes, self.repetition)
+        let name = name_of(self.scenario.info().name, self.kubernetes, self.repetition);
+        match self.trial {
+            Some(trial) => format!("{}.trial-{trial}", name.replace('#', "-")),
+            None => name,
+        }
     }
 
     /// Whether it has something to judge on the system.
@@ -113,7 +124,7 @@ pub fn plan(all: &[&'static dyn Scenario], selection: &Selection, repeat: u32) -
         return Err(Error::input("nothing is left to run: --skip excludes every selected scenario"));
     }
     Ok((1..=repeat)
-        .flat_map(|repetition| selected.iter().map(move |&scenario| Planned { scenario, repetition, kubernetes: None }))
+        .flat_map(|repetition| selected.iter().map(move |&scenario| Planned { repetition, ..Planned::new(scenario) }))
         .collect())
 }
 

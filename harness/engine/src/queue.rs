@@ -11,6 +11,8 @@ pub(crate) struct Queued {
     /// Its index in the plan.
     pub position: usize,
     pub repetition: u32,
+    /// As in [`Planned`](crate::plan::Planned).
+    pub trial: Option<u32>,
     /// Lower ones are more likely to fail.
     pub rank: usize,
     pub expected: Duration,
@@ -38,6 +40,7 @@ mod tests {
         let queued = |(position, (rank, seconds)): (usize, &(usize, u64))| Queued {
             position,
             repetition: 1,
+            trial: None,
             rank: *rank,
             expected: Duration::from_secs(*seconds),
             is_last: false,
@@ -57,7 +60,8 @@ mod tests {
 
     #[test]
     fn the_deployment_is_uninstalled_after_the_scenarios_that_were_passed_over() {
-        let earlier = Queued { position: 0, repetition: 1, rank: 0, expected: Duration::ZERO, is_last: false };
+        let earlier =
+            Queued { position: 0, repetition: 1, trial: None, rank: 0, expected: Duration::ZERO, is_last: false };
         let mut queue = vec![earlier, Queued { position: 2, is_last: true, ..earlier }];
         assert_eq!(take(&mut queue, Some(1), 1), Some(earlier));
     }

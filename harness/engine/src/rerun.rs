@@ -2,13 +2,22 @@
 
 use crate::plan::Planned;
 use gauntlet_core::Seed;
+use std::path::Path;
 
 /// Options whose values are names: of systems, overlays, scenarios and the like.
 const NAMING: [&str; 7] = ["--system", "--overlay", "--mutant", "--cluster", "--only", "--skip", "--disable"];
 
 /// The parts that a rerun command adds to the original arguments.
-const ADDED: [&str; 7] =
-    ["--expect-placement", "--expect-digest system=", ",overlay=", ",images=", "--seed", "--exact", "--only"];
+const ADDED: [&str; 8] = [
+    "--schedule",
+    "--expect-placement",
+    "--expect-digest system=",
+    ",overlay=",
+    ",images=",
+    "--seed",
+    "--exact",
+    "--only",
+];
 
 /// A run's arguments, in shell syntax.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -19,16 +28,35 @@ pub struct RerunCommand {
     pub previous: String,
     /// The options that select scenarios and repetitions.
     pub selection: String,
+    /// The options of `gauntlet search`, if the run is a search.
+    pub search: Option<String>,
 }
 
 impl RerunCommand {
     /// Repeats the whole run.
     pub fn run(&self, seed: Seed) -> String {
-        format!("{}{} --seed {seed} {}", self.command, self.previous, self.selection).trim_end().to_owned()
+        format!("{} --seed {seed} {}", self.whole(), self.selection).trim_end().to_owned()
+    }
+
+    /// The command of the whole run, without a seed and a selection.
+    pub fn whole(&self) -> String {
+        match &self.search {
+            Some(options) => format!("{} {options}", self.command.replacen("gauntlet run", "gauntlet search", 1)),
+            None => format!("{}{}", self.command, self.previous),
+        }
+    }
+
+    /// Replays the schedule in this file.
+    pub fn schedule(&self, file: &Path, seed: Seed) -> String {
+        let file = file.display().to_string();
+        format!("{} --seed {seed} --schedule {}", self.command, shlex::try_quote(&file).unwrap_or_default())
     }
 
     /// Repeats one scenario as it was in its repetition, by itself. `placement` is the one that it had.
     pub fn scenario(&self, planned: &Planned, seed: Seed, placement: Option<&str>) -> String {
+        if self.search.is_some() {
+            return self.run(seed);
+        }
         let name = planned.scenario.info().name;
         let previous = if planned.scenario.may_upgrade() { self.previous.as_str() } else { "" };
         let version = planned.kubernetes.map(|version| format!(" --kubernetes {version}")).unwrap_or_default();
@@ -44,6 +72,7 @@ impl RerunCommand {
     pub(crate) fn names(&self) -> Vec<String> {
         let words: Vec<&str> = [&self.command, &self.previous, &self.selection]
             .into_iter()
+            .chain(&self.search)
             .flat_map(|part| part.split_whitespace())
             .collect();
         let deployment = words.get(..3).map(|beginning| beginning.join(" "));

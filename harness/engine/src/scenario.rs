@@ -2,6 +2,7 @@
 
 use crate::confirmed::Confirmed;
 use crate::context::ScenarioContext;
+use crate::trials::Trials;
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::admission::Answers;
@@ -26,6 +27,11 @@ pub trait Scenario: Send + Sync {
     /// even without a plan, and is planned again with the confirmed stores.
     fn awaits_answers(&self, _deployment: Deployment<'_>) -> bool {
         false
+    }
+
+    /// Set if it runs again and again, with another plan each time.
+    fn trials(&self) -> Option<&dyn Trials> {
+        None
     }
 
     /// The section of the contract that it owns.

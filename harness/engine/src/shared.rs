@@ -63,6 +63,10 @@ impl Shared {
         queue::take(&mut self.state().queue, disturbed_by, workers)
     }
 
+    pub fn planned(&self, queued: Queued) -> Planned {
+        Planned { trial: queued.trial, ..self.options.scenarios[queued.position] }
+    }
+
     /// Whether the queue has work for a worker. A further cluster that the user has not asked for must be
     /// worth its start.
     pub fn has_work(&self, is_first: bool) -> bool {
@@ -129,6 +133,18 @@ impl Shared {
         })
     }
 
+    /// Why the run cannot go on, if it cannot.
+    pub fn why_ended(&self) -> Option<String> {
+        if self.interrupted.is_cancelled() {
+            return Some("interrupted".to_owned());
+        }
+        self.state().given_up.as_ref().map(|why| match why {
+            GivenUp::Error(error) => format!("the system could not be set up: {error}"),
+            GivenUp::NotStarted => "the deployment did not start".to_owned(),
+            GivenUp::ClusterEnded(error) => error.to_string(),
+        })
+    }
+
     /// Whether no further scenario is to run because of the verdict of one.
     pub fn is_stopped(&self) -> bool {
         let open = |verdict: &Verdict| matches!(verdict, Verdict::Failed | Verdict::Inconclusive { .. });
@@ -161,7 +177,8 @@ impl Shared {
             let rank =
                 expected.map_or(0, |_| 1 + first.iter().position(|group| group.contains(name)).unwrap_or(first.len()));
             let is_last = planned.scenario.info().uninstalls || planned.cluster(&self.options.system).is_particular();
-            Queued { position, repetition: planned.repetition, rank, expected: expected.unwrap_or_default(), is_last }
+            let expected = expected.unwrap_or_default();
+            Queued { position, repetition: planned.repetition, trial: None, rank, expected, is_last }
         };
         let mut state = self.state();
         state.queue = positions.map(queued).collect();

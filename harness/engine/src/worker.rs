@@ -19,6 +19,7 @@ use crate::stages::{EventProgress, Stages, elapsed_ms};
 use crate::startup::{self, StartupFailure};
 use crate::subjects;
 use crate::system::System;
+use crate::trials::{self, Trial, Trials};
 use crate::{coverage, untested};
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::open_faults::{heal_all, still_open};
@@ -54,7 +55,10 @@ pub(crate) async fn work(shared: &Shared, is_first: bool) {
     let mut worker = Worker { shared, number: shared.new_worker(), clusters: 0, current: None };
     while let Some(_admission) = shared.capacity.admit(is_first, || shared.has_work(is_first)).await {
         while let Some(queued) = shared.next(is_first, worker.current.as_ref().and_then(|it| it.disturbed_by)) {
-            worker.take(queued).await;
+            match shared.planned(queued).scenario.trials() {
+                Some(trials) => Box::pin(worker.take_trials(queued, trials)).await,
+                None => worker.take(queued).await,
+            }
             if shared.capacity.is_too_many(is_first) {
                 break;
             }
@@ -76,7 +80,7 @@ struct Worker<'a> {
 impl Worker<'_> {
     async fn take(&mut self, queued: Queued) {
         let shared = self.shared;
-        let planned = &self.shared.options.scenarios[queued.position];
+        let planned = &shared.planned(queued);
         if is_settled(shared, planned) {
             return;
         }
@@ -102,11 +106,30 @@ impl Worker<'_> {
         }
     }
 
+    /// Runs trials until the scenario has no further one, or the run cannot go on.
+    async fn take_trials(&mut self, queued: Queued, trials: &dyn Trials) {
+        let shared = self.shared;
+        let planned = &shared.planned(queued);
+        if is_settled(shared, planned) {
+            return;
+        }
+        let started = Instant::now();
+        announce(shared, planned, planned.scenario.info().summary.to_owned());
+        for trial in 1..u32::MAX {
+            let Some(status) = shared.why_ended().map_or_else(|| trials.advance(), |_| None) else { break };
+            shared.emitter.emit(Event::SearchAdvanced { scenario: planned.name(), status });
+            self.take(Queued { trial: Some(trial), ..queued }).await;
+        }
+        let (decisions, verdict, observations) = trials.conclude(shared.why_ended());
+        decisions.into_iter().for_each(|decision| trials::carry_out(shared, planned, decision));
+        finish(shared, (&planned.name(), planned), verdict, observations, elapsed_ms(started), None);
+    }
+
     /// The current cluster if the scenario can use it, or else a new one.
     /// Without one, the scenario has been dealt with.
     async fn cluster_for(&mut self, queued: Queued) -> Option<Deployed> {
         let shared = self.shared;
-        let planned = &self.shared.options.scenarios[queued.position];
+        let planned = &shared.planned(queued);
         let need = planned.cluster(&shared.options.system);
         let is_in_the_way = match &self.current {
             Some(deployed) => !fits(shared, queued, deployed).await,
@@ -165,7 +188,7 @@ fn is_settled(shared: &Shared, planned: &Planned) -> bool {
 
 /// Discards an attempt that the run's own parallelism may have spoilt.
 fn postpone(shared: &Shared, queued: Queued, verdict: String) {
-    let planned = &shared.options.scenarios[queued.position];
+    let planned = &shared.planned(queued);
     let scenario = planned.name();
     shared.collector.discard(&Folder::diagnostics(&scenario));
     shared.collector.discard(&setup_diagnostics(planned));
@@ -191,7 +214,7 @@ fn left_open(verdict: &Verdict, observations: &Observations) -> Option<String> {
 
 /// Whether a scenario would have the same result on this cluster as on a new one. A leftover is noted.
 async fn fits(shared: &Shared, queued: Queued, deployed: &Deployed) -> bool {
-    match shared.options.scenarios[queued.position].cluster(&shared.options.system) {
+    match shared.planned(queued).cluster(&shared.options.system) {
         // A deployment that is kept would be in the way of the next one on an existing cluster.
         ClusterNeed::Shared if shared.options.keep.keeps(true) && deployed.cluster.access().is_shared => true,
         ClusterNeed::Shared if !deployed.used => true,
@@ -208,7 +231,7 @@ async fn fits(shared: &Shared, queued: Queued, deployed: &Deployed) -> bool {
 
 /// What earlier scenarios have left that healing does not undo, and that this one would see.
 async fn leftover(shared: &Shared, queued: Queued, deployed: &Deployed) -> Option<String> {
-    let planned = &shared.options.scenarios[queued.position];
+    let planned = &shared.planned(queued);
     let info = planned.scenario.info();
     let snapshot = deployed.view.snapshot();
     if let Some(scenario) = &deployed.damaged_by {
@@ -222,7 +245,7 @@ async fn leftover(shared: &Shared, queued: Queued, deployed: &Deployed) -> Optio
     }
     let needs = [info.needs, &planned.scenario.further_needs(shared.options.system.deployment()?)].concat();
     let takes_nodes = needs.iter().any(|need| matches!(need, Capability::DrainNodes | Capability::StopNode));
-    if let Some(workload) = deployed.spread.gathered(&snapshot).filter(|_| takes_nodes) {
+    if let Some(workload) = deployed.spread.gathered(&snapshot).filter(|_| takes_nodes && !info.suspends_availability) {
         return Some(format!("earlier faults have gathered the pods of {workload} on one node"));
     }
     let contract = deployed.confirmed.get().map_or(&shared.options.system.contract, |it| &it.contract).clone();
@@ -450,7 +473,7 @@ fn kept(shared: &Shared, cluster: &dyn Cluster, why: &str) {
 
 /// Runs one scenario. Returns the cluster if it can be reused.
 async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Option<Deployed> {
-    let planned = &shared.options.scenarios[queued.position];
+    let planned = &shared.planned(queued);
     let info = planned.scenario.info();
     if let Some(reason) = why_skipped(shared, planned, &deployed) {
         finish_without_running(shared, planned, Verdict::Skipped { reason });
@@ -461,13 +484,7 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     let mark = shared.capacity.mark();
     let before = deployed.view.snapshot().pods;
     let ctx = context(shared, planned, &deployed);
-    shared.emitter.emit(Event::ScenarioStarted {
-        scenario: name.clone(),
-        summary: info.summary.to_owned(),
-        cluster: planned.cluster(&shared.options.system),
-        seed: planned.repetition_seed(shared.options.seed),
-        deadline_ms: u64::try_from(info.deadline.0.as_millis()).unwrap_or(u64::MAX),
-    });
+    announce(shared, planned, planned.scenario.trials().map_or(info.summary.to_owned(), Trials::purpose));
     deployed.used = true;
     deployed.disturbed_by = deployed.disturbed_by.max((!info.disturbs_nothing).then_some(queued.position));
     placement::record(shared, &ctx);
@@ -537,6 +554,16 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     }
     retire(shared, &deployed, Some(&format!("{name} {word}"))).await;
     None
+}
+
+fn announce(shared: &Shared, planned: &Planned, summary: String) {
+    shared.emitter.emit(Event::ScenarioStarted {
+        scenario: planned.name(),
+        summary,
+        cluster: planned.cluster(&shared.options.system),
+        seed: planned.repetition_seed(shared.options.seed),
+        deadline_ms: u64::try_from(planned.scenario.info().deadline.0.as_millis()).unwrap_or(u64::MAX),
+    });
 }
 
 /// The namespaces of the release under test, and of the one that is deployed.
@@ -756,6 +783,10 @@ fn finish(
     took_ms: u64,
     diagnostics: Option<String>,
 ) {
+    if let Some(trials) = planned.scenario.trials().filter(|_| planned.trial.is_some() && name == planned.name()) {
+        let trial = Trial { name: name.to_owned(), verdict, observations, took_ms, diagnostics };
+        return trials::finish(shared, planned, trials, trial);
+    }
     let is_required = shared.options.required.iter().any(|name| name == planned.scenario.info().name);
     let verdict = if is_required { verdict.required() } else { verdict };
     shared.judged(name, verdict.clone(), &observations.all_metrics());

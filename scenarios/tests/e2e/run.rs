@@ -93,8 +93,7 @@ fn options(
     let id = run_id();
     let reports = Path::new(env!("CARGO_TARGET_TMPDIR")).join("reports");
     let folder = Folder::create(&reports, &id)?;
-    let planned: Vec<Planned> =
-        scenarios.iter().map(|scenario| Planned { scenario: *scenario, repetition: 1, kubernetes: None }).collect();
+    let planned: Vec<Planned> = scenarios.iter().map(|scenario| Planned::new(*scenario)).collect();
     let redactor = gauntlet_engine::redactor(&system.contract, &rerun, &planned);
     // A run of only smoke tests behaves like `--smoke`. Other runs execute them in full.
     let is_smoke_test = scenarios.len() > 1 && scenarios.iter().all(|scenario| scenario.info().is_smoke_test);

@@ -319,6 +319,11 @@ impl ScenarioContext {
         }
     }
 
+    /// Whether limits of availability apply while the scenario's faults last.
+    pub fn judges_availability(&self) -> bool {
+        !self.info.suspends_availability
+    }
+
     /// Whether the promise is unconfirmed, so that its results do not affect the verdict.
     pub fn is_unconfirmed(&self, promise: &str) -> bool {
         self.contract.is_unconfirmed(promise)

@@ -90,7 +90,7 @@ impl ScenarioContext {
                     self.run_test(test, When::Before, Situation::NoFault).await?;
                 }
             }
-            let tests: Vec<&UserTest> = self.tests(When::During).collect();
+            let tests: Vec<&UserTest> = self.tests(When::During).filter(|_| self.judges_availability()).collect();
             if !has_api && !tests.is_empty() {
                 self.note("no test runs during this fault, since no pod can be started without the API");
                 return Ok(vec![]);
