@@ -4,6 +4,7 @@
 //! - [`running`]: which containers run, and which were restarted
 //! - [`clients`]: in-cluster clients, and checks of their histories
 //! - [`schedule`]: faults with targets and times, as a value; [`experiment`]: runs one under load
+//! - [`search`]: draws schedules, and shrinks those that show a failure
 //! - `calls`: which workloads call which; [`eviction`]: empties a node
 //! - [`causes`]: what led to a failure
 //! - [`driver`]: what scenarios know of a kind of store; [`stores`]: the kinds, each with its scenarios
@@ -63,6 +64,7 @@ pub mod registry;
 pub mod replacement;
 pub mod running;
 pub mod schedule;
+pub mod search;
 pub mod security;
 pub mod sse;
 pub mod steps;

@@ -37,4 +37,4 @@ pub mod wipe;
 pub use damaged::detectable;
 pub use faulty::BackupFaulty;
 pub use scenario::BackupScenario;
-pub use unlisted::{BackupJobs, suspend_schedules};
+pub use unlisted::{BackupJobs, active_backups, suspend_schedules};

@@ -82,12 +82,25 @@ impl<'a> Broken<'a> {
         last(".previous.log").into_iter().chain(last(".log")).collect()
     }
 
-    /// The paths of the logs of its pods that are gone, and of their containers that have crashed.
+    /// The workloads that the faults have hit.
+    fn hit_workloads(&self) -> Vec<Workload<'a>> {
+        let intervals = || self.failure.observations.faults.iter().flat_map(|fault| &fault.interval);
+        let is_hit = |workload: &Workload<'a>| {
+            let mut targets = intervals().flat_map(|interval| &interval.targets);
+            targets.any(|it| it.namespace == workload.namespace && it.workload == workload.name)
+        };
+        self.manifests.workloads.iter().copied().filter(is_hit).collect()
+    }
+
+    /// The paths of the logs of its pods that are gone, and of their containers that have crashed. Records may pass
+    /// through any workload, so theirs are those that the faults have hit.
     pub fn logs(&self) -> Vec<String> {
         let facts = self.failure.facts;
         let mut logs = Vec::new();
         let named = self.result.finding.read::<NotStarted>().and_then(|it| it.container);
-        for workload in &self.workloads {
+        let is_of_records =
+            self.failure.deployment.records().any(|it| it.name.value == self.result.check.subject_name());
+        for workload in &if is_of_records { self.hit_workloads() } else { self.workloads.clone() } {
             for pod in self.pods(workload) {
                 let has_failed = |it: &&ContainerStatus| it.restart_count > 0 || named.as_ref() == Some(&it.name);
                 logs.extend(

@@ -9,7 +9,7 @@
 //! - `judgement`: hands every history to the judge; `period`: the situations that a scenario names
 //! - [`checks`]: the control, and checks that scenarios add; [`allowance`]: how many requests may fail
 //! - [`recovery`]: checks that clients are served again after a fault; `sampler`: when they are
-//! - `redundancy`: checks that stores have all their members in sync again
+//! - [`redundancy`]: checks that stores have all their members in sync again
 //! - [`component_pod`]: a harness pod in place of a cluster component
 //! - [`tool`]: the pod of a client, which also runs one-off commands
 
@@ -26,7 +26,7 @@ mod period;
 pub mod pods;
 mod record_hosts;
 pub mod recovery;
-mod redundancy;
+pub mod redundancy;
 mod sampler;
 pub mod tool;
 

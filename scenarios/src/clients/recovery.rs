@@ -24,10 +24,10 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 check_kinds! {
-    CLIENT_RECOVERS = "client-recovers", "{clients} able to write once all pods are ready{after}",
+    pub CLIENT_RECOVERS = "client-recovers", "{clients} able to write once all pods are ready{after}",
         "{clients} not able to write again{after}: {finding}";
-    NEW_JOBS_SUCCEED = "new-jobs-succeed", "jobs that are accepted after the fault succeed";
-    SERVICE_RECOVERS = "service-recovers", "{clients} served again once all pods are ready{after}";
+    pub NEW_JOBS_SUCCEED = "new-jobs-succeed", "jobs that are accepted after the fault succeed";
+    pub SERVICE_RECOVERS = "service-recovers", "{clients} served again once all pods are ready{after}";
 }
 
 /// The share of a sample that may fail for the client of a store. Some operations fail by design:

@@ -15,7 +15,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 check_kinds! {
-    REDUNDANCY_RETURNS = "redundancy-returns", "{subject} has as many members in sync as before{after}",
+    pub REDUNDANCY_RETURNS = "redundancy-returns", "{subject} has as many members in sync as before{after}",
         "{subject} has fewer members in sync than before{after}: {finding}";
 }
 

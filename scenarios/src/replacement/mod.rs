@@ -33,6 +33,7 @@ pub use migrate::{ReleaseMigrate, overlay_before};
 pub(crate) use new_client::DATA_KEPT;
 pub use reapply::ReleaseReapply;
 pub use restart::ReleaseRestart;
+pub(crate) use restart::rolls;
 pub use rollback::ReleaseRollback;
 pub(crate) use stale::StaleSettings;
 pub(crate) use termination::FailedWhileTerminating;

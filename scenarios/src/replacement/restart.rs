@@ -115,7 +115,7 @@ fn in_order(ctx: &ScenarioContext, workloads: Vec<WorkloadRef>, snapshot: &Snaps
 }
 
 /// Whether the workload's controller replaces its pods automatically.
-pub(super) fn rolls(workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
+pub(crate) fn rolls(workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
     let is_it = |namespace: Option<String>, name: String| {
         namespace.as_ref() == Some(&workload.namespace) && name == workload.name
     };

@@ -84,6 +84,13 @@ impl Scenario for BackupJobs {
     }
 }
 
+/// The CronJobs that are backups by their programs or names, and that are not suspended.
+pub fn active_backups(ctx: &ScenarioContext) -> Vec<&WorkloadEntry> {
+    let cron_jobs = ctx.deployment().workloads().filter(|it| it.kind == WorkloadKind::CronJob);
+    let candidates = cron_jobs.filter_map(|workload| Candidate::new(ctx, workload));
+    candidates.filter(|it| it.evidence != Evidence::Access && !it.is_suspended).map(|it| it.workload).collect()
+}
+
 async fn run(ctx: &ScenarioContext, workload: &WorkloadEntry) -> Result<(), Error> {
     let cron_job = workload.name.value.clone();
     // A job that only has access to a store may as well send invoices.

@@ -60,6 +60,9 @@ impl Fleet<'_> {
             judgement.demands = parts.iter().flat_map(|part| part.demands(ctx, &self.clients, histories)).collect();
             judgement.demands.iter().for_each(|demand| measurements::report(ctx, histories, demand));
         }
+        if !ctx.judges_availability() {
+            judgement.demands.clear();
+        }
         if judgement.clients().is_empty() {
             return vec![];
         }

@@ -1,0 +1,204 @@
+//! The course of a search: rounds while there is time, and an inquiry into each new symptom. Pure.
+
+use super::generator::Generator;
+use super::inquiry::{Inquiry, Replay};
+use super::space::Space;
+use super::tally::Tally;
+use super::trial_result::{Gravity, Symptom, TrialResult};
+use crate::schedule::Step;
+use gauntlet_core::duration::micros;
+use gauntlet_core::search::Status;
+use gauntlet_core::shard::Shard;
+use gauntlet_core::{Observations, Seed, Verdict};
+use gauntlet_engine::trials::Decision;
+use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
+
+/// After so many rounds in a row without a proven fault, the search gives up.
+const MOST_BARREN_ROUNDS: usize = 3;
+
+/// What the user has asked for.
+#[derive(Debug, Clone, Copy)]
+pub struct Settings {
+    /// No round begins later than this after the start.
+    pub length: Duration,
+    /// For so long smaller schedules are tried for each finding. With `None` the first failure ends the search.
+    pub shrink_for: Option<Duration>,
+    pub shard: Option<Shard>,
+}
+
+/// What a trial does.
+#[derive(Debug, Clone)]
+pub enum Task {
+    /// It draws new steps. Rounds are counted from 1.
+    Round(usize),
+    /// It belongs to the inquiry into this symptom.
+    Replay(Symptom, Replay),
+}
+
+/// The kind and the workloads of each fault of a finding.
+type Cause = BTreeSet<(String, Vec<String>)>;
+
+/// The state of a search. Times are those since its start.
+#[derive(Debug)]
+pub struct Campaign {
+    settings: Settings,
+    generator: Generator,
+    /// That of the latest round.
+    space: Space,
+    rounds: usize,
+    /// The rounds since the last one that had a proven fault and could be judged.
+    barren_rounds: usize,
+    /// The first is under way.
+    inquiries: VecDeque<Inquiry>,
+    /// What the reported findings have shown, and what has caused it.
+    known: BTreeSet<Symptom>,
+    causes: Vec<(Gravity, Cause)>,
+    /// Suspected symptoms that were reported, and did not recur. Another schedule may still confirm them.
+    unconfirmed: BTreeSet<Symptom>,
+    tally: Tally,
+}
+
+impl Campaign {
+    pub fn new(settings: Settings) -> Self {
+        Self {
+            settings,
+            generator: Generator::default(),
+            space: Space::default(),
+            rounds: 0,
+            barren_rounds: 0,
+            inquiries: VecDeque::new(),
+            known: BTreeSet::new(),
+            causes: Vec::new(),
+            unconfirmed: BTreeSet::new(),
+            tally: Tally::default(),
+        }
+    }
+
+    /// What the next trial does; `None` if the search is over.
+    pub fn task(&self, now: Duration) -> Option<Task> {
+        if self.settings.shrink_for.is_none() && self.tally.has_failed() {
+            return None;
+        }
+        if let Some(inquiry) = self.inquiries.front() {
+            return Some(Task::Replay(inquiry.symptom.clone(), inquiry.replay()?));
+        }
+        let has_time = self.rounds == 0 || now < self.settings.length;
+        (has_time && self.barren_rounds < MOST_BARREN_ROUNDS).then_some(Task::Round(self.rounds + 1))
+    }
+
+    pub fn status(&self, now: Duration) -> Status {
+        let open = self.inquiries.iter().filter(|inquiry| inquiry.symptom.gravity != Gravity::Undecided);
+        Status {
+            left_ms: micros(self.settings.length.saturating_sub(now)) / 1000,
+            faults: self.tally.searched.faults,
+            findings: self.tally.searched.findings.len() + open.count(),
+        }
+    }
+
+    /// The steps of the round that is under way.
+    pub fn draw(&mut self, space: Space, seed: Seed) -> Vec<Step> {
+        self.tally.add_space(&space);
+        self.space = space;
+        self.generator.round(&self.space, seed.derive(&format!("round {}", self.rounds + 1)))
+    }
+
+    /// Takes the result of the latest [`Self::task`].
+    pub fn learn(&mut self, tried: TrialResult, now: Duration) -> Vec<Decision> {
+        let is_undecided = self.inquiries.front().is_some_and(|it| it.symptom.gravity == Gravity::Undecided);
+        if is_undecided && tried.symptoms().is_empty() {
+            // The replay takes the place of the round that could not be judged.
+            self.count(&tried);
+        }
+        let mut decisions = Vec::from_iter(match self.inquiries.front_mut() {
+            Some(inquiry) => {
+                let spare = inquiry.learn(tried, now, self.settings.shrink_for);
+                self.inquire(spare)
+            }
+            None => self.learn_from_round(tried),
+        });
+        while let Some(inquiry) = self.inquiries.front()
+            && (inquiry.replay().is_none() || self.known.contains(&inquiry.symptom))
+        {
+            decisions.extend(self.inquiries.pop_front().map(|inquiry| self.close(inquiry)));
+        }
+        decisions
+    }
+
+    fn learn_from_round(&mut self, round: TrialResult) -> Option<Decision> {
+        self.rounds += 1;
+        self.barren_rounds += 1;
+        if round.trial.verdict == Verdict::Failed || round.symptoms().is_empty() {
+            self.count(&round);
+        } else {
+            self.tally.searched.undecided_rounds += 1;
+        }
+        self.inquire(round)
+    }
+
+    fn count(&mut self, round: &TrialResult) {
+        if self.tally.add_round(round, &self.space) > 0 {
+            self.barren_rounds = 0;
+        }
+    }
+
+    /// Opens an inquiry if the trial has a new symptom. One that comes with the symptom of an open inquiry is taken
+    /// to have the same cause.
+    fn inquire(&mut self, tried: TrialResult) -> Option<Decision> {
+        let symptoms = tried.symptoms();
+        let is_open = self.inquiries.iter().any(|inquiry| symptoms.contains(&inquiry.symptom));
+        match symptoms.difference(&self.known).next().filter(|_| !is_open) {
+            Some(symptom) => self.inquiries.push_back(Inquiry::new(symptom.clone(), tried)),
+            None => return Some(Decision::Discard(tried.trial.name)),
+        }
+        None
+    }
+
+    fn close(&mut self, inquiry: Inquiry) -> Decision {
+        if !self.is_news(&inquiry) {
+            return Decision::Discard(inquiry.best.trial.name);
+        }
+        let (trial, schedule) = inquiry.report(&self.file_name());
+        self.tally.add_finding(&trial.name, &trial.verdict);
+        Decision::Report { trial: Box::new(trial), schedule }
+    }
+
+    /// Whether the inquiry has found what no earlier one has, which is known from now on.
+    fn is_news(&mut self, inquiry: &Inquiry) -> bool {
+        let gravity = inquiry.symptom.gravity;
+        if self.known.contains(&inquiry.symptom) {
+            return false;
+        }
+        if inquiry.is_unconfirmed() {
+            return gravity == Gravity::Suspected && self.unconfirmed.insert(inquiry.symptom.clone());
+        }
+        self.known.extend(inquiry.best.symptoms());
+        let cause = cause(&inquiry.best.course.steps);
+        let is_explained = self.causes.iter().any(|(earlier, known)| *earlier <= gravity && *known == cause);
+        self.causes.push((gravity, cause));
+        !is_explained
+    }
+
+    /// The shards of one search give their files different numbers.
+    fn file_name(&self) -> String {
+        let Shard { number, of } = self.settings.shard.unwrap_or(Shard { number: 1, of: 1 });
+        format!("found-{}", self.tally.searched.findings.len() * of + number)
+    }
+
+    /// Reports the open inquiries as they stand, and judges the search. `error` is why it has ended early.
+    pub fn conclude(&mut self, error: Option<String>) -> (Vec<Decision>, Verdict, Observations) {
+        let mut decisions = Vec::new();
+        for inquiry in std::mem::take(&mut self.inquiries) {
+            decisions.push(self.close(inquiry));
+        }
+        let is_barren = self.barren_rounds >= MOST_BARREN_ROUNDS;
+        let barren = is_barren.then(|| format!("{MOST_BARREN_ROUNDS} rounds in a row had no fault that counts"));
+        let (verdict, observations) = self.tally.verdict(error.or(barren));
+        (decisions, verdict, observations)
+    }
+}
+
+fn cause(steps: &[Step]) -> Cause {
+    let faults = steps.iter().flat_map(|step| &step.faults).map(|timed| &timed.fault);
+    faults.map(|fault| (fault.key(), fault.workloads().into_iter().map(str::to_owned).collect())).collect()
+}

@@ -1,0 +1,83 @@
+//! Which faults and which pairs of them each workload has met, by the proofs and the times that were recorded. Pure.
+
+use super::space::{Space, may_share_step};
+use super::trial_result::TrialResult;
+use crate::schedule::{Fault, Step, Target};
+use gauntlet_core::FaultRecord;
+use gauntlet_core::search::Exposure;
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+/// By the name of the workload.
+pub type Exposures = BTreeMap<String, Exposure>;
+
+/// A fault of a schedule that has had its effect.
+pub struct Proven<'a> {
+    fault: &'a Fault,
+    workloads: Vec<&'a str>,
+    /// From its injection until it was healed and its pods had returned, in microseconds since 1970.
+    time_us: Range<u64>,
+}
+
+/// All that the workloads could meet, with the count 0.
+pub fn possible(space: &Space) -> Exposures {
+    let faults: Vec<Fault> = space.faults().into_values().flatten().collect();
+    let kinds: BTreeMap<String, &Fault> = faults.iter().map(|fault| (fault.key(), fault)).collect();
+    let mut all = Exposures::new();
+    for fault in &faults {
+        let others = kinds.iter().filter(|(_, other)| may_share_step(fault, other));
+        let pairs: BTreeMap<String, usize> = others.map(|(key, _)| (key.clone(), 0)).collect();
+        for workload in space.aimed_at(fault) {
+            let exposure = all.entry(workload.to_owned()).or_default();
+            exposure.kinds.insert(fault.key(), 0);
+            exposure.pairs.insert(fault.key(), pairs.clone());
+        }
+    }
+    all
+}
+
+/// The proven faults of a trial, step by step. The records of a fault are those between its injection and the next.
+pub fn proven<'a>(tried: &'a TrialResult, space: &'a Space) -> Vec<Vec<Proven<'a>>> {
+    let course = &tried.course;
+    let begins_us = || course.injections_us.iter().flat_map(BTreeMap::values).copied();
+    let of_fault = |step: &'a Step, index: usize, from_us: u64| {
+        let next_us = begins_us().filter(|at| *at > from_us).min().unwrap_or(u64::MAX);
+        let records = tried.trial.observations.faults.iter().filter_map(times_us);
+        let to_us = records.filter(|it| (from_us..next_us).contains(&it.start)).map(|it| it.end).max()?;
+        Some(Proven {
+            fault: &step.faults[index].fault,
+            workloads: aimed_at(space, step, index),
+            time_us: from_us..to_us,
+        })
+    };
+    let of_step = |(step, begins): (&'a Step, &BTreeMap<usize, u64>)| {
+        begins.iter().filter_map(|(index, from_us)| of_fault(step, *index, *from_us)).collect()
+    };
+    course.steps.iter().zip(&course.injections_us).map(of_step).collect()
+}
+
+fn times_us(record: &FaultRecord) -> Option<Range<u64>> {
+    let interval = record.interval.as_ref()?;
+    let returns = interval.targets.iter().map(|target| target.window.to_us);
+    Some(interval.window.from_us..returns.fold(interval.window.to_us, u64::max))
+}
+
+fn aimed_at<'a>(space: &'a Space, step: &'a Step, index: usize) -> Vec<&'a str> {
+    let fault = &step.faults[index].fault;
+    let earlier = fault.targets().find_map(|it| if let Target::SamePod(id) = it { step.position(id) } else { None });
+    earlier.map_or_else(|| space.aimed_at(fault), |earlier| aimed_at(space, step, earlier))
+}
+
+/// Counts the faults of one step.
+pub fn add(all: &mut Exposures, step: &[Proven<'_>]) {
+    for (index, own) in step.iter().enumerate() {
+        let overlaps = |it: &Proven<'_>| it.time_us.start < own.time_us.end && own.time_us.start < it.time_us.end;
+        let others = || step.iter().enumerate().filter(|(other, it)| *other != index && overlaps(it));
+        for workload in &own.workloads {
+            let exposure = all.entry((*workload).to_owned()).or_default();
+            *exposure.kinds.entry(own.fault.key()).or_default() += 1;
+            let pairs = exposure.pairs.entry(own.fault.key()).or_default();
+            others().for_each(|(_, other)| *pairs.entry(other.fault.key()).or_default() += 1);
+        }
+    }
+}

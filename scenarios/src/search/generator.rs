@@ -1,0 +1,221 @@
+//! Draws the steps of a round. Pure, and the same for the same seed and the same earlier rounds.
+//!
+//! A step is a chain of two to four faults, each of which begins while the one before it is in place or its pods
+//! return. Neighbours are drawn as a pair of [sites](Site): close and harsh ones first, and much less often once tried.
+
+use super::space::{Effect, Site, Space, may_share_step};
+use super::timing;
+use crate::schedule::{Fault, Step, Target, TimedFault};
+use gauntlet_core::Seed;
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom;
+use serde_json::json;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// A round gets further steps until their faults take this long. Longer rounds would be slow to replay.
+const ROUND: Duration = Duration::from_secs(45);
+const MOST_STEPS: usize = 5;
+
+/// The numbers of faults in a step, with their weights. A later fault may repair what a pair has broken.
+const SIZES: [(usize, f64); 3] = [(2, 5.0), (3, 3.5), (4, 1.5)];
+
+/// A container that has restarted so often is not held again: its back-off would take most of a round.
+const MOST_RESTARTS: usize = 2;
+
+/// What has been drawn so far.
+#[derive(Debug, Default)]
+pub struct Generator {
+    /// How much each ordered pair was tried: the last pair of a step counts twice.
+    pairs: BTreeMap<(Site, Site), u32>,
+    /// How often each fault was drawn, by its JSON.
+    uses: BTreeMap<String, u32>,
+}
+
+impl Generator {
+    /// The steps of the next round; none if the space has no fault.
+    pub fn round(&mut self, space: &Space, seed: Seed) -> Vec<Step> {
+        let mut draw = Draw { generator: self, faults: space.faults(), space: space.clone(), rng: seed.rng() };
+        let mut steps: Vec<Step> = Vec::new();
+        for _ in 0..MOST_STEPS {
+            if steps.iter().map(timing::length).sum::<Duration>() < ROUND {
+                steps.extend(draw.step());
+            }
+        }
+        steps
+    }
+}
+
+/// The drawing of one round.
+struct Draw<'a> {
+    generator: &'a mut Generator,
+    /// With the restarts that the round adds.
+    space: Space,
+    faults: BTreeMap<Site, Vec<Fault>>,
+    rng: StdRng,
+}
+
+/// A fault of a step, before it has its role and its times.
+struct Link {
+    site: Site,
+    fault: Fault,
+}
+
+impl Draw<'_> {
+    fn step(&mut self) -> Option<Step> {
+        let size = self.choose(SIZES.to_vec())?;
+        let sites: Vec<&Site> = self.faults.keys().collect();
+        let pairs = sites.iter().flat_map(|first| sites.iter().map(move |second| (*first, *second)));
+        let pairs = pairs.map(|(first, second)| ([first.clone(), second.clone()], self.weight(first, second)));
+        let mut chain = Vec::new();
+        for site in self.choose(pairs.collect())? {
+            self.extend(&mut chain, site);
+        }
+        for _ in chain.len()..size {
+            let last = &chain.last()?.site;
+            let next = self.faults.keys().map(|site| (site.clone(), self.weight(last, site)));
+            let site = self.choose(next.collect())?;
+            self.extend(&mut chain, site);
+        }
+        Some(self.arrange(&chain))
+    }
+
+    fn choose<T: Clone>(&mut self, weighted: Vec<(T, f64)>) -> Option<T> {
+        weighted.choose_weighted(&mut self.rng, |(_, weight)| *weight).ok().map(|(item, _)| item.clone())
+    }
+
+    fn tried(&self, first: &Site, second: &Site) -> u32 {
+        self.generator.pairs.get(&(first.clone(), second.clone())).copied().unwrap_or(0)
+    }
+
+    /// A search has time for a few dozen pairs, so the likely ones must come early.
+    fn weight(&self, first: &Site, second: &Site) -> f64 {
+        let likelihood = harshness(first) * harshness(second) * closeness(&self.space, first, second);
+        likelihood.powi(2) / f64::from(1 + self.tried(first, second)).powi(3)
+    }
+
+    /// Adds one of the site's faults, if any can follow the chain. Those that were drawn least come first.
+    fn extend(&mut self, chain: &mut Vec<Link>, site: Site) {
+        let uses = |fault: &Fault| self.generator.uses.get(&json!(fault).to_string()).copied().unwrap_or(0);
+        let fitting = self.faults[&site].iter().filter(|fault| self.can_follow(chain, fault));
+        let weighted = fitting.map(|fault| (fault.clone(), speed(fault) / f64::from(1 + uses(fault))));
+        let Some(fault) = self.choose(weighted.collect()) else { return };
+        *self.generator.uses.entry(json!(fault).to_string()).or_default() += 1;
+        if let Some(held) = site.workload.as_ref().filter(|_| matches!(fault, Fault::Hold(_))) {
+            self.space.workloads.entry(held.clone()).or_default().restarts += 1;
+        }
+        chain.push(Link { site, fault });
+    }
+
+    fn can_follow(&self, chain: &[Link], fault: &Fault) -> bool {
+        let own = fault.workloads();
+        let is_worn = |name: &&str| self.space.workloads.get(*name).is_some_and(|it| it.restarts >= MOST_RESTARTS);
+        let is_hit = |name: &str| own.iter().any(|it| self.space.are_peers(it, name));
+        let meets_hit_pods = chain.iter().any(|link| link.fault.workloads().into_iter().any(is_hit));
+        let is_possible = match fault {
+            Fault::Hold(_) => !own.iter().any(is_worn),
+            // Its proof needs connections that were answered just before.
+            Fault::Calls(_) | Fault::CutFromPeers(_) => !meets_hit_pods,
+            _ => true,
+        };
+        is_possible && chain.iter().all(|link| may_share_step(&link.fault, fault))
+    }
+
+    /// Gives the faults their roles and their times.
+    fn arrange(&mut self, chain: &[Link]) -> Step {
+        let mut faults: Vec<TimedFault> = chain.iter().map(|link| self.aimed(link).into()).collect();
+        for (index, pair) in chain.windows(2).enumerate() {
+            let [first, second] = [&pair[0].site, &pair[1].site];
+            let is_new = self.tried(first, second) == 0;
+            let is_last = index + 2 == chain.len();
+            *self.generator.pairs.entry((first.clone(), second.clone())).or_default() += 1 + u32::from(is_last);
+            let workload = first.workload.as_ref().and_then(|name| self.space.workloads.get(name));
+            let gap = timing::Gap { space: &self.space, workload, is_new };
+            gap.draw(&mut faults, index, &mut self.rng);
+        }
+        if let Some(last) = faults.last_mut().filter(|last| last.fault.lasts()) {
+            last.timing.length = Some(timing::any_length(&self.space, &mut self.rng));
+        }
+        (1..chain.len()).fold(without_conflicts(Step::new(faults)), |step, index| self.perhaps_on_same_pod(step, index))
+    }
+
+    /// The fault with a role in place of its one pod.
+    fn aimed(&mut self, link: &Link) -> Fault {
+        let mut fault = link.fault.clone();
+        let Some(name) = link.site.workload.clone() else { return fault };
+        let Some(workload) = self.space.workloads.get(&name).filter(|it| it.pods > 1) else { return fault };
+        let may_hit_several = fault.nodes().is_none() && link.site.effect != Effect::Partition;
+        let when = |applies: bool, weight: f64| if applies { weight } else { 0.0 };
+        let roles = vec![
+            (Target::One(name.clone()), when(!workload.fails_over, 7.0)),
+            (Target::Primary(name.clone()), when(workload.fails_over, 6.0)),
+            (Target::Replica(name.clone()), when(workload.fails_over, 2.0)),
+            (Target::Majority(name.clone()), when(may_hit_several && workload.fails_over, 1.5)),
+            (Target::All(name), when(may_hit_several, 1.0)),
+        ];
+        if let Some((targets, role)) = fault.pods_mut().zip(self.choose(roles)) {
+            *targets = role.into();
+        }
+        fault
+    }
+
+    /// Sometimes lets a fault hit the pod of the fault before it, or the pod that replaces that one.
+    fn perhaps_on_same_pod(&mut self, step: Step, index: usize) -> Step {
+        let [earlier, later] = [&step.faults[index - 1].fault, &step.faults[index].fault];
+        let is_one_of_several = |name: &&str| self.space.workloads.get(*name).is_some_and(|it| it.pods > 1);
+        let is_one_pod = !earlier.targets().any(|target| matches!(target, Target::All(_) | Target::Majority(_)));
+        let has_choice = earlier.workloads() == later.workloads() && later.workloads().iter().any(is_one_of_several);
+        if !(has_choice && is_one_pod) || self.choose(vec![(true, 2.0), (false, 3.0)]) != Some(true) {
+            return step;
+        }
+        let mut changed = step.clone();
+        let id = timing::id_of(&mut changed.faults[index - 1].value, index - 1);
+        let Some(targets) = changed.faults[index].value.fault.pods_mut() else { return step };
+        *targets = Target::SamePod(id).into();
+        if changed.can_run() { changed } else { step }
+    }
+}
+
+/// A fault that keeps all pods of a workload down leaves none for the next. It then takes only one.
+fn without_conflicts(mut step: Step) -> Step {
+    for index in 0..step.faults.len() {
+        let can_run = step.can_run();
+        let targets = step.faults[index].value.fault.pods_mut().into_iter().flat_map(|targets| &mut targets.0);
+        for target in targets.filter(|_| !can_run) {
+            if let Target::All(name) = target {
+                *target = Target::One(name.clone());
+            }
+        }
+    }
+    step
+}
+
+/// How likely the effect is to be part of a failure.
+fn harshness(site: &Site) -> f64 {
+    match site.effect {
+        _ if site.workload.is_none() => 1.0,
+        Effect::Crash | Effect::Outage | Effect::Partition => 3.0,
+        Effect::Stop | Effect::Backup => 1.5,
+    }
+}
+
+/// How likely two faults in this order are to affect each other.
+fn closeness(space: &Space, first: &Site, second: &Site) -> f64 {
+    let Some((one, other)) = first.workload.as_ref().zip(second.workload.as_ref()) else { return 2.0 };
+    let calls = |from: &String, to: &String| space.calls.contains(&(from.clone(), to.clone()));
+    let is_store = |name: &String| space.workloads.get(name).is_some_and(|it| it.store.is_some());
+    let backups = [first, second].into_iter().filter(|site| site.effect == Effect::Backup).count();
+    match backups {
+        2 => 0.0,
+        1 if is_store(one) || is_store(other) => 3.0,
+        _ if calls(other, one) => 8.0,
+        _ if calls(one, other) => 4.0,
+        _ if space.are_peers(one, other) => 3.0,
+        _ => 0.5,
+    }
+}
+
+/// The proof that a node has lost its power takes as long as two usual steps.
+fn speed(fault: &Fault) -> f64 {
+    if fault.is_node_outage() { 0.4 } else { 1.0 }
+}

@@ -1,0 +1,161 @@
+//! What happens to one symptom: it is replayed on a fresh deployment, shrunk, and replayed again. Pure.
+
+use super::shrinker::{Candidate, Shrinker};
+use super::trial_result::{Gravity, Symptom, TrialResult, is_time_limit};
+use super::wording;
+use crate::schedule::{self, Step};
+use gauntlet_core::search::Found;
+use gauntlet_core::words::plural;
+use gauntlet_core::{CheckResult, Redactor, Verdict, findings};
+use gauntlet_engine::trials::Trial;
+use std::time::Duration;
+
+findings! {
+    NotRecurring { replays: usize } = "not-recurring" => match replays {
+        0 => "the search ended before a replay".to_owned(),
+        _ => format!("it did not recur in {} on a fresh deployment", plural(*replays, "replay")),
+    };
+}
+
+/// A failure is replayed at most so often before it counts as not recurring, and so is the result of shrinking.
+const REPLAYS: usize = 3;
+
+/// A schedule to run.
+#[derive(Debug, Clone)]
+pub struct Replay {
+    pub steps: Vec<Step>,
+    /// Whether it needs a deployment that no fault has met.
+    pub is_fresh: bool,
+}
+
+#[derive(Debug)]
+enum Stage {
+    /// Until it recurs.
+    Confirm,
+    /// `shown` counts the showings of the candidate. No new one is tried from `until` on.
+    Shrink {
+        candidate: Candidate,
+        shown: usize,
+        until: Duration,
+    },
+    /// Finds out how reliable the smallest schedule is.
+    Count,
+    Done,
+}
+
+/// The state of the inquiry into one symptom.
+#[derive(Debug)]
+pub struct Inquiry {
+    pub symptom: Symptom,
+    /// The smallest trial that has shown it.
+    pub best: TrialResult,
+    faults_at_first: usize,
+    /// Whether any replay has shown it.
+    has_recurred: bool,
+    /// The replays of the schedule of `best`, and those of them that have shown it.
+    replays: usize,
+    shown: usize,
+    shrinker: Shrinker,
+    stage: Stage,
+}
+
+impl Inquiry {
+    pub fn new(symptom: Symptom, first: TrialResult) -> Self {
+        let stage = if symptom.gravity == Gravity::Final { Stage::Done } else { Stage::Confirm };
+        let faults_at_first = first.size();
+        let shrinker = Shrinker::new();
+        Self { symptom, best: first, faults_at_first, has_recurred: false, replays: 0, shown: 0, shrinker, stage }
+    }
+
+    /// What has to run next; `None` once the inquiry is over.
+    pub fn replay(&self) -> Option<Replay> {
+        match &self.stage {
+            Stage::Confirm | Stage::Count => Some(Replay { steps: self.best.course.steps.clone(), is_fresh: true }),
+            Stage::Shrink { candidate, .. } => Some(Replay { steps: candidate.steps.clone(), is_fresh: false }),
+            Stage::Done => None,
+        }
+    }
+
+    /// Takes the result of [`Self::replay`], and returns the trial that it has no use for: this one, or the one that
+    /// was the best. `now` is the time since the search began, and `shrink_for` the limit of shrinking, if any is done.
+    pub fn learn(&mut self, tried: TrialResult, now: Duration, shrink_for: Option<Duration>) -> TrialResult {
+        let is_telling = tried.trial.verdict == Verdict::Failed || self.symptom.gravity == Gravity::Undecided;
+        let shows = is_telling && tried.symptoms().contains(&self.symptom);
+        self.has_recurred |= shows;
+        let is_best = match &mut self.stage {
+            Stage::Shrink { candidate, shown, .. } => {
+                *shown += usize::from(shows);
+                if shows && *shown < candidate.showings {
+                    return tried;
+                }
+                if shows {
+                    self.replays = *shown;
+                    self.shown = *shown;
+                }
+                shows
+            }
+            _ => {
+                self.replays += 1;
+                self.shown += usize::from(shows);
+                shows
+            }
+        };
+        let spare = if is_best { std::mem::replace(&mut self.best, tried) } else { tried };
+        self.stage = self.next_stage(now, shrink_for);
+        spare
+    }
+
+    fn next_stage(&mut self, now: Duration, shrink_for: Option<Duration>) -> Stage {
+        let until = match self.stage {
+            _ if self.symptom.gravity == Gravity::Undecided => return Stage::Done,
+            Stage::Confirm if !self.has_recurred && self.replays < REPLAYS => return Stage::Confirm,
+            Stage::Confirm => match shrink_for.filter(|_| self.has_recurred) {
+                Some(limit) => now + limit,
+                None => return Stage::Done,
+            },
+            Stage::Shrink { until, .. } => until,
+            Stage::Count | Stage::Done => now,
+        };
+        let suspect = self.best.suspect(&self.symptom);
+        match (now < until).then(|| self.shrinker.next(&self.best.course.steps, suspect)).flatten() {
+            Some(candidate) => Stage::Shrink { candidate, shown: 0, until },
+            None if self.replays < REPLAYS => Stage::Count,
+            None => Stage::Done,
+        }
+    }
+
+    /// Whether it counts only if it recurs, and has not.
+    pub fn is_unconfirmed(&self) -> bool {
+        matches!(self.symptom.gravity, Gravity::Suspected | Gravity::Undecided) && !self.has_recurred
+    }
+
+    /// The best trial as it is reported, and the text of the file `NAME.yaml` if faults have caused the symptom.
+    pub fn report(self, name: &str) -> (Trial, Option<String>) {
+        let steps = &self.best.course.steps;
+        if steps.is_empty() || (self.symptom.gravity == Gravity::Final && self.best.failure(&self.symptom).is_some()) {
+            return (self.best.trial, None);
+        }
+        let found = Found {
+            sentence: wording::finding(steps, self.best.failure(&self.symptom)),
+            file: format!("{name}.yaml"),
+            symptom: self.symptom.to_string(),
+            faults: self.best.size(),
+            faults_at_first: self.faults_at_first,
+            replays: self.replays,
+            shown: self.shown,
+        };
+        let comment = format!("# {}\n", found.sentence.replace('\n', " "));
+        let text = comment + &schedule::print(name, false, steps, &Redactor::default());
+        let is_unconfirmed = self.is_unconfirmed();
+        let mut trial = self.best.trial;
+        trial.observations.found = Some(Box::new(found));
+        if is_unconfirmed && trial.verdict == Verdict::Failed {
+            let is_late = |result: &CheckResult| result.is_broken() && is_time_limit(&result.check);
+            for result in trial.observations.checks.iter_mut().filter(|result| is_late(result)) {
+                *result = result.clone().excused(NotRecurring { replays: self.replays });
+            }
+            trial.verdict = trial.observations.judge();
+        }
+        (trial, Some(text))
+    }
+}

@@ -1,0 +1,204 @@
+//! `gauntlet search`: draws schedules of overlapping faults, and shrinks those that show a failure.
+//!
+//! The engine runs the search as [trials](gauntlet_engine::trials): rounds of new steps, and replays. Only this file
+//! and `survey` touch a cluster.
+//!
+//! - `campaign`: what the next trial does, and what is reported; `tally`: the sum of all rounds
+//! - `space`: the faults that may be drawn; `survey`: reads it from the deployment
+//! - `generator`: draws faults; `timing`: their moments and lengths
+//! - `trial_result`: the symptoms of a trial; `exposure`: the faults and pairs that it has covered
+//! - `inquiry`: replays one symptom; `shrinker`: proposes smaller schedules; `wording`: a finding as a sentence
+
+mod campaign;
+mod exposure;
+mod generator;
+mod inquiry;
+mod shrinker;
+mod space;
+mod survey;
+mod tally;
+#[cfg(test)]
+mod tests;
+mod timing;
+mod trial_result;
+mod wording;
+
+pub use campaign::Settings;
+
+use crate::experiment::victims::name_of;
+use crate::experiment::{Experiment, Observer, Record, Stage, Terms};
+use crate::lasting_pods::has_lasting_pods;
+use crate::schedule::Step;
+use async_trait::async_trait;
+use campaign::{Campaign, Task};
+use futures::future::BoxFuture;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::search::Status;
+use gauntlet_core::words::plural;
+use gauntlet_core::{Capability, Error, Finding, Info, Observations, Situation, Verdict, expectation, findings};
+use gauntlet_engine::trials::{Decision, Trial, Trials};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::{Duration, Instant};
+use trial_result::{Course, TrialResult};
+
+findings! {
+    AvailabilityNotJudged = "availability-not-judged"
+        => "a search judges data and recovery; `gauntlet run` also judges the requests during a fault";
+}
+
+/// What the faults of a search use, where the cluster has it.
+const USES: [Capability; 6] = [
+    Capability::HoldContainer,
+    Capability::ShapeNetwork,
+    Capability::DelayTraffic,
+    Capability::DrainNodes,
+    Capability::StopNode,
+    Capability::RestoreData,
+];
+
+/// One search. It belongs to one run.
+pub struct Search {
+    settings: Settings,
+    began: OnceLock<Instant>,
+    state: Mutex<State>,
+}
+
+struct State {
+    campaign: Campaign,
+    /// Those of the current trial.
+    task: Option<Task>,
+    course: Course,
+}
+
+impl Search {
+    pub fn new(settings: Settings) -> Self {
+        let state = State { campaign: Campaign::new(settings), task: None, course: Course::default() };
+        Self { settings, began: OnceLock::new(), state: Mutex::new(state) }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The time since the first trial began.
+    fn now(&self) -> Duration {
+        self.began.get_or_init(Instant::now).elapsed()
+    }
+
+    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+        ctx.remark(AvailabilityNotJudged);
+        let task = self.state().task.clone();
+        let (steps, until) = match task {
+            Some(Task::Replay(_, replay)) => (replay.steps, Duration::MAX),
+            _ => {
+                let space = survey::space(ctx).await?;
+                (self.state().campaign.draw(space, ctx.seed), self.settings.length)
+            }
+        };
+        let experiment = Experiment::new(expectation::REPLACES.id, situation(0), steps.clone());
+        experiment.run(ctx, &mut Watcher { search: self, steps, until }).await
+    }
+}
+
+impl Scenario for Search {
+    fn info(&self) -> Info {
+        Info {
+            name: "search",
+            summary: "overlapping faults are drawn from the seed: data is kept, and the system recovers from each step",
+            deadline: HumanDuration::from_secs(3600),
+            expected: HumanDuration(self.settings.length),
+            needs_contract: false,
+            suspends_availability: true,
+            ..Info::USUAL
+        }
+    }
+
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        has_lasting_pods(deployment)?;
+        Ok(vec![Plan::new(|ctx| self.run(ctx))])
+    }
+
+    fn trials(&self) -> Option<&dyn Trials> {
+        Some(self)
+    }
+
+    fn further_needs(&self, _: Deployment<'_>) -> Vec<Capability> {
+        USES.to_vec()
+    }
+
+    fn leftover<'a>(&'a self, _: &'a ScenarioContext) -> BoxFuture<'a, Option<String>> {
+        let is_fresh = matches!(&self.state().task, Some(Task::Replay(_, replay)) if replay.is_fresh);
+        Box::pin(async move { is_fresh.then(|| "a replay must not depend on earlier faults".to_owned()) })
+    }
+}
+
+impl Trials for Search {
+    fn advance(&self) -> Option<Status> {
+        let now = self.now();
+        let mut state = self.state();
+        state.task = Some(state.campaign.task(now)?);
+        Some(state.campaign.status(now))
+    }
+
+    fn purpose(&self) -> String {
+        match &self.state().task {
+            Some(Task::Round(number)) => format!("round {number}"),
+            Some(Task::Replay(symptom, replay)) => {
+                let faults = plural(replay.steps.iter().map(|step| step.faults.len()).sum(), "fault");
+                format!("replay of {faults}, to see whether this recurs: {symptom}")
+            }
+            None => String::new(),
+        }
+    }
+
+    fn learn(&self, trial: Trial) -> Vec<Decision> {
+        let mut state = self.state();
+        let tried = TrialResult::new(trial, std::mem::take(&mut state.course));
+        state.campaign.learn(tried, self.now())
+    }
+
+    fn conclude(&self, error: Option<String>) -> (Vec<Decision>, Verdict, Observations) {
+        self.state().campaign.conclude(error)
+    }
+}
+
+fn situation(step: usize) -> Situation {
+    Situation::described("search-step", format!("during step {}", step + 1), format!("after step {}", step + 1))
+}
+
+/// Records the [`Course`] of a trial, and leaves out the steps for which there is no time.
+struct Watcher<'a> {
+    search: &'a Search,
+    steps: Vec<Step>,
+    /// Only the first step begins later than this.
+    until: Duration,
+}
+
+#[async_trait]
+impl Observer for Watcher<'_> {
+    async fn before(&mut self, stage: &Stage<'_>, step: usize, terms: &mut Terms) -> Result<bool, Error> {
+        if step > 0 && self.search.now() >= self.until {
+            return Ok(false);
+        }
+        terms.situation = situation(step);
+        terms.may_skip_faults = true;
+        stage.ctx.note(format!("step {}: {}", step + 1, wording::step(&self.steps[step])));
+        self.search.state().course.steps.push(self.steps[step].clone());
+        Ok(true)
+    }
+
+    async fn after(&mut self, stage: &Stage<'_>, _: usize, has_recovered: bool) -> Result<bool, Error> {
+        let ctx = stage.ctx;
+        let snapshot = ctx.view().snapshot();
+        let workloads = ctx.long_running_workloads();
+        let unready = workloads.iter().filter(|workload| workload.shortfall(&snapshot).is_some());
+        self.search.state().course.unready = unready.map(|workload| name_of(ctx, workload)).collect();
+        Ok(has_recovered)
+    }
+
+    fn add_checks(&self, _: &ScenarioContext, record: &Record) {
+        self.search.state().course.injections_us.clone_from(&record.injections_us);
+    }
+}

@@ -1,0 +1,188 @@
+//! Proposes ever smaller schedules: fewer steps, fewer faults, fewer targets, shorter times. Pure.
+
+use crate::schedule::{Condition, Step, Target, TimedFault};
+use gauntlet_core::duration::HumanDuration;
+use serde_json::json;
+use std::collections::BTreeSet;
+
+/// The ways to make a schedule smaller, in the order in which they are used up.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Pass {
+    Steps,
+    Faults,
+    Targets,
+    Times,
+}
+
+const PASSES: [Pass; 4] = [Pass::Steps, Pass::Faults, Pass::Targets, Pass::Times];
+
+/// A smaller schedule that may show the same failure.
+#[derive(Debug, Clone)]
+pub struct Candidate {
+    pub steps: Vec<Step>,
+    /// It must show the failure so many times in a row. Times would otherwise end where it shows only with luck.
+    pub showings: usize,
+}
+
+/// What has been proposed so far.
+#[derive(Debug)]
+pub struct Shrinker {
+    pass: usize,
+    /// As JSON.
+    proposed: BTreeSet<String>,
+}
+
+impl Shrinker {
+    pub fn new() -> Self {
+        Self { pass: 0, proposed: BTreeSet::new() }
+    }
+
+    /// The next candidate, given the smallest schedule that has shown the failure, and its step that most likely has
+    /// caused it. `None` if all were proposed.
+    pub fn next(&mut self, best: &[Step], suspect: usize) -> Option<Candidate> {
+        while let Some(pass) = PASSES.get(self.pass) {
+            let mut candidates = candidates(*pass, best, suspect).into_iter().filter(|it| it.iter().all(Step::can_run));
+            if let Some(steps) = candidates.find(|steps| self.proposed.insert(json!(steps).to_string())) {
+                return Some(Candidate { steps, showings: if *pass == Pass::Times { 2 } else { 1 } });
+            }
+            self.pass += 1;
+        }
+        None
+    }
+}
+
+fn candidates(pass: Pass, steps: &[Step], suspect: usize) -> Vec<Vec<Step>> {
+    let smaller = match pass {
+        Pass::Steps => return fewer_steps(steps, suspect),
+        Pass::Faults => fewer_faults,
+        Pass::Targets => fewer_targets,
+        Pass::Times => shorter_times,
+    };
+    let replaced = |(index, step): (usize, Step)| [&steps[..index], &[step], &steps[index + 1..]].concat();
+    let changes = steps.iter().enumerate().flat_map(|(index, step)| std::iter::repeat(index).zip(smaller(step)));
+    changes.map(replaced).collect()
+}
+
+/// Each step alone, the suspect first, and then all but one.
+fn fewer_steps(steps: &[Step], suspect: usize) -> Vec<Vec<Step>> {
+    let mut order: Vec<usize> = (0..steps.len()).rev().filter(|_| steps.len() > 1).collect();
+    order.sort_by_key(|index| *index != suspect);
+    let alone = order.iter().map(|index| vec![steps[*index].clone()]);
+    let without = order.iter().rev().map(|index| [&steps[..*index], &steps[index + 1..]].concat());
+    alone.chain(without).collect()
+}
+
+fn fewer_faults(step: &Step) -> Vec<Step> {
+    (0..step.faults.len()).rev().filter(|_| step.faults.len() > 1).map(|index| without_fault(step, index)).collect()
+}
+
+/// The others keep their moments, as far as those do not depend on it.
+fn without_fault(step: &Step, index: usize) -> Step {
+    let mut step = step.clone();
+    let removed = step.faults.remove(index).value;
+    if let Some(next) = step.faults.get_mut(index) {
+        let timing = &mut next.value.timing;
+        let delay = [removed.timing.plus, timing.plus].into_iter().flatten().map(|time| time.0).reduce(|a, b| a + b);
+        timing.plus = delay.filter(|_| index > 0).map(HumanDuration);
+        timing.after.clone_from(&removed.timing.after);
+    }
+    for other in &mut step.faults {
+        let Some((targets, own)) = other.value.fault.pods_mut().zip(removed.fault.pods()) else { continue };
+        if removed.timing.id.clone().is_some_and(|id| targets.0 == [Target::SamePod(id)]) {
+            targets.clone_from(own);
+        }
+    }
+    without_idle_ids(step)
+}
+
+fn without_idle_ids(mut step: Step) -> Step {
+    let used: BTreeSet<String> = step.faults.iter().flat_map(|timed| references(timed)).cloned().collect();
+    for timed in &mut step.faults {
+        timed.value.timing.id.take_if(|id| !used.contains(id));
+    }
+    step
+}
+
+/// The ids of the faults to which one refers.
+fn references(timed: &TimedFault) -> impl Iterator<Item = &String> {
+    let awaited = timed.conditions().filter_map(|condition| match condition {
+        Condition::Began(id) | Condition::Ended(id) => Some(id),
+        Condition::Ready(_) | Condition::NewPrimary(_) => None,
+    });
+    awaited.chain(timed.fault.targets().filter_map(|it| if let Target::SamePod(id) = it { Some(id) } else { None }))
+}
+
+fn fewer_targets(step: &Step) -> Vec<Step> {
+    let with_one_pod = |index: usize| {
+        let mut step = step.clone();
+        let targets = step.faults[index].value.fault.pods_mut()?;
+        let [Target::All(name) | Target::Majority(name)] = &targets.0[..] else { return None };
+        *targets = Target::One(name.clone()).into();
+        Some(step)
+    };
+    (0..step.faults.len()).filter_map(with_one_pod).collect()
+}
+
+/// Halves all times of the step, and then each alone.
+fn shorter_times(step: &Step) -> Vec<Step> {
+    let count = 2 * step.faults.len();
+    let halved = |is_meant: &dyn Fn(usize) -> bool| {
+        let mut shorter = step.clone();
+        let timings = shorter.faults.iter_mut().map(|timed| &mut timed.value.timing);
+        let times = timings.flat_map(|timing| [&mut timing.plus, &mut timing.length]).enumerate();
+        let mut is_shorter = false;
+        for time in times.filter(|(place, _)| is_meant(*place)).filter_map(|(_, time)| time.as_mut()) {
+            // A second more or less is lost in the time that proofs take.
+            if time.0.as_secs() >= 4 {
+                *time = HumanDuration::from_secs(time.0.as_secs().div_ceil(2));
+                is_shorter = true;
+            }
+        }
+        is_shorter.then_some(shorter)
+    };
+    let each = (0..count).filter_map(|own| halved(&|place| place == own));
+    halved(&|_| true).into_iter().chain(each).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::yaml;
+
+    fn step(faults: &str) -> Step {
+        yaml::parse("step", &format!("faults: [{faults}]")).unwrap()
+    }
+
+    #[test]
+    fn the_other_faults_keep_their_moments_and_targets_when_one_is_removed() {
+        for (faults, index, expected) in [
+            (
+                "{hold: a, for: 9s}, {kill: b, plus: 2s}, {kill: c, plus: 3s}",
+                1,
+                "{hold: a, for: 9s}, {kill: c, plus: 5s}",
+            ),
+            ("{hold: a, for: 9s}, {kill: b, plus: 2s}", 0, "{kill: b}"),
+            ("{kill: {primary: a}, id: a}, {kill: {same-pod: a}, plus: 1s}", 0, "{kill: {primary: a}}"),
+            ("{kill: a, id: a}, {kill: {same-pod: a}, plus: 1s}", 1, "{kill: a}"),
+            ("{hold: a, id: a, for: 1s}, {kill: b, after: {ended: a}}", 0, "{kill: b}"),
+            (
+                "{hold: a, id: a, for: 1s}, {kill: b, after: {ended: a}}, {kill: c, plus: 1s}",
+                1,
+                "{hold: a, id: a, for: 1s}, {kill: c, after: {ended: a}, plus: 1s}",
+            ),
+        ] {
+            assert_eq!(json!(without_fault(&step(faults), index)), json!(step(expected)), "{faults}");
+        }
+    }
+
+    #[test]
+    fn the_suspected_step_is_tried_alone_first() {
+        let steps = ["{kill: a}", "{kill: b}", "{kill: c}"].map(step);
+        assert_eq!(json!(Shrinker::new().next(&steps, 1).unwrap().steps), json!([steps[1]]));
+    }
+
+    #[test]
+    fn one_short_fault_on_one_pod_cannot_be_shrunk() {
+        assert!(Shrinker::new().next(&[step("{hold: a, for: 3s}")], 0).is_none());
+    }
+}

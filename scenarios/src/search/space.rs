@@ -1,0 +1,128 @@
+//! The faults that a search may draw on a deployment. Pure.
+//!
+//! All of them leave every disk as it is, so a deployment should survive any number of them.
+
+use crate::experiment::faults::needs;
+use crate::schedule::{Calls, CallsAre, Fault, Pause, Target, Targets};
+use gauntlet_core::Capability;
+use gauntlet_core::duration::HumanDuration;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// Each packet of a slow call is delayed by this time.
+const DELAY: HumanDuration = HumanDuration::from_secs(2);
+
+/// A deployment and its cluster, as far as a search needs to know them. Names are those of a schedule.
+#[derive(Debug, Clone, Default)]
+pub struct Space {
+    pub workloads: BTreeMap<String, Workload>,
+    /// Each caller with one of its callees.
+    pub calls: BTreeSet<(String, String)>,
+    /// The CronJobs that make backups, and may be started.
+    pub backups: Vec<String>,
+    pub capabilities: BTreeSet<Capability>,
+    /// The number of nodes that may be disturbed.
+    pub nodes: usize,
+}
+
+/// A long-running workload.
+#[derive(Debug, Clone, Default)]
+pub struct Workload {
+    /// The number of its pods, or of the members of its store.
+    pub pods: usize,
+    /// The name of the store that it runs or manages.
+    pub store: Option<String>,
+    /// Whether it has the data of a store that can replace its primary.
+    pub fails_over: bool,
+    /// Whether a rolling restart replaces its pods.
+    pub rolls: bool,
+    /// Whether a drain evicts its pods.
+    pub moves: bool,
+    /// The most restarts of one of its containers.
+    pub restarts: usize,
+    /// From the creation of a pod until it is ready.
+    pub starts_in: Duration,
+    /// The longest time after which one of its probes gives up.
+    pub longest_timeout: Duration,
+}
+
+/// What a fault does to a workload. Faults with the same effect tend to show the same defects.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Effect {
+    /// Pods end without warning, and new ones start.
+    Crash,
+    /// Pods end in order, and new ones start.
+    Stop,
+    /// Callers get no proper answer for a while.
+    Outage,
+    /// Members do not reach each other.
+    Partition,
+    Backup,
+}
+
+/// An effect on one workload.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Site {
+    pub effect: Effect,
+    /// `None` stands for the cluster's DNS.
+    pub workload: Option<String>,
+}
+
+impl Space {
+    /// The faults that the cluster can inject, by their sites. Each has one pod as its target.
+    pub fn faults(&self) -> BTreeMap<Site, Vec<Fault>> {
+        let mut all: Vec<(Effect, Option<&String>, Fault)> = vec![(Effect::Outage, None, Fault::DnsOutage)];
+        for (name, workload) in &self.workloads {
+            all.extend(self.on_pods(name, workload).map(|(effect, fault)| (effect, Some(name), fault)));
+        }
+        for (from, to) in &self.calls {
+            for are in [CallsAre::Refused, CallsAre::Unanswered, CallsAre::Delayed(DELAY)] {
+                let calls = Calls { from: from.clone(), to: to.clone(), ports: vec![], are };
+                all.push((Effect::Outage, Some(to), Fault::Calls(calls)));
+            }
+        }
+        all.extend(self.backups.iter().map(|name| (Effect::Backup, Some(name), Fault::StartCronJob(name.clone()))));
+        all.retain(|(.., fault)| needs(fault).is_none_or(|it| self.capabilities.contains(&it)));
+        let mut sites: BTreeMap<Site, Vec<Fault>> = BTreeMap::new();
+        for (effect, workload, fault) in all {
+            sites.entry(Site { effect, workload: workload.cloned() }).or_default().push(fault);
+        }
+        sites
+    }
+
+    fn on_pods(&self, name: &str, workload: &Workload) -> impl Iterator<Item = (Effect, Fault)> + use<> {
+        let one = || Targets::from(Target::One(name.to_owned()));
+        let has_peers = workload.store.is_some() && workload.pods > 1;
+        let faults = [
+            (true, Effect::Crash, Fault::Kill(one())),
+            (true, Effect::Stop, Fault::Stop(one())),
+            (workload.rolls, Effect::Stop, Fault::Restart(one())),
+            (workload.moves && self.nodes > 1, Effect::Stop, Fault::DrainNodeOf(one())),
+            (true, Effect::Outage, Fault::Hold(one())),
+            (true, Effect::Outage, Fault::Pause(Pause { of: one(), container: None, process: None })),
+            (self.nodes > 1, Effect::Outage, Fault::StopNodeOf(one())),
+            (has_peers, Effect::Partition, Fault::CutFromPeers(one())),
+        ];
+        faults.into_iter().filter(|(applies, ..)| *applies).map(|(_, effect, fault)| (effect, fault))
+    }
+
+    /// The workloads that a fault is aimed at. That of DNS is aimed at all.
+    pub fn aimed_at<'a>(&'a self, fault: &'a Fault) -> Vec<&'a str> {
+        match fault {
+            Fault::DnsOutage => self.workloads.keys().map(String::as_str).collect(),
+            _ => fault.workloads(),
+        }
+    }
+
+    /// Whether these are one workload, or two of one store.
+    pub fn are_peers(&self, one: &str, other: &str) -> bool {
+        let store = |name: &str| self.workloads.get(name).and_then(|workload| workload.store.as_ref());
+        one == other || (store(one).is_some() && store(one) == store(other))
+    }
+}
+
+/// Whether a step may have both. Only one node is taken at a time, and the proof of a DNS outage needs its node.
+pub fn may_share_step(one: &Fault, other: &Fault) -> bool {
+    let needs_nodes = |fault: &Fault| fault.nodes().is_some() || matches!(fault, Fault::DnsOutage);
+    !(needs_nodes(one) && needs_nodes(other))
+}

@@ -1,0 +1,74 @@
+//! The sum of a search's rounds, from which its own verdict follows. Pure.
+
+use super::exposure;
+use super::space::Space;
+use super::trial_result::TrialResult;
+use gauntlet_core::search::Searched;
+use gauntlet_core::{CheckResult, Observations, Outcome, Subject, Verdict, check, coverage};
+
+/// The rounds and findings so far.
+#[derive(Debug, Default)]
+pub struct Tally {
+    pub searched: Searched,
+    /// The proven faults, and one result of each check that has not led to an inquiry.
+    seen: Observations,
+    has_failed: bool,
+}
+
+impl Tally {
+    /// Notes what the workloads could meet.
+    pub fn add_space(&mut self, space: &Space) {
+        for (workload, possible) in exposure::possible(space) {
+            self.searched.exposure.entry(workload).or_default().add(&possible);
+        }
+    }
+
+    /// Counts a round that could be judged, and returns the number of its proven faults.
+    pub fn add_round(&mut self, round: &TrialResult, space: &Space) -> usize {
+        let steps = exposure::proven(round, space);
+        steps.iter().for_each(|step| exposure::add(&mut self.searched.exposure, step));
+        let proven: usize = steps.iter().map(Vec::len).sum();
+        self.searched.rounds += 1;
+        self.searched.faults += proven;
+        self.searched.skipped_faults += round.size() - proven;
+        let seen = &round.trial.observations;
+        self.seen.faults.extend(seen.faults.iter().filter(|fault| fault.healed.is_shown()).cloned());
+        self.seen.disabled.extend(seen.disabled.iter().cloned());
+        self.seen.coverage = coverage::merged(self.seen.coverage.iter().chain(&seen.coverage));
+        self.seen.metrics = check::metrics(&[], &[self.seen.metrics.as_slice(), &seen.metrics].concat());
+        let is_open = |it: &CheckResult| it.outcome == Outcome::Unknown && !coverage::is_untested(&it.check);
+        seen.checks.iter().filter(|it| !it.is_broken() && !is_open(it)).for_each(|result| self.add_result(result));
+        proven
+    }
+
+    /// It takes the place of an earlier one with the same check, subject and outcome.
+    fn add_result(&mut self, result: &CheckResult) {
+        let mut result = CheckResult { moment: None, metrics: vec![], ..result.clone() };
+        result.check.situation = None;
+        let key = |it: &CheckResult| {
+            (it.check.id.clone(), it.check.promise.clone(), it.check.subject.as_ref().map(Subject::role), it.outcome)
+        };
+        self.seen.checks.retain(|known| key(known) != key(&result));
+        self.seen.checks.push(result);
+    }
+
+    /// Counts a trial that is reported.
+    pub fn add_finding(&mut self, name: &str, verdict: &Verdict) {
+        self.searched.findings.push(name.to_owned());
+        match verdict {
+            Verdict::Failed => self.has_failed = true,
+            _ => self.seen.errors.push(format!("{name} is inconclusive")),
+        }
+    }
+
+    pub fn has_failed(&self) -> bool {
+        self.has_failed
+    }
+
+    /// A search passes only if it has proven and healed a fault, and has no finding. `error` is why it ended early.
+    pub fn verdict(&self, error: Option<String>) -> (Verdict, Observations) {
+        let mut seen = Observations { searched: Some(Box::new(self.searched.clone())), ..self.seen.clone() };
+        seen.errors.extend(error);
+        (if self.has_failed { Verdict::Failed } else { seen.judge() }, seen)
+    }
+}

@@ -1,0 +1,287 @@
+//! Tests of whole searches on a fake cluster.
+
+use super::campaign::{Campaign, Settings, Task};
+use super::generator::Generator;
+use super::space::{Space, Workload};
+use super::trial_result::{Course, TrialResult};
+use super::{USES, timing};
+use crate::schedule::{Calls, Fault, Schedule, Step, Target};
+use gauntlet_core::checks::kinds::STEADY_STATE;
+use gauntlet_core::checks::load::ACKNOWLEDGED_WRITES;
+use gauntlet_core::interval::FaultInterval;
+use gauntlet_core::search::Found;
+use gauntlet_core::verdict::FaultId;
+use gauntlet_core::{Capability, Check, FaultRecord, Finding, Observations, Outcome, Proof, Seed, Verdict, yaml};
+use gauntlet_engine::trials::{Decision, Trial};
+use gauntlet_histories::checkers::TimeWindow;
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+const TEN_MINUTES: Settings =
+    Settings { length: Duration::from_secs(600), shrink_for: Some(Duration::from_secs(900)), shard: None };
+
+/// `web` calls `db`, which fails over.
+fn space() -> Space {
+    let web = Workload { pods: 2, rolls: true, moves: true, starts_in: Duration::from_secs(5), ..Workload::default() };
+    let db = Workload { pods: 3, store: Some("db".into()), fails_over: true, ..web.clone() };
+    Space {
+        workloads: [("web".into(), web), ("db".into(), db)].into(),
+        calls: [("web".into(), "db".into())].into(),
+        backups: vec![],
+        capabilities: USES.into(),
+        nodes: 3,
+    }
+}
+
+/// What a step does to the fake deployment.
+#[derive(Clone, Copy, PartialEq)]
+enum Reaction {
+    Survives,
+    LosesData,
+    StaysDown,
+    /// The control was not clean.
+    SeemsToLoseData,
+    IsAccepted,
+    IsUndecided,
+    HasNoEffect,
+    IsNotHealed,
+}
+
+/// A search, and all that it has reported.
+struct Fake {
+    campaign: Campaign,
+    now: Duration,
+    trials: usize,
+    kept: BTreeSet<String>,
+    reported: Vec<(Trial, Option<String>)>,
+}
+
+impl Fake {
+    /// Runs at most so many trials. `react` gets the number of the trial and each of its steps.
+    fn search(settings: Settings, seed: u64, most: usize, react: impl Fn(usize, &Step) -> Reaction) -> (Self, Verdict) {
+        let campaign = Campaign::new(settings);
+        let mut fake = Self { campaign, now: Duration::ZERO, trials: 0, kept: BTreeSet::new(), reported: vec![] };
+        while let Some(task) = fake.campaign.task(fake.now).filter(|_| fake.trials < most) {
+            let steps = match task {
+                Task::Round(_) => fake.campaign.draw(space(), Seed(seed)),
+                Task::Replay(_, replay) => replay.steps,
+            };
+            let tried = fake.run(steps, &react);
+            let decisions = fake.campaign.learn(tried, fake.now);
+            fake.carry_out(decisions);
+        }
+        let (decisions, verdict, _) = fake.campaign.conclude(None);
+        fake.carry_out(decisions);
+        assert_eq!(fake.kept, BTreeSet::new(), "every trial is reported or discarded");
+        (fake, verdict)
+    }
+
+    fn run(&mut self, steps: Vec<Step>, react: impl Fn(usize, &Step) -> Reaction) -> TrialResult {
+        self.trials += 1;
+        self.now += Duration::from_secs(15);
+        let mut seen = Observations::default();
+        let mut course = Course::default();
+        for step in steps {
+            assert!(step.can_run(), "{}", json!(step));
+            let reaction = react(self.trials, &step);
+            course.injections_us.push(self.inject(&step, reaction, &mut seen));
+            self.now += timing::length(&step) + Duration::from_secs(8);
+            course.steps.push(step);
+            let (kind, outcome) = match reaction {
+                Reaction::LosesData | Reaction::SeemsToLoseData => (ACKNOWLEDGED_WRITES, Outcome::Broken),
+                Reaction::StaysDown => (STEADY_STATE, Outcome::Broken),
+                Reaction::IsAccepted => (ACKNOWLEDGED_WRITES, Outcome::Accepted),
+                Reaction::IsUndecided => (ACKNOWLEDGED_WRITES, Outcome::Unknown),
+                _ => (STEADY_STATE, Outcome::Held),
+            };
+            seen.checks.push(Check::new("search", kind, "p").with_outcome(outcome, Finding::quote("seen")));
+            if reaction == Reaction::StaysDown {
+                course.unready = vec!["web".into()];
+                break;
+            }
+        }
+        let name = format!("trial-{}", self.trials);
+        self.kept.insert(name.clone());
+        TrialResult::new(
+            Trial { name, verdict: seen.judge(), observations: seen, took_ms: 0, diagnostics: None },
+            course,
+        )
+    }
+
+    fn inject(&self, step: &Step, reaction: Reaction, seen: &mut Observations) -> BTreeMap<usize, u64> {
+        let proof = |is_shown| if is_shown { Proof::Shown(Finding::quote("yes")) } else { Proof::unchecked() };
+        let control = proof(reaction != Reaction::SeemsToLoseData);
+        let mut at = self.now;
+        let mut begins_us = BTreeMap::new();
+        for (index, timed) in step.faults.iter().enumerate() {
+            at += timed.timing.plus.map_or(Duration::from_millis(1), |time| time.0);
+            let from_us = at.as_micros() as u64;
+            let to_us = from_us + timed.timing.length.map_or(0, |time| time.0.as_micros() as u64);
+            let window = TimeWindow { from_us, to_us };
+            seen.faults.push(FaultRecord {
+                interval: Some(FaultInterval { kind: "fake".into(), window, effective_us: from_us, targets: vec![] }),
+                effect: proof(reaction != Reaction::HasNoEffect),
+                healed: proof(reaction != Reaction::IsNotHealed),
+                ..FaultRecord::new(FaultId::new("fake", seen.faults.len()), "fake", control.clone().into())
+            });
+            begins_us.insert(index, from_us);
+        }
+        begins_us
+    }
+
+    fn carry_out(&mut self, decisions: Vec<Decision>) {
+        for decision in decisions {
+            let name = match decision {
+                Decision::Discard(name) => name,
+                Decision::Report { trial, schedule } => {
+                    self.reported.push((*trial.clone(), schedule));
+                    trial.name
+                }
+            };
+            assert!(self.kept.remove(&name), "{name} was decided twice");
+        }
+    }
+
+    /// The verdict, the description and the steps of the only finding.
+    fn finding(&self) -> (&'static str, &Found, Vec<Step>) {
+        let [(trial, Some(text))] = &self.reported[..] else { panic!("{} findings", self.reported.len()) };
+        let mut file: BTreeMap<String, Vec<Schedule>> = yaml::parse("found.yaml", text).unwrap();
+        let steps = file.remove("experiments").unwrap().remove(0).steps;
+        (trial.verdict.word(), trial.observations.found.as_ref().unwrap(), steps)
+    }
+}
+
+/// Whether a pod of `web` is killed when it has been without `db` for at least 5 s.
+fn kills_web_in_long_outage(step: &Step) -> bool {
+    step.faults.windows(2).any(|pair| {
+        let takes_db = match &pair[0].fault {
+            Fault::Calls(Calls { to, .. }) => to == "db",
+            fault => (fault.suspends() || fault.is_node_outage()) && fault.workloads() == ["db"],
+        };
+        let delay = pair[1].timing.plus.map_or(0, |time| time.0.as_secs());
+        let is_within = pair[0].timing.length.is_some_and(|length| length.0.as_secs() > delay);
+        let kills_web = matches!(pair[1].fault, Fault::Kill(_)) && pair[1].fault.workloads() == ["web"];
+        takes_db && kills_web && is_within && delay >= 5
+    })
+}
+
+fn spool(_: usize, step: &Step) -> Reaction {
+    if kills_web_in_long_outage(step) { Reaction::LosesData } else { Reaction::Survives }
+}
+
+/// Reacts in this way in the first trial only.
+fn once(reaction: Reaction) -> impl Fn(usize, &Step) -> Reaction {
+    move |trial, _| if trial == 1 { reaction } else { Reaction::Survives }
+}
+
+#[test]
+fn a_defect_that_takes_two_faults_is_found_with_most_seeds_reported_once_and_shrunk_to_them() {
+    let mut found = 0;
+    for seed in 0..20 {
+        let (fake, verdict) = Fake::search(TEN_MINUTES, seed, 1000, spool);
+        if fake.reported.is_empty() {
+            continue;
+        }
+        found += 1;
+        let (word, finding, steps) = fake.finding();
+        assert_eq!((verdict, word), (Verdict::Failed, "failed"));
+        assert_eq!((finding.faults, finding.replays, finding.shown), (2, 3, 3), "seed {seed}: {finding:?}");
+        assert!(kills_web_in_long_outage(&steps[0]) && timing::length(&steps[0]).as_secs() < 10, "{}", json!(steps));
+        let mut targets = steps[0].faults.iter().flat_map(|timed| timed.fault.targets());
+        assert!(!targets.any(|target| matches!(target, Target::All(_) | Target::Majority(_))));
+    }
+    assert!(found >= 17, "{found} of 20");
+}
+
+#[test]
+fn a_correct_deployment_passes_when_the_time_is_over_and_what_it_has_not_met_is_listed() {
+    let settings = Settings { length: Duration::from_secs(100), ..TEN_MINUTES };
+    let (mut fake, verdict) = Fake::search(settings, 1, 1000, |_, _| Reaction::Survives);
+    assert!(matches!(verdict, Verdict::Passed(_)) && fake.trials <= 3, "{verdict:?} after {} trials", fake.trials);
+    let searched = fake.campaign.conclude(None).2.searched.unwrap();
+    let pairs = || searched.exposure.values().flat_map(|it| it.pairs.values()).flat_map(BTreeMap::values);
+    assert!(searched.faults > 0 && pairs().any(|count| *count > 0) && pairs().any(|count| *count == 0));
+    assert!(searched.exposure["db"].kinds.contains_key("cut-from-peers"));
+    assert!(!searched.exposure["web"].kinds.contains_key("cut-from-peers"));
+}
+
+#[test]
+fn what_does_not_recur_fails_only_if_it_is_a_proven_loss() {
+    for (reaction, expected) in [
+        (Reaction::LosesData, "failed"),
+        (Reaction::StaysDown, "inconclusive"),
+        (Reaction::SeemsToLoseData, "inconclusive"),
+    ] {
+        let (fake, verdict) = Fake::search(TEN_MINUTES, 1, 1000, once(reaction));
+        let (word, finding, _) = fake.finding();
+        assert_eq!((verdict.word(), word, finding.replays, finding.shown), (expected, expected, 3, 0));
+        assert_eq!(fake.reported[0].0.name, "trial-1");
+    }
+}
+
+#[test]
+fn a_round_that_cannot_be_judged_counts_for_nothing_and_is_inconclusive_if_that_recurs() {
+    let (mut fake, verdict) = Fake::search(TEN_MINUTES, 1, 1000, once(Reaction::IsUndecided));
+    assert_eq!((verdict.word(), fake.campaign.conclude(None).2.searched.unwrap().undecided_rounds), ("passed", 1));
+    let one_round = Settings { length: Duration::ZERO, ..TEN_MINUTES };
+    assert_eq!(Fake::search(one_round, 1, 1000, once(Reaction::IsUndecided)).1.word(), "passed");
+    let twice = |trial, _: &Step| if trial <= 2 { Reaction::IsUndecided } else { Reaction::Survives };
+    assert_eq!(Fake::search(TEN_MINUTES, 1, 1000, twice).1.word(), "inconclusive");
+}
+
+#[test]
+fn unproven_faults_count_for_nothing_and_a_fault_that_is_not_healed_is_inconclusive() {
+    assert_eq!(Fake::search(TEN_MINUTES, 1, 1000, once(Reaction::HasNoEffect)).1.word(), "passed");
+    assert_eq!(Fake::search(TEN_MINUTES, 1, 1000, once(Reaction::IsNotHealed)).1.word(), "inconclusive");
+    let (fake, verdict) = Fake::search(TEN_MINUTES, 1, 1000, |_, _| Reaction::HasNoEffect);
+    assert_eq!((verdict.word(), fake.trials), ("inconclusive", 3));
+}
+
+#[test]
+fn without_shrinking_the_first_confirmed_failure_ends_the_search_and_an_accepted_one_does_not() {
+    let settings = Settings { shrink_for: None, ..TEN_MINUTES };
+    let (fake, verdict) = Fake::search(settings, 1, 1000, |_, _| Reaction::StaysDown);
+    assert_eq!((verdict, fake.trials, fake.finding().1.symptom.as_str()), (Verdict::Failed, 2, "steady-state of web"));
+    let (fake, verdict) = Fake::search(settings, 1, 1000, |_, _| Reaction::IsAccepted);
+    assert!(matches!(verdict, Verdict::Passed(_)) && fake.now >= settings.length);
+}
+
+#[test]
+fn a_smaller_schedule_that_breaks_another_check_is_not_taken_for_the_finding() {
+    let react = |_, step: &Step| if step.faults.len() > 1 { Reaction::LosesData } else { Reaction::StaysDown };
+    let (fake, _) = Fake::search(TEN_MINUTES, 1, 1000, react);
+    let found = fake.reported.iter().filter_map(|(trial, _)| trial.observations.found.as_ref());
+    let sizes: Vec<(&str, usize)> = found.map(|it| (it.symptom.as_str(), it.faults)).collect();
+    assert_eq!(sizes, [("acknowledged-writes", 2), ("steady-state of web", 1)]);
+}
+
+#[test]
+fn a_search_that_is_broken_off_keeps_the_smallest_schedule_so_far() {
+    let (fake, verdict) = Fake::search(TEN_MINUTES, 1, 3, |_, _| Reaction::LosesData);
+    let (_, finding, steps) = fake.finding();
+    assert!(verdict == Verdict::Failed && steps.len() == 1 && finding.faults < finding.faults_at_first);
+}
+
+#[test]
+fn the_seed_decides_the_steps_and_they_use_only_what_the_cluster_allows() {
+    let rounds = |space: &Space, seed: u64| {
+        let mut generator = Generator::default();
+        (0..30).flat_map(|round| generator.round(space, Seed(seed).derive(&round.to_string()))).collect::<Vec<Step>>()
+    };
+    let keys = |space: &Space| -> BTreeSet<String> {
+        rounds(space, 1).iter().flat_map(|step| &step.faults).map(|timed| timed.fault.key()).collect()
+    };
+    assert_eq!(json!(rounds(&space(), 1)), json!(rounds(&space(), 1)));
+    assert_ne!(json!(rounds(&space(), 1)), json!(rounds(&space(), 2)));
+    assert!((0..20).flat_map(|seed| rounds(&space(), seed)).all(|step| step.can_run()));
+    assert_eq!(keys(&space()).len(), 10, "{:?}", keys(&space()));
+    let without_consent = Space { capabilities: [Capability::RestoreData].into(), ..space() };
+    assert_eq!(Vec::from_iter(keys(&without_consent)), ["kill", "restart", "stop"]);
+    let lengths: Vec<u64> = rounds(&space(), 1)
+        .iter()
+        .flat_map(|step| &step.faults)
+        .filter_map(|timed| Some(timed.timing.length?.0.as_secs()))
+        .collect();
+    assert!(lengths.contains(&0) && lengths.iter().any(|seconds| *seconds > 30));
+}

@@ -1,0 +1,89 @@
+//! Draws how long faults last, and at which moment of one fault the next begins. Pure.
+
+use super::space::{Space, Workload};
+use crate::schedule::{Condition, Fault, Step, Target, TimedFault};
+use gauntlet_core::duration::HumanDuration;
+use rand::Rng;
+use rand::rngs::StdRng;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+/// Seconds within which most clients only wait or retry.
+const SHORT: RangeInclusive<u64> = 0..=3;
+/// Seconds after which they have noticed an outage and act on it.
+const MEDIUM: RangeInclusive<u64> = 7..=13;
+/// The longest time-out of a deployment counts as within these seconds. Many clients have one of 30 s by default.
+const TIMEOUTS: RangeInclusive<u64> = 30..=90;
+/// The start of a pod counts as within these seconds.
+const STARTS: RangeInclusive<u64> = 2..=30;
+/// A fault outlasts the begin of the next one by so many seconds.
+const OVERLAP: RangeInclusive<u64> = 2..=4;
+
+/// The time between a fault and the next.
+pub struct Gap<'a> {
+    pub space: &'a Space,
+    /// The workload that the earlier one hits.
+    pub workload: Option<&'a Workload>,
+    /// Whether their pair is tried for the first time.
+    pub is_new: bool,
+}
+
+impl Gap<'_> {
+    /// Sets the end of the fault with this index, and the begin of the next.
+    pub fn draw(&self, faults: &mut [TimedFault], index: usize, rng: &mut StdRng) {
+        let Some([earlier, later]) = faults.get_mut(index..=index + 1) else { return };
+        let start = self.workload.map_or(0, |it| it.starts_in.as_secs()).clamp(*STARTS.start(), *STARTS.end());
+        let hits_primary = earlier.fault.targets().any(|target| matches!(target, Target::Primary(_)));
+        let delay = if !earlier.fault.lasts() || matches!(earlier.fault, Fault::DrainNodeOf(_)) {
+            // While pods end and start, or a Job runs.
+            let delay = rng.random_range(0..=start);
+            earlier.timing.length = earlier.fault.lasts().then(|| HumanDuration::from_secs(delay + 1));
+            delay
+        } else if hits_primary && rng.random_bool(0.3) {
+            self.at_election(earlier, later, index);
+            0
+        } else if !self.is_new && rng.random_bool(0.25) {
+            // While the pods return.
+            earlier.timing.length = Some(any_length(self.space, rng));
+            later.timing.after = Some(Condition::Ended(id_of(earlier, index)));
+            0
+        } else {
+            // A defect that needs an outage of some length also shows after a longer one.
+            let delay = if self.is_new { rng.random_range(MEDIUM) } else { any_length(self.space, rng).0.as_secs() };
+            earlier.timing.length = Some(HumanDuration::from_secs(delay + rng.random_range(OVERLAP)));
+            delay
+        };
+        later.timing.plus = (delay > 0).then(|| HumanDuration::from_secs(delay));
+    }
+
+    /// The later fault begins when the old primary returns to a new one.
+    fn at_election(&self, earlier: &mut TimedFault, later: &mut TimedFault, index: usize) {
+        earlier.timing.until = earlier.fault.workloads().first().map(|name| Condition::NewPrimary((*name).to_owned()));
+        earlier.timing.at_most = Some(HumanDuration::from_secs(2 * *TIMEOUTS.start()));
+        later.timing.after = Some(Condition::Ended(id_of(earlier, index)));
+    }
+}
+
+/// From an instant to beyond the deployment's time-outs. Long ones are rare, since they cost the time of others.
+pub fn any_length(space: &Space, rng: &mut StdRng) -> HumanDuration {
+    let longest = space.workloads.values().map(|it| it.longest_timeout.as_secs()).max().unwrap_or(0);
+    let longest = longest.clamp(*TIMEOUTS.start(), *TIMEOUTS.end());
+    let seconds = match rng.random_range(0..10) {
+        0..6 => SHORT,
+        6..9 => MEDIUM,
+        _ => longest + 3..=longest + 8,
+    };
+    HumanDuration::from_secs(rng.random_range(seconds))
+}
+
+/// The id of the fault with this index, which gets one if it has none.
+pub fn id_of(timed: &mut TimedFault, index: usize) -> String {
+    let letter = ('a'..='z').nth(index).unwrap_or('z');
+    timed.timing.id.get_or_insert_with(|| letter.to_string()).clone()
+}
+
+/// About how long the faults of a step take, without the recovery.
+pub fn length(step: &Step) -> Duration {
+    let delays = step.faults.iter().filter_map(|timed| timed.timing.plus);
+    delays.chain(step.faults.last().and_then(|last| last.timing.length)).map(|time| time.0).sum()
+}

@@ -1,0 +1,160 @@
+//! What one trial has shown: its schedule, its result, and the symptoms in that. Pure.
+
+use crate::clients::recovery::{CLIENT_RECOVERS, NEW_JOBS_SUCCEED, SERVICE_RECOVERS};
+use crate::clients::redundancy::REDUNDANCY_RETURNS;
+use crate::eviction::DRAIN_COMPLETES;
+use crate::schedule::Step;
+use gauntlet_core::checks::kinds::STEADY_STATE;
+use gauntlet_core::coverage::is_untested;
+use gauntlet_core::verdict::{Claim, Reason};
+use gauntlet_core::{Check, CheckKind, CheckResult, Situation, Subject, Verdict};
+use gauntlet_engine::trials::Trial;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+/// The checks that something happens in time. A slow moment of the machine can break them.
+const TIME_LIMITS: [CheckKind; 6] =
+    [STEADY_STATE, CLIENT_RECOVERS, SERVICE_RECOVERS, NEW_JOBS_SUCCEED, REDUNDANCY_RETURNS, DRAIN_COMPLETES];
+
+pub fn is_time_limit(check: &Check) -> bool {
+    TIME_LIMITS.iter().any(|kind| check.is(*kind))
+}
+
+/// What an observer has seen of a trial.
+#[derive(Debug, Clone, Default)]
+pub struct Course {
+    /// The steps that were begun.
+    pub steps: Vec<Step>,
+    /// As in [`Record`](crate::experiment::Record); empty if an error has ended the trial.
+    pub injections_us: Vec<BTreeMap<usize, u64>>,
+    /// The workloads that lacked pods when the system did not recover.
+    pub unready: Vec<String>,
+}
+
+/// A trial without the faults that had no proven effect: those count for nothing.
+#[derive(Debug, Clone)]
+pub struct TrialResult {
+    pub trial: Trial,
+    pub course: Course,
+}
+
+/// What follows from a symptom, from the gravest.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Gravity {
+    /// It counts once it was seen, as a proven loss does.
+    Proven,
+    /// A time limit was missed, or a check only looks broken. Unless that recurs as a failure, it is inconclusive.
+    Suspected,
+    /// It is reported as it is: a failure without any fault, or a fault that was not healed.
+    Final,
+    /// Something could not be decided. Unless that recurs, the trial counts for nothing.
+    Undecided,
+}
+
+/// What has gone wrong, without all that differs between replays.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Symptom {
+    pub gravity: Gravity,
+    /// The name of a check, or a word for what else has gone wrong.
+    what: String,
+    subject: Option<Subject>,
+}
+
+impl Symptom {
+    fn of_check(gravity: Gravity, check: &Check) -> Self {
+        Self { gravity, what: check.id.name().to_owned(), subject: check.subject.as_ref().map(Subject::role) }
+    }
+
+    fn other(gravity: Gravity, what: &str) -> Self {
+        Self { gravity, what: what.to_owned(), subject: None }
+    }
+}
+
+impl fmt::Display for Symptom {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.subject.as_ref().and_then(Subject::name).filter(|name| !name.is_empty()) {
+            Some(name) => write!(f, "{} of {name}", self.what),
+            None => f.write_str(&self.what),
+        }
+    }
+}
+
+impl TrialResult {
+    pub fn new(mut trial: Trial, course: Course) -> Self {
+        let faults = &mut trial.observations.faults;
+        let all = faults.len();
+        faults.retain(|fault| fault.effect.is_shown());
+        // An error may have voided what was seen.
+        if faults.len() < all && trial.verdict.errors().is_empty() {
+            trial.verdict = trial.observations.judge();
+        }
+        Self { trial, course }
+    }
+
+    /// The gravest comes first.
+    pub fn symptoms(&self) -> BTreeSet<Symptom> {
+        let seen = &self.trial.observations;
+        let mut symptoms: BTreeSet<Symptom> = match &self.trial.verdict {
+            Verdict::Failed => self.failures().flat_map(|result| self.of_failure(result)).collect(),
+            Verdict::Inconclusive { reasons } => reasons.iter().filter_map(of_reason).chain(self.doubtful()).collect(),
+            Verdict::Passed(_) | Verdict::Skipped { .. } => BTreeSet::new(),
+        };
+        if seen.faults.iter().any(|fault| !fault.healed.is_shown()) {
+            symptoms.insert(Symptom::other(Gravity::Final, "healing"));
+        }
+        symptoms
+    }
+
+    /// Checks that look broken where a proof or a clean control is missing. A replay must not explain them away.
+    fn doubtful(&self) -> impl Iterator<Item = Symptom> {
+        let broken = self.trial.observations.checks.iter().filter(|result| result.is_broken());
+        broken.flat_map(|result| self.of_failure(result)).map(|it| Symptom { gravity: Gravity::Suspected, ..it })
+    }
+
+    fn failures(&self) -> impl Iterator<Item = &CheckResult> {
+        let seen = &self.trial.observations;
+        seen.checks.iter().filter(|result| result.is_broken() && !seen.is_in_doubt(result))
+    }
+
+    fn of_failure(&self, result: &CheckResult) -> Vec<Symptom> {
+        let check = &result.check;
+        let gravity = match is_time_limit(check) {
+            _ if check.situation == Some(Situation::NoFault) || self.course.steps.is_empty() => Gravity::Final,
+            true => Gravity::Suspected,
+            false => Gravity::Proven,
+        };
+        let symptom = Symptom::of_check(gravity, check);
+        if !check.is(STEADY_STATE) || self.course.unready.is_empty() {
+            return vec![symptom];
+        }
+        let of_workload = |name: &String| Symptom { subject: Some(Subject::workload(name)), ..symptom.clone() };
+        self.course.unready.iter().map(of_workload).collect()
+    }
+
+    /// The broken result that has this symptom.
+    pub fn failure(&self, symptom: &Symptom) -> Option<&CheckResult> {
+        self.failures().find(|result| self.of_failure(result).contains(symptom))
+    }
+
+    /// The step in which the symptom began, or else the last.
+    pub fn suspect(&self, symptom: &Symptom) -> usize {
+        let at_us = self.failure(symptom).and_then(|result| result.moment.as_ref()).map(|moment| moment.at_ms * 1000);
+        let is_before = |step: &BTreeMap<usize, u64>| step.values().any(|begin| at_us.is_some_and(|at| *begin <= at));
+        let last = self.course.steps.len().saturating_sub(1);
+        self.course.injections_us.iter().rposition(is_before).unwrap_or(last)
+    }
+
+    /// The number of faults in its schedule.
+    pub fn size(&self) -> usize {
+        self.course.steps.iter().map(|step| step.faults.len()).sum()
+    }
+}
+
+fn of_reason(reason: &Reason) -> Option<Symptom> {
+    match reason {
+        Reason::Undecided { check } => (!is_untested(check)).then(|| Symptom::of_check(Gravity::Undecided, check)),
+        Reason::Unproven { claim: Claim::Control, .. } => Some(Symptom::other(Gravity::Undecided, "control")),
+        Reason::Error { .. } => Some(Symptom::other(Gravity::Undecided, "error")),
+        _ => None,
+    }
+}
