@@ -120,14 +120,21 @@ pub fn seen(result: &CheckResult) -> String {
 impl ScenarioOutcome {
     /// The reasons why the scenario did not pass: each broken promise, followed by its checks.
     pub fn reasons(&self, run: &RunModel) -> Vec<String> {
-        match self.verdict {
+        let own = match self.verdict {
             Verdict::Failed => {
                 let broken = broken_promises(run, self);
                 let open = text::verdict::left_open(&self.observations);
                 broken.iter().flat_map(Broken::lines).chain(self.not_up_either()).chain(open).collect()
             }
             _ => text::verdict::reasons(&self.verdict, &self.observations),
-        }
+        };
+        [self.of_search(), own].concat()
+    }
+
+    /// What a search has found, or what all of its rounds have done; empty for other scenarios.
+    pub fn of_search(&self) -> Vec<String> {
+        let found = self.observations.found.iter().flat_map(|found| [found.sentence.clone(), found.replayed()]);
+        found.chain(self.observations.searched.iter().map(|searched| searched.sentence())).collect()
     }
 
     /// Other workloads that were not ready when the startup failure became certain.

@@ -14,6 +14,7 @@
 //! - [`merge`]: the shards of a run as one; [`history`]: many runs side by side
 //! - [`scope`]: what a run has tested, and what limits its verdict most
 //! - [`coverage`]: what was tested of each workload; [`conclusion`]: the verdict of a run in one line
+//! - `exposure`: the faults and pairs that each workload has met in a search
 //! - [`junit`]: JUnit XML for CI systems; [`markdown`]: CI job summaries
 //! - [`lint`]: mistakes in manifests
 //! - [`audit`]: which checks killed a system's mutants
@@ -28,6 +29,7 @@ pub mod broken;
 pub mod conclusion;
 pub mod coverage;
 pub mod diff;
+mod exposure;
 pub mod history;
 pub mod junit;
 pub mod lint;

@@ -7,7 +7,7 @@ use crate::repeats;
 use crate::reporter::Reporter;
 use crate::scope;
 use crate::text;
-use crate::{baseline, conclusion, coverage, promises};
+use crate::{baseline, conclusion, coverage, exposure, promises};
 use gauntlet_core::baseline::{Change, Comparison};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Metric, Verdict};
@@ -61,7 +61,8 @@ pub fn render(run: &RunModel) -> String {
     for outcome in &run.outcomes {
         let without_effect = outcome.accepted(run).into_iter().chain(outcome.unconfirmed());
         let without_effect = without_effect.map(|line| escaped(&line));
-        for reason in reasons(run, outcome).into_iter().chain(without_effect) {
+        let of_search = outcome.of_search().into_iter().map(|line| escaped(&line));
+        for reason in of_search.chain(reasons(run, outcome)).chain(without_effect) {
             let _ = writeln!(text, "- **{}** {}: {reason}", escaped(&outcome.scenario), outcome.verdict.word());
         }
     }
@@ -160,7 +161,7 @@ fn workloads(run: &RunModel) -> String {
         text = format!("\n| {} |\n|---|---|---|---|---|\n{text}", coverage::COLUMNS.join(" | "));
     }
     let gaps = coverage::gaps(run).into_iter().map(|gap| format!("gap: {gap}"));
-    text + "\n" + &items(run.warnings().into_iter().chain(gaps))
+    text + "\n" + &items(exposure::lines(run).into_iter().chain(run.warnings()).chain(gaps))
 }
 
 fn notes(run: &RunModel) -> String {

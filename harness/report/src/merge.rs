@@ -37,6 +37,10 @@ pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
     }
     shard::check_complete(&shards)?;
     let (header, allow_empty) = header(&models, run).ok_or("there is no shard")?;
+    let mut symptoms = BTreeSet::new();
+    for part in &mut parts {
+        part.records.iter_mut().for_each(|record| discard_known_finding(&mut record.event, &mut symptoms));
+    }
     separate_start_failures(&mut parts, &models);
     let mut records: Vec<Record> = parts.into_iter().flat_map(|part| part.records).collect();
     records.sort_by_key(|record| record.at_ms);
@@ -58,6 +62,15 @@ pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
     records.insert(0, Record::new(from_ms, Event::RunStarted(header)));
     records.push(Record::new(to_ms, Event::RunFinished { exit: exit(&models, allow_empty), took_ms }));
     Ok(records)
+}
+
+/// Several shards of a search may have the same finding.
+fn discard_known_finding(event: &mut Event, known: &mut BTreeSet<(String, &'static str)>) {
+    if let Event::ScenarioFinished { scenario, verdict, observations, .. } = event
+        && observations.found.as_ref().is_some_and(|found| !known.insert((found.symptom.clone(), verdict.word())))
+    {
+        *event = Event::TrialDiscarded { scenario: scenario.clone() };
+    }
 }
 
 fn header_of(run: &RunModel) -> Option<(&RunHeader, &Whole)> {

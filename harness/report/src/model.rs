@@ -97,8 +97,10 @@ impl RunModel {
             Event::DeploymentDigest { digest, differs } => self.deployed = Some((digest.clone(), differs.clone())),
             Event::Connections { graph } => self.connections.add(graph.edges().iter().cloned()),
             Event::Contents(contents) => self.contents = Some(contents.clone()),
-            Event::ScenarioPostponed { scenario } => self.timelines.retain(|timeline| timeline.name != *scenario),
-            Event::Placement { .. } => {}
+            Event::ScenarioPostponed { scenario } | Event::TrialDiscarded { scenario } => {
+                self.timelines.retain(|timeline| timeline.name != *scenario);
+            }
+            Event::Placement { .. } | Event::SearchAdvanced { .. } => {}
             Event::Images { images } => self.supplies.extend(images.clone()),
             // Several scenarios may emit the same remark.
             Event::Remark { remark } if self.remarks.contains(remark) => {}
@@ -136,6 +138,7 @@ impl RunModel {
             | Event::KubernetesEvent { scenario: Some(scenario), .. }
             | Event::DiagnosticsCollected { scenario: Some(scenario), .. }
             | Event::ScenarioStarted { scenario, .. }
+            | Event::TrialFinished { scenario, .. }
             | Event::PhaseStarted { scenario, .. }
             | Event::FaultInjecting { scenario, .. }
             | Event::FaultProven { scenario, .. }

@@ -5,7 +5,7 @@ use crate::promises::by_section;
 use crate::repeats::{self, Repeated};
 use crate::text;
 use crate::text::metric::{is_negligible, with_limit};
-use crate::{baseline, conclusion, coverage, promises};
+use crate::{baseline, conclusion, coverage, exposure, promises};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::terminal::printable;
 use gauntlet_core::verdict::SkipReason;
@@ -54,7 +54,7 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     }
     text.push('\n');
     text.push_str(&workloads(run));
-    text.push_str(&warnings_and_gaps(run));
+    text.push_str(&limits_of_tests(run));
     text.push_str(&promises_by_result(run));
     if let Some(comparison) = &run.compared {
         text.push_str(&baseline::render(comparison, false));
@@ -98,9 +98,10 @@ fn workloads(run: &RunModel) -> String {
     rows.iter().map(line).collect::<String>() + "\n"
 }
 
-fn warnings_and_gaps(run: &RunModel) -> String {
+/// What a search has tried, the warnings, and the gaps.
+fn limits_of_tests(run: &RunModel) -> String {
     let gaps = coverage::gaps(run).into_iter().map(|gap| format!("gap: {gap}"));
-    let all = run.warnings().into_iter().chain(gaps);
+    let all = exposure::lines(run).into_iter().chain(run.warnings()).chain(gaps);
     all.flat_map(|text| wrapped_to(&text, 0, OF_ONE_CAVEAT)).map(|line| line + "\n").collect()
 }
 

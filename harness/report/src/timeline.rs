@@ -71,7 +71,8 @@ impl ScenarioTimeline {
             Event::Note { text, .. } => self.notes.push((at, text.clone())),
             Event::NetworkMatrix { matrix, .. } => self.matrices.push(matrix.clone()),
             Event::DiagnosticsCollected { file, .. } => self.diagnostics.push(file.clone()),
-            Event::ScenarioFinished { .. } => self.to_ms = Some(at),
+            // A trial is reported long after it has ended.
+            Event::ScenarioFinished { .. } | Event::TrialFinished { .. } => self.to_ms = self.to_ms.or(Some(at)),
             _ => {}
         }
     }

@@ -23,9 +23,9 @@ impl Times {
                 self.close(scenario, record.at_ms);
                 self.open.insert(scenario.clone(), (*phase, record.at_ms));
             }
-            Event::ScenarioFinished { scenario, .. } | Event::ScenarioPostponed { scenario } => {
-                self.close(scenario, record.at_ms)
-            }
+            Event::ScenarioFinished { scenario, .. }
+            | Event::TrialFinished { scenario, .. }
+            | Event::ScenarioPostponed { scenario } => self.close(scenario, record.at_ms),
             Event::StageFinished { stage, took_ms } => *self.stages.entry(*stage).or_default() += took_ms,
             _ => {}
         }

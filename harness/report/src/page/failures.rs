@@ -65,7 +65,7 @@ pub fn failures(run: &RunModel) -> Vec<Failure> {
     let open = open.map(|outcome| Failure {
         word: "inconclusive",
         sentence: format!("{} was inconclusive", outcome.scenario),
-        detail: reasons(&outcome.verdict, &outcome.observations).join("\n"),
+        detail: [outcome.of_search(), reasons(&outcome.verdict, &outcome.observations)].concat().join("\n"),
         also: outcome.unconfirmed().iter().map(|line| first_screen(line)).collect(),
         tried: run
             .timeline(&outcome.scenario)
@@ -128,7 +128,12 @@ fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
         scenario: Some(outcome.scenario.clone()),
         explained: explained(run, broken),
     };
-    broken::broken_promises(run, outcome).iter().map(failure).collect()
+    let mut failures: Vec<Failure> = broken::broken_promises(run, outcome).iter().map(failure).collect();
+    if let Some((found, first)) = outcome.observations.found.as_ref().zip(failures.first_mut()) {
+        first.sentence = sentence(&found.sentence);
+        first.tried = Some(found.replayed());
+    }
+    failures
 }
 
 /// What was expected and seen. An example gets room of its own.

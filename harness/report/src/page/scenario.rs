@@ -147,6 +147,7 @@ fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Sc
         Some(_) => vec![],
         None => vec!["the run ended before this scenario was judged".to_owned()],
     };
+    let reasons = [outcome.map(ScenarioOutcome::of_search).unwrap_or_default(), reasons].concat();
     let files: Vec<FileView> = timeline.diagnostics.iter().map(FileView::new).collect();
     Scenario {
         name: name.to_owned(),

@@ -10,6 +10,7 @@ use super::promises::{Section, sections};
 use super::scenario::{self, FileView, Scenario, SearchCoverage, duration};
 use super::skipped::{SkippedGroup, skipped};
 use crate::coverage;
+use crate::exposure::{self, Grid};
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::repeats::{self, Repeated, Repetition};
 use crate::scope;
@@ -45,6 +46,9 @@ pub struct Page {
     /// What was tested of each workload.
     workloads: Vec<[String; 5]>,
     gaps: Vec<String>,
+    /// What each shard of a search has done, and what each workload has met in it.
+    searches: Vec<String>,
+    exposure: Vec<Grid>,
     /// The baseline comparison: a headline and one row per metric.
     compared: Option<(String, Vec<ComparedRow>)>,
     /// The result of each promise, by document section.
@@ -126,6 +130,8 @@ impl Page {
             failures: failures(run),
             workloads: coverage::rows(run),
             gaps: coverage::gaps(run),
+            searches: run.outcomes.iter().flat_map(|it| &it.observations.searched).map(|it| it.sentence()).collect(),
+            exposure: exposure::grids(run),
             compared: run.compared.as_ref().map(compared),
             not_looked_at,
             sections,

@@ -41,7 +41,8 @@ pub fn essential(event: &Event) -> Option<String> {
         Event::ScenarioFinished { verdict: Verdict::Skipped { .. }, .. } => None,
         Event::ScenarioFinished { scenario, verdict, took_ms, observations, .. } => {
             let error = error(verdict).or(observations.errors.first().map(String::as_str));
-            let why = error.map(|message| format!(": {message}")).unwrap_or_default();
+            let found = observations.found.as_ref().map(|found| found.sentence.as_str());
+            let why = error.or(found).map(|message| format!(": {message}")).unwrap_or_default();
             Some(format!("[{scenario}] {} after {}{why}", verdict.word(), span(*took_ms)))
         }
         Event::Error { stage, message, hints } => {
@@ -85,6 +86,10 @@ pub fn progress(event: &Event) -> Option<String> {
             Some(format!("system startup took {}", span(*took_ms)))
         }
         Event::ScenarioStarted { scenario, summary, .. } => Some(format!("[{scenario}] {summary}")),
+        Event::TrialFinished { scenario, verdict, took_ms } => {
+            let why = error(verdict).map(|message| format!(": {message}")).unwrap_or_default();
+            Some(format!("[{scenario}] {} after {}{why}", verdict.word(), span(*took_ms)))
+        }
         Event::RunFinished { took_ms, .. } => Some(format!("run finished after {}", span(*took_ms))),
         _ => None,
     }
@@ -157,7 +162,9 @@ pub fn live(event: &Event) -> Option<(Option<&str>, String)> {
 /// The scenario whose live line goes (`None` for that of a stage).
 pub fn ended(event: &Event) -> Option<Option<&str>> {
     match event {
-        Event::ScenarioFinished { scenario, .. } | Event::ScenarioPostponed { scenario } => Some(Some(scenario)),
+        Event::ScenarioFinished { scenario, .. }
+        | Event::TrialFinished { scenario, .. }
+        | Event::ScenarioPostponed { scenario } => Some(Some(scenario)),
         Event::StageFinished { .. } | Event::Error { .. } => Some(None),
         _ => None,
     }

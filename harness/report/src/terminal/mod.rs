@@ -98,9 +98,12 @@ impl Terminal {
         }
         let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
         progress.add(record);
-        let so_far = progress
-            .text(record.at_ms)
-            .filter(|_| !self.style.live && matches!(record.event, Event::ScenarioFinished { .. }));
+        let is_milestone = match record.event {
+            Event::ScenarioStarted { .. } => progress.is_search(),
+            Event::ScenarioFinished { .. } => !progress.is_search(),
+            _ => false,
+        };
+        let so_far = progress.text(record.at_ms).filter(|_| !self.style.live && is_milestone);
         drop(progress);
         let line = self.line(record)?;
         let fitting = so_far.map(|it| format!("{line} ({it})")).filter(|it| it.chars().count() < table::WIDTH);

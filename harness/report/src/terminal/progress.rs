@@ -2,6 +2,8 @@
 
 use gauntlet_core::Verdict;
 use gauntlet_core::event::{Event, Record};
+use gauntlet_core::search::Status;
+use gauntlet_core::words::plural;
 use std::collections::BTreeMap;
 
 /// The progress of the scenarios that apply. Times are in milliseconds.
@@ -13,6 +15,8 @@ pub struct Progress {
     done: usize,
     /// The expected time of those that are done.
     done_ms: u64,
+    /// The latest status of a search, and its time.
+    search: Option<(Status, u64)>,
 }
 
 impl Progress {
@@ -23,6 +27,7 @@ impl Progress {
                 self.open = header.expected_ms.iter().map(|(name, ms)| (name.clone(), (*ms, None))).collect();
             }
             Event::ScenarioStarted { scenario, .. } => self.begin(scenario, Some(record.at_ms)),
+            Event::SearchAdvanced { status, .. } => self.search = Some((*status, record.at_ms)),
             Event::ScenarioPostponed { scenario } => self.begin(scenario, None),
             Event::ScenarioFinished { scenario, verdict, .. } => {
                 let expected = self.open.remove(scenario).filter(|_| !matches!(verdict, Verdict::Skipped { .. }));
@@ -39,8 +44,15 @@ impl Progress {
         }
     }
 
+    pub fn is_search(&self) -> bool {
+        self.search.is_some()
+    }
+
     /// `3 of 12 done, about 9m left`; `None` if no scenario applies.
     pub fn text(&self, now_ms: u64) -> Option<String> {
+        if let Some((status, at_ms)) = self.search {
+            return Some(of_search(status, now_ms.saturating_sub(at_ms)));
+        }
         let all = self.done + self.open.len();
         let left = match self.left_ms(now_ms) {
             _ if self.open.is_empty() => String::new(),
@@ -63,6 +75,15 @@ impl Progress {
         let pace = (now_ms.saturating_sub(self.started_ms) as f64 + ASSUMED_MS) / (achieved as f64 + ASSUMED_MS);
         ((rests().sum::<u64>() as f64 * pace) as u64).max(rests().max().unwrap_or(0))
     }
+}
+
+/// `7m05s left, 41 proven faults, 1 finding`
+fn of_search(status: Status, age_ms: u64) -> String {
+    let left = match status.left_ms.saturating_sub(age_ms) / 1000 {
+        0 => "no time left for rounds".to_owned(),
+        seconds => format!("{}m{:02}s left", seconds / 60, seconds % 60),
+    };
+    format!("{left}, {}, {}", plural(status.faults, "proven fault"), plural(status.findings, "finding"))
 }
 
 #[cfg(test)]

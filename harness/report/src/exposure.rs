@@ -1,0 +1,89 @@
+//! Which kinds of fault, and which pairs of them, each workload has met in a search, and which not.
+
+use crate::model::RunModel;
+use gauntlet_core::search::Exposure;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The pairs that one workload has met.
+pub struct Grid {
+    pub workload: String,
+    /// As in [`lines`].
+    pub summary: String,
+    /// The kinds of the other fault.
+    pub columns: Vec<String>,
+    pub rows: Vec<GridRow>,
+}
+
+/// One kind of fault on the workload.
+pub struct GridRow {
+    pub kind: String,
+    pub count: usize,
+    /// How often it overlapped with each of the columns; `None` where no step has both.
+    pub pairs: Vec<Option<usize>>,
+}
+
+/// By workload, over all shards; empty unless the run is a search.
+fn summed(run: &RunModel) -> BTreeMap<&str, Exposure> {
+    let searches = run.outcomes.iter().filter_map(|outcome| outcome.observations.searched.as_ref());
+    let mut all: BTreeMap<&str, Exposure> = BTreeMap::new();
+    for (workload, exposure) in searches.flat_map(|searched| &searched.exposure) {
+        all.entry(workload).or_default().add(exposure);
+    }
+    all
+}
+
+/// `db met hold (2), kill (1) and 3 of 40 pairs; not pause, stop`
+pub fn lines(run: &RunModel) -> Vec<String> {
+    summed(run).iter().map(|(workload, exposure)| format!("{workload} {}", summary(exposure))).collect()
+}
+
+fn summary(exposure: &Exposure) -> String {
+    let (met, missed): (Vec<_>, Vec<_>) = exposure.kinds.iter().partition(|(_, count)| **count > 0);
+    let met: Vec<String> = met.into_iter().map(|(kind, count)| format!("{kind} ({count})")).collect();
+    let missed: Vec<&str> = missed.into_iter().map(|(kind, _)| kind.as_str()).collect();
+    let pairs = || exposure.pairs.values().flat_map(BTreeMap::values);
+    let pairs = format!("{} of {} pairs", pairs().filter(|count| **count > 0).count(), pairs().count());
+    match (met.is_empty(), missed.is_empty()) {
+        (true, _) => "met no fault".to_owned(),
+        (false, true) => format!("met {} and {pairs}", met.join(", ")),
+        (false, false) => format!("met {} and {pairs}; not {}", met.join(", "), missed.join(", ")),
+    }
+}
+
+pub fn grids(run: &RunModel) -> Vec<Grid> {
+    summed(run).into_iter().map(|(workload, exposure)| grid(workload, &exposure)).collect()
+}
+
+fn grid(workload: &str, exposure: &Exposure) -> Grid {
+    let columns: BTreeSet<&String> = exposure.pairs.values().flat_map(BTreeMap::keys).collect();
+    let row = |(kind, count): (&String, &usize)| {
+        let pairs = columns.iter().map(|other| exposure.pairs.get(kind)?.get(*other).copied()).collect();
+        GridRow { kind: kind.clone(), count: *count, pairs }
+    };
+    Grid {
+        workload: workload.to_owned(),
+        summary: summary(exposure),
+        rows: exposure.kinds.iter().map(row).collect(),
+        columns: columns.into_iter().cloned().collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_a_workload_has_not_met_is_named_and_differs_from_what_it_cannot_meet() {
+        let counts = |counts: &[(&str, usize)]| counts.iter().map(|(kind, n)| ((*kind).to_owned(), *n)).collect();
+        let exposure = Exposure {
+            kinds: counts(&[("hold", 2), ("kill", 0)]),
+            pairs: [("hold", counts(&[("hold", 0), ("kill", 1)])), ("kill", counts(&[("hold", 0)]))]
+                .map(|(kind, pairs)| (kind.to_owned(), pairs))
+                .into(),
+        };
+        let grid = grid("db", &exposure);
+        assert_eq!(grid.summary, "met hold (2) and 1 of 3 pairs; not kill");
+        let pairs: Vec<_> = grid.rows.into_iter().map(|row| row.pairs).collect();
+        assert_eq!(pairs, [[Some(0), Some(1)], [Some(0), None]]);
+    }
+}
