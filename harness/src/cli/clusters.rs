@@ -85,7 +85,7 @@ impl KindArgs {
     }
 }
 
-fn span(text: &str) -> Result<HumanDuration, String> {
+pub(super) fn span(text: &str) -> Result<HumanDuration, String> {
     HumanDuration::parse(text).ok_or_else(|| "invalid duration: add a unit, e.g. 90s or 10m".to_owned())
 }
 

@@ -1,6 +1,6 @@
 //! The command line.
 //!
-//! - [`run`]: arguments of `gauntlet run`
+//! - [`run`]: arguments of `gauntlet run`; [`search`]: those of `gauntlet search`
 //! - [`charts`]: the options of Helm
 //! - [`clusters`]: provider selection and `gauntlet cluster`
 //! - [`images`]: sources of images
@@ -11,12 +11,14 @@ mod clusters;
 mod images;
 mod run;
 mod runs;
+mod search;
 
 pub use charts::ChartArgs;
 pub use clusters::{ClusterArgs, ClusterCommand, KindArgs};
 pub use images::ImageArgs;
 pub use run::{DiagnosticsFor, KeepClusters, RunArgs};
 pub use runs::{BaselineCommand, CheckArgs, DiffArgs, HistoryArgs, Level, MergeArgs, ReportArgs};
+pub use search::SearchArgs;
 
 use clap::error::{ContextKind, ErrorKind};
 use clap::{Args, Parser, Subcommand};
@@ -94,6 +96,10 @@ const EXAMPLES: &str = "Examples:
 pub enum Command {
     /// Deploy a system, run scenarios against it and report verdicts
     Run(Box<RunArgs>),
+    /// Search for failures that take several faults, and shrink them to a schedule that can be replayed
+    ///
+    /// It has the inputs, reports and exit codes of `run`.
+    Search(Box<SearchArgs>),
     /// Propose a contract for a deployment
     Init(InitArgs),
     /// Check manifests for mistakes without a cluster

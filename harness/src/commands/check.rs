@@ -19,6 +19,8 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
     let run = RunModel::from_records(&bus::read(&path.join("events.jsonl"))?);
     let folder = Folder::existing(path);
     let judged = run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. }));
+    // A search keeps only the histories of its findings, which are results of their own.
+    let judged = judged.filter(|outcome| outcome.observations.searched.is_none());
     let mut saved = false;
     let mut rechecked = Vec::<Recheck>::new();
     let mut unreadable = Vec::new();

@@ -74,8 +74,11 @@ fn merge_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Fol
     let part = |folder: &PathBuf| {
         Ok(Part { folder: folder.display().to_string(), records: bus::read(&folder.join("events.jsonl"))? })
     };
+    let parts: Vec<Part> = shards.iter().map(part).collect::<Result<_, Error>>()?;
+    let schedules: Vec<(&PathBuf, String)> =
+        shards.iter().zip(&parts).flat_map(|(shard, part)| std::iter::repeat(shard).zip(found_files(part))).collect();
     let id = new_run_id();
-    let records = merge::merge(shards.iter().map(part).collect::<Result<_, Error>>()?, id.clone()).map_err(refused)?;
+    let records = merge::merge(parts, id.clone()).map_err(refused)?;
     let summary = open_summary(arguments)?;
     let folder = Folder::create(&arguments.report, &id)?;
     let lines = records.iter().map(|record| record.to_line().map(|line| line + "\n"));
@@ -87,10 +90,23 @@ fn merge_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Fol
             copy(&shard, &folder.path().join(part)).with_context(|| format!("cannot copy {}", shard.display()))?;
         }
     }
+    for (shard, file) in &schedules {
+        let copied = std::fs::copy(shard.join(file), folder.path().join(file));
+        copied.with_context(|| format!("cannot copy {file} from {}", shard.display()))?;
+    }
     let run = report::write_all(folder.path())?;
     summary.map(|mut summary| summary.append(&markdown::render(&run))).transpose().map_err(Error::harness)?;
     console::print_coloured(table::render(&run, folder.path(), console::wants_colour()).trim_end());
     Ok((run.finished.map_or(ExitCode::Inconclusive, |finished| finished.exit), folder))
+}
+
+/// The names of the files with a search's findings. A path would lead out of the shard's folder.
+fn found_files(part: &Part) -> impl Iterator<Item = String> {
+    let found = part.records.iter().filter_map(|record| match &record.event {
+        Event::ScenarioFinished { observations, .. } => observations.found.as_ref(),
+        _ => None,
+    });
+    found.map(|found| found.file.clone()).filter(|file| !file.contains('/'))
 }
 
 /// Copies files and folders. Links are left out: a run writes none, and they might lead anywhere.

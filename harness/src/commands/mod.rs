@@ -23,6 +23,7 @@ mod report;
 mod rerun;
 mod run;
 mod schedule;
+mod search;
 
 use crate::cli::{Cli, Command};
 use gauntlet_core::{Error, ExitCode, RunId};
@@ -35,7 +36,8 @@ use std::path::{Path, PathBuf};
 /// The subcommand failed.
 pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
     match cli.command {
-        Command::Run(arguments) => run::run(*arguments, cli.verbose).await,
+        Command::Run(arguments) => run::run(*arguments, None, cli.verbose).await,
+        Command::Search(arguments) => search::search(*arguments, cli.verbose).await,
         Command::Init(arguments) => init::init(&arguments).await,
         Command::Lint(arguments) => lint::lint(arguments).await,
         Command::List(arguments) => list::list(&arguments).await,

@@ -10,6 +10,7 @@ use gauntlet_core::{Error, Finding, Info, Selection, findings};
 use gauntlet_engine::plan::{self, Planned};
 use gauntlet_engine::system::System;
 use scenarios::registry;
+use scenarios::search::{Search, Settings};
 use std::collections::BTreeSet;
 
 findings! {
@@ -86,6 +87,14 @@ pub fn selected(arguments: &RunArgs) -> Result<Vec<Planned>, Error> {
     let planned = plan::plan(&all.collect::<Vec<_>>(), &selection, repetitions)?;
     check_selection(arguments, &planned)?;
     Ok(plan::on_each(planned, &arguments.kind.versions()?))
+}
+
+/// One search for each shard. Each is a repetition, and so has a seed of its own.
+pub fn searches(settings: Settings) -> Vec<Planned> {
+    // Plans refer to their scenarios until the program ends.
+    let search: &'static Search = Box::leak(Box::new(Search::new(settings)));
+    let shards = settings.shard.map_or(1, |shard| shard.of);
+    (1..).take(shards).map(|repetition| Planned { repetition, ..Planned::new(search) }).collect()
 }
 
 /// Refuses options that would have no effect on the selected scenarios.

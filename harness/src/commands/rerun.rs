@@ -3,21 +3,38 @@
 use crate::cli::{DiagnosticsFor, KeepClusters, RunArgs};
 use gauntlet_core::Redactor;
 use gauntlet_engine::RerunCommand;
+use scenarios::search::Settings;
 use serde_json::Value;
 use std::fmt::Display;
 use std::path::Path;
+use std::time::Duration;
 
 /// Builds the commands that repeat the run or one of its scenarios. Options for report locations are left out.
 ///
 /// `overlay` is the one that was deployed, where the deployment has a contract.
 pub fn rerun_command(arguments: &RunArgs, overlay: Option<&str>) -> RerunCommand {
     let previous = arguments.from.iter().map(|from| format!(" --from {}", quoted(from))).collect();
-    RerunCommand { command: command(arguments, overlay), previous, selection: selection(arguments) }
+    RerunCommand { command: command(arguments, overlay), previous, selection: selection(arguments), search: None }
+}
+
+/// The options that only a search has.
+pub fn search_options(settings: Settings) -> String {
+    let shrinking =
+        settings.shrink_for.map_or("--no-shrink".to_owned(), |time| format!("--shrink-for {}", whole(time)));
+    format!("--for {} {shrinking}", whole(settings.length))
+}
+
+/// `90s`: other formats may round.
+fn whole(time: Duration) -> String {
+    match time.as_secs() {
+        seconds if seconds > 0 && seconds.is_multiple_of(60) => format!("{}m", seconds / 60),
+        seconds => format!("{seconds}s"),
+    }
 }
 
 /// The command of the run that this one is a shard of. It has nothing in which shards may differ.
 pub fn unsharded_command(arguments: &RunArgs, rerun: &RerunCommand) -> String {
-    let mut words = Words(vec![format!("{}{}", rerun.command, rerun.previous)]);
+    let mut words = Words(vec![rerun.whole()]);
     words.options("--seed", arguments.seed);
     words.0.extend(Some(scenarios(arguments)).filter(|options| !options.is_empty()));
     words.joined()

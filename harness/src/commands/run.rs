@@ -1,8 +1,8 @@
 //! `gauntlet run`: validates the input before anything is started, then hands over to the engine.
 
-use super::plan::{RunPlan, list, selected};
+use super::plan::{RunPlan, list, searches, selected};
 use super::providers::{self, CommandLineProvider, Details, PreparedRun};
-use super::rerun::{redact, rerun_command, unsharded_command};
+use super::rerun::{redact, rerun_command, search_options, unsharded_command};
 use super::{baseline, schedule};
 use crate::cli::{DiagnosticsFor, KeepClusters, RunArgs};
 use crate::console::print_line;
@@ -17,34 +17,35 @@ use gauntlet_engine::diagnostics;
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
-use gauntlet_engine::{OnFailure, Options, run as engine_run};
+use gauntlet_engine::{OnFailure, Options, RerunCommand, run as engine_run};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::stream::Stream;
 use gauntlet_report::terminal::{Style, Terminal};
 use gauntlet_report::{Reporter, Reporters, junit, markdown, page};
 use scenarios::registry;
+use scenarios::search::Settings;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Executes the run. With `--events`, an error is also written to the event stream.
+/// Executes the run, or the `search` in place of its scenarios. With `--events`, an error is also written to the event stream.
 ///
 /// # Errors
 /// The input is invalid (detected before anything is started), or reports cannot be written.
-pub async fn run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Error> {
+pub async fn run(arguments: RunArgs, search: Option<Settings>, verbose: bool) -> Result<ExitCode, Error> {
     let streams = arguments.events.is_some();
-    let ended = checked_run(arguments, verbose).await;
+    let ended = checked_run(arguments, search, verbose).await;
     if streams && let Err(error) = &ended {
         console::stream(error);
     }
     ended
 }
 
-async fn checked_run(mut arguments: RunArgs, verbose: bool) -> Result<ExitCode, Error> {
+async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: bool) -> Result<ExitCode, Error> {
     if arguments.list {
         list(&arguments).await?.iter().for_each(|name| print_line(format!("{name}: test")));
         return Ok(ExitCode::Passed);
     }
-    let selected = selected(&arguments)?;
+    let selected = search.map_or_else(|| selected(&arguments), |settings| Ok(searches(settings)))?;
     let details = Details {
         agent_image: arguments.agent_image.as_deref(),
         node_faults: arguments.allow_node_faults,
@@ -90,6 +91,7 @@ async fn checked_run(mut arguments: RunArgs, verbose: bool) -> Result<ExitCode, 
     let rendered = system.charts().into_iter().flat_map(|chart| chart.objects.iter().chain(&chart.later_hooks));
     redact(&mut arguments.chart.set, rendered);
     let rerun = rerun_command(&arguments, system.overlay_of_contract());
+    let rerun = RerunCommand { search: search.map(search_options), ..rerun };
     let part_of = arguments.shard.map(|shard| Whole {
         shard,
         scenarios: of_all_shards,

@@ -20,6 +20,7 @@ mod procedures;
 mod remarks;
 mod replicas;
 mod repositories;
+mod search;
 mod secrets;
 mod setup_fails;
 
@@ -45,6 +46,7 @@ pub fn tests() -> Vec<live_test::Test> {
         diagnostics_secrets::tests(),
         remarks::tests(),
         replicas::tests(),
+        search::tests(),
         secrets::tests(),
         setup_fails::tests(),
     ])

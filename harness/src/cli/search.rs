@@ -1,0 +1,96 @@
+//! Arguments of `gauntlet search`: those of a run, without the ones that select and repeat scenarios.
+
+use super::RunArgs;
+use super::clusters::span;
+use clap::Args;
+use gauntlet_core::Error;
+use gauntlet_core::duration::HumanDuration;
+
+/// The ids of the options that only `run` has.
+const OF_RUNS: [&str; 19] = [
+    "allow_empty",
+    "baseline",
+    "errors_at_most",
+    "exact",
+    "fail_fast",
+    "fail_on_regression",
+    "from",
+    "keep",
+    "level",
+    "list",
+    "only",
+    "parallel",
+    "pause_on_failure",
+    "repeat",
+    "reuse",
+    "schedule",
+    "skip",
+    "smoke",
+    "until_fail",
+];
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = SEARCH_EXAMPLES,
+    mut_args = |option| if OF_RUNS.contains(&option.get_id().as_str()) { option.hide(true) } else { option },
+    mut_arg("shard", |option| option.help(SHARD).long_help(SHARD))
+)]
+pub struct SearchArgs {
+    /// How long to search; a round that has begun and the inquiry into a finding go on beyond that
+    #[arg(long = "for", default_value = "10m", value_parser = span, value_name = "TIME")]
+    pub length: HumanDuration,
+
+    /// How long to try smaller schedules for each finding
+    #[arg(long, default_value = "10m", value_parser = span, value_name = "TIME")]
+    pub shrink_for: HumanDuration,
+
+    /// End at the first confirmed failure, and leave its schedule as it is
+    #[arg(long, conflicts_with = "shrink_for")]
+    pub no_shrink: bool,
+
+    #[command(flatten)]
+    pub run: RunArgs,
+}
+
+impl SearchArgs {
+    /// Refuses what only a run can do.
+    ///
+    /// # Errors
+    /// The first such option.
+    pub fn check(&self) -> Result<(), Error> {
+        let run = &self.run;
+        let given = [
+            ("--allow-empty", run.allow_empty),
+            ("--baseline", run.baseline.is_some()),
+            ("--errors-at-most", run.errors_at_most.is_some()),
+            ("--exact", run.exact),
+            ("--fail-fast", run.fail_fast),
+            ("--from", run.from.is_some()),
+            ("--keep", run.keep.is_some()),
+            ("--list", run.list),
+            ("--schedule", run.schedule.is_some()),
+            ("--only", !run.only.is_empty()),
+            ("--parallel", run.parallel.is_some()),
+            ("--pause-on-failure", run.pause_on_failure),
+            ("--repeat", run.repeat.is_some()),
+            ("--reuse", run.reuse),
+            ("--skip", !run.skip.is_empty()),
+            ("--smoke", run.smoke),
+            ("--until-fail", run.until_fail),
+        ];
+        if let Some((option, _)) = given.into_iter().find(|(_, is_given)| *is_given) {
+            let hint = "it is one of `gauntlet run`, which replays a finding with --schedule FILE";
+            return Err(Error::input(format!("a search has no option `{option}`")).hint(hint));
+        }
+        if run.kind.versions()?.len() > 1 {
+            return Err(Error::input("a search uses one version of Kubernetes").hint("start one for each version"));
+        }
+        Ok(())
+    }
+}
+
+const SHARD: &str = "Be shard I of N, which draws other schedules than the rest; `gauntlet merge` joins them";
+
+const SEARCH_EXAMPLES: &str = "Examples:
+  gauntlet search deploy/production --for 20m                         search, and shrink what is found
+  gauntlet run deploy/production --schedule reports/RUN/found-1.yaml  replay a finding";
