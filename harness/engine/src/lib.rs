@@ -22,7 +22,7 @@
 //! - [`listing`]: the files of a system, by digest
 //! - [`header`]: the run header
 //! - [`worker`]: scenarios one after the other on clusters; `replicas`, `spread`: whether one fits the next
-//! - [`trials`]: scenarios that are planned as they go
+//! - [`trials`]: scenarios that are planned as they go; `decisions`: what becomes of each trial
 //! - `queue`: which scenario runs next; `capacity`: how many clusters the machine has room for
 //! - [`failure`]: what is known when a scenario has failed; `pause`: stopping at a failure
 //! - [`recorder`]: records pod changes and Kubernetes Events while a scenario runs
@@ -46,6 +46,7 @@ mod containers;
 pub mod context;
 mod controllers;
 mod coverage;
+mod decisions;
 pub mod diagnostics;
 mod diagnostics_session;
 mod excerpt;

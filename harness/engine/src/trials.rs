@@ -3,10 +3,6 @@
 //! A trial runs as any scenario, but its verdict goes to the scenario's [`Trials`] and not to the run. Only the trials
 //! that are reported get a place in the reports, and the files of the others are removed.
 
-use crate::folder::Folder;
-use crate::plan::Planned;
-use crate::shared::Shared;
-use gauntlet_core::event::Event;
 use gauntlet_core::search::Status;
 use gauntlet_core::{Observations, Verdict};
 
@@ -44,41 +40,4 @@ pub enum Decision {
     Discard(String),
     /// The trial is a result of the run. `schedule` is the text of the file that its observations name.
     Report { trial: Box<Trial>, schedule: Option<String> },
-}
-
-/// Hands a trial that has ended to its scenario.
-pub(crate) fn finish(shared: &Shared, planned: &Planned, trials: &dyn Trials, trial: Trial) {
-    let Trial { name, verdict, took_ms, .. } = trial.clone();
-    // The end of the run says nothing about the trial that it has broken off.
-    let is_void = shared.why_ended().is_some() && verdict != Verdict::Failed;
-    shared.emitter.emit(Event::TrialFinished { scenario: name.clone(), verdict, took_ms });
-    let decisions = if is_void { vec![Decision::Discard(name)] } else { trials.learn(trial) };
-    decisions.into_iter().for_each(|decision| carry_out(shared, planned, decision));
-}
-
-pub(crate) fn carry_out(shared: &Shared, planned: &Planned, decision: Decision) {
-    match decision {
-        Decision::Discard(scenario) => {
-            shared.collector.discard(&Folder::diagnostics(&scenario));
-            // It does not exist if the deployment did not start.
-            let _ = std::fs::remove_dir_all(shared.options.folder.scenario(&scenario));
-            shared.emitter.emit(Event::TrialDiscarded { scenario });
-        }
-        Decision::Report { trial, schedule } => report(shared, planned, *trial, schedule),
-    }
-}
-
-fn report(shared: &Shared, planned: &Planned, trial: Trial, schedule: Option<String>) {
-    let Trial { name, verdict, mut observations, took_ms, diagnostics } = trial;
-    let options = &shared.options;
-    let mut rerun = options.rerun.run(options.seed);
-    if let Some((found, text)) = observations.found.as_ref().zip(schedule) {
-        let path = options.folder.path().join(&found.file);
-        match std::fs::write(&path, options.redactor.lines(&text)) {
-            Ok(()) => rerun = options.rerun.schedule(&path, planned.repetition_seed(options.seed)),
-            Err(error) => observations.errors.push(format!("cannot write {}: {error}", path.display())),
-        }
-    }
-    shared.judged(&name, verdict.clone(), &[]);
-    shared.emitter.emit(Event::ScenarioFinished { scenario: name, verdict, observations, took_ms, rerun, diagnostics });
 }

@@ -19,8 +19,8 @@ use crate::stages::{EventProgress, Stages, elapsed_ms};
 use crate::startup::{self, StartupFailure};
 use crate::subjects;
 use crate::system::System;
-use crate::trials::{self, Trial, Trials};
-use crate::{coverage, untested};
+use crate::trials::{Trial, Trials};
+use crate::{coverage, decisions, untested};
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::open_faults::{heal_all, still_open};
 use gauntlet_cluster::node_loss::NODES_PER_ZONE;
@@ -121,7 +121,7 @@ impl Worker<'_> {
             self.take(Queued { trial: Some(trial), ..queued }).await;
         }
         let (decisions, verdict, observations) = trials.conclude(shared.why_ended());
-        decisions.into_iter().for_each(|decision| trials::carry_out(shared, planned, decision));
+        decisions.into_iter().for_each(|decision| decisions::carry_out(shared, planned, decision));
         finish(shared, (&planned.name(), planned), verdict, observations, elapsed_ms(started), None);
     }
 
@@ -785,7 +785,7 @@ fn finish(
 ) {
     if let Some(trials) = planned.scenario.trials().filter(|_| planned.trial.is_some() && name == planned.name()) {
         let trial = Trial { name: name.to_owned(), verdict, observations, took_ms, diagnostics };
-        return trials::finish(shared, planned, trials, trial);
+        return decisions::hand_over(shared, planned, trials, trial);
     }
     let is_required = shared.options.required.iter().any(|name| name == planned.scenario.info().name);
     let verdict = if is_required { verdict.required() } else { verdict };

@@ -27,7 +27,8 @@ use scenarios::search::Settings;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Executes the run, or the `search` in place of its scenarios. With `--events`, an error is also written to the event stream.
+/// Executes the run, or the `search` in place of its scenarios.
+/// With `--events`, an error is also written to the event stream.
 ///
 /// # Errors
 /// The input is invalid (detected before anything is started), or reports cannot be written.

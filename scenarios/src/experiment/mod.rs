@@ -128,8 +128,8 @@ impl Experiment {
             replay.push(played.replay(step));
             save(stage.ctx, self.is_at_start, &replay)?;
             if !run.recover(stage, observer, &played).boxed().await? {
-                // That failure may be accepted.
-                if number + 1 < self.steps.len() {
+                // That failure may be accepted. Faults that may be skipped leave no gap.
+                if number + 1 < self.steps.len() && !run.terms.may_skip_faults {
                     stage.ctx.remark(StepsLeftOut { after: run.terms.situation.after() });
                 }
                 return Ok(false);

@@ -85,7 +85,7 @@ impl Fake {
         for step in steps {
             assert!(step.can_run(), "{}", json!(step));
             let reaction = react(self.trials, &step);
-            course.injections_us.push(self.inject(&step, reaction, &mut seen));
+            course.injections_us.push(self.record_faults(&step, reaction, &mut seen));
             self.now += timing::length(&step) + Duration::from_secs(8);
             course.steps.push(step);
             let (kind, outcome) = match reaction {
@@ -109,7 +109,7 @@ impl Fake {
         )
     }
 
-    fn inject(&self, step: &Step, reaction: Reaction, seen: &mut Observations) -> BTreeMap<usize, u64> {
+    fn record_faults(&self, step: &Step, reaction: Reaction, seen: &mut Observations) -> BTreeMap<usize, u64> {
         let proof = |is_shown| if is_shown { Proof::Shown(Finding::quote("yes")) } else { Proof::unchecked() };
         let control = proof(reaction != Reaction::SeemsToLoseData);
         let mut at = self.now;
