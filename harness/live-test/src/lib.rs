@@ -21,16 +21,16 @@
 //!
 //! An asynchronous test has `#[tokio::main(flavor = "current_thread")]`, which makes it an ordinary function.
 
-pub mod clusters;
+mod clusters;
 mod list;
 pub mod ordinary_user;
 pub mod programs;
 
 use std::panic::{AssertUnwindSafe, catch_unwind, panic_any, resume_unwind};
 
-use libtest_mimic::Completion;
-pub use libtest_mimic::{Arguments, Failed, Trial};
-pub use list::{Test, concat, run, waiting_arguments};
+pub use libtest_mimic::Failed;
+use libtest_mimic::{Completion, Trial};
+pub use list::{Outcome, Test, concat, run};
 
 /// Where this environment variable is set, a missing requirement fails the test: a continuous integration job that has
 /// everything must not become green by ignoring tests.
@@ -39,8 +39,8 @@ pub const REQUIRE_ALL: &str = "GAUNTLET_REQUIRE_ALL";
 /// The reason why a test cannot run here, used as the payload of the panic that ends it.
 struct Missing(String);
 
-/// A test that may end with [`ignore`], for programs that [reserve](clusters::reserve) slots themselves.
-pub fn trial(name: impl Into<String>, test: impl FnOnce() -> Result<(), Failed> + Send + 'static) -> Trial {
+/// A test that may end with [`ignore`].
+fn trial(name: impl Into<String>, test: impl FnOnce() -> Result<(), Failed> + Send + 'static) -> Trial {
     Trial::ignorable_test(name, move || match catch_unwind(AssertUnwindSafe(test)) {
         Ok(outcome) => outcome.map(|()| Completion::Completed),
         Err(payload) => match payload.downcast::<Missing>() {
@@ -97,6 +97,7 @@ pub fn require_cluster() {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use libtest_mimic::Arguments;
 
     fn conclusion(test: fn()) -> (u64, u64, u64) {
         let arguments = Arguments { logfile: Some("/dev/null".to_owned()), ..Arguments::default() };

@@ -2,18 +2,39 @@
 
 use std::process::ExitCode;
 
-use crate::{Arguments, Failed, Trial, clusters, trial};
+use libtest_mimic::{Arguments, Trial};
+
+use crate::{Failed, clusters, trial};
 
 /// Lists functions of the current module as tests. An attribute names a method of [`Test`]: `#[slow]`, `#[busy]` or
 /// `#[alone]`.
 #[macro_export]
 macro_rules! tests {
     ($($(#[$property:ident])* $test:ident),* $(,)?) => {
-        vec![$($crate::Test::from_function(module_path!(), stringify!($test), $test)$(.$property())*),*]
+        vec![$($crate::Test::new(module_path!(), stringify!($test), $test)$(.$property())*),*]
     };
 }
 
-/// A test. It holds one of the machine's [slots](clusters) while it runs, and must not reserve another.
+/// What a test returns: nothing if it fails by a panic, or else a result.
+pub trait Outcome {
+    /// # Errors
+    /// The test has failed.
+    fn into_result(self) -> Result<(), Failed>;
+}
+
+impl Outcome for () {
+    fn into_result(self) -> Result<(), Failed> {
+        Ok(())
+    }
+}
+
+impl Outcome for Result<(), Failed> {
+    fn into_result(self) -> Result<(), Failed> {
+        self
+    }
+}
+
+/// A test. It holds one of the machine's [slots](clusters) while it runs.
 #[must_use]
 pub struct Test {
     name: String,
@@ -24,17 +45,9 @@ pub struct Test {
 
 impl Test {
     /// A test that is named as Rust's own harness would name it. `module` is the caller's `module_path!()`.
-    pub fn new(module: &str, name: &str, body: impl FnOnce() -> Result<(), Failed> + Send + 'static) -> Self {
+    pub fn new<O: Outcome>(module: &str, name: &str, body: impl FnOnce() -> O + Send + 'static) -> Self {
         let path: Vec<&str> = module.split("::").skip(1).chain([name]).collect();
-        Self { name: path.join("::"), body: Box::new(body), is_slow: false, slots: 1 }
-    }
-
-    /// Like [`Test::new`], for a function that fails by a panic.
-    pub fn from_function(module: &str, name: &str, function: fn()) -> Self {
-        Self::new(module, name, move || {
-            function();
-            Ok(())
-        })
+        Self { name: path.join("::"), body: Box::new(|| body().into_result()), is_slow: false, slots: 1 }
     }
 
     /// Runs only with `--ignored` or `--include-ignored`.
@@ -68,17 +81,12 @@ pub fn concat(modules: impl IntoIterator<Item = Vec<Test>>) -> Vec<Test> {
     modules.into_iter().flatten().collect()
 }
 
-/// The command-line arguments, with a default of one test thread for each slot.
-pub fn waiting_arguments() -> Arguments {
-    let mut arguments = Arguments::from_args();
-    arguments.test_threads.get_or_insert(clusters::total());
-    arguments
-}
-
 /// Runs the tests of these modules that the command line selects. They start in the order of the lists.
 pub fn run(modules: impl IntoIterator<Item = Vec<Test>>) -> ExitCode {
     let trials = modules.into_iter().flatten().map(Trial::from).collect();
-    libtest_mimic::run(&waiting_arguments(), trials).exit_code()
+    let mut arguments = Arguments::from_args();
+    arguments.test_threads.get_or_insert(clusters::total());
+    libtest_mimic::run(&arguments, trials).exit_code()
 }
 
 #[cfg(test)]

@@ -86,8 +86,7 @@ fn test_from_line(collection: &str, line: &str) -> Test {
     };
     let is_slow = defect.is_slow();
     let test = Test::new(module_path!(), &format!("{collection}/{name} is {result} and its fix passes"), move || {
-        defect.ends_as_recorded();
-        Ok(())
+        defect.ends_as_recorded()
     });
     if is_slow { test.slow().busy() } else { test }
 }

@@ -2,7 +2,7 @@
 
 use crate::support::Place;
 
-const RUN: &str = include_str!("../../report/tests/runs/failed.jsonl");
+const RUN: &str = include_str!("report/failed.jsonl");
 
 /// A place with one recorded run.
 fn place() -> Place {

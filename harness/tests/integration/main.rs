@@ -1,11 +1,16 @@
-//! Tests of the `gauntlet` binary, and of the conventions of the repository. The longest come first.
+//! The integration tests of the harness and the scenarios, and the conventions of the repository. They are one program,
+//! so that tests that compute run while others wait. The longest come first.
 
+mod agent;
 mod agent_image;
 mod bad_input;
 mod baseline;
 mod cleanup;
+mod contract;
 mod defects;
 mod diff;
+mod experiments;
+mod faults;
 mod gitops;
 mod installed;
 mod kind;
@@ -15,14 +20,27 @@ mod manifests;
 mod programs;
 mod recheck;
 mod renderers;
+mod report;
 mod support;
+mod systems;
 mod tidy;
 mod workflows;
 
 fn main() -> std::process::ExitCode {
+    // For the experiments and the faults, this program is the cluster's server, and the agent and the stubs in pods.
+    gauntlet_provider_embedded::dispatch();
+    if let Some(exit) = bundled_standins::dispatch() {
+        return exit;
+    }
+    let _ = rustls::crypto::ring::default_provider().install_default();
     live_test::run([
+        experiments::tests(),
+        systems::tests(),
+        faults::tests(),
         cleanup::tests(),
         live::tests(),
+        agent::tests(),
+        report::tests(),
         kind::tests(),
         programs::tests(),
         agent_image::tests(),
@@ -37,6 +55,7 @@ fn main() -> std::process::ExitCode {
         installed::tests(),
         recheck::tests(),
         workflows::tests(),
+        contract::tests(),
         tidy::tests(),
     ])
 }

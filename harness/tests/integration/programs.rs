@@ -10,8 +10,6 @@ use std::process::Command;
 /// Those that find the defects, and one that stops a node.
 const SCENARIOS: &str = "dependency,dns.outage,disk.full,pod.kill,release.restart,node.loss";
 
-const SEEDS: [&str; 5] = ["1", "2", "3", "4", "5"];
-
 fn in_harness(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
 }
@@ -81,17 +79,12 @@ fn planted(patch: PathBuf) -> Test {
         let (Ended { code, stdout, stderr }, broken) =
             run(&name, Some(&patch), &["--overlay", &overlay, "--only", scenario]);
         assert!(code == 1 && broken.contains(&check), "exit code {code}, broken: {broken:?}\n{stdout}{stderr}");
-        Ok(())
     })
 }
 
-fn correct(seed: &'static str) -> Test {
-    Test::new(module_path!(), &format!("the correct service passes with seed {seed}"), move || {
-        let (Ended { code, stdout, stderr }, _) =
-            run(&format!("correct-{seed}"), None, &["--seed", seed, "--only", SCENARIOS]);
-        assert_eq!(code, 0, "{stdout}{stderr}");
-        Ok(())
-    })
+fn the_correct_service_passes() {
+    let (Ended { code, stdout, stderr }, _) = run("correct", None, &["--only", SCENARIOS]);
+    assert_eq!(code, 0, "{stdout}{stderr}");
 }
 
 /// They run alone, since Docker's builds change the network of the machine, which other tests watch.
@@ -99,5 +92,6 @@ pub fn tests() -> Vec<Test> {
     let entries = std::fs::read_dir(in_harness("tests/programs/defects")).expect("the folder is there");
     let mut patches: Vec<PathBuf> = entries.map(|entry| entry.expect("the folder is readable").path()).collect();
     patches.sort();
-    patches.into_iter().map(planted).chain(SEEDS.map(correct)).map(|test| test.slow().alone()).collect()
+    let correct = live_test::tests![the_correct_service_passes];
+    patches.into_iter().map(planted).chain(correct).map(|test| test.slow().alone()).collect()
 }

@@ -2,6 +2,7 @@
 
 pub mod elsewhere;
 pub mod host;
+pub mod machine;
 pub mod releases;
 
 use std::io::{BufRead, BufReader};

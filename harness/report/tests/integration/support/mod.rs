@@ -1,4 +1,0 @@
-//! Programs that tests of reports need.
-
-pub mod browser;
-pub mod python;

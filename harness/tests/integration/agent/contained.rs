@@ -1,0 +1,163 @@
+//! Tests the clients and checkers against single servers in containers that are stopped, paused and killed. A server
+//! that keeps its data is judged clean, and data loss is detected.
+
+use std::time::Duration;
+
+use gauntlet_histories::checkers::writes::Needs;
+use gauntlet_histories::checkers::{Anomaly, Conclusion, nats, writes};
+use gauntlet_histories::history::History;
+use serde_json::json;
+use test_servers::agent::Client;
+use test_servers::contained::{Data, Server, require_all};
+use test_servers::wait_until;
+
+use super::AGENT;
+
+/// How many operations of each client are enough to judge.
+const ENOUGH: u64 = 100;
+
+const SOON: Duration = Duration::from_secs(30);
+
+/// There are no replicas, so all writes are plain.
+const NEEDS: Needs = Needs { plain: ENOUGH, waited: 0 };
+
+fn redis_client(server: &Server) -> Client {
+    let client = AGENT.client("redis", &server.env(), json!({}));
+    client.await_ok(ENOUGH, SOON);
+    client
+}
+
+fn nats_client(server: &Server) -> Client {
+    let client = AGENT.client("nats", &server.env(), json!({}));
+    client.await_ok(ENOUGH, SOON);
+    client
+}
+
+/// Waits for a failed or unanswered request, which proves that the fault took effect.
+fn await_unanswered(client: &Client) {
+    let unanswered =
+        |status: &serde_json::Value| status["unknown"].as_u64().unwrap() + status["failed"].as_u64().unwrap();
+    let before = unanswered(&client.status());
+    wait_until("requests go without an answer", SOON, || {
+        let status = client.status();
+        if unanswered(&status) > before { Ok(()) } else { Err(status.to_string()) }
+    });
+}
+
+fn go_on(client: &Client) -> History {
+    client.await_ok(ENOUGH, SOON);
+    client.verified_history()
+}
+
+fn assert_redis_kept(history: &History) {
+    let report = writes::check(history, NEEDS);
+    assert_eq!(report.conclude(0.0), Conclusion::Clean, "{report:?}");
+}
+
+fn assert_nats_kept(history: &History) {
+    let report = nats::check(history, "GAUNTLET", ENOUGH);
+    assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
+}
+
+fn redis_that_is_stopped_and_started_loses_nothing() {
+    require_all();
+    let server = Server::redis(Data::OnDisk);
+    let client = redis_client(&server);
+    server.stop();
+    await_unanswered(&client);
+    server.start();
+    assert_redis_kept(&go_on(&client));
+}
+
+fn redis_that_pauses_leaves_requests_unanswered_and_loses_nothing() {
+    require_all();
+    let server = Server::redis(Data::InMemory);
+    let client = redis_client(&server);
+    server.pause();
+    await_unanswered(&client);
+    server.unpause();
+    let history = go_on(&client);
+    assert_redis_kept(&history);
+    assert!(writes::check(&history, NEEDS).unknown > 0, "a paused server does not respond");
+}
+
+fn redis_that_is_killed_keeps_what_it_wrote_to_disk() {
+    require_all();
+    let server = Server::redis(Data::OnDisk);
+    let client = redis_client(&server);
+    server.kill();
+    await_unanswered(&client);
+    server.start();
+    assert_redis_kept(&go_on(&client));
+}
+
+fn data_loss_of_a_killed_in_memory_redis_is_detected() {
+    require_all();
+    let server = Server::redis(Data::InMemory);
+    let client = redis_client(&server);
+    server.kill();
+    await_unanswered(&client);
+    server.start();
+    let report = writes::check(&go_on(&client), NEEDS);
+    assert!(report.plain.lost >= ENOUGH, "{report:?}");
+    let Conclusion::Found(found) = report.conclude(0.05) else { panic!("no anomaly in {report:?}") };
+    assert!(found.iter().all(|anomaly| matches!(anomaly, Anomaly::Lost { .. })), "{found:?}");
+}
+
+fn nats_that_is_stopped_and_started_loses_nothing() {
+    require_all();
+    let server = Server::nats();
+    let client = nats_client(&server);
+    server.stop();
+    await_unanswered(&client);
+    server.start();
+    assert_nats_kept(&go_on(&client));
+}
+
+fn nats_that_pauses_leaves_publishes_unanswered_and_loses_nothing() {
+    require_all();
+    let server = Server::nats();
+    let client = nats_client(&server);
+    server.pause();
+    await_unanswered(&client);
+    server.unpause();
+    assert_nats_kept(&go_on(&client));
+}
+
+fn nats_that_is_killed_keeps_what_it_acknowledged() {
+    require_all();
+    let server = Server::nats();
+    let client = nats_client(&server);
+    server.kill();
+    await_unanswered(&client);
+    server.start();
+    assert_nats_kept(&go_on(&client));
+}
+
+fn data_loss_of_nats_restarted_without_its_stream_is_detected() {
+    require_all();
+    let mut server = Server::nats();
+    let client = nats_client(&server);
+    server.kill();
+    await_unanswered(&client);
+    server.start_empty();
+    // Recreates a stream of the same name, without the acknowledged messages.
+    drop(AGENT.client("nats", &server.env(), json!({"client": "other"})));
+    let report = nats::check(&go_on(&client), "GAUNTLET", ENOUGH);
+    assert!(report.published.lost >= ENOUGH, "{report:?}");
+    let Conclusion::Found(found) = report.conclude() else { panic!("no anomaly in {report:?}") };
+    assert!(found.iter().any(|anomaly| matches!(anomaly, Anomaly::Lost { .. })), "{found:?}");
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        redis_that_is_stopped_and_started_loses_nothing,
+        redis_that_pauses_leaves_requests_unanswered_and_loses_nothing,
+        redis_that_is_killed_keeps_what_it_wrote_to_disk,
+        data_loss_of_a_killed_in_memory_redis_is_detected,
+        nats_that_is_stopped_and_started_loses_nothing,
+        nats_that_pauses_leaves_publishes_unanswered_and_loses_nothing,
+        nats_that_is_killed_keeps_what_it_acknowledged,
+        data_loss_of_nats_restarted_without_its_stream_is_detected,
+    ]
+}

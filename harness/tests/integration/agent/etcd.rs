@@ -1,0 +1,88 @@
+//! Tests the etcd client and its checkers against real members.
+
+use std::process::Command;
+use std::time::Duration;
+
+use super::{AGENT, PROGRAM, assert_changes_kept};
+use gauntlet_core::dataset::revisions::RevisionsDump;
+use gauntlet_histories::checkers::Conclusion;
+use gauntlet_histories::checkers::{revisions, writes};
+use serde_json::{Value, json};
+use test_servers::agent::Client;
+use test_servers::etcd::Cluster;
+use test_servers::{require, wait_until};
+
+const PROGRAMS: [&str; 2] = ["etcd", "etcdctl"];
+
+const NEEDS: writes::Needs = writes::Needs { plain: 100, waited: 0 };
+
+fn without_a_quorum_nothing_is_acknowledged_and_everything_is_kept() {
+    require(&PROGRAMS);
+    let mut cluster = Cluster::start(3);
+    let client = AGENT.client("etcd", &cluster.env(), json!({}));
+    client.await_ok(100, Duration::from_secs(30));
+    cluster.kill(0);
+    client.await_ok(50, Duration::from_secs(30));
+
+    cluster.kill(1);
+    // Requests that were under way may still be acknowledged, also after the killed member's have failed.
+    let first = unanswered(&client, 5);
+    assert_eq!(unanswered(&client, 5)["ok"], first["ok"]);
+
+    cluster.restart(0);
+    cluster.restart(1);
+    client.await_ok(50, Duration::from_secs(30));
+    let history = client.verified_history();
+    assert_eq!(writes::check(&history, NEEDS).conclude(0.0), Conclusion::Clean);
+    assert_changes_kept(&history);
+    assert_eq!(revisions::check(&history, 100).conclude(), Conclusion::Clean);
+}
+
+/// Waits for `more` further unanswered requests, and returns the client's status.
+fn unanswered(client: &Client, more: u64) -> Value {
+    let count = |status: &Value| status["unknown"].as_u64().unwrap();
+    let before = count(&client.status());
+    wait_until("requests have no answer", Duration::from_secs(60), || {
+        let status = client.status();
+        if count(&status) >= before + more { Ok(status) } else { Err(status.to_string()) }
+    })
+}
+
+/// Runs an `agent dataset` command.
+fn dataset(cluster: &Cluster, words: &[&str]) {
+    let output =
+        Command::new(PROGRAM).args(["agent", "store", "etcd"]).args(words).envs(cluster.env()).output().unwrap();
+    assert!(output.status.success(), "{words:?}: {}", String::from_utf8_lossy(&output.stderr));
+}
+
+fn known_keys_have_their_revisions_again_once_restored() {
+    require(&PROGRAMS);
+    let mut cluster = Cluster::start(1);
+    let folder = tempfile::tempdir().unwrap();
+    let dump = |cluster: &Cluster| -> RevisionsDump {
+        serde_json::from_value(AGENT.json(&["store", "etcd", "dump"], &cluster.env())["revisions"].take()).unwrap()
+    };
+    dataset(&cluster, &["fill", "--cycle", "1"]);
+    let before = dump(&cluster);
+    assert!(before.keys.len() > 100, "{before:?}");
+    let file = folder.path().join("snapshot");
+    cluster.save(&file);
+
+    dataset(&cluster, &["wipe"]);
+    assert_eq!(dump(&cluster), RevisionsDump::default());
+    dataset(&cluster, &["probe"]);
+    // The same values have other revisions.
+    dataset(&cluster, &["fill", "--cycle", "1"]);
+    assert!(!before.against(&dump(&cluster)).is_empty());
+
+    cluster.restore(&file);
+    let differences = before.against(&dump(&cluster));
+    assert!(differences.is_empty(), "{differences:?}");
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        without_a_quorum_nothing_is_acknowledged_and_everything_is_kept,
+        known_keys_have_their_revisions_again_once_restored,
+    ]
+}

@@ -1,0 +1,44 @@
+//! The agent's clients and tools against real servers on loopback.
+
+#[cfg(feature = "containers")]
+mod contained;
+mod etcd;
+mod jobs;
+mod migrations;
+mod mutual_tls;
+mod nats;
+mod node;
+mod postgres;
+mod redis;
+mod services;
+mod tools;
+
+use gauntlet_histories::checkers::shared::{self, Consistency};
+use gauntlet_histories::history::History;
+use test_servers::agent::Agent;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_gauntlet");
+const AGENT: Agent = Agent(PROGRAM);
+
+/// The client of a store has deleted keys, and all its reads of changed keys were current.
+fn assert_changes_kept(history: &History) {
+    let report = shared::check(history, Consistency::Current);
+    assert!(report.deleted > 0 && report.anomalies().is_empty() && report.insufficient.is_empty(), "{report:?}");
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::concat([
+        etcd::tests(),
+        jobs::tests(),
+        migrations::tests(),
+        nats::tests(),
+        node::tests(),
+        postgres::tests(),
+        redis::tests(),
+        tools::tests(),
+        services::tests(),
+        mutual_tls::tests(),
+        #[cfg(feature = "containers")]
+        contained::tests(),
+    ])
+}

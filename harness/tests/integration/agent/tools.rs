@@ -1,0 +1,236 @@
+//! The small tools of the agent, such as its subset of `nats`, against real servers.
+
+use std::path::Path;
+use std::process::{Command, Output};
+use std::time::Duration;
+
+use super::{AGENT, PROGRAM};
+use test_servers::nats::Nats;
+use test_servers::redis::Cluster;
+use test_servers::{Process, free_port, require, strings, wait_until};
+
+/// `agent nats ARGS…` as a backup script calls it.
+fn nats(servers: &Nats, args: &[&str]) -> Output {
+    Command::new(PROGRAM).arg("nats").args(servers.options()).args(args).output().unwrap()
+}
+
+fn output_text(output: &Output) -> String {
+    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
+}
+
+fn info(servers: &Nats, stream: &str) -> serde_json::Value {
+    let output = nats(servers, &["stream", "info", stream]);
+    assert!(output.status.success(), "{}", output_text(&output));
+    serde_json::from_slice(&output.stdout).unwrap()
+}
+
+fn backup_and_restore(servers: &Nats) {
+    let client = AGENT.client("nats", &servers.env(), serde_json::json!({"pause_ms": 0}));
+    client.await_ok(500, Duration::from_secs(30));
+    client.send_command("stop").unwrap();
+    let before = info(servers, "GAUNTLET");
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("GAUNTLET.snapshot");
+    let path = path.to_str().unwrap();
+
+    let saved = nats(servers, &["stream", "backup", "GAUNTLET", path]);
+    assert!(saved.status.success(), "{}", output_text(&saved));
+    assert!(Path::new(path).join("backup.json").is_file());
+
+    let there = nats(servers, &["stream", "restore", "GAUNTLET", path]);
+    assert!(!there.status.success(), "the restore overwrote an existing stream");
+
+    assert!(nats(servers, &["stream", "rm", "GAUNTLET", "--force"]).status.success());
+    assert!(!output_text(&nats(servers, &["stream", "ls"])).contains("GAUNTLET"));
+    let restored = nats(servers, &["stream", "restore", "GAUNTLET", path]);
+    assert!(restored.status.success(), "{}", output_text(&restored));
+    let after = info(servers, "GAUNTLET");
+    for part in ["messages", "first_seq", "last_seq"] {
+        assert_eq!(after["state"][part], before["state"][part], "{part}");
+    }
+    assert_eq!(after["config"]["num_replicas"], before["config"]["num_replicas"]);
+}
+
+fn stream_comes_back_from_its_backup_on_one_server() {
+    require(&["nats-server"]);
+    backup_and_restore(&Nats::single());
+}
+
+fn stream_comes_back_from_its_backup_on_a_cluster_with_tls() {
+    require(&["nats-server"]);
+    backup_and_restore(&Nats::cluster(3));
+}
+
+fn backup_of_a_missing_stream_fails_with_a_message() {
+    require(&["nats-server"]);
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("x");
+    let output = nats(&Nats::single(), &["stream", "snapshot", "NOWHERE", path.to_str().unwrap()]);
+    assert_eq!(output.status.code(), Some(1));
+    assert!(output_text(&output).contains("stream not found"), "{}", output_text(&output));
+    assert!(!path.join("backup.json").exists());
+}
+
+fn scripts_make_streams_consumers_and_buckets_and_use_them() {
+    require(&["nats-server"]);
+    let servers = Nats::single();
+    for (command, succeeds, says) in [
+        ("server check jetstream", true, "OK"),
+        ("stream add ORDERS --subjects orders.* --ack --max-msgs -1 --max-age 1h --no-deny-purge --defaults", true, ""),
+        ("stream edit ORDERS --max-bytes 1MB -f", true, r#""max_bytes": 1048576"#),
+        ("stream info ORDERS", true, r#""max_age": 3600000000000"#),
+        ("consumer add ORDERS NEW --pull --deliver all --defaults", true, ""),
+        ("request orders.new order-{{Count}} --count 2", true, r#""seq":2"#),
+        ("consumer next ORDERS NEW --count 2", true, "order-1\norder-2\n"),
+        ("consumer info ORDERS NEW", true, r#""num_ack_pending": 0"#),
+        ("consumer ls ORDERS", true, "NEW"),
+        ("--no-context pub -J orders.new third", true, r#""seq":3"#),
+        ("stream get ORDERS 3", true, "third"),
+        ("stream purge ORDERS", false, "--force"),
+        ("kv add settings", true, ""),
+        ("kv put settings colour red", true, ""),
+        ("kv create settings colour blue", false, "wrong last sequence"),
+        ("kv get settings colour --raw", true, "red\n"),
+        ("kv ls settings", true, "colour\n"),
+        ("kv del settings colour -f", true, ""),
+        ("kv get settings colour", false, "not found"),
+        ("request unserved hello", false, "no responders"),
+        ("kv history settings colour", false, "--cluster kind"),
+        ("bench orders.new", false, "--cluster kind"),
+    ] {
+        let output = nats(&servers, &command.split(' ').collect::<Vec<_>>());
+        assert_eq!(output.status.success(), succeeds, "{command}: {}", output_text(&output));
+        assert!(output_text(&output).contains(says), "{command}: {}", output_text(&output));
+    }
+}
+
+/// Mirrors the test of the NATS Helm chart.
+fn a_request_is_answered_through_a_context() {
+    require(&["nats-server"]);
+    let servers = Nats::single();
+    let folder = tempfile::tempdir().unwrap();
+    let env = vec![("XDG_CONFIG_HOME".to_owned(), folder.path().display().to_string())];
+    let nats = |args: &[String]| Command::new(PROGRAM).arg("nats").args(args).envs(env.clone()).output().unwrap();
+    assert!(nats(&[strings(&["context", "add", "default"]), servers.options()].concat()).status.success());
+    let reply = strings(&["nats", "--context=default", "reply", "--echo", "echo"]);
+    let _reply = Process::start("reply", folder.path(), PROGRAM, &reply, &env);
+    wait_until("an answer", Duration::from_secs(10), || {
+        let answer = output_text(&nats(&strings(&["--context=default", "request", "echo", "hi"])));
+        if answer == "hi\n" { Ok(()) } else { Err(answer) }
+    });
+}
+
+fn server_under_another_name_is_not_trusted() {
+    require(&["redis-server", "redis-cli"]);
+    let redis = Cluster::start(3, 0, false);
+    let mut env = redis.env();
+    // The servers listen there too, but their certificates name localhost and 127.0.0.1 only.
+    for (name, value) in &mut env {
+        if name == "REDIS_CLUSTER_ADDRESSES" {
+            *value = value.replace("localhost", "127.0.0.2");
+        }
+    }
+    let output = Command::new(PROGRAM).args(["store", "redis", "cluster-view"]).envs(env).output().unwrap();
+    let view: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(view["writable_slots"], 0, "{view:#}");
+    let error = view["nodes"][0]["error"].as_str().unwrap();
+    assert!(error.contains("certificate not valid for name"), "{error}");
+}
+
+fn usage_errors_and_failures_have_different_exit_codes() {
+    for (args, wanted, code) in [
+        (&["client", "reddis"][..], "redis", 2),
+        (&["nonsense"][..], "unrecognized subcommand", 2),
+        (&["probe", "--help"][..], "--tcp", 0),
+        (&["client", "redis", "--config", "/nowhere.json"][..], "/nowhere.json could not be read", 1),
+    ] {
+        let output = Command::new(PROGRAM).args(args).output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{args:?}");
+        assert!(output_text(&output).contains(wanted), "{args:?}: {}", output_text(&output));
+    }
+}
+
+fn client_survives_closed_stdout() {
+    require(&["redis-server"]);
+    let redis = test_servers::redis::Single::start();
+    let folder = tempfile::tempdir().unwrap();
+    let port = free_port();
+    let config = serde_json::json!({
+        "client": "c", "history_dir": folder.path(), "control": format!("127.0.0.1:{port}"),
+        "pause_ms": 1, "autostart": true,
+    });
+    let child = Command::new(PROGRAM)
+        .args(["client", "redis"])
+        .envs(redis.env())
+        .env("GAUNTLET_CLIENT_CONFIG", config.to_string())
+        .stdout(std::process::Stdio::piped())
+        .stderr(std::process::Stdio::null())
+        .spawn()
+        .unwrap();
+    let mut child = test_servers::ChildGuard(child);
+    drop(child.0.stdout.take());
+    let succeeded = || {
+        let status = test_servers::http_get(port, "/status").map_err(|error| error.to_string())?;
+        let (_, body) = status.split_once("\r\n\r\n").ok_or("no body")?;
+        let status: serde_json::Value = serde_json::from_str(body).map_err(|error| error.to_string())?;
+        if status["ok"].as_u64() >= Some(100) && status["stream_dropped"].as_u64() > Some(0) {
+            Ok(())
+        } else {
+            Err(status.to_string())
+        }
+    };
+    wait_until("the client works without a reader", Duration::from_secs(20), succeeded);
+    let pid = nix::unistd::Pid::from_raw(child.0.id() as i32);
+    nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGTERM).unwrap();
+    assert_eq!(child.0.wait().unwrap().code(), Some(0));
+}
+
+fn http_works_where_there_are_no_certificate_authorities() {
+    let folder = tempfile::tempdir().unwrap();
+    let nowhere = folder.path().join("none");
+    let asked = Command::new(PROGRAM)
+        .args(["control", "status", "--addr", &format!("127.0.0.1:{}", free_port())])
+        .env("SSL_CERT_FILE", &nowhere)
+        .env("SSL_CERT_DIR", &nowhere)
+        .output()
+        .unwrap();
+    assert!(output_text(&asked).contains("no client answers"), "{}", output_text(&asked));
+}
+
+fn listener_answers_http_and_grpc_health_on_every_port_until_term() {
+    let folder = tempfile::tempdir().unwrap();
+    let ports = [free_port(), free_port()];
+    let args = strings(&["listener", &ports[0].to_string(), &ports[1].to_string()]);
+    let env = [("DRAIN_MS".to_owned(), "0".to_owned())];
+    let mut listener = Process::start("listener", folder.path(), PROGRAM, &args, &env);
+    for port in ports {
+        wait_until("the listener answers", Duration::from_secs(10), || {
+            listener.assert_running();
+            let answer = test_servers::http_get(port, "/any/path").map_err(|error| error.to_string())?;
+            if answer.starts_with("HTTP/1.0 200") { Ok(()) } else { Err(answer) }
+        });
+        assert!(test_servers::grpc_serving(port), "gRPC health on port {port}");
+    }
+    assert_eq!(listener.terminate(), Some(0), "{}", listener.log());
+}
+
+fn listener_in_place_of_a_job_exits_immediately() {
+    let output = Command::new(PROGRAM).args(["listener", "80", "--ends"]).output().unwrap();
+    assert_eq!(output.status.code(), Some(0), "{}", output_text(&output));
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        stream_comes_back_from_its_backup_on_one_server,
+        stream_comes_back_from_its_backup_on_a_cluster_with_tls,
+        backup_of_a_missing_stream_fails_with_a_message,
+        scripts_make_streams_consumers_and_buckets_and_use_them,
+        a_request_is_answered_through_a_context,
+        server_under_another_name_is_not_trusted,
+        usage_errors_and_failures_have_different_exit_codes,
+        client_survives_closed_stdout,
+        http_works_where_there_are_no_certificate_authorities,
+        listener_answers_http_and_grpc_health_on_every_port_until_term,
+        listener_in_place_of_a_job_exits_immediately,
+    ]
+}

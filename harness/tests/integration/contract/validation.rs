@@ -1,0 +1,229 @@
+//! Tests of contract validation: accepted input and error messages.
+
+const CORDUM: &str = include_str!("../../../../scenarios/systems/cordum/system.yaml");
+
+/// The validation errors for Cordum's contract with `from` replaced by `to`.
+fn mistakes(from: &str, to: &str) -> String {
+    assert!(CORDUM.contains(from), "the contract no longer contains {from:?}");
+    match scenarios::registry::parse("system.yaml", &CORDUM.replacen(from, to, 1)) {
+        Ok(_) => panic!("{to:?} was accepted"),
+        Err(problems) => problems.to_string(),
+    }
+}
+
+/// The number of the first line that contains `text`.
+fn line_of(text: &str) -> usize {
+    CORDUM.lines().position(|line| line.contains(text)).expect("text is in the contract") + 1
+}
+
+fn the_bundled_contract_is_accepted() {
+    if let Err(problems) = scenarios::registry::parse("system.yaml", CORDUM) {
+        panic!("{problems}");
+    }
+}
+
+fn document_url_must_be_http() {
+    let errors = mistakes("document: cordum.md", "document: cordum.md\ndocumentUrl: 'javascript:alert(1)'");
+    assert!(errors.contains("is not a valid document URL") && errors.contains("https:// or http://"), "{errors}");
+}
+
+fn document_anchor_must_be_a_fragment_of_a_known_url() {
+    let from = "    reference: cordum.md, 1. Base Manifests, Resource Inventory\n";
+    let errors = mistakes(from, &format!("{from}    at: resource-inventory\n"));
+    assert!(errors.contains("`at` requires a document URL"), "{errors}");
+    for (at, accepted) in [("'#resource-inventory'", true), ("resource-inventory", true), ("'two words'", false)] {
+        let promise = format!("{from}    at: {at}\n    quote: The inventory lists what runs.\n");
+        let text =
+            CORDUM.replacen(from, &promise, 1).replacen("document:", "documentUrl: https://d.example\ndocument:", 1);
+        let parsed = scenarios::registry::parse("system.yaml", &text);
+        assert_eq!(parsed.is_ok(), accepted, "{at}");
+        if let Err(problems) = parsed {
+            assert!(problems.to_string().contains("is not a valid URL fragment"), "{problems}");
+        }
+    }
+}
+
+fn overlays_resolve_what_they_override_and_leave_out() {
+    let contract = scenarios::registry::parse("system.yaml", CORDUM).unwrap();
+    let production = contract.deployment(None).unwrap();
+    assert_eq!(production.overlay_name, "production");
+    assert_eq!(production.replicas(production.workload("cordum-scheduler").unwrap()), 2);
+    assert!(production.workload("nats").is_none(), "production replaces the single NATS");
+    let base = contract.deployment(Some("base")).unwrap();
+    assert_eq!(base.replicas(base.workload("cordum-scheduler").unwrap()), 1);
+    assert_eq!(base.stores().count(), 2);
+    assert!(base.failover("redis").is_none(), "a single Redis has no failover");
+    assert!(contract.deployment(Some("staging")).is_none());
+}
+
+fn mistakes_are_located_and_explained() {
+    for (from, to, expected) in [
+        ("document: cordum.md", "documnt: cordum.md", "unknown key `documnt`\nhint: did you mean `document`?"),
+        (
+            "    kind: StatefulSet",
+            "    kind: StatefullSet",
+            "unknown value `StatefullSet`\nhint: did you mean `StatefulSet`?",
+        ),
+        (
+            "workload: cordum-nats\n    minReady",
+            "workload: cordum-nat\n    minReady",
+            "no workload is called `cordum-nat`\nhint: did you mean `cordum-nats`?",
+        ),
+        ("within: 5m\n  completed", "within: 300\n  completed", "`300` is not a duration"),
+        (
+            "minAvailable: 4",
+            "minAvailable: 7",
+            "requires 7 pods of `cordum-redis` available, but overlay `production` has 6",
+        ),
+        ("minAvailable: 2", "minAvailable: 1", "lets `cordum-nats` go down to 1 pods, but its quorum is 2"),
+        ("minReady: 2", "minReady: 4", "`cordum-nats` needs 4 ready pods, but overlay `production` has 3"),
+        ("streamReplicas: 3", "streamReplicas: 5", "streams with 5 replicas do not fit on 3 servers"),
+        ("replicasPerPrimary: 1", "replicasPerPrimary: 2", "are 9 members, not 6"),
+        ("    default: true\n", "", "exactly one overlay must say `default: true`; 0 do"),
+        (
+            "clientTls: cordum-client-tls",
+            "clientTls: cordum-client",
+            "no certificate's secret is called `cordum-client`",
+        ),
+        ("key: REDIS_PASSWORD}", "key: PASSWORD}", "no key of the secret `cordum-redis-secret` is called `PASSWORD`"),
+        ("promise: quota", "promise: qouta", "no promise is called `qouta`"),
+        (
+            "promise: updates\n    overlays: [base, local, production]",
+            "promise: migration\n    overlays: [base, production]",
+            "the promise `migration` does not apply to the overlay `base`",
+        ),
+        ("- id: replicas", "- id: inventory", "a second promise is called `inventory`"),
+        ("doneState: succeeded", "doneState: done", "doneState `done` is not among finalStates"),
+        (
+            "runs: {standin: gateway}",
+            "runs: {standin: gateway}\n    jobs: {do: DATABASE_URL}",
+            "`jobs` is for images that run a listener",
+        ),
+        ("{of: nats, window: 15s}", "{of: nats, window: 15s, cutAtMost: 0}", "`cutAtMost` is for pipelines"),
+        ("plainLossPercent: 1", "plainLossPercent: 101", "is not between 0 and 100"),
+        ("    - store: nats\n      resume", "    - store: redis\n      resume", "store `redis` does not use consensus"),
+        ("resume: {elections: 2", "resume: {elections: 0", "`elections` must be at least 1"),
+        ("resume: {elections: 2", "resume: {election: 2", "unknown key `election`"),
+        ("- {of: jobs, window: 30s}", "- {of: job, window: 30s}", "no store or pipeline is called `job`"),
+        ("min: 2, max: 10", "min: 20, max: 10", "scales from 20 up to 10"),
+        (
+            "to: [cordum-nats]\n      ports: [4222, 6222, 8222]",
+            "to: [cordum-nats]\n      ports: [4222, 6223, 8222]",
+            "no destination of this row has a port 6223",
+        ),
+        ("- name: prometheus", "- name: cordum-redis", "`cordum-redis` is already the name of a workload or peer"),
+        ("- name: prometheus", "- name: ext-My_App.v1", "\"ext-My_App.v1\" is not a valid peer name"),
+        ("  - name: cordum-dashboard\n    kind", "  - name: Dash_board\n    kind", "is not a valid workload name"),
+        ("  - name: cordum-dashboard\n    kind", "  - name: \"\"\n    kind", "a name is empty"),
+        ("namespaces: [", "namespaces: [\"a b\", ", "\"a b\" is not a valid namespace name"),
+        ("to: [dns]", "to: [dnss]", "no workload or peer is called `dnss`"),
+        ("protocols: [udp, tcp]", "protocols: [upd, tcp]", "unknown value `upd`"),
+        ("  - from: base\n", "  - from: bas\n", "no overlay is called `bas`"),
+        (
+            "- apply-overlay: {path: deploy/k8s/production}",
+            "- apply-overlay: {path: deploy/k8s/local}",
+            "no step applies the overlay `production`",
+        ),
+        ("restore:\n", "restore:\n      - apply-overlay: {path: a}\n", "only allowed in `migrations`"),
+        ("restore:\n", "retainsOlder: true\n    restore:\n", "`retainsOlder` needs a restore step with `{until}`"),
+        ("seen: {status: ImagePullBackOff}", "seen: no-endpoints", "a Deployment does not show this symptom"),
+        (
+            "name: cordum-dashboard\n      namespace",
+            "name: cordum-dashbord\n      namespace",
+            "no workload is called `cordum-dashbord`\nhint: did you mean `cordum-dashboard`?",
+        ),
+        (
+            "spec: {template: {spec: {containers: [{name: dashboard, image",
+            "spec: {template: {$patch: replace, spec: {containers: [{name: dashboard, image",
+            "has a directive",
+        ),
+    ] {
+        let errors = mistakes(from, to);
+        assert!(errors.contains(expected), "for {to:?} the errors were:\n{errors}");
+        assert!(errors.starts_with("system.yaml:"), "no position for {to:?}:\n{errors}");
+    }
+}
+
+fn canaries_and_procedures_that_cannot_be_tested_are_refused() {
+    let kosmos = include_str!("../../../../scenarios/systems/kosmos/system.yaml");
+    for (from, to, expected) in [
+        ("weights: [10, 30, 50, 100]", "weights: []", "`weights` needs percentages"),
+        ("weights: [10, 30, 50, 100]", "weights: [10, 101]", "`weights` needs percentages"),
+        ("{node-1: each-node}", "{node-1: each-node, nodes: node}", "both `node` and `each-node`"),
+        ("expect: drained", "expect: {reloaded: hermes}", "`each-node` is for procedures with"),
+    ] {
+        let problems =
+            scenarios::registry::parse("system.yaml", &kosmos.replacen(from, to, 1)).unwrap_err().to_string();
+        assert!(problems.contains(expected), "{problems}");
+    }
+}
+
+fn events_and_volumes_that_cannot_be_tested_are_refused() {
+    let volundr = include_str!("../../../../scenarios/systems/volundr/system.yaml");
+    for (from, to, expected) in [
+        ("port: 8000, path: /api", "port: 8000, path: api", "the path of `events` does not begin with a slash"),
+        ("{migrate: DATABASE_URL}", "{announce: EVENTS_URL}", "`announce` is for images that `accept` jobs"),
+        ("{standin: volundr-skuld}", "{standin: volundr-skuld}\n    jobs: {do: URL}", "may only `migrate`"),
+        ("shared: true", "shared: true, boundToNode: true", "both `shared` by nodes and `boundToNode`"),
+    ] {
+        let problems =
+            scenarios::registry::parse("system.yaml", &volundr.replacen(from, to, 1)).unwrap_err().to_string();
+        assert!(problems.contains(expected), "{problems}");
+    }
+}
+
+fn dangling_reference_is_reported_with_its_position() {
+    let errors = mistakes("clientTls: cordum-client-tls", "clientTls: nowhere-at-all");
+    let expected = format!("system.yaml:{}:16: no certificate's secret", line_of("clientTls: cordum-client-tls"));
+    assert!(errors.starts_with(&expected), "{errors}");
+}
+
+fn every_mistake_is_reported_at_once() {
+    let broken = CORDUM.replacen("promise: quota", "promise: a", 1).replacen("promise: limits", "promise: b", 1);
+    let problems = scenarios::registry::parse("system.yaml", &broken).unwrap_err();
+    assert_eq!(problems.0.len(), 2, "{problems}");
+}
+
+fn an_unknown_key_or_value_is_reported_with_all_that_are_allowed_there() {
+    for (from, to, expected) in [
+        ("document:", "zzz:", &["hint: allowed here: name, title, document, ", ", disabled, accepted"][..]),
+        ("{elections: 2", "{election: 2", &["hint: did you mean `elections`? allowed here: elections, plus, atMost"]),
+        ("allows: {minAvailable:", "allows: {zzz:", &["hint: allowed here: minAvailable, maxUnavailable"]),
+    ] {
+        let errors = mistakes(from, to);
+        assert!(expected.iter().all(|part| errors.contains(part)), "{errors}");
+    }
+}
+
+fn records_tests_and_experiments_that_would_verify_nothing_are_refused() {
+    let pinboard = include_str!("../../../../scenarios/systems/pinboard/system.yaml");
+    for (from, to, expected) in [
+        ("body: '{value}'", "body: text", "`write` must contain {value}"),
+        ("get?{id}", "get?{key}", "{key} has no value here"),
+        ("command: [sh,", "comand: [sh,", "has no field `comand`"),
+        ("when: []", "files: {../x: a}", "the name of a file"),
+        ("are: refused}}]", "are: refused}}, {kill: web, for: 1s}]", "nothing to heal"),
+        ("wait: 6s", "wait: 5h", "at most 30m"),
+        ("[kubectl rollout restart statefulset/bus -n pinboard]", "[]", "needs `commands`"),
+    ] {
+        let parsed = scenarios::registry::parse("system.yaml", &pinboard.replacen(from, to, 1));
+        let errors = parsed.err().map(|problems| problems.to_string()).unwrap_or_default();
+        assert!(errors.contains(expected), "{to}: {errors}");
+    }
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        the_bundled_contract_is_accepted,
+        document_url_must_be_http,
+        document_anchor_must_be_a_fragment_of_a_known_url,
+        overlays_resolve_what_they_override_and_leave_out,
+        mistakes_are_located_and_explained,
+        canaries_and_procedures_that_cannot_be_tested_are_refused,
+        events_and_volumes_that_cannot_be_tested_are_refused,
+        dangling_reference_is_reported_with_its_position,
+        every_mistake_is_reported_at_once,
+        an_unknown_key_or_value_is_reported_with_all_that_are_allowed_there,
+        records_tests_and_experiments_that_would_verify_nothing_are_refused,
+    ]
+}

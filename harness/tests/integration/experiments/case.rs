@@ -1,0 +1,74 @@
+//! What a test deploys: a system, one of its overlays, and perhaps a mutant.
+
+use crate::support::machine;
+use gauntlet_core::Error;
+use gauntlet_core::contract::Deployment;
+use gauntlet_engine::system::System;
+use gauntlet_engine::{RerunCommand, Scenario};
+use gauntlet_systems::{Found, Mutant};
+use scenarios::registry;
+
+/// The fixed date of all tests, so that a contract's accepted failures do not expire.
+const DAY: &str = "2026-01-01";
+
+pub struct Case {
+    /// The name of a bundled system, or a directory.
+    system: String,
+    found: Found,
+    /// `None` for the default overlay.
+    overlay: Option<String>,
+    mutant: Option<Mutant>,
+}
+
+impl Case {
+    /// The default overlay of a bundled system.
+    pub fn bundled(system: &str) -> Result<Self, Error> {
+        let found = gauntlet_systems::load(system, &registry::sections())?;
+        Ok(Self { system: system.to_owned(), found, overlay: None, mutant: None })
+    }
+
+    /// The default overlay of a system in `scenarios/tests/deployments`.
+    pub fn small(system: &str) -> Result<Self, Error> {
+        Self::bundled(&format!("{}/../scenarios/tests/deployments/{system}", env!("CARGO_MANIFEST_DIR")))
+    }
+
+    pub fn with_overlay(self, overlay: &str) -> Self {
+        Self { overlay: Some(overlay.to_owned()), ..self }
+    }
+
+    pub fn with_mutant(self, mutant: &Mutant) -> Self {
+        Self { overlay: mutant.overlay.clone(), mutant: Some(mutant.clone()), ..self }
+    }
+
+    /// The system's mutant with the id `SCENARIO/NAME`.
+    pub fn find_mutant(&self, id: &str) -> Result<Mutant, Error> {
+        gauntlet_systems::mutant(&self.found.folder, id)
+    }
+
+    fn deployment(&self) -> Deployment<'_> {
+        self.found.contract.deployment(self.overlay.as_deref()).expect("the contract has the overlay")
+    }
+
+    /// The system with its model, once the machine has the program that renders it.
+    pub async fn modelled_system(&self, is_simulated: bool) -> Result<System, Error> {
+        machine::require_kustomize().await;
+        let overlay = self.deployment().overlay_name.to_owned();
+        let mutant = self.mutant.as_ref().map(|mutant| mutant.folder.clone());
+        let system = System::new(self.found.contract.clone(), self.found.folder.clone(), overlay, mutant);
+        system.accepting(DAY, vec![]).modelled(is_simulated, &registry::sections()).await
+    }
+
+    /// The system as the engine takes it, once the machine has what the scenario needs on an embedded cluster.
+    pub async fn prepare(&self, scenario: &dyn Scenario) -> Result<System, Error> {
+        let system = self.modelled_system(true).await?;
+        machine::require_cluster(&system, scenario).await?;
+        Ok(system)
+    }
+
+    /// The command line that repeats the run.
+    pub fn rerun_command(&self) -> RerunCommand {
+        let mutant = self.mutant.as_ref().map(|mutant| format!(" --mutant {}", mutant.id())).unwrap_or_default();
+        let command = format!("gauntlet run {} --overlay {}{mutant}", self.system, self.deployment().overlay_name);
+        RerunCommand { command, ..RerunCommand::default() }
+    }
+}

@@ -1,0 +1,109 @@
+//! Runs scenarios through the engine, from the same registry as the command line.
+
+use super::case::Case;
+use super::judged::Judged;
+use gauntlet_cluster::Provider;
+use gauntlet_core::digest::Expected;
+use gauntlet_core::event::{Consumer, Event, Record};
+use gauntlet_core::{RunId, Seed};
+use gauntlet_engine::diagnostics::DiagnosticsOptions;
+use gauntlet_engine::folder::Folder;
+use gauntlet_engine::plan::Planned;
+use gauntlet_engine::retained::Keep;
+use gauntlet_engine::system::System;
+use gauntlet_engine::{OnFailure, Options, RerunCommand, Scenario, Schedule};
+use live_test::Failed;
+use scenarios::registry;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, mpsc};
+use tokio_util::sync::CancellationToken;
+
+/// Runs one scenario on a cluster of this provider.
+pub fn run(case: &Case, scenario: &str, provider: impl Provider + 'static) -> Result<Judged, Failed> {
+    let found = registry::all().into_iter().find(|known| known.info().name == scenario);
+    let scenario = found.ok_or_else(|| format!("there is no scenario {scenario}"))?;
+    let runtime = tokio::runtime::Runtime::new()?;
+    // Only embedded clusters run this machine's programs.
+    let system = match provider.pulls_images() {
+        true => runtime.block_on(case.modelled_system(false))?,
+        false => runtime.block_on(Box::pin(case.prepare(scenario)))?,
+    };
+    let options = options(system, scenario, Arc::new(provider), case.rerun_command())?;
+    let report = options.folder.path().to_owned();
+    let (sender, receiver) = mpsc::channel();
+    let collector = Box::new(Collector { report: report.clone(), sender });
+    runtime.block_on(gauntlet_engine::run(options, vec![collector], CancellationToken::new()))?;
+    receiver.try_recv().map_err(|_| format!("the scenario did not run: see {}", report.display()).into())
+}
+
+/// Passes on the result of each scenario.
+struct Collector {
+    report: PathBuf,
+    sender: mpsc::Sender<Judged>,
+}
+
+impl Consumer for Collector {
+    fn consume(&mut self, record: &Record) {
+        if let Event::ScenarioFinished { scenario, verdict, observations, .. } = &record.event {
+            let judged = Judged {
+                scenario: scenario.clone(),
+                verdict: verdict.clone(),
+                observations: observations.clone(),
+                report: self.report.clone(),
+            };
+            self.sender.send(judged).expect("the test outlasts its run");
+        }
+    }
+}
+
+fn options(
+    system: System,
+    scenario: &'static dyn Scenario,
+    provider: Arc<dyn Provider>,
+    rerun: RerunCommand,
+) -> Result<Options, Failed> {
+    let id = run_id();
+    let reports = Path::new(env!("CARGO_TARGET_TMPDIR")).join("reports");
+    let folder = Folder::create(&reports, &id)?;
+    let planned = vec![Planned::new(scenario)];
+    let redactor = gauntlet_engine::redactor(&system.contract, &rerun, &planned);
+    Ok(Options {
+        known_scenarios: registry::all(),
+        confirm_stores: scenarios::stores::confirm,
+        run: id,
+        system,
+        provider,
+        validator: Arc::new(gauntlet_provider_embedded::ControlPlane::default()),
+        expected_placement: None,
+        scenarios: planned,
+        seed: Seed(1),
+        schedule: Schedule { parallel: 1, ..Schedule::default() },
+        part_of: None,
+        explain: scenarios::causes::explain,
+        on_failure: OnFailure::Continue,
+        workers: None,
+        keep: Keep::Never,
+        until_fail: false,
+        is_smoke_test: false,
+        allow_empty: false,
+        required: vec![],
+        folder,
+        redactor,
+        state_dir: gauntlet_provider_embedded::default_state_dir(),
+        versions: BTreeMap::new(),
+        diagnostics: DiagnosticsOptions::default(),
+        rerun,
+        expected: Expected::default(),
+        baseline: None,
+    })
+}
+
+/// Unique among runs of this process and of others.
+fn run_id() -> RunId {
+    static COUNT: std::sync::atomic::AtomicU16 = std::sync::atomic::AtomicU16::new(0);
+    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
+    let count = COUNT.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+    let process = u16::try_from(std::process::id() % 4096).unwrap_or(0);
+    RunId::new(i64::try_from(now.as_secs()).unwrap_or(0), process.wrapping_mul(16).wrapping_add(count))
+}

@@ -1,0 +1,76 @@
+//! Damaged files on claims.
+
+use super::support::{DEADLINE, Outcome, check, cluster_test, shown, text};
+use gauntlet_chaos::cut::CutFile;
+use gauntlet_chaos::fault::FaultContext;
+use gauntlet_chaos::inject;
+use gauntlet_chaos::open_faults::heal_all;
+use gauntlet_cluster::claims::{Claim, MOUNT};
+use gauntlet_cluster::own_pods::{self, Namespaces};
+use gauntlet_cluster::progress::Quiet;
+use gauntlet_cluster::{Access, agent_pod, ready};
+use k8s_openapi::api::core::v1::Node;
+use kube::Api;
+use serde_json::{Value, json};
+
+const RUN: &str = "test";
+const NAMESPACE: &str = "backups";
+
+/// The pod of an interrupted command holds the volume on one node, and the pod that heals starts on the other.
+async fn abandoned(fault_context: &FaultContext) -> Outcome {
+    let access = fault_context.cluster.access();
+    own_pods::create(access, RUN, objects(), Namespaces::OfRun, DEADLINE, &Quiet).await.map_err(text)?;
+    let written = fault_context.view.until("the file", DEADLINE, &Quiet, |snapshot| {
+        let mut pods = snapshot.pods.iter().filter(|pod| pod.metadata.namespace.as_deref() == Some(NAMESPACE));
+        if pods.any(|pod| ready::is_ready(pod)) { Ok(()) } else { Err("its pod is not ready".to_owned()) }
+    });
+    written.await.map_err(text)?;
+    let claim = Claim {
+        namespace: NAMESPACE.into(),
+        claim: "data".into(),
+        image: "gauntlet.invalid/gauntlet/agent:latest".into(),
+        run: RUN.into(),
+        security: agent_pod::security(),
+        node: None,
+    };
+    let digest = async || claim.run_dataset_command(access, &["digest", MOUNT, "dump"]).await.map_err(text);
+    schedule_on(access, "node-1", "node-2").await?;
+    let before = digest().await?;
+    shown(inject(fault_context, CutFile::new(claim.clone(), "dump")).await.map_err(text)?.effect())?;
+    schedule_on(access, "node-2", "node-1").await?;
+    let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
+    check(errors.is_empty(), format!("{errors:?}"))?;
+    check(digest().await? == before, "the file is still damaged")
+}
+
+async fn schedule_on(access: &Access, node: &str, other: &str) -> Outcome {
+    let nodes: Api<Node> = Api::all(access.client.clone());
+    nodes.uncordon(node).await?;
+    nodes.cordon(other).await?;
+    Ok(())
+}
+
+/// A claim, and a pod that writes a file to it and keeps running.
+fn objects() -> Vec<Value> {
+    let claim = json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}});
+    let container = json!({
+        "name": "agent", "image": "redis:7", "command": ["sh", "-c", "echo content > /backup/dump; exec sleep 600"],
+        "readinessProbe": {"exec": {"command": ["sh", "-c", "test -s /backup/dump"]}, "periodSeconds": 1},
+        "volumeMounts": [{"name": "claim", "mountPath": MOUNT}],
+    });
+    let pod = json!({
+        "nodeSelector": {"kubernetes.io/hostname": "node-1"}, "terminationGracePeriodSeconds": 1,
+        "securityContext": agent_pod::security(), "containers": [container],
+        "volumes": [{"name": "claim", "persistentVolumeClaim": {"claimName": "data"}}],
+    });
+    let metadata = json!({"name": "data", "namespace": NAMESPACE, "labels": {agent_pod::AGENT_LABEL: "claim-access"}});
+    vec![
+        json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}}),
+        json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": claim}),
+        json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": pod}),
+    ]
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    vec![cluster_test(module_path!(), "files_are_repaired_although_an_abandoned_pod_holds_their_volume", abandoned)]
+}

@@ -1,0 +1,281 @@
+//! Tests the kind provider's node faults without Docker: a fake `docker` does to the embedded cluster's nodes what
+//! Docker would do to kind's.
+
+use super::support::{Outcome, check, cluster_test, reaches, run_pods, shown, text};
+use gauntlet_chaos::fault::{Fault, FaultContext};
+use gauntlet_chaos::inject;
+use gauntlet_chaos::open_faults::{heal_all, still_open};
+use gauntlet_chaos::outage::NodeOutage;
+use gauntlet_chaos::shape::ShapeNode;
+use gauntlet_cluster::Provider;
+use gauntlet_cluster::images::AGENT_IMAGE;
+use gauntlet_cluster::node_agent::NodeAgents;
+use gauntlet_cluster::traffic::Effect;
+use gauntlet_core::{Capability, Proof};
+use gauntlet_provider_kind::Kind;
+use gauntlet_provider_kind::load::Agent;
+use gauntlet_provider_kind::topology::{NodeImage, Topology};
+use live_test::Failed;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+const ID: &str = "hands-1-1";
+const RUN: &str = "hands";
+
+const NODE: &str = "node-1";
+
+/// The node's traffic to all other nodes: `tc` shapes all of it, regardless of the pods involved.
+const HERE: &str = r#"{"kind":"node","name":"node-1"}"#;
+const THERE: &str = r#"{"kind":"node","name":"node-2"},{"kind":"node","name":"control-plane"}"#;
+
+/// Starts pods, then returns a context that controls the cluster through the kind provider and the fake Docker.
+async fn hand_over(fault_context: &FaultContext) -> Result<(Machine, FaultContext), Failed> {
+    let machine = Machine::new(fault_context)?;
+    run_pods(fault_context, &[("a", NODE), ("client", "node-2")]).await?;
+    let agents = NodeAgents::deploy(fault_context.cluster.access(), RUN, AGENT_IMAGE).await.map_err(text)?;
+    let provider = machine.provider()?;
+    let cluster = provider.find(ID).await.map_err(text)?.ok_or("the cluster is not found")?;
+    drop(agents);
+    Ok((machine, FaultContext { cluster: cluster.into(), ..fault_context.clone() }))
+}
+
+async fn takes_and_gives_back(fault_context: &FaultContext) -> Outcome {
+    let (machine, fault_context) = hand_over(fault_context).await?;
+    for capability in [Capability::StopNode, Capability::NodeNetwork] {
+        check(fault_context.cluster.capabilities().contains(&capability), format!("it lacks {capability}"))?;
+    }
+    is_proven_and_healed(&fault_context, NodeOutage::stop(NODE), true).await?;
+    machine.expect_calls(&["docker kill node-1", "docker start node-1"])?;
+    is_proven_and_healed(&fault_context, NodeOutage::freeze(NODE), true).await?;
+    machine.expect_calls(&["docker pause node-1", "docker unpause node-1"])
+}
+
+async fn disconnects_and_shapes(fault_context: &FaultContext) -> Outcome {
+    let (machine, fault_context) = hand_over(fault_context).await?;
+    is_proven_and_healed(&fault_context, NodeOutage::disconnect(NODE), true).await?;
+    machine.expect_calls(&["docker network disconnect kind node-1", "docker network connect kind node-1"])?;
+    check(!machine.calls().contains("docker restart"), "a node that has its address was started again")?;
+    is_proven_and_healed(&fault_context, ShapeNode::new(NODE, Effect::Loss { percent: 30 }), false).await?;
+    is_proven_and_healed(&fault_context, ShapeNode::new(NODE, Effect::Delay { ms: 800, jitter_ms: 0 }), false).await?;
+    // The node has had a different network device since it was reconnected.
+    machine.expect_calls(&[
+        "dev eth1 root handle 6a6e: netem loss 30%",
+        "del dev eth1 root",
+        "eth1 root handle 6a6e: netem delay 800ms",
+        "del dev eth1",
+    ])
+}
+
+async fn finds_nodes_changed(fault_context: &FaultContext) -> Outcome {
+    let (machine, fault_context) = hand_over(fault_context).await?;
+    node_operations_are_idempotent(&fault_context, &machine).await
+}
+
+async fn finds_devices_changed(fault_context: &FaultContext) -> Outcome {
+    let (machine, fault_context) = hand_over(fault_context).await?;
+    shaping_uses_the_current_device(&fault_context, &machine).await
+}
+
+async fn finds_addresses_changed(fault_context: &FaultContext) -> Outcome {
+    let (machine, fault_context) = hand_over(fault_context).await?;
+    a_node_that_comes_back_with_another_address_is_started_again(&fault_context, &machine).await
+}
+
+async fn refuses(fault_context: &FaultContext) -> Outcome {
+    let (machine, fault_context) = hand_over(fault_context).await?;
+    failed_injection_is_healed(&fault_context, &machine).await?;
+    failed_healing_stays_in_the_journal(&fault_context, &machine).await
+}
+
+async fn is_proven_and_healed(fault_context: &FaultContext, fault: impl Fault, silences: bool) -> Outcome {
+    let name = fault.disturbance();
+    println!("{name}");
+    let injected = inject(fault_context, fault).await.map_err(text)?;
+    shown(injected.effect())?;
+    check(!silences || !reaches(fault_context, "client", "a").await?, format!("{name}: a pod of the node answers"))?;
+    shown(&injected.heal().await.map_err(text)?)?;
+    check(reaches(fault_context, "client", "a").await?, format!("{name}: the pod does not answer again"))
+}
+
+/// Docker rejects a repeated operation, which healing must tolerate after a process died halfway.
+async fn node_operations_are_idempotent(fault_context: &FaultContext, machine: &Machine) -> Outcome {
+    let cluster = &fault_context.cluster;
+    let outage = inject(fault_context, NodeOutage::stop(NODE)).await.map_err(text)?;
+    shown(outage.effect())?;
+    cluster.node_lifecycle().map_err(text)?.stop(NODE).await.map_err(text)?;
+    for _ in 0..2 {
+        cluster.node_lifecycle().map_err(text)?.disconnect(NODE).await.map_err(text)?;
+    }
+    cluster.node_network().map_err(text)?.unshape(NODE).await.map_err(text)?;
+    let refused = cluster.node_lifecycle().map_err(text)?.freeze(NODE).await.err().ok_or("what is off was frozen")?;
+    check(refused.message.contains("is not running"), &refused.message)?;
+    shown(&outage.heal().await.map_err(text)?)?;
+
+    let outage = inject(fault_context, NodeOutage::freeze(NODE)).await.map_err(text)?;
+    shown(outage.effect())?;
+    cluster.node_lifecycle().map_err(text)?.freeze(NODE).await.map_err(text)?;
+    let refused =
+        cluster.node_network().map_err(text)?.unshape(NODE).await.err().ok_or("what is paused was changed")?;
+    check(refused.message.contains("node-1 is paused"), &refused.message)?;
+    for _ in 0..2 {
+        cluster.node_lifecycle().map_err(text)?.disconnect(NODE).await.map_err(text)?;
+    }
+    // Another process has already done half of the healing.
+    machine.docker(&["network", "connect", "kind", NODE])?;
+    shown(&outage.heal().await.map_err(text)?)?;
+    cluster.node_lifecycle().map_err(text)?.bring_back(NODE).await.map_err(text)
+}
+
+/// A restarted node has its original device again, and a disconnected node has none.
+async fn shaping_uses_the_current_device(fault_context: &FaultContext, machine: &Machine) -> Outcome {
+    let effect = Effect::Loss { percent: 30 };
+    is_proven_and_healed(fault_context, NodeOutage::stop(NODE), true).await?;
+    is_proven_and_healed(fault_context, ShapeNode::new(NODE, effect), false).await?;
+    machine.expect_calls(&["replace dev eth0 root handle 6a6e: netem loss 30%", "qdisc del dev eth0 root"])?;
+    let outage = inject(fault_context, NodeOutage::disconnect(NODE)).await.map_err(text)?;
+    let refused = fault_context
+        .cluster
+        .node_network()
+        .map_err(text)?
+        .shape(NODE, effect)
+        .await
+        .err()
+        .ok_or("what has no device was shaped")?;
+    check(refused.message.contains("it has no default route"), &refused.message)?;
+    shown(&outage.heal().await.map_err(text)?)
+}
+
+async fn a_node_that_comes_back_with_another_address_is_started_again(
+    fault_context: &FaultContext,
+    machine: &Machine,
+) -> Outcome {
+    machine.write("address", "172.18.0.9")?;
+    let outage = inject(fault_context, NodeOutage::disconnect(NODE)).await.map_err(text)?;
+    shown(outage.effect())?;
+    outage.heal().await.map_err(text)?;
+    machine.remove("address")?;
+    machine.expect_calls(&["docker network connect kind node-1", "docker restart -t 0 node-1"])
+}
+
+async fn failed_injection_is_healed(fault_context: &FaultContext, machine: &Machine) -> Outcome {
+    let shape = ShapeNode::new(NODE, Effect::Loss { percent: 30 });
+    machine.write("fail", "docker exec node-1 tc qdisc replace")?;
+    let refused = inject(fault_context, shape).await.err().ok_or("it was shaped")?;
+    check(refused.message.contains("no luck with docker exec"), &refused.message)?;
+    check(refused.hints.iter().any(|hint| hint.contains("sch_netem")), format!("{:?}", refused.hints))?;
+    for (fault, step) in [
+        (NodeOutage::stop(NODE), "docker kill"),
+        (NodeOutage::freeze(NODE), "docker pause"),
+        (NodeOutage::disconnect(NODE), "docker network disconnect"),
+    ] {
+        machine.write("fail", step)?;
+        let refused = inject(fault_context, fault).await.err().ok_or("the node went out")?;
+        check(refused.message.contains(&format!("no luck with {step}")), &refused.message)?;
+    }
+    machine.remove("fail")?;
+    check(still_open(&fault_context.journal).map_err(text)?.is_empty(), "something is open")?;
+    check(reaches(fault_context, "client", "a").await?, "the pod does not answer")
+}
+
+async fn failed_healing_stays_in_the_journal(fault_context: &FaultContext, machine: &Machine) -> Outcome {
+    let outage = inject(fault_context, NodeOutage::disconnect(NODE)).await.map_err(text)?;
+    machine.write("fail", "docker network connect")?;
+    let refused = outage.heal().await.err().ok_or("the node came back")?;
+    check(refused.message.contains("no luck with docker network connect"), &refused.message)?;
+    let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
+    check(errors.len() == 1, format!("{errors:?}"))?;
+    machine.remove("fail")?;
+    let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
+    check(errors.is_empty(), format!("{errors:?}"))?;
+    check(still_open(&fault_context.journal).map_err(text)?.is_empty(), "something is open")?;
+    // The node is healthy again, so the next proof has a baseline.
+    let last = inject(fault_context, NodeOutage::freeze(NODE)).await.map_err(text)?;
+    let answered = matches!(last.effect(), Proof::Shown(_));
+    last.heal().await.map_err(text)?;
+    check(answered, "the node had not come back")
+}
+
+/// Fake docker, kind and kubectl programs, and the state of a kind cluster.
+struct Machine {
+    folder: tempfile::TempDir,
+}
+
+impl Machine {
+    fn new(fault_context: &FaultContext) -> Result<Self, Failed> {
+        let machine = Self { folder: tempfile::tempdir()? };
+        let kubeconfig = &fault_context.cluster.access().kubeconfig;
+        for folder in ["bin", "fake/clusters", "fake/images", &format!("state/kind/{ID}")] {
+            std::fs::create_dir_all(machine.path(folder))?;
+        }
+        std::fs::copy(kubeconfig, machine.path("state/kind").join(ID).join("kubeconfig"))?;
+        machine.write(&format!("clusters/gauntlet-{ID}"), "")?;
+        let fake = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/integration/kind/fake-program");
+        let admin = kubeconfig.with_file_name("admin.sock");
+        for name in ["docker", "kind", "kubectl"] {
+            let variables = format!(
+                "FAKE_NAME={name} FAKE='{}' FAKE_ADMIN='{}' FAKE_FROM='{HERE}' FAKE_TO='{THERE}'",
+                machine.path("fake").display(),
+                admin.display()
+            );
+            let program = machine.path("bin").join(name);
+            std::fs::write(&program, format!("#!/bin/sh\n{variables} exec '{}' \"$@\"\n", fake.display()))?;
+            std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755))?;
+        }
+        Ok(machine)
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    fn write(&self, name: &str, text: &str) -> Outcome {
+        Ok(std::fs::write(self.path("fake").join(name), text)?)
+    }
+
+    fn remove(&self, name: &str) -> Outcome {
+        Ok(std::fs::remove_file(self.path("fake").join(name))?)
+    }
+
+    fn provider(&self) -> Result<Kind, Failed> {
+        let topology = Topology::choose(None, NodeImage::Default).map_err(text)?;
+        let mut kind = Kind::new(self.path("state"), topology, Agent::Given(AGENT_IMAGE.to_owned()), vec![]);
+        kind.path = self.path("bin").into();
+        Ok(kind)
+    }
+
+    /// Runs a Docker command outside of the provider.
+    fn docker(&self, arguments: &[&str]) -> Outcome {
+        let ended = std::process::Command::new(self.path("bin").join("docker")).args(arguments).output()?;
+        check(ended.status.success(), String::from_utf8_lossy(&ended.stderr).as_ref())
+    }
+
+    fn calls(&self) -> String {
+        std::fs::read_to_string(self.path("fake/calls")).unwrap_or_default()
+    }
+
+    /// Checks that calls containing these strings were made, in this order.
+    fn expect_calls(&self, expected: &[&str]) -> Outcome {
+        let calls = self.calls();
+        let mut rest = calls.lines();
+        for part in expected {
+            check(rest.any(|call| call.contains(part)), format!("`{part}` was not called in its turn:\n{calls}"))?;
+        }
+        Ok(())
+    }
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    vec![
+        cluster_test(module_path!(), "docker_stops_and_freezes_nodes_with_proof", takes_and_gives_back).slow(),
+        cluster_test(module_path!(), "nodes_tolerate_repeated_docker_operations", finds_nodes_changed).slow(),
+        cluster_test(module_path!(), "shaping_finds_the_device_that_a_node_has_now", finds_devices_changed).slow(),
+        cluster_test(module_path!(), "failed_docker_calls_are_healed_or_journalled", refuses).slow(),
+        cluster_test(
+            module_path!(),
+            "networks_of_docker_are_disconnected_and_shaped_with_proof",
+            disconnects_and_shapes,
+        )
+        .slow(),
+        cluster_test(module_path!(), "another_address_makes_docker_restart_the_node", finds_addresses_changed).slow(),
+    ]
+}

@@ -1,0 +1,22 @@
+//! Faults on an embedded cluster, with their proofs: needs root, `runc`, `nft` and `redis-server`.
+
+mod cut_file;
+mod kill;
+mod kind;
+mod node_agents;
+mod outage;
+mod overlap;
+mod support;
+mod traffic;
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::concat([
+        kind::tests(),
+        outage::tests(),
+        traffic::tests(),
+        node_agents::tests(),
+        cut_file::tests(),
+        kill::tests(),
+        overlap::tests(),
+    ])
+}

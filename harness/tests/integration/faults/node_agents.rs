@@ -1,0 +1,65 @@
+//! Faults injected by node agents, on a cluster that is accessed through the kubeconfig provider.
+
+use super::support::{Outcome, check, cluster_test, reaches, run_pods, shown, text};
+use super::{overlap, traffic};
+use gauntlet_chaos::fault::{Fault, FaultContext};
+use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_chaos::inject;
+use gauntlet_chaos::traffic::CutTraffic;
+use gauntlet_cluster::Provider;
+use gauntlet_cluster::images::AGENT_IMAGE;
+use gauntlet_cluster::provider::ClusterSpec;
+use gauntlet_cluster::traffic::Party;
+use gauntlet_core::Capability;
+use gauntlet_provider_kubeconfig::Kubeconfig;
+use kube::config::Kubeconfig as File;
+
+const RUN: &str = "agents";
+
+async fn all(fault_context: &FaultContext) -> Outcome {
+    let file = fault_context.cluster.access().kubeconfig.clone();
+    let context = File::read_from(&file)?.current_context.ok_or("the kubeconfig has no context")?;
+    let provider = Kubeconfig { file, context, node_faults: true, agent_image: AGENT_IMAGE.to_owned() };
+    let needs = [Capability::HoldContainer, Capability::ShapeNetwork].into();
+    let wanted = ClusterSpec { run: RUN.to_owned(), needs, ..ClusterSpec::bare(format!("{RUN}-1-1"), 2) };
+    let cluster = provider.launch(wanted).await.map_err(text)?;
+    let fault_context = FaultContext { cluster: cluster.into(), ..fault_context.clone() };
+    let capabilities = fault_context.cluster.capabilities();
+    check(capabilities.contains(&Capability::HoldContainer), format!("{capabilities:?}"))?;
+    run_pods(&fault_context, &[("a", ""), ("b", ""), ("client", "")]).await?;
+    check(reaches(&fault_context, "a", "b").await?, "a does not reach b")?;
+    traffic::a_cut_is_proven_and_healed(&fault_context).await?;
+    traffic::loss_is_proven_by_what_it_dropped(&fault_context).await?;
+    a_container_is_killed_and_kept_down(&fault_context).await?;
+    fault_that_ended_early_is_an_error(&fault_context, &provider).await?;
+    traffic::another_process_heals_what_is_left(&fault_context).await?;
+    overlap::a_pause_is_proven_and_healed(&fault_context).await?;
+    overlap::faults_of_a_killed_pod_are_healed(&fault_context).await?;
+    fault_context.cluster.shutdown().await.map_err(text)
+}
+
+async fn a_container_is_killed_and_kept_down(fault_context: &FaultContext) -> Outcome {
+    let held = inject(fault_context, HoldContainer::new("default", "a", "c")).await.map_err(text)?;
+    shown(held.effect())?;
+    shown(&held.heal().await.map_err(text)?)
+}
+
+/// Simulates an expired lease: the initial proof does not show how long a fault lasted.
+async fn fault_that_ended_early_is_an_error(fault_context: &FaultContext, provider: &Kubeconfig) -> Outcome {
+    let pod = |name: &str| Party::pod("default", name);
+    let cut = inject(fault_context, CutTraffic::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
+    shown(cut.effect())?;
+    let other_process =
+        provider.find(fault_context.cluster.id()).await.map_err(text)?.ok_or("the cluster is not found again")?;
+    let recorded = cut.fault().disturbance().to_json()?;
+    let id = recorded["id"].as_str().ok_or("no fault of traffic")?;
+    other_process.traffic().map_err(text)?.restore(id).await.map_err(text)?;
+    match cut.heal().await {
+        Err(error) => check(error.message.contains("was over on"), error.message),
+        Ok(diagnostics) => Err(format!("it counts as healed: {diagnostics:?}").into()),
+    }
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    vec![cluster_test(module_path!(), "agents_inject_faults_that_the_api_cannot", all)]
+}

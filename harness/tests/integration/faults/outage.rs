@@ -1,0 +1,107 @@
+//! Node outages (stop, freeze, disconnect) and API server outages.
+
+use super::support::{Outcome, check, cluster_test, reaches, reaches_again, run_pods, shown, text};
+use gauntlet_chaos::api_outage::ApiOutage;
+use gauntlet_chaos::fault::FaultContext;
+use gauntlet_chaos::inject;
+use gauntlet_chaos::open_faults::heal_all;
+use gauntlet_chaos::outage::{NodeOutage, Outage};
+use gauntlet_chaos::paths::NoAnswerBefore;
+use gauntlet_cluster::traffic::DialOutcome;
+use gauntlet_core::Proof;
+use live_test::Failed;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+const PODS: [(&str, &str); 2] = [("a", "node-1"), ("client", "node-2")];
+
+async fn check_node_outage(fault_context: &FaultContext, outage: Outage) -> Outcome {
+    run_pods(fault_context, &PODS).await?;
+    an_outage_is_proven_and_healed(fault_context, outage).await
+}
+
+async fn check_frozen_node(fault_context: &FaultContext) -> Outcome {
+    run_pods(fault_context, &PODS).await?;
+    an_outage_of_an_unreachable_node_proves_nothing(fault_context).await?;
+    another_process_heals_a_frozen_node(fault_context).await
+}
+
+async fn check_api_server_outage(fault_context: &FaultContext) -> Outcome {
+    run_pods(fault_context, &PODS).await?;
+    pods_answer_without_the_api_server(fault_context).await?;
+    another_process_brings_the_api_server_back(fault_context).await
+}
+
+async fn pods_answer_without_the_api_server(fault_context: &FaultContext) -> Outcome {
+    check(dial_api(fault_context).await? == DialOutcome::Open, "a pod does not reach the API server")?;
+    let outage = inject(fault_context, ApiOutage::new(vec![])).await.map_err(text)?;
+    shown(outage.effect())?;
+    check(reaches(fault_context, "client", "a").await?, "a pod does not answer without the API server")?;
+    let dialled = dial_api(fault_context).await?;
+    check(
+        dialled == DialOutcome::Refused,
+        format!("a connection from a pod to the API server is not refused: {dialled:?}"),
+    )?;
+    shown(&outage.heal().await.map_err(text)?)?;
+    check(dial_api(fault_context).await? == DialOutcome::Open, "a pod does not reach the API server again")
+}
+
+/// A connection from a pod to the Service `kubernetes`.
+async fn dial_api(fault_context: &FaultContext) -> Result<DialOutcome, Failed> {
+    let to = SocketAddr::from(([10, 96, 0, 1], 443));
+    let traffic = fault_context.cluster.traffic().map_err(text)?;
+    traffic.dial("default", "client", to, Duration::from_secs(2)).await.map_err(text)
+}
+
+async fn another_process_brings_the_api_server_back(fault_context: &FaultContext) -> Outcome {
+    drop(inject(fault_context, ApiOutage::new(vec![])).await.map_err(text)?);
+    let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
+    check(errors.is_empty(), format!("{errors:?}"))?;
+    fault_context.cluster.access().version().await.map(drop).map_err(text)
+}
+
+async fn an_outage_is_proven_and_healed(fault_context: &FaultContext, outage: Outage) -> Outcome {
+    let outage = inject(fault_context, NodeOutage::new(vec!["node-1".to_owned()], outage)).await.map_err(text)?;
+    shown(outage.effect())?;
+    check(!reaches(fault_context, "client", "a").await?, "a pod of a node out of service answers")?;
+    shown(&outage.heal().await.map_err(text)?)?;
+    reaches_again(fault_context, "client", "a").await
+}
+
+/// The node is frozen already.
+async fn an_outage_of_an_unreachable_node_proves_nothing(fault_context: &FaultContext) -> Outcome {
+    let first = inject(fault_context, NodeOutage::freeze("node-1")).await.map_err(text)?;
+    shown(first.effect())?;
+    let second = inject(fault_context, NodeOutage::freeze("node-1")).await.map_err(text)?;
+    let vacuous = matches!(second.effect(), Proof::Missing(why) if why.is::<NoAnswerBefore>());
+    check(vacuous, format!("a vacuous outage has a proof: {:?}", second.effect()))?;
+    second.heal().await.map_err(text)?;
+    shown(&first.heal().await.map_err(text)?)
+}
+
+async fn another_process_heals_a_frozen_node(fault_context: &FaultContext) -> Outcome {
+    drop(inject(fault_context, NodeOutage::freeze("node-1")).await.map_err(text)?);
+    check(!reaches(fault_context, "client", "a").await?, "a pod of a frozen node answers")?;
+    let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
+    check(errors.is_empty(), format!("{errors:?}"))?;
+    check(reaches(fault_context, "client", "a").await?, "the pod does not answer again")
+}
+
+/// The proof of each node outage waits for 20 s, so tests with two outages are slow.
+pub fn tests() -> Vec<live_test::Test> {
+    vec![
+        cluster_test(
+            module_path!(),
+            "frozen_nodes_prove_no_second_outage_and_are_healed_by_any_process",
+            check_frozen_node,
+        )
+        .slow(),
+        cluster_test(module_path!(), "stopped_nodes_are_healed_with_proof", async |context| {
+            check_node_outage(context, Outage::Stop).await
+        }),
+        cluster_test(module_path!(), "disconnected_nodes_are_healed_with_proof", async |context| {
+            check_node_outage(context, Outage::Disconnect).await
+        }),
+        cluster_test(module_path!(), "api_servers_are_stopped_and_healed_with_proof", check_api_server_outage),
+    ]
+}

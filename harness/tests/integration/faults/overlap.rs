@@ -1,0 +1,57 @@
+//! Pauses and holds, also when another fault takes their pod or its node away.
+
+use super::support::{Outcome, check, cluster_test, run_pods, shown, text};
+use gauntlet_chaos::fault::FaultContext;
+use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_chaos::inject;
+use gauntlet_chaos::pause::PauseProcess;
+use gauntlet_chaos::replace::{KillPods, KilledAndGone, PodId};
+use gauntlet_core::Proof;
+
+async fn all(fault_context: &FaultContext) -> Outcome {
+    let node = fault_context.cluster.workers().first().ok_or("there is no node")?;
+    run_pods(fault_context, &[("a", node), ("b", ""), ("client", "")]).await?;
+    a_pause_is_proven_and_healed(fault_context).await?;
+    faults_of_a_killed_pod_are_healed(fault_context).await?;
+    a_hold_is_released_while_its_node_is_off(fault_context, node).await
+}
+
+fn pause(process: Option<&str>) -> PauseProcess {
+    PauseProcess::new("default".into(), "b".into(), "c".into(), process.map(str::to_owned))
+}
+
+pub async fn a_pause_is_proven_and_healed(fault_context: &FaultContext) -> Outcome {
+    let paused = inject(fault_context, pause(Some("redis-server"))).await.map_err(text)?;
+    shown(paused.effect())?;
+    shown(&paused.heal().await.map_err(text)?)
+}
+
+/// The pods `b` and `client` are gone afterwards.
+pub async fn faults_of_a_killed_pod_are_healed(fault_context: &FaultContext) -> Outcome {
+    let paused = inject(fault_context, pause(None)).await.map_err(text)?;
+    shown(paused.effect())?;
+    let held = inject(fault_context, HoldContainer::new("default", "client", "c")).await.map_err(text)?;
+    shown(held.effect())?;
+    let snapshot = fault_context.view.snapshot();
+    let pods = ["b", "client"].into_iter().filter_map(|name| snapshot.pod("default", name));
+    let kill = KillPods::new(pods.map(|pod| PodId::from_pod(pod)).collect());
+    let killed = inject(fault_context, kill).await.map_err(text)?;
+    let is_by_signal = matches!(killed.effect(), Proof::Shown(how) if how.is::<KilledAndGone>());
+    check(is_by_signal, format!("{:?}", killed.effect()))?;
+    shown(&paused.heal().await.map_err(text)?)?;
+    shown(&held.heal().await.map_err(text)?)
+}
+
+async fn a_hold_is_released_while_its_node_is_off(fault_context: &FaultContext, node: &str) -> Outcome {
+    let nodes = fault_context.cluster.node_lifecycle().map_err(text)?;
+    let held = inject(fault_context, HoldContainer::new("default", "a", "c")).await.map_err(text)?;
+    shown(held.effect())?;
+    nodes.stop(node).await.map_err(text)?;
+    held.heal_unproven().await.map_err(text)?;
+    nodes.bring_back(node).await.map_err(text)?;
+    shown(&held.prove_healing().await)
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    vec![cluster_test(module_path!(), "overlapping_faults_are_healed_with_proof", all)]
+}

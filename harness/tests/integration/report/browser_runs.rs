@@ -1,0 +1,179 @@
+//! Tests the HTML report in a real browser for variations of the recorded run (a failed set-up, repetitions that
+//! differ, metrics against a baseline) and for other screens.
+
+use super::chromium::{Browser, Loaded};
+use gauntlet_core::baseline::{Change, Comparison, MetricComparison, Sample};
+use gauntlet_core::check::MetricId;
+use gauntlet_core::event::{self, Event, Record, Stage};
+use gauntlet_core::verdict::SkipReason;
+use gauntlet_core::{Finding, Observations, Outcome, Unit, Verdict, names};
+use gauntlet_report::{RunModel, page};
+use serde_json::Value;
+
+fn records() -> Vec<Record> {
+    event::parse(include_str!("failed.jsonl")).unwrap()
+}
+
+/// Loads the page of these records and returns the value of `script`. Asserts that the console is empty and that every
+/// link within the page resolves.
+fn seen(records: &[Record], options: &[&str], script: &str) -> Value {
+    let browser = Browser::find();
+    let page = page::render(&RunModel::from_records(records)).unwrap();
+    let end = page.rfind("</body>").unwrap();
+    let tail = format!(
+        "<script>const text = (what) => document.querySelector(what)?.textContent;
+        const lost = [...document.querySelectorAll('a[href^=\"#\"]')].map((a) => a.hash.slice(1)).filter((id) => !document.getElementById(id));
+        document.body.dataset.lost = JSON.stringify(lost); document.body.dataset.seen = JSON.stringify({script});</script>"
+    );
+    let loaded: Loaded = browser.load_with(&format!("{}{tail}{}", &page[..end], &page[end..]), options);
+    assert_eq!(loaded.console, Vec::<String>::new());
+    assert_eq!(loaded.json("lost"), serde_json::json!([]), "links that lead nowhere");
+    loaded.json("seen")
+}
+
+fn a_run_that_died_in_its_set_up_says_why_on_its_first_screen() {
+    let error = Event::Error {
+        stage: Stage::Prerequisites,
+        message: "cannot create namespace cordum: forbidden".into(),
+        hints: vec!["use another context".into()],
+    };
+    let started: Vec<Record> = records().into_iter().take(8).collect();
+    let at_ms = started[7].at_ms;
+    let records: Vec<Record> = started.into_iter().chain([Record::new(at_ms, error)]).collect();
+    let script = "({ badge: text('.verdict .badge'), first: text('.failures li'), \
+                  bottom: document.querySelector('.failures li').getBoundingClientRect().bottom })";
+    let seen = seen(&records, &["--window-size=1280,800"], script);
+    assert_eq!(seen["badge"], "inconclusive");
+    let first = seen["first"].as_str().unwrap();
+    for expected in ["could not create the prerequisites", "cannot create namespace cordum", "use another context"] {
+        assert!(first.contains(expected), "{expected} is not in {first}");
+    }
+    assert!(seen["bottom"].as_f64().unwrap() <= 800.0, "{seen}");
+}
+
+/// The recorded scenario, and a second repetition of it that passed.
+fn repetitions() -> Vec<Record> {
+    let mut repetitions = Vec::new();
+    for mut record in records() {
+        if let Event::RunStarted(header) = &mut record.event {
+            header.scenarios.push("redis.failover#2".into());
+        }
+        let second = match record.event.clone() {
+            Event::ScenarioFinished { mut observations, took_ms, rerun, diagnostics, .. } => {
+                observations.checks.iter_mut().for_each(|check| check.outcome = Outcome::Held);
+                let scenario = "redis.failover#2".into();
+                let verdict = observations.judge();
+                assert!(matches!(verdict, Verdict::Passed(_)), "{verdict:?}");
+                Some(Event::ScenarioFinished { scenario, verdict, observations, took_ms, rerun, diagnostics })
+            }
+            _ => None,
+        };
+        let at_ms = record.at_ms;
+        repetitions.push(record);
+        repetitions.extend(second.map(|event| Record::new(at_ms, event)));
+    }
+    repetitions
+}
+
+fn repetitions_that_differ_stand_side_by_side_and_lead_to_their_scenarios() {
+    let script = "({ rate: text('section[aria-labelledby=repeats] p'), repetitions: \
+                  [...document.querySelectorAll('.repetitions tbody tr')].map((row) => [row.querySelector('a').hash, \
+                  row.querySelector('.badge').textContent]) })";
+    let seen = seen(&repetitions(), &[], script);
+    assert!(seen["rate"].as_str().unwrap().starts_with("redis.failover: 1 of 2 passed: 50 %"), "{seen}");
+    let repetitions =
+        serde_json::json!([["#scenario-redis.failover", "failed"], ["#scenario-redis.failover-2", "passed"]]);
+    assert_eq!(seen["repetitions"], repetitions);
+}
+
+fn metrics_against_a_baseline_are_shown_with_their_change() {
+    let sample = |median| Sample { count: 20, median, least: median - 1.0, most: median + 1.0 };
+    let metric = MetricComparison {
+        scenario: "redis.failover".into(),
+        metric: MetricId::new(names::FAILOVER_TIME),
+        subject: None,
+        unit: Unit::Seconds,
+        change: Change::Regressed,
+        before: sample(9.5),
+        now: sample(39.0),
+        probability: Some(0.001),
+        needed: None,
+    };
+    let comparison = Comparison { baseline: "baseline.jsonl".into(), level: 0.05, fails: true, metrics: vec![metric] };
+    let compared = Record::new(records().last().unwrap().at_ms, Event::BaselineCompared(comparison));
+    let records: Vec<Record> = records().into_iter().chain([compared]).collect();
+    let script = "({ summary: text('section[aria-labelledby=baseline] p'), \
+                  row: [...document.querySelectorAll('.compared tbody tr > *')].map((cell) => cell.textContent), \
+                  visible: document.querySelector('.compared').getBoundingClientRect().height > 20 })";
+    let seen = seen(&records, &[], script);
+    assert!(seen["summary"].as_str().unwrap().starts_with("1 regressed; against baseline.jsonl"), "{seen}");
+    let row: Vec<&str> = seen["row"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
+    assert_eq!(row[..2], ["regressed", "failover time, redis.failover"]);
+    assert!(row[2].starts_with("39 s") && row[3].starts_with("9.5 s") && row[4].contains("4.11 times"), "{row:?}");
+    assert_eq!(seen["visible"], true);
+}
+
+fn a_link_to_a_skipped_scenario_opens_the_table_that_says_why() {
+    let skipped = Event::ScenarioFinished {
+        scenario: "ingress.routes".into(),
+        verdict: Verdict::Skipped { reason: SkipReason::NotApplicable { cause: Finding::quote("it has no Ingress") } },
+        observations: Observations::default(),
+        took_ms: 0,
+        rerun: String::new(),
+        diagnostics: None,
+    };
+    let skipped = Record::new(records().last().unwrap().at_ms, skipped);
+    let records: Vec<Record> = records().into_iter().chain([skipped]).collect();
+    let script = "(() => {
+        const table = document.querySelector('.skips'), before = table.open;
+        document.querySelector('a[href=\"#scenario-ingress.routes\"]').click();
+        return { before, after: table.open, row: [...document.querySelector(':target').closest('tr').children].map((cell) => cell.textContent) };
+    })()";
+    let seen = seen(&records, &[], script);
+    let expected =
+        serde_json::json!({ "before": false, "after": true, "row": ["ingress.routes", "it has no Ingress"] });
+    assert_eq!(seen, expected);
+}
+
+fn the_first_failure_is_on_the_first_screen() {
+    let script = "(() => { const box = document.querySelector('.failures .what').getBoundingClientRect(); return \
+                  { top: box.top, bottom: box.bottom, high: innerHeight, says: text('.failures .what') }; })()";
+    let seen = seen(&records(), &["--window-size=1280,800"], script);
+    assert!(seen["high"].as_f64().unwrap() <= 800.0, "{seen}");
+    assert!(seen["top"].as_f64().unwrap() > 0.0 && seen["bottom"].as_f64().unwrap() <= 800.0, "{seen}");
+    assert!(seen["says"].as_str().unwrap().starts_with("Broken: With cluster-node-timeout 5000"), "{seen}");
+}
+
+/// In the dark scheme, text and charts have enough contrast.
+fn a_dark_scheme_is_dark_and_can_be_read() {
+    let script = "(() => {
+        const light = (colour) => { const [r, g, b] = colour.match(/[\\d.]+/g).map(Number).map((c) => { c /= 255; return c <= .03928 ? c / 12.92 : ((c + .055) / 1.055) ** 2.4; }); return .2126 * r + .7152 * g + .0722 * b; };
+        const ground = (one) => { for (; one; one = one.parentElement) { const colour = getComputedStyle(one).backgroundColor; if (colour !== 'rgba(0, 0, 0, 0)') return colour; } };
+        const contrast = (what) => { const one = document.querySelector(what), [a, b] = [light(getComputedStyle(one).color), light(ground(one))]; return (Math.max(a, b) + .05) / (Math.min(a, b) + .05); };
+        const of = Object.fromEntries(['h1', '.failures .what', '.failures .why', '.badge.failed', 'cite a', '.mark.held', '.caveat', '.passage .dim'].map((what) => [what, contrast(what)]));
+        return { dark: matchMedia('(prefers-color-scheme: dark)').matches, paper: light(ground(document.body)), ink: palette().ink, of };
+    })()";
+    let seen = seen(&records(), &["--blink-settings=preferredColorScheme=0"], script);
+    assert_eq!(seen["dark"], true, "the browser was not asked for a dark scheme: {seen}");
+    assert!(seen["paper"].as_f64().unwrap() < 0.05, "{seen}");
+    assert_eq!(seen["ink"], "#e3e7ec", "charts are drawn in the colours of the scheme");
+    for (what, contrast) in seen["of"].as_object().unwrap() {
+        assert!(contrast.as_f64().unwrap() >= 4.5, "{what}: {contrast}");
+    }
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    let tests = live_test::tests![
+        a_run_that_died_in_its_set_up_says_why_on_its_first_screen,
+        repetitions_that_differ_stand_side_by_side_and_lead_to_their_scenarios,
+        #[slow]
+        metrics_against_a_baseline_are_shown_with_their_change,
+        #[slow]
+        a_link_to_a_skipped_scenario_opens_the_table_that_says_why,
+        the_first_failure_is_on_the_first_screen,
+        #[slow]
+        a_dark_scheme_is_dark_and_can_be_read,
+    ];
+    // A browser keeps a processor busy.
+    tests.into_iter().map(live_test::Test::busy).collect()
+}

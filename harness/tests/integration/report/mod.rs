@@ -1,0 +1,19 @@
+//! Reports as a browser, a CI log and the parsers of other projects show them.
+
+mod browser;
+mod browser_matrix;
+mod browser_runs;
+mod chromium;
+mod ci_log;
+mod python;
+mod readers;
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::concat([
+        browser::tests(),
+        browser_matrix::tests(),
+        browser_runs::tests(),
+        readers::tests(),
+        ci_log::tests(),
+    ])
+}

@@ -1,0 +1,36 @@
+//! Third-party parsers from PyPI for report files, installed in a folder of the tests.
+
+use serde_json::Value;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::LazyLock;
+
+const PACKAGES: [&str; 3] = ["junitparser==5.0.3", "xmlschema==4.3.2", "jsonschema==4.26.0"];
+
+/// Runs `read.py` with these arguments and returns its output. Without pip the test is ignored.
+pub fn read(arguments: &[&Path]) -> Value {
+    static FOLDER: LazyLock<PathBuf> = LazyLock::new(install);
+    live_test::require_program("pip3");
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/integration/report/readers/read.py");
+    let output = python(&FOLDER).arg(script).args(arguments).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    serde_json::from_slice(&output.stdout).unwrap()
+}
+
+fn python(packages: &Path) -> Command {
+    let mut command = Command::new("python3");
+    command.env("PYTHONPATH", packages);
+    command
+}
+
+/// Installs the parsers unless this Python can import them, and returns their folder.
+fn install() -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("readers");
+    let imported = python(&folder).args(["-c", "import junitparser, xmlschema, jsonschema"]).output().unwrap();
+    if !imported.status.success() {
+        let pip = ["-m", "pip", "install", "--quiet", "--upgrade", "--target"];
+        let output = python(&folder).args(pip).arg(&folder).args(PACKAGES).output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    }
+    folder
+}

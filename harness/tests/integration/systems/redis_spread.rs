@@ -1,0 +1,48 @@
+//! The script by which Cordum's init job orders the Redis pods. A run sees one placement; this test tries all.
+
+use gauntlet_core::yaml;
+use std::collections::BTreeSet;
+use std::process::Command;
+
+const MANIFESTS: &str = include_str!("../../../../scenarios/systems/cordum/deploy/k8s/production/redis.yaml");
+
+/// The nodes of six pods, a digit each, for all placements on four nodes that allow a failover from every node.
+fn placements() -> Vec<String> {
+    let all = (0..4_u32.pow(6)).map(|n| (0..6).map(|pod| (n / 4_u32.pow(pod) % 4).to_string()).collect::<String>());
+    let has_room = |nodes: &String| nodes.chars().all(|node| nodes.matches(node).count() <= 3);
+    all.filter(|nodes| BTreeSet::from_iter(nodes.chars()).len() >= 3).filter(has_room).collect()
+}
+
+/// For each placement, the numbers of the pods in the order in which `redis-cli --cluster create` gets them.
+fn orders(placements: &[String]) -> Vec<Vec<usize>> {
+    let objects = yaml::parse_all("redis.yaml", MANIFESTS).unwrap();
+    let script = objects.iter().find_map(|object| object["data"]["spread.sh"].as_str()).expect("the script");
+    let arguments =
+        |nodes: &String| nodes.chars().enumerate().map(|(pod, node)| format!("{node}/{pod} ")).collect::<String>();
+    let output = Command::new("sh")
+        .args(["-euc", &format!("{script}\nfor pods in \"$@\"; do spread $pods; done"), "sh"])
+        .args(placements.iter().map(arguments))
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let pods: Vec<usize> = String::from_utf8_lossy(&output.stdout).lines().map(|pod| pod.parse().unwrap()).collect();
+    pods.chunks(6).map(<[usize]>::to_vec).collect()
+}
+
+fn no_primary_shares_a_node_with_its_replica_or_another_primary() {
+    let placements = placements();
+    let orders = orders(&placements);
+    assert_eq!((placements.len(), orders.len()), (3360, 3360));
+    for (nodes, order) in placements.iter().zip(orders) {
+        assert_eq!(BTreeSet::from_iter(order.iter().copied()), BTreeSet::from_iter(0..6), "{nodes}");
+        let node = |position: usize| nodes.as_bytes()[order[position]];
+        // The first three become primaries. `redis-cli` gives them the fifth, sixth and fourth as replicas.
+        for (one, other) in [(0, 1), (0, 2), (1, 2), (0, 4), (1, 5), (2, 3)] {
+            assert_ne!(node(one), node(other), "pods on the nodes {nodes} are ordered {order:?}");
+        }
+    }
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![no_primary_shares_a_node_with_its_replica_or_another_primary]
+}

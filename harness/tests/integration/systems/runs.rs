@@ -1,0 +1,68 @@
+//! Healthy systems pass `gauntlet run`. Each large system runs as a whole. The small ones add the scenarios and the
+//! kinds of stores that no large one has.
+
+use crate::support::{Ended, Place, ended};
+use live_test::Test;
+use std::path::Path;
+
+/// The large systems, each with the number of shards that divides its run into parts of about a quarter of an hour.
+const WHOLE: [(&str, u8); 5] = [("cordum", 8), ("gorax", 5), ("kosmos", 4), ("nexus", 3), ("volundr", 4)];
+
+/// Selected scenarios on one overlay.
+struct Part {
+    system: &'static str,
+    overlay: &'static str,
+    scenarios: &'static str,
+}
+
+const PARTS: &[Part] = &[
+    Part { system: "catalog", overlay: "production", scenarios: "mysql.restart,store.power-loss,backup.mysql" },
+    Part { system: "catalog", overlay: "unlisted-backup", scenarios: "backup.jobs" },
+    Part { system: "cordum", overlay: "helm", scenarios: "release.helm" },
+    Part { system: "guestbook", overlay: "production", scenarios: "drain.nodes" },
+    Part { system: "kosmos-control-plane", overlay: "etcd", scenarios: "etcd.member-loss,backup.etcd" },
+    Part { system: "ledger", overlay: "production", scenarios: "postgres.failover,postgres.node-failover" },
+    Part { system: "pinboard", overlay: "notes", scenarios: "dependency.outage,dependency.slow,dns.outage,disk.full" },
+    Part { system: "pinboard", overlay: "reloading", scenarios: "certificate.renewal" },
+    Part { system: "pinboard", overlay: "restarting", scenarios: "certificate.renewal" },
+    Part { system: "pinboard", overlay: "sentinel", scenarios: "dns.outage,store.partition,experiment.custom" },
+    Part { system: "voting", overlay: "production", scenarios: "deployment.ready,release.reapply" },
+];
+
+/// A slow test that a run of the system with these options passes. Its report stays in `target/tmp/reports`.
+fn passes(name: &str, system: &'static str, options: String) -> Test {
+    let test = Test::new(module_path!(), name, move || {
+        live_test::require_root();
+        let place = Place::new();
+        let mut command = place.command(&["run", system, "--parallel", "1"]);
+        command.args(options.split(' '));
+        command.arg("--report").arg(Path::new(env!("CARGO_TARGET_TMPDIR")).join("reports"));
+        let Ended { code, stdout, stderr } = ended(command.output().expect("the program starts"));
+        assert_eq!(code, 0, "{stderr}{stdout}");
+    });
+    // Cordum's clients keep a processor busy. With fewer than two, its stores are slower than it promises.
+    if system == "cordum" { test.slow().alone() } else { test.slow().busy() }
+}
+
+fn every_system_has_a_run() {
+    let whole = WHOLE.iter().map(|(system, _)| *system);
+    let tested: Vec<&str> = whole.chain(PARTS.iter().map(|part| part.system)).collect();
+    for system in gauntlet_systems::names().unwrap() {
+        assert!(tested.contains(&system.as_str()), "add a run of {system} to {}", file!());
+    }
+}
+
+pub fn tests() -> Vec<Test> {
+    let mut tests = live_test::tests![every_system_has_a_run];
+    for (system, shards) in WHOLE {
+        for shard in 1..=shards {
+            let name = format!("{system}_passes_shard_{shard}_of_{shards}");
+            tests.push(passes(&name, system, format!("--shard {shard}/{shards}")));
+        }
+    }
+    for Part { system, overlay, scenarios } in PARTS {
+        let name = format!("{system}/{overlay}_passes_{scenarios}");
+        tests.push(passes(&name, system, format!("--overlay {overlay} --exact --only {scenarios}")));
+    }
+    tests
+}
