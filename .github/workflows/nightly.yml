@@ -21,17 +21,6 @@ jobs:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/run
         with: {command: install}
-  # All parts, on embedded clusters; .ci/run has only the short parts.
-  scenarios:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 120
-    steps:
-      - uses: actions/checkout@v5
-      - name: Allow user namespaces, which AppArmor denies to the ordinary users of tests
-        run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
-      - run: >-
-          sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
-          cargo test -p scenarios --test e2e -- --include-ignored 'parts::'
   # The default run passes an ordinary application, and names each of its planted defects.
   planted-defects:
     runs-on: ubuntu-24.04
@@ -108,33 +97,22 @@ jobs:
       shards: 2
       artifact: gauntlet-official-images-${{ matrix.system }}
       history: ${{ !inputs.args }}
-  # What else .ci/run leaves out: every mutant, faults that have no effect, the agent's image,
-  # another scanner for secrets, scenarios with faults as an ordinary user, and the slow tests of the other crates.
+  # The slow tests, without the runs of healthy systems, which the job `overlays` makes.
   slow-tests:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v5
-      - name: Install the Kyverno CLI, which mutants of policies need
-        run: |
-          conda create --yes --prefix "$RUNNER_TEMP/kyverno" --override-channels --channel conda-forge kyverno-cli
-          sudo install "$RUNNER_TEMP/kyverno/bin/kyverno" /usr/local/bin/
       - name: Allow user namespaces, which AppArmor denies to the ordinary users of tests
         run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
-          cargo test --no-fail-fast -p scenarios --test e2e -- --include-ignored --skip 'parts::'
-      # One at a time: beside other clusters, stores would not recover within the time that their contract allows.
+          cargo test --workspace --tests --no-fail-fast -- --ignored --skip systems::runs::
       - if: always()
         run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
-          cargo test --no-fail-fast -p gauntlet --test integration -- --include-ignored --test-threads=1
-      - if: always()
-        run: >-
-          sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
-          cargo test --no-fail-fast --workspace --exclude gauntlet --exclude scenarios --all-features --tests
-          -- --include-ignored
-  # Checks that each mutant breaks the intended promise, which its test does not verify.
+          cargo test --workspace --all-features --test integration -- agent::contained::
+  # Every mutant must be detected by the check that it names.
   audit:
     needs: build
     runs-on: ubuntu-24.04

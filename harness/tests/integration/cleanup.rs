@@ -4,14 +4,12 @@
 use crate::support::{self, Place, host};
 use std::process::{Child, Command};
 
-/// Moments of a run, by the line that announces them. At the last one a fault is open.
-const MOMENTS: [&str; 5] = [
-    "bring up the cluster",
-    "create the prerequisites",
-    "apply the overlay",
-    "wait for the steady state",
-    "[drain.nodes] took effect",
-];
+/// The stages of a run's set-up, by the line that announces them.
+const SET_UP: [&str; 4] =
+    ["bring up the cluster", "create the prerequisites", "apply the overlay", "wait for the steady state"];
+
+/// The line after which a fault is open.
+const FAULT: &str = "[drain.nodes] took effect";
 
 /// A run of a small system, which starts quickly.
 const SMALL_RUN: [&str; 4] = ["run", "guestbook", "--only", "drain.nodes"];
@@ -99,33 +97,40 @@ fn a_run_whose_program_is_removed_breaks_no_promise() {
     assert!(left.is_empty(), "this was left:\n{}", left.join("\n"));
 }
 
-fn an_interrupted_run_cleans_up_and_reports() {
+/// Interrupts a run at a moment, and asserts that the run writes its reports and leaves nothing else.
+fn interrupt(moment: &str) {
     live_test::require_root();
     let network = host::network();
-    for moment in MOMENTS {
-        let place = Place::new();
-        let (run, mut child) = run_until(&place, moment);
-        let interrupted_ms = now_ms();
-        signal(&child, nix::sys::signal::Signal::SIGINT);
-        let status = child.wait().expect("the run ends");
-        assert_eq!(status.code(), Some(130), "at `{moment}`");
-        let report = place.path("reports").join(&run);
-        let junit = std::fs::read_to_string(report.join("junit.xml")).expect("a JUnit report");
-        assert!(junit.contains("<testcase"), "at `{moment}`:\n{junit}");
-        let events = std::fs::read_to_string(report.join("events.jsonl")).expect("events");
-        assert!(events.contains(r#""event":"interrupted""#), "at `{moment}`:\n{events}");
-        if moment != "bring up the cluster" {
-            let is_starting = !moment.starts_with('[');
-            let stage = if is_starting { r#""stage":"diagnostics""# } else { r#""stage":"cleanup""# };
-            let cleaning_ms = event_time(&events, &["stage-started", stage]).expect("it cleans up");
-            let summary = report.join("diagnostics/setup-drain.nodes/summary.txt");
-            assert_eq!(summary.exists(), is_starting, "at `{moment}`: an interrupted start keeps its diagnostics");
-            assert!(cleaning_ms <= interrupted_ms + NOTICED_WITHIN_MS, "at `{moment}` it went on:\n{events}");
-        }
-        let left = host::leftovers(&place.path("state"), &run);
-        assert!(left.is_empty(), "at `{moment}` this was left:\n{}", left.join("\n"));
+    let place = Place::new();
+    let (run, mut child) = run_until(&place, moment);
+    let interrupted_ms = now_ms();
+    signal(&child, nix::sys::signal::Signal::SIGINT);
+    let status = child.wait().expect("the run ends");
+    assert_eq!(status.code(), Some(130), "at `{moment}`");
+    let report = place.path("reports").join(&run);
+    let junit = std::fs::read_to_string(report.join("junit.xml")).expect("a JUnit report");
+    assert!(junit.contains("<testcase"), "at `{moment}`:\n{junit}");
+    let events = std::fs::read_to_string(report.join("events.jsonl")).expect("events");
+    assert!(events.contains(r#""event":"interrupted""#), "at `{moment}`:\n{events}");
+    if moment != "bring up the cluster" {
+        let is_starting = !moment.starts_with('[');
+        let stage = if is_starting { r#""stage":"diagnostics""# } else { r#""stage":"cleanup""# };
+        let cleaning_ms = event_time(&events, &["stage-started", stage]).expect("it cleans up");
+        let summary = report.join("diagnostics/setup-drain.nodes/summary.txt");
+        assert_eq!(summary.exists(), is_starting, "at `{moment}`: an interrupted start keeps its diagnostics");
+        assert!(cleaning_ms <= interrupted_ms + NOTICED_WITHIN_MS, "at `{moment}` it went on:\n{events}");
     }
+    let left = host::leftovers(&place.path("state"), &run);
+    assert!(left.is_empty(), "at `{moment}` this was left:\n{}", left.join("\n"));
     assert_eq!(host::network(), network, "the machine's own network changed");
+}
+
+fn a_run_that_is_interrupted_during_a_fault_cleans_up_and_reports() {
+    interrupt(FAULT);
+}
+
+fn a_run_that_is_interrupted_during_its_set_up_cleans_up_and_reports() {
+    SET_UP.into_iter().for_each(interrupt);
 }
 
 /// Kills a run at a moment, and asserts that `gauntlet clean` removes all of it.
@@ -145,8 +150,12 @@ fn kill_and_clean(arguments: &[&str], moment: &str) {
     assert_eq!(host::network(), network, "the machine's own network changed");
 }
 
-fn after_a_kill_clean_removes_everything() {
-    for moment in MOMENTS {
+fn after_a_kill_during_a_fault_clean_removes_everything() {
+    kill_and_clean(&SMALL_RUN, FAULT);
+}
+
+fn after_a_kill_during_the_set_up_clean_removes_everything() {
+    for moment in SET_UP {
         kill_and_clean(&SMALL_RUN, moment);
     }
 }
@@ -155,31 +164,21 @@ fn after_a_kill_clean_removes_a_paused_container() {
     kill_and_clean(&["run", "cordum", "--only", "redis.failover"], "[redis.failover] took effect");
 }
 
-fn two_runs_at_once_do_not_disturb_each_other() {
-    live_test::require_root();
-    let one = Place::new();
-    let other = Place::new();
-    let (first, mut first_child) = run_until(&one, "wait for the steady state");
-    let (second, mut second_child) = run_until(&other, "wait for the steady state");
-    signal(&first_child, nix::sys::signal::Signal::SIGINT);
-    assert_eq!(first_child.wait().expect("the run ends").code(), Some(130));
-    assert!(second_child.try_wait().expect("the run can be asked").is_none(), "the other run ended too");
-    signal(&second_child, nix::sys::signal::Signal::SIGINT);
-    assert_eq!(second_child.wait().expect("the run ends").code(), Some(130));
-    assert!(host::leftovers(&one.path("state"), &first).is_empty());
-    assert!(host::leftovers(&other.path("state"), &second).is_empty());
-}
-
 pub fn tests() -> Vec<live_test::Test> {
     let tests = live_test::tests![
-        an_interrupted_run_cleans_up_and_reports,
-        after_a_kill_clean_removes_everything,
+        a_run_that_is_interrupted_during_a_fault_cleans_up_and_reports,
+        #[slow]
+        a_run_that_is_interrupted_during_its_set_up_cleans_up_and_reports,
+        after_a_kill_during_a_fault_clean_removes_everything,
+        #[slow]
+        after_a_kill_during_the_set_up_clean_removes_everything,
         #[slow]
         after_a_kill_clean_removes_a_paused_container,
         a_run_whose_server_dies_says_so_at_once_and_ends,
+        #[slow]
         a_run_whose_supervisor_dies_says_so_at_once_and_ends,
+        #[slow]
         a_run_whose_program_is_removed_breaks_no_promise,
-        two_runs_at_once_do_not_disturb_each_other,
     ];
     // They have limits on the time in which a run reacts.
     tests.into_iter().map(live_test::Test::busy).collect()

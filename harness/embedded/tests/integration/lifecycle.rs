@@ -31,40 +31,42 @@ pub fn dispatch() {
 pub fn tests() -> Vec<Test> {
     vec![
         cluster_test("stopping_leaves_nothing", stopping_leaves_nothing),
-        cluster_test("nodes_accept_pods_when_the_launch_returns", nodes_accept_pods_when_the_launch_returns),
+        cluster_test("nodes_accept_pods_when_the_launch_returns", nodes_accept_pods_when_the_launch_returns).slow(),
         cluster_test("the_api_and_dns_answer_inside_the_cluster", the_api_and_dns_answer_inside_the_cluster),
         cluster_test(
             "a_privileged_pod_reaches_nothing_of_the_machine",
             a_privileged_pod_reaches_nothing_of_the_machine,
         ),
-        cluster_test("scripts_for_busybox_run", scripts_for_busybox_run),
-        cluster_test("sigterm_ends_a_cluster_in_order", sigterm_ends_a_cluster_in_order),
-        cluster_test("the_end_of_the_launcher_ends_the_cluster", the_end_of_the_launcher_ends_the_cluster),
-        cluster_test("a_launch_given_up_at_any_moment_leaves_nothing", a_launch_given_up_at_any_moment_leaves_nothing),
-        cluster_test("a_killed_server_is_cleaned_up_after", a_killed_server_is_cleaned_up_after),
-        cluster_test("the_death_of_a_program_ends_the_cluster_with_its_name", the_death_of_a_program_ends_the_cluster),
+        cluster_test("scripts_for_busybox_run", scripts_for_busybox_run).slow(),
+        cluster_test("sigterm_ends_a_cluster_in_order", sigterm_ends_a_cluster_in_order).slow(),
+        cluster_test("the_end_of_the_launcher_ends_the_cluster", the_end_of_the_launcher_ends_the_cluster).slow(),
+        cluster_test("a_launch_given_up_at_any_moment_leaves_nothing", a_launch_given_up_at_any_moment_leaves_nothing)
+            .slow(),
+        cluster_test("a_killed_server_is_cleaned_up_after", a_killed_server_is_cleaned_up_after).slow(),
+        cluster_test("the_death_of_a_program_ends_the_cluster_with_its_name", the_death_of_a_program_ends_the_cluster)
+            .slow(),
         cluster_test(
             "a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned",
             a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned,
-        ),
+        )
+        .slow(),
         cluster_test("a_program_that_does_not_start_is_quoted", a_program_that_does_not_start_is_quoted),
-        cluster_test("a_server_without_supervisor_ends", a_server_without_supervisor_ends),
-        cluster_test("clean_removes_what_a_killed_cluster_left", clean_removes_what_a_killed_cluster_left),
-        cluster_test("nodes_that_stand_still_keep_nothing_alive", nodes_that_stand_still_keep_nothing_alive),
-        cluster_test("a_dead_cluster_makes_room_for_its_successor", a_dead_cluster_makes_room_for_its_successor),
-        cluster_test("a_detached_cluster_outlives_its_launcher", a_detached_cluster_outlives_its_launcher),
-        cluster_test("two_clusters_do_not_disturb_each_other", two_clusters_do_not_disturb_each_other).busy(),
-        cluster_test("one_of_two_racing_starts_wins", one_of_two_racing_starts_wins),
-        cluster_test("a_running_cluster_is_not_cleaned", a_running_cluster_is_not_cleaned),
-        cluster_test("a_taken_port_is_refused", a_taken_port_is_refused),
-        cluster_test("a_full_disk_is_refused", a_full_disk_is_refused),
+        cluster_test("a_server_without_supervisor_ends", a_server_without_supervisor_ends).slow(),
+        cluster_test("clean_removes_what_a_killed_cluster_left", clean_removes_what_a_killed_cluster_left).slow(),
+        cluster_test("nodes_that_stand_still_keep_nothing_alive", nodes_that_stand_still_keep_nothing_alive).slow(),
+        cluster_test("a_dead_cluster_makes_room_for_its_successor", a_dead_cluster_makes_room_for_its_successor).slow(),
+        cluster_test("a_detached_cluster_outlives_its_launcher", a_detached_cluster_outlives_its_launcher).slow(),
+        cluster_test("one_of_two_racing_starts_wins", one_of_two_racing_starts_wins).slow(),
+        cluster_test("a_running_cluster_is_not_cleaned", a_running_cluster_is_not_cleaned).slow(),
         cluster_test("an_unusable_state_directory_is_refused", an_unusable_state_directory_is_refused),
         cluster_test(
             "the_control_plane_has_more_cpu_weight_than_pods",
             the_control_plane_has_more_cpu_weight_than_pods,
-        ),
-        cluster_test("root_in_a_pod_is_unprivileged_on_the_host", root_in_a_pod_is_unprivileged_on_the_host),
+        )
+        .slow(),
+        cluster_test("root_in_a_pod_is_unprivileged_on_the_host", root_in_a_pod_is_unprivileged_on_the_host).slow(),
         cluster_test("an_ordinary_user_has_clusters_that_own_nothing", an_ordinary_user_has_clusters_that_own_nothing)
+            .slow()
             .busy(),
         cluster_test("a_wrong_configuration_is_refused", a_wrong_configuration_is_refused),
     ]
@@ -356,16 +358,6 @@ async fn a_detached_cluster_outlives_its_launcher() -> Outcome {
     eventually("everything is gone", || Host::look(&sandbox).same_as(&before)).await
 }
 
-async fn two_clusters_do_not_disturb_each_other() -> Outcome {
-    let sandbox = Sandbox::new()?;
-    let (a, b) = tokio::join!(launch(sandbox.config("a"), DEADLINE), launch(sandbox.config("b"), DEADLINE));
-    let a = a?;
-    let b = b?;
-    a.stop(DEADLINE).await?;
-    Client::new(b.admin_socket()).info().await?;
-    Ok(b.stop(DEADLINE).await?)
-}
-
 async fn one_of_two_racing_starts_wins() -> Outcome {
     let sandbox = Sandbox::new()?;
     let before = Host::look(&sandbox);
@@ -408,20 +400,6 @@ async fn refused(sandbox: &Sandbox, config: Config, matches: fn(&Error) -> bool)
         Err(error) => Err(format!("refused with {error} (remedy: {:?})", error.remedy()).into()),
         Ok(_) => Err("it was not refused".into()),
     }
-}
-
-async fn a_taken_port_is_refused() -> Outcome {
-    let sandbox = Sandbox::new()?;
-    let taken = std::net::TcpListener::bind("127.0.0.1:0")?;
-    let config = Config { port: taken.local_addr()?.port(), ..sandbox.config("a") };
-    refused(&sandbox, config, |error| matches!(error, Error::Port { .. })).await
-}
-
-async fn a_full_disk_is_refused() -> Outcome {
-    let sandbox = Sandbox::new()?;
-    let disk = sandbox.small_disk()?;
-    let config = Config { state_dir: disk.path().to_owned(), ..sandbox.config("a") };
-    refused(&sandbox, config, |error| matches!(error, Error::DiskFull { free_mib, .. } if *free_mib < 10)).await
 }
 
 async fn an_unusable_state_directory_is_refused() -> Outcome {

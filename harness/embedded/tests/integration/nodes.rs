@@ -28,14 +28,15 @@ const GRACE_SECONDS: u32 = 5;
 const POLL: Duration = Duration::from_millis(50);
 
 pub fn tests() -> Vec<Test> {
-    vec![
+    let tests = [
         cluster_test("pods_of_a_stopped_node_move_or_stay_as_their_kind_demands", pods_move_or_stay),
         cluster_test("a_node_that_was_stopped_starts_its_pods_anew", pods_are_started_anew),
         cluster_test("a_node_that_was_frozen_goes_on_where_it_stood", pods_go_on),
         cluster_test("a_node_that_was_cut_off_runs_on_and_ends_what_was_replaced", pods_run_on_alone),
         cluster_test("containers_do_not_inherit_the_users_session_keyring", keyring_is_the_clusters),
         cluster_test("an_autoscaler_adds_a_pod_only_where_cpu_is_really_used", measured_use_scales),
-    ]
+    ];
+    tests.into_iter().map(Test::slow).collect()
 }
 
 fn cluster_test<F: Future<Output = Outcome> + 'static>(name: &str, test: fn(TestContext) -> F) -> Test {

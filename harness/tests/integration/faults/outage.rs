@@ -101,7 +101,8 @@ pub fn tests() -> Vec<live_test::Test> {
         }),
         cluster_test(module_path!(), "disconnected_nodes_are_healed_with_proof", async |context| {
             check_node_outage(context, Outage::Disconnect).await
-        }),
-        cluster_test(module_path!(), "api_servers_are_stopped_and_healed_with_proof", check_api_server_outage),
+        })
+        .slow(),
+        cluster_test(module_path!(), "api_servers_are_stopped_and_healed_with_proof", check_api_server_outage).slow(),
     ]
 }

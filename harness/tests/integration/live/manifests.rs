@@ -358,6 +358,7 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         an_upgrade_is_judged_against_the_previous_release,
         a_healthy_deployment_passes_and_generated_secrets_are_reported,
+        #[slow]
         pods_write_to_this_machine_only_where_that_is_allowed,
         #[slow]
         a_pod_that_exits_until_a_cached_nxdomain_expires_has_started,

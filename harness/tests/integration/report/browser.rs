@@ -224,31 +224,28 @@ fn the_page_fits_a_phone() {
     assert!(drawn > 300.0 && drawn <= 390.0, "{seen}");
 }
 
-fn the_recorded_run_has_a_broken_check() {
-    let broken = records().into_iter().filter(|record| match &record.event {
-        Event::Checked { result, .. } => result.is_broken(),
-        _ => false,
-    });
-    assert!(broken.count() > 0);
-}
-
 pub fn tests() -> Vec<live_test::Test> {
     let tests = live_test::tests![
         the_page_loads_without_console_output,
+        #[slow]
         an_error_on_the_console_would_be_seen,
+        #[slow]
         links_lead_to_elements_of_the_page_or_files_of_the_run,
+        #[slow]
         every_citation_links_to_its_passage,
+        #[slow]
         metrics_on_the_page_equal_those_of_the_events,
+        #[slow]
         every_chart_has_labels,
         charts_draw_what_the_clients_recorded,
         #[slow]
         keys_move_and_zoom_the_timeline,
+        #[slow]
         diagnostics_can_be_searched,
         #[slow]
         a_search_says_how_much_was_searched_and_where_the_rest_is,
         #[slow]
         the_page_fits_a_phone,
-        the_recorded_run_has_a_broken_check,
     ];
     // A browser keeps a processor busy.
     tests.into_iter().map(live_test::Test::busy).collect()

@@ -168,15 +168,11 @@ fn a_wide_matrix_does_not_widen_a_phone() {
 pub fn tests() -> Vec<live_test::Test> {
     let tests = live_test::tests![
         the_grid_shows_the_outcome_of_every_cell,
-        #[slow]
         the_first_difference_is_selected_and_keys_find_the_others,
-        #[slow]
         only_differences_are_shown_on_demand_and_names_narrow_it_further,
-        #[slow]
         thousands_of_cells_stay_usable,
-        #[slow]
         a_wide_matrix_does_not_widen_a_phone,
     ];
     // A browser keeps a processor busy.
-    tests.into_iter().map(live_test::Test::busy).collect()
+    tests.into_iter().map(|test| test.slow().busy()).collect()
 }

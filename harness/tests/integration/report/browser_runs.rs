@@ -166,14 +166,11 @@ pub fn tests() -> Vec<live_test::Test> {
     let tests = live_test::tests![
         a_run_that_died_in_its_set_up_says_why_on_its_first_screen,
         repetitions_that_differ_stand_side_by_side_and_lead_to_their_scenarios,
-        #[slow]
         metrics_against_a_baseline_are_shown_with_their_change,
-        #[slow]
         a_link_to_a_skipped_scenario_opens_the_table_that_says_why,
         the_first_failure_is_on_the_first_screen,
-        #[slow]
         a_dark_scheme_is_dark_and_can_be_read,
     ];
     // A browser keeps a processor busy.
-    tests.into_iter().map(live_test::Test::busy).collect()
+    tests.into_iter().map(|test| test.slow().busy()).collect()
 }

@@ -279,7 +279,7 @@ fn unknown_service_is_a_usage_error_with_a_suggestion() {
     assert!(stderr.contains("gateway"), "{stderr}");
 }
 
-fn tests() -> Vec<live_test::Test> {
+pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         #[slow]
         every_accepted_job_ends_once_though_redis_nats_and_a_scheduler_die,
@@ -293,8 +293,4 @@ fn tests() -> Vec<live_test::Test> {
         dashboard_starts_where_there_are_no_certificate_authorities,
         unknown_service_is_a_usage_error_with_a_suggestion,
     ]
-}
-
-pub fn tests() -> Vec<live_test::Test> {
-    tests()
 }

@@ -97,8 +97,10 @@ fn programs_of_another_distribution() -> tempfile::TempDir {
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
+        #[slow]
         pulls_use_the_proxy_and_the_local_cluster_does_not,
         an_existing_cluster_is_reached_through_the_proxy_unless_it_is_local,
+        #[slow]
         without_apt_a_contract_with_packaged_programs_gets_the_official_images,
     ]
 }

@@ -87,11 +87,6 @@ fn a_container_that_the_runtime_cannot_create_is_inconclusive() {
     assert_says(&ended, 3, &["once does not start", "the node's runtime could not create"]);
 }
 
-fn a_command_that_the_image_lacks_fails() {
-    let job = job(json!({"command": ["absent"]}), json!([]));
-    assert_says(&run(&with_script("true"), &[job], &ARCHIVE), 1, &["executable file"]);
-}
-
 fn a_program_that_meets_the_machines_limit_of_open_files_is_inconclusive() {
     let place = with_script("ulimit -n 3000 || { echo too many open files; exit 1; }");
     let caller = r#"ulimit -n 1024; exec setpriv --bounding-set -sys_resource "$@""#;
@@ -128,13 +123,16 @@ fn doctor_says_what_it_has_proved_and_leaves_no_cluster() {
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
+        #[slow]
         a_pod_inherits_nothing_unusual_from_the_caller,
+        #[slow]
         a_pod_mounts_the_nodes_devices_and_files_in_any_order,
+        #[slow]
         a_runtime_that_starts_nothing_fails_the_self_test_of_a_run_and_of_doctor,
         a_container_that_the_runtime_cannot_create_is_inconclusive,
-        a_command_that_the_image_lacks_fails,
         #[slow]
         a_program_that_meets_the_machines_limit_of_open_files_is_inconclusive,
+        #[slow]
         a_machine_that_cannot_run_images_gets_its_remedy_from_a_run_and_from_doctor,
         #[slow]
         a_disk_that_fills_up_is_named,

@@ -59,6 +59,7 @@ fn a_program_that_needs_a_host_outside_is_inconclusive_until_it_may_reach_it() {
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         an_image_that_crashes_fails_with_its_log,
+        #[slow]
         an_image_that_exceeds_its_memory_limit_fails_with_that_cause,
         an_image_that_cannot_be_had_is_inconclusive,
         #[slow]
