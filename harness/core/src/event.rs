@@ -4,7 +4,6 @@
 //! in each of them.
 
 use crate::accepted::Accepted;
-use crate::baseline::{Comparison, Origin};
 use crate::check::{CheckResult, Metric};
 use crate::contents::{Commit, Contents};
 use crate::digest::Digest;
@@ -133,14 +132,6 @@ pub struct RunHeader {
 }
 
 impl RunHeader {
-    /// What baselines record as the source of this run's metrics.
-    pub fn origin(&self) -> Origin {
-        let system = self.system.clone();
-        let overlay = self.overlay.clone();
-        let provider = self.provider.clone();
-        Origin { system, overlay, provider, run: self.run.to_string() }
-    }
-
     /// Whether stand-ins replaced all of the deployment's own programs, so that only its manifests were tested.
     pub fn is_of_manifests_only(&self) -> bool {
         !self.stand_ins.is_empty() && !self.has_real_programs
@@ -431,8 +422,6 @@ pub enum Event {
         scenario: String,
         matrix: Matrix,
     },
-    /// The run's metrics compared with earlier runs. A run can be compared repeatedly; the last comparison counts.
-    BaselineCompared(Comparison),
     ScenarioFinished {
         scenario: String,
         verdict: Verdict,

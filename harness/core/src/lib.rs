@@ -29,7 +29,6 @@
 //! - [`run`]: names of runs, and exit codes
 //! - [`quantile`]: percentiles of measured times
 //! - [`timeline`]: what happened when, for reports
-//! - [`baseline`]: metrics of earlier runs, and whether those of a new one are worse than noise explains
 //! - [`dataset`]: test data compared before a loss and after the restore
 //! - [`digest`]: digests of what was deployed
 //! - [`error`]: errors outside the system under test, with hints
@@ -44,7 +43,6 @@
 pub mod accepted;
 pub mod address;
 pub mod admission;
-pub mod baseline;
 pub mod bytes;
 pub mod capability;
 pub mod cause;

@@ -114,21 +114,6 @@ fn redacted(record: Record, redactor: &Redactor) -> Record {
     })
 }
 
-/// Appends an event to a finished run.
-///
-/// # Errors
-/// The file cannot be written, or its last line was cut off, so that nothing can follow it.
-pub fn append(path: &Path, record: &Record) -> Result<(), Error> {
-    let doing = || format!("cannot append to {}", path.display());
-    let ends_well = std::fs::read(path).with_context(doing)?.last().is_none_or(|last| *last == b'\n');
-    if !ends_well {
-        return Err(Error::input(format!("{} ends in the middle of an event: its run was killed", path.display())));
-    }
-    let line = record.to_line().with_context(doing)?;
-    let mut file = std::fs::OpenOptions::new().append(true).open(path).with_context(doing)?;
-    file.write_all(format!("{line}\n").as_bytes()).with_context(doing)
-}
-
 /// Reads a run's recorded events.
 ///
 /// # Errors
@@ -196,18 +181,6 @@ mod tests {
         assert_eq!(*seen.lock().unwrap(), events);
         let read: Vec<Event> = read(&path).unwrap().into_iter().map(|record| record.event).collect();
         assert_eq!(read, events);
-    }
-
-    #[test]
-    fn append_works_except_after_a_truncated_line() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("events.jsonl");
-        Bus::start(&path, vec![], Redactor::default()).unwrap().close();
-        append(&path, &Record::new(1, note("later"))).unwrap();
-        assert_eq!(read(&path).unwrap(), [Record::new(1, note("later"))]);
-        std::fs::write(&path, "{\"schema\":").unwrap();
-        let error = append(&path, &Record::new(1, note("later"))).unwrap_err();
-        assert!(error.message.contains("in the middle of an event"), "{error}");
     }
 
     #[test]

@@ -40,6 +40,6 @@ fn report(shared: &Shared, planned: &Planned, trial: Trial, schedule: Option<Str
             Err(error) => observations.errors.push(format!("cannot write {}: {error}", path.display())),
         }
     }
-    shared.judged(&name, verdict.clone(), &[]);
+    shared.judged(&name, verdict.clone());
     shared.emitter.emit(Event::ScenarioFinished { scenario: name, verdict, observations, took_ms, rerun, diagnostics });
 }

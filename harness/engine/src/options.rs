@@ -10,7 +10,6 @@ use crate::scenario::{ConfirmStores, Scenario};
 use crate::system::System;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::validation::Validator;
-use gauntlet_core::baseline::Baseline;
 use gauntlet_core::digest::Expected;
 use gauntlet_core::shard::Whole;
 use gauntlet_core::{Redactor, RunId, Seed};
@@ -59,8 +58,6 @@ pub struct Options {
     /// The placement of the run that is repeated, as [`gauntlet_core::placement::encode`] wrote it.
     pub expected_placement: Option<String>,
     pub diagnostics: diagnostics::DiagnosticsOptions,
-    /// The baseline that metrics are compared with at the end of the run.
-    pub baseline: Option<Baseline>,
 }
 
 /// How many scenarios run at once, and in which order. By default one at a time, as they are planned.

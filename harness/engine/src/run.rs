@@ -17,7 +17,6 @@ use crate::system::used_supplies;
 use crate::worker;
 use gauntlet_chaos::Journal;
 use gauntlet_cluster::tokens;
-use gauntlet_core::baseline::Origin;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::digest::{self, Digest, Expected};
 use gauntlet_core::event::{Consumer, Event, Stage};
@@ -64,10 +63,8 @@ pub async fn run(
     let journal = Arc::new(record.journal()?);
     let bus = Bus::start(&options.folder.events(), consumers, options.redactor.clone())?;
     let emitter = bus.emitter();
-    let header = header(&options);
-    let origin = header.origin();
-    emitter.emit(Event::RunStarted(header));
-    let exit = execute(options, origin, &emitter, journal, interrupted.clone()).await;
+    emitter.emit(Event::RunStarted(header(&options)));
+    let exit = execute(options, &emitter, journal, interrupted.clone()).await;
     if interrupted.is_cancelled() {
         emitter.emit(Event::Interrupted);
     }
@@ -153,7 +150,6 @@ fn misfits(deployment: Deployment<'_>, rendered: &[Value]) -> Option<Finding> {
 /// Runs the scenarios and emits all events between the run's first and last.
 async fn execute(
     mut options: Options,
-    origin: Origin,
     emitter: &Emitter,
     journal: Arc<Journal>,
     interrupted: CancellationToken,
@@ -217,7 +213,6 @@ async fn execute(
         reuse: Reuse::from_options(&options, emitter),
         stopped: CancellationToken::new(),
         options,
-        origin,
         rendered,
         release,
         previous,
@@ -235,8 +230,7 @@ async fn execute(
     () = run_scenarios(&shared) => {}
     () = shared.capacity.measure() => {}
     }
-    let exit = shared.exit();
-    shared.options.baseline.as_ref().map_or(exit, |baseline| shared.compare_with_baseline(baseline, exit))
+    shared.exit()
 }
 
 /// Runs the scenarios of each version of Kubernetes in turn.

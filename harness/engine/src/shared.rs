@@ -12,16 +12,14 @@ use crate::release::Release;
 use crate::reuse::Reuse;
 use gauntlet_chaos::Journal;
 use gauntlet_cluster::Kubernetes;
-use gauntlet_core::baseline::{Baseline, Measurement, Origin};
 use gauntlet_core::cause::Explanation;
-use gauntlet_core::event::Event;
 use gauntlet_core::manifests::{Manifest, lines};
 use gauntlet_core::run::judged_nothing;
 use std::ops::Range;
 use std::time::Duration;
 
 use gauntlet_core::verdict::SkipReason;
-use gauntlet_core::{Capability, CheckResult, Error, ExitCode, Metric, Observations, Verdict};
+use gauntlet_core::{Capability, CheckResult, Error, ExitCode, Observations, Verdict};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -30,7 +28,6 @@ use tokio_util::sync::CancellationToken;
 /// State shared by the workers of a run.
 pub(crate) struct Shared {
     pub options: Options,
-    pub origin: Origin,
     pub release: Arc<Release>,
     /// The previous release, which upgrade scenarios deploy first.
     pub previous: Option<Arc<Release>>,
@@ -228,25 +225,14 @@ impl Shared {
         self.state().left_something = true;
     }
 
-    /// Records a verdict, and the metrics if the scenario passed or failed.
-    pub fn judged(&self, scenario: &str, verdict: Verdict, metrics: &[Metric]) {
+    /// Records a verdict.
+    pub fn judged(&self, scenario: &str, verdict: Verdict) {
         let mut state = self.state();
-        if matches!(verdict, Verdict::Passed(_) | Verdict::Failed) {
-            state.measured.extend(self.origin.measurements(scenario, metrics));
-        }
         if verdict == Verdict::Failed && self.options.on_failure == OnFailure::Stop {
             self.stopped.cancel();
         }
         state.judged.insert(scenario.to_owned());
         state.verdicts.push(verdict);
-    }
-
-    /// Compares the metrics with the baseline. A failing regression gives the same exit code as a broken promise.
-    pub fn compare_with_baseline(&self, baseline: &Baseline, exit: ExitCode) -> ExitCode {
-        let comparison = baseline.against(&self.state().measured);
-        let failed = comparison.has_failed() && matches!(exit, ExitCode::Passed | ExitCode::Inconclusive);
-        self.emitter.emit(Event::BaselineCompared(comparison));
-        if failed { ExitCode::Failed } else { exit }
     }
 
     pub fn exit(&self) -> ExitCode {
@@ -269,7 +255,6 @@ pub(crate) struct State {
     /// By repetition.
     controls: BTreeMap<u32, Arc<Controls>>,
     verdicts: Vec<Verdict>,
-    measured: Vec<Measurement>,
     /// If set, no further scenario runs.
     given_up: Option<GivenUp>,
     left_something: bool,

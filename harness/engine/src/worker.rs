@@ -792,7 +792,7 @@ fn finish(
     }
     let is_required = shared.options.required.iter().any(|name| name == planned.scenario.info().name);
     let verdict = if is_required { verdict.required() } else { verdict };
-    shared.judged(name, verdict.clone(), &observations.all_metrics());
+    shared.judged(name, verdict.clone());
     shared.emitter.emit(Event::ScenarioFinished {
         scenario: name.to_owned(),
         verdict,

@@ -16,7 +16,6 @@ pub fn line(run: &RunModel) -> String {
     let counted = |count: usize, noun: &str| (count, plural(count, noun));
     let others = [
         (unjudged, format!("{unjudged} without a verdict")),
-        counted(run.compared.iter().flat_map(|it| it.regressed()).count(), "regression"),
         counted(checks.filter(|it| it.outcome == Outcome::Accepted).count(), "accepted failure"),
         counted(run.warnings().len(), "warning"),
         counted(coverage::gaps(run).len(), "gap"),
@@ -27,11 +26,9 @@ pub fn line(run: &RunModel) -> String {
 }
 
 fn word(run: &RunModel) -> &'static str {
-    // A baseline may have been compared after the run.
-    let has_failed = run.count("failed") > 0 || run.compared.as_ref().is_some_and(|it| it.has_failed());
     match run.finished.map(|it| it.exit) {
         _ if run.interrupted => "INTERRUPTED",
-        _ if has_failed => "FAILED",
+        _ if run.count("failed") > 0 => "FAILED",
         Some(ExitCode::Passed) if run.count("passed") == 0 => "SKIPPED",
         Some(ExitCode::Passed) => "PASSED",
         _ => "INCONCLUSIVE",

@@ -11,9 +11,8 @@ use crate::reporter::Reporter;
 use crate::text;
 use crate::text::metric;
 use crate::text::verdict::{control, reasons};
-use crate::{baseline, promises};
+use crate::promises;
 use chrono::DateTime;
-use gauntlet_core::baseline::Comparison;
 use gauntlet_core::verdict::FaultRecord;
 
 use gauntlet_core::{Metric, Observations, Verdict};
@@ -65,7 +64,6 @@ pub fn render(run: &RunModel, folder: &Path) -> Result<String, String> {
         let name = format!("run: {} ({})", error.stage.title(), n + 1);
         suite.add_test_case(test_case(system, &name, &Verdict::error(text), Duration::ZERO));
     }
-    suite.add_test_cases(run.compared.iter().map(|comparison| compared(system, comparison)));
     // There may be more shards than scenarios.
     let is_idle_shard = run.finished.is_some() && run.header.as_ref().is_some_and(|header| header.part_of.is_some());
     if suite.test_cases.is_empty() && !is_idle_shard {
@@ -220,25 +218,6 @@ fn fault(fault: &FaultRecord) -> String {
     let description = fault.description.clone();
     let control = control(&fault.control);
     format!("fault: {description}\n  effect: {effect}\n  healed: {healed}\n  control: {control}")
-}
-
-/// The baseline comparison as a separate test case with a stable name.
-fn compared(system: &str, comparison: &Comparison) -> TestCase {
-    let regressed: Vec<String> = comparison.regressed().map(baseline::sentence).collect();
-    let status = if comparison.has_failed() {
-        let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-        status.set_message(regressed.first().cloned().unwrap_or_default());
-        status.set_type("regression");
-        status.set_description(regressed.join("\n"));
-        status
-    } else {
-        TestCaseStatus::success()
-    };
-    let mut case = TestCase::new("run: baseline", status);
-    case.set_classname(format!("gauntlet.{system}"));
-    case.set_time(Duration::ZERO);
-    case.set_system_out(baseline::render(comparison, true));
-    case
 }
 
 fn test_case(system: &str, name: &str, verdict: &Verdict, took: Duration) -> TestCase {

@@ -9,7 +9,6 @@
 //! - [`broken`]: broken promises
 //! - [`promises`]: the result of each promise
 //! - [`recheck`]: results of a recheck
-//! - [`baseline`]: comparison with a baseline
 //! - [`diff`]: two runs side by side
 //! - [`merge`]: the shards of a run as one; [`history`]: many runs side by side
 //! - [`scope`]: what a run has tested, and what limits its verdict most
@@ -24,7 +23,6 @@
 //! - [`promise_result`]: the results that a promise can have
 
 pub mod audit;
-pub mod baseline;
 pub mod broken;
 pub mod conclusion;
 pub mod coverage;

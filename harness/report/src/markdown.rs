@@ -7,8 +7,7 @@ use crate::repeats;
 use crate::reporter::Reporter;
 use crate::scope;
 use crate::text;
-use crate::{baseline, conclusion, coverage, exposure, promises};
-use gauntlet_core::baseline::{Change, Comparison};
+use crate::{conclusion, coverage, exposure, promises};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Metric, Verdict};
 use std::fmt::Write as _;
@@ -83,9 +82,6 @@ pub fn render(run: &RunModel) -> String {
         let _ = writeln!(text, "| {} | no verdict | | the run ended early |", escaped(name));
     }
     text.push_str(&workloads(run));
-    if let Some(comparison) = &run.compared {
-        text.push_str(&compared(comparison));
-    }
     for one in repeats::from_run(run) {
         let _ = writeln!(text, "\n**{}**: {}", escaped(&one.scenario), one.rate());
     }
@@ -101,25 +97,6 @@ pub fn render(run: &RunModel) -> String {
         let _ = writeln!(text, "\nRun `{}`, seed {}.", header.run, header.seed);
     }
     text
-}
-
-fn compared(comparison: &Comparison) -> String {
-    let rows: String = comparison
-        .metrics
-        .iter()
-        .map(|metric| {
-            let word = baseline::word(metric.change);
-            let word = if metric.change == Change::Regressed { format!("**{word}**") } else { word.to_owned() };
-            let unit = metric.unit;
-            let now = baseline::sample(&metric.now, unit);
-            let before = baseline::sample(&metric.before, unit);
-            let scenario = escaped(&metric.scenario);
-            let name = escaped(&baseline::name(metric));
-            format!("| {scenario}: {name} | {word} | {now} | {before} | {} |\n", baseline::ratio(metric))
-        })
-        .collect();
-    let headline = escaped(&baseline::headline(comparison));
-    format!("\n**Baseline**: {headline}\n\n| metric | | now | before | change |\n|---|---|---|---|---|\n{rows}")
 }
 
 /// The table of promises and their results, grouped by document section.

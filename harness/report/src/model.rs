@@ -4,7 +4,6 @@ use crate::text;
 use crate::timeline::{At, ScenarioTimeline};
 use crate::times::Times;
 use gauntlet_core::accepted::Accepted;
-use gauntlet_core::baseline::{Comparison, Measurement};
 use gauntlet_core::connections::Graph;
 use gauntlet_core::contents::Contents;
 use gauntlet_core::digest::Digest;
@@ -43,8 +42,6 @@ pub struct RunModel {
     pub timelines: Vec<ScenarioTimeline>,
     /// In the order in which they ended.
     pub outcomes: Vec<ScenarioOutcome>,
-    /// The comparison with the baseline.
-    pub compared: Option<Comparison>,
     pub errors: Vec<StageError>,
     pub interrupted: bool,
     pub finished: Option<Finished>,
@@ -125,7 +122,6 @@ impl RunModel {
             Event::Note { scenario: None, text } => self.notes.push((at, text.clone())),
             Event::Action { scenario: None, action } => self.notes.push((at, text::action::action(action))),
             Event::DiagnosticsCollected { scenario: None, file } => self.diagnostics.push(file.clone()),
-            Event::BaselineCompared(comparison) => self.compared = Some(comparison.clone()),
             Event::Error { stage, message, hints } => {
                 self.errors.push(StageError { stage: *stage, message: message.clone(), hints: hints.clone() });
             }
@@ -203,13 +199,6 @@ impl RunModel {
     pub fn rerun(&self) -> Option<String> {
         let rerun = &self.header.as_ref()?.rerun;
         Some(self.deployed.as_ref().map_or(rerun.clone(), |(digest, _)| format!("{rerun} {}", digest.option())))
-    }
-
-    /// The comparable measurements of the scenarios with one of these verdicts.
-    pub fn measurements(&self, verdicts: &[&str]) -> Vec<Measurement> {
-        let Some(origin) = self.header.as_ref().map(RunHeader::origin) else { return vec![] };
-        let wanted = self.outcomes.iter().filter(|outcome| verdicts.contains(&outcome.verdict.word()));
-        wanted.flat_map(|outcome| origin.measurements(&outcome.scenario, &outcome.metrics)).collect()
     }
 
     /// Planned scenarios without a recorded verdict, because the run was killed.

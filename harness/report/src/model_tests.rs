@@ -354,38 +354,6 @@ fn another_deployment_than_expected_is_pointed_out_in_every_report_and_changes_n
 }
 
 #[test]
-fn a_regression_is_in_every_report_and_fails_only_if_configured() {
-    let held = observations(Outcome::Held);
-    for fails in [false, true] {
-        let comparison = crate::baseline::tests::comparison(fails);
-        let events = [
-            header(&["a.passed"]),
-            finished("a.passed", held.judge(), held.clone()),
-            Event::BaselineCompared(comparison.clone()),
-        ];
-        let records = events.map(|event| Record::new(0, event));
-        let run = RunModel::from_records(&records);
-        let folder = std::path::Path::new("r");
-        let junit = crate::junit::render(&run, folder).unwrap();
-        let page = crate::page::render(&run).unwrap();
-        for report in [&crate::table::render(&run, folder, false), &crate::markdown::render(&run), &junit, &page] {
-            assert!(report.contains("19.1 s (18.1 to 20.1, 5 values)"), "{report}");
-        }
-        assert_eq!(junit.contains("failures=\"1\""), fails, "{junit}");
-        assert_eq!(page.contains("but 1 metric regressed against the baseline"), fails);
-    }
-}
-
-#[test]
-fn only_scenarios_of_the_wanted_verdicts_are_measured() {
-    let run = every_verdict();
-    let of =
-        |verdicts: &[&str]| -> Vec<String> { run.measurements(verdicts).into_iter().map(|one| one.scenario).collect() };
-    assert_eq!(of(&["passed"]), ["a.passed"]);
-    assert_eq!(of(&["passed", "failed"]), ["a.passed", "b.failed"]);
-}
-
-#[test]
 fn scenarios_without_a_verdict_are_known() {
     let held = observations(Outcome::Held);
     let events = [header(&["a", "b"]), finished("a", held.judge(), held)];

@@ -5,7 +5,7 @@ use crate::promises::by_section;
 use crate::repeats::{self, Repeated};
 use crate::text;
 use crate::text::metric::{is_negligible, with_limit};
-use crate::{baseline, conclusion, coverage, exposure, promises};
+use crate::{conclusion, coverage, exposure, promises};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::terminal::printable;
 use gauntlet_core::verdict::SkipReason;
@@ -56,9 +56,6 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     text.push_str(&workloads(run));
     text.push_str(&limits_of_tests(run));
     text.push_str(&promises_by_result(run));
-    if let Some(comparison) = &run.compared {
-        text.push_str(&baseline::render(comparison, false));
-    }
     for repeated in repeats::from_run(run) {
         let _ = write!(text, "{}", repetitions(&repeated));
     }

@@ -17,7 +17,7 @@ pub use charts::ChartArgs;
 pub use clusters::{ClusterArgs, ClusterCommand, KindArgs};
 pub use images::ImageArgs;
 pub use run::{DiagnosticsFor, KeepClusters, RunArgs};
-pub use runs::{BaselineCommand, CheckArgs, DiffArgs, HistoryArgs, Level, MergeArgs, ReportArgs};
+pub use runs::{CheckArgs, DiffArgs, HistoryArgs, MergeArgs, ReportArgs};
 pub use search::SearchArgs;
 
 use clap::error::{ContextKind, ErrorKind};
@@ -139,9 +139,6 @@ pub enum Command {
     ///
     /// Exits with 1 if a result changes, and with 2 if the run cannot be read.
     Check(CheckArgs),
-    /// Record metrics of runs and detect regressions
-    #[command(subcommand)]
-    Baseline(BaselineCommand),
     /// Print the script that completes commands and options in a shell
     Completions { shell: clap_complete::Shell },
     /// Print the manual page, for `man -l -`

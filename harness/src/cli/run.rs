@@ -2,8 +2,7 @@
 
 use super::clusters::{CLUSTER, EMBEDDED, EXISTING};
 use super::images::{IMAGES, replacement};
-use super::runs::level;
-use super::{ChartArgs, ClusterArgs, ImageArgs, KindArgs, Level, RenderArgs};
+use super::{ChartArgs, ClusterArgs, ImageArgs, KindArgs, RenderArgs};
 use clap::{Args, ValueEnum};
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::digest::Expected;
@@ -138,7 +137,7 @@ pub struct RunArgs {
     /// Run only shard I of N, for one of several jobs; `gauntlet merge` joins them
     ///
     /// The scenarios are split by their usual time. All shards need the same other options.
-    #[arg(long, conflicts_with_all = ["until_fail", "baseline"], value_name = "I/N", hide_short_help = true)]
+    #[arg(long, value_name = "I/N", hide_short_help = true)]
     pub shard: Option<Shard>,
     /// Seed for random choices; use that of an earlier run to repeat it
     #[arg(
@@ -325,26 +324,6 @@ pub struct RunArgs {
     )]
     pub diagnostics_limit: usize,
 
-    /// Compare metrics with a baseline that `gauntlet baseline add` wrote; use --repeat,
-    /// since a single value is never significant
-    #[arg(long, value_name = "FILE", hide_short_help = true, help_heading = REPORTS)]
-    pub baseline: Option<PathBuf>,
-
-    /// Exit with 1 if a metric regressed
-    #[arg(long, requires = "baseline", hide_short_help = true, help_heading = REPORTS)]
-    pub fail_on_regression: bool,
-
-    /// Significance level: the probability of a false alarm over all metrics together
-    #[arg(
-        long,
-        requires = "baseline",
-        default_value = "5%",
-        value_parser = level,
-        value_name = "SHARE",
-        hide_short_help = true,
-        help_heading = REPORTS
-    )]
-    pub level: Level,
 }
 
 const SYSTEM: &str = "A system with a contract";

@@ -9,14 +9,11 @@ use gauntlet_core::duration::HumanDuration;
 /// The ids of the options that only `run` has.
 const OF_RUNS: [&str; 19] = [
     "allow_empty",
-    "baseline",
     "errors_at_most",
     "exact",
     "fail_fast",
-    "fail_on_regression",
     "from",
     "keep",
-    "level",
     "list",
     "only",
     "parallel",
@@ -65,7 +62,6 @@ impl SearchArgs {
         let run = &self.run;
         let given = [
             ("--allow-empty", run.allow_empty),
-            ("--baseline", run.baseline.is_some()),
             ("--errors-at-most", run.errors_at_most.is_some()),
             ("--exact", run.exact),
             ("--fail-fast", run.fail_fast),

@@ -2,7 +2,6 @@
 
 mod agent_image;
 mod audit;
-mod baseline;
 mod check;
 mod clean;
 mod cluster;
@@ -51,7 +50,6 @@ pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
         Command::History(arguments) => history::history(&arguments),
         Command::Diff(arguments) => diff::diff(&arguments),
         Command::Check(arguments) => check::check(&arguments),
-        Command::Baseline(command) => baseline::baseline(&command),
         Command::Completions { shell } => Ok(manual::completions(shell)),
         Command::Manual => manual::manual(),
     }

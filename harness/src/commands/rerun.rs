@@ -109,7 +109,7 @@ fn selection(arguments: &RunArgs) -> String {
     words.joined()
 }
 
-/// The options for scenario selection, repetitions, retained clusters and the baseline.
+/// The options for scenario selection, repetitions and retained clusters.
 fn scenarios(arguments: &RunArgs) -> String {
     let mut words = Words(vec![]);
     words.options("--kubernetes", has_several_versions(arguments).then(|| arguments.kind.kubernetes.join(",")));
@@ -120,9 +120,6 @@ fn scenarios(arguments: &RunArgs) -> String {
     words.flag("--keep", arguments.keep == Some(KeepClusters::All));
     words.flag("--keep=failed", arguments.keep == Some(KeepClusters::Failed));
     words.flag("--reuse", arguments.reuse);
-    words.options("--baseline", arguments.baseline.as_deref().map(Path::display));
-    words.options("--level", arguments.baseline.as_ref().map(|_| arguments.level.0));
-    words.flag("--fail-on-regression", arguments.fail_on_regression);
     words.options("--skip", &arguments.skip);
     words.flag("--smoke", arguments.smoke);
     words.flag("--exact", arguments.exact);
@@ -238,8 +235,7 @@ mod tests {
              --kubeconfig '/k $x'",
             "gauntlet run --cluster kind --image-archive a.tar --image-archive 'b c.tar' --kubernetes 1.35",
             "gauntlet run --cluster kind --kind-config mine.yaml --node-image 'example.com/node:1'",
-            "gauntlet run --baseline b.jsonl --level 1% --fail-on-regression --allow-node-faults --mutant \
-             redis.failover/no-replicas --no-install",
+            "gauntlet run --allow-node-faults --mutant redis.failover/no-replicas --no-install",
         ] {
             let first = arguments(given);
             let overlay = first.overlay.clone().unwrap_or("production".to_owned());

@@ -3,7 +3,7 @@
 use super::plan::{RunPlan, list, searches, selected};
 use super::providers::{self, CommandLineProvider, Details, PreparedRun};
 use super::rerun::{redact, rerun_command, search_options, unsharded_command};
-use super::{baseline, schedule};
+use super::schedule;
 use crate::cli::{DiagnosticsFor, KeepClusters, RunArgs};
 use crate::console::print_line;
 use crate::{console, deployment, interrupt};
@@ -61,9 +61,6 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         no_install: arguments.no_install,
     };
     let provider = providers::choose(&arguments.cluster, &details)?;
-    let baseline = arguments.baseline.as_ref();
-    let baseline =
-        baseline.map(|file| baseline::read(file, arguments.level, arguments.fail_on_regression)).transpose()?;
     let summary = arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)?;
     let RunPlan { mut system, scenarios: planned, of_all_shards } =
         RunPlan::new(&arguments, selected, provider.pulls_images()).await?;
@@ -111,7 +108,6 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         confirm_stores: scenarios::stores::confirm,
         run: id,
         rerun,
-        baseline,
         expected: arguments.expect_digest.clone().unwrap_or_default(),
         versions,
         system,

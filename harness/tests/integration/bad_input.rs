@@ -80,6 +80,10 @@ fn an_unknown_flag_gets_the_likely_one() {
     refused(&["run", "--sede", "1"], &["no option `--sede`", "--seed"]);
 }
 
+fn an_expected_digest_must_be_a_digest() {
+    refused(&["run", "--expect-digest", "system=xyz"], &["is not a digest"]);
+}
+
 fn a_provider_that_cannot_be_used_says_why() {
     refused(
         &["run", "--cluster", "kubeconfig"],
@@ -105,7 +109,6 @@ fn an_option_that_would_have_no_effect_is_refused() {
         (vec!["clean", "--kubeconfig", "file"], "--kubeconfig requires --cluster kubeconfig"),
         (vec!["run", "--from", "base", "--smoke"], "--from has no effect"),
         (vec!["run", "--exact"], "--exact requires --only or --skip"),
-        (vec!["run", "--level", "1%"], "--baseline"),
     ] {
         refused(&arguments, &[says]);
     }
@@ -188,6 +191,7 @@ pub fn tests() -> Vec<live_test::Test> {
         an_unknown_overlay_gets_the_likely_name,
         an_unknown_mutant_gets_the_likely_name,
         an_unknown_flag_gets_the_likely_one,
+        an_expected_digest_must_be_a_digest,
         a_provider_that_cannot_be_used_says_why,
         an_option_that_would_have_no_effect_is_refused,
         #[busy]

@@ -2,7 +2,6 @@
 
 mod agent_image;
 mod bad_input;
-mod baseline;
 mod cleanup;
 mod defects;
 mod diff;
@@ -32,7 +31,6 @@ fn main() -> std::process::ExitCode {
         renderers::tests(),
         gitops::tests(),
         bad_input::tests(),
-        baseline::tests(),
         diff::tests(),
         installed::tests(),
         recheck::tests(),

@@ -124,7 +124,6 @@ fn options(
         diagnostics: DiagnosticsOptions::default(),
         rerun,
         expected: Expected::default(),
-        baseline: None,
     })
 }
 

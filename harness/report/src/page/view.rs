@@ -16,10 +16,9 @@ use crate::repeats::{self, Repeated, Repetition};
 use crate::scope;
 use crate::text;
 use crate::times::PHASES;
-use crate::{baseline, promises};
+use crate::promises;
 use askama::Template;
 use chrono::DateTime;
-use gauntlet_core::baseline::{Change, Comparison, MetricComparison};
 use gauntlet_core::verdict::Reason;
 use gauntlet_core::words::{plural, sentence};
 use gauntlet_core::{CheckResult, ExitCode, Outcome, Verdict};
@@ -49,8 +48,6 @@ pub struct Page {
     /// What a search has done, and what each workload has met in it.
     search: Option<String>,
     exposure: Vec<Grid>,
-    /// The baseline comparison: a headline and one row per metric.
-    compared: Option<(String, Vec<ComparedRow>)>,
     /// The result of each promise, by document section.
     sections: Vec<Section>,
     not_looked_at: Vec<(String, String, Citation)>,
@@ -83,19 +80,6 @@ struct RepeatView {
     metrics: Vec<String>,
     /// Where they differ: anchor and repetition.
     repetitions: Vec<(String, Repetition)>,
-}
-
-/// One metric compared with the baseline.
-struct ComparedRow {
-    /// The CSS class of the mark.
-    word: &'static str,
-    mark: &'static str,
-    anchor: String,
-    scenario: String,
-    metric: String,
-    now: String,
-    before: String,
-    change: String,
 }
 
 /// A scenario's duration per phase and in total.
@@ -132,7 +116,6 @@ impl Page {
             gaps: coverage::gaps(run),
             search: exposure::total(run),
             exposure: exposure::grids(run),
-            compared: run.compared.as_ref().map(compared),
             not_looked_at,
             sections,
             scenarios,
@@ -155,25 +138,6 @@ impl Page {
             uplot_script: assets::UPLOT_SCRIPT,
         }
     }
-}
-
-fn compared(comparison: &Comparison) -> (String, Vec<ComparedRow>) {
-    let row = |metric: &MetricComparison| ComparedRow {
-        word: match metric.change {
-            Change::Regressed => "broken",
-            Change::Steady => "held",
-            Change::TooFew | Change::NotMeasured => "unknown",
-            Change::New => "skipped",
-        },
-        mark: baseline::word(metric.change),
-        anchor: anchor(&metric.scenario),
-        scenario: metric.scenario.clone(),
-        metric: baseline::name(metric),
-        now: baseline::sample(&metric.now, metric.unit),
-        before: baseline::sample(&metric.before, metric.unit),
-        change: baseline::ratio(metric),
-    };
-    (sentence(&baseline::headline(comparison)), comparison.metrics.iter().map(row).collect())
 }
 
 fn stage((stage, detail, took): &(gauntlet_core::event::Stage, String, Option<u64>)) -> (String, String, String) {
@@ -242,10 +206,6 @@ fn headline(run: &RunModel) -> (&'static str, String) {
         };
         let was = if broken.len() == 1 { "was" } else { "were" };
         return ("failed", format!("{} {was} broken, {of}.", plural(broken.len(), "promise")));
-    }
-    if let Some(comparison) = run.compared.as_ref().filter(|comparison| comparison.has_failed()) {
-        let regressed = plural(comparison.regressed().count(), "metric");
-        return ("failed", format!("No promise was broken, but {regressed} regressed against the baseline."));
     }
     if run.interrupted {
         return ("inconclusive", "The run was interrupted before everything was judged.".to_owned());

@@ -1,12 +1,10 @@
 //! Tests the HTML report in a real browser for variations of the recorded run (a failed set-up, repetitions that
-//! differ, metrics against a baseline) and for other screens.
+//! differ) and for other screens.
 
 use crate::support::browser::{Browser, Loaded};
-use gauntlet_core::baseline::{Change, Comparison, MetricComparison, Sample};
-use gauntlet_core::check::MetricId;
 use gauntlet_core::event::{self, Event, Record, Stage};
 use gauntlet_core::verdict::SkipReason;
-use gauntlet_core::{Finding, Observations, Outcome, Unit, Verdict, names};
+use gauntlet_core::{Finding, Observations, Outcome, Verdict};
 use gauntlet_report::{RunModel, page};
 use serde_json::Value;
 
@@ -86,33 +84,6 @@ fn repetitions_that_differ_stand_side_by_side_and_lead_to_their_scenarios() {
     assert_eq!(seen["repetitions"], repetitions);
 }
 
-fn metrics_against_a_baseline_are_shown_with_their_change() {
-    let sample = |median| Sample { count: 20, median, least: median - 1.0, most: median + 1.0 };
-    let metric = MetricComparison {
-        scenario: "redis.failover".into(),
-        metric: MetricId::new(names::FAILOVER_TIME),
-        subject: None,
-        unit: Unit::Seconds,
-        change: Change::Regressed,
-        before: sample(9.5),
-        now: sample(39.0),
-        probability: Some(0.001),
-        needed: None,
-    };
-    let comparison = Comparison { baseline: "baseline.jsonl".into(), level: 0.05, fails: true, metrics: vec![metric] };
-    let compared = Record::new(records().last().unwrap().at_ms, Event::BaselineCompared(comparison));
-    let records: Vec<Record> = records().into_iter().chain([compared]).collect();
-    let script = "({ summary: text('section[aria-labelledby=baseline] p'), \
-                  row: [...document.querySelectorAll('.compared tbody tr > *')].map((cell) => cell.textContent), \
-                  visible: document.querySelector('.compared').getBoundingClientRect().height > 20 })";
-    let seen = seen(&records, &[], script);
-    assert!(seen["summary"].as_str().unwrap().starts_with("1 regressed; against baseline.jsonl"), "{seen}");
-    let row: Vec<&str> = seen["row"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
-    assert_eq!(row[..2], ["regressed", "failover time, redis.failover"]);
-    assert!(row[2].starts_with("39 s") && row[3].starts_with("9.5 s") && row[4].contains("4.11 times"), "{row:?}");
-    assert_eq!(seen["visible"], true);
-}
-
 fn a_link_to_a_skipped_scenario_opens_the_table_that_says_why() {
     let skipped = Event::ScenarioFinished {
         scenario: "ingress.routes".into(),
@@ -167,7 +138,6 @@ pub fn tests() -> Vec<live_test::Test> {
         a_run_that_died_in_its_set_up_says_why_on_its_first_screen,
         repetitions_that_differ_stand_side_by_side_and_lead_to_their_scenarios,
         #[slow]
-        metrics_against_a_baseline_are_shown_with_their_change,
         #[slow]
         a_link_to_a_skipped_scenario_opens_the_table_that_says_why,
         the_first_failure_is_on_the_first_screen,
