@@ -8,7 +8,6 @@
 //!
 //! Prints timings without judging them: they depend on the machine. Needs what `gauntlet run` needs.
 
-use gauntlet_cluster::diagnostics::Bounds;
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::startup::{WorkloadRef, unmet_conditions};
@@ -70,9 +69,8 @@ async fn bench(name: &str) -> Result<()> {
     let bus = Bus::start(&directory.path().join("events.jsonl"), vec![Box::new(stages.clone())], Redactor::default())?;
     let emitter = bus.emitter();
     let folder = directory.path().to_owned();
-    let bounds = Bounds::from_total_bytes(1 << 20);
     let secrets = Redactor::default();
-    let collector = Collector::new(emitter.clone(), secrets, system.clone(), folder, bounds);
+    let collector = Collector::new(emitter.clone(), secrets, system.clone(), folder);
     let deployer = Deployer {
         has_given_size: false,
         scenario: CLUSTER,
@@ -86,7 +84,6 @@ async fn bench(name: &str) -> Result<()> {
         diagnostics: std::path::Path::new("diagnostics"),
         interrupted: &CancellationToken::new(),
         abandoned: &CancellationToken::new(),
-        pauses: false,
     };
     let images = system.contract.images.clone();
     let wanted = ClusterSpec { images, ..ClusterSpec::bare(CLUSTER, WORKERS) };

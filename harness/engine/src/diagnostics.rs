@@ -21,22 +21,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::sync::OnceCell;
 
-/// Options for collecting diagnostics.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct DiagnosticsOptions {
-    /// Also collect for scenarios that passed.
-    pub all: bool,
-    pub bounds: Bounds,
-}
-
-impl Default for DiagnosticsOptions {
-    fn default() -> Self {
-        Self { all: false, bounds: Bounds::from_total_bytes(DEFAULT_MIB << 20) }
-    }
-}
-
-/// The default size limit for one scenario's diagnostics.
-pub const DEFAULT_MIB: usize = 64;
+/// The size limit for one scenario's diagnostics.
+const MAX_BYTES: usize = 64 << 20;
 
 /// The timeout for listing namespaces. Counts towards the overall time limit.
 const LIST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -49,7 +35,6 @@ pub struct Collector {
     system: System,
     /// The run's folder.
     folder: PathBuf,
-    bounds: Bounds,
     /// Files already reported in events.
     reported: Arc<Mutex<Vec<DiagnosticsFile>>>,
     versions: BTreeMap<String, String>,
@@ -66,10 +51,10 @@ pub struct Target<'a> {
 
 impl Collector {
     /// A collector that writes to a run's folder.
-    pub fn new(emitter: Emitter, redactor: Redactor, system: System, folder: PathBuf, bounds: Bounds) -> Self {
+    pub fn new(emitter: Emitter, redactor: Redactor, system: System, folder: PathBuf) -> Self {
         let versions = BTreeMap::new();
         let confirmed = Arc::default();
-        Self { emitter, redactor, system, folder, bounds, reported: Arc::default(), versions, confirmed }
+        Self { emitter, redactor, system, folder, reported: Arc::default(), versions, confirmed }
     }
 
     /// The collector for one cluster, whose stores are asked with their logins once they are confirmed.
@@ -88,7 +73,7 @@ impl Collector {
 
     /// The limits for all diagnostics of one scenario.
     pub fn bounds(&self) -> Bounds {
-        self.bounds
+        Bounds::from_total_bytes(MAX_BYTES)
     }
 
     /// Resolves a path relative to the run's folder.

@@ -23,8 +23,6 @@ pub(crate) struct DiagnosticsSession {
     scenario: String,
     folder: PathBuf,
     collector: Collector,
-    /// Also collect if the scenario passes.
-    all: bool,
     state: Mutex<State>,
 }
 
@@ -53,29 +51,27 @@ impl ByteBudget {
 struct Reasons {
     /// Something looks broken, and nothing was collected since.
     suspicion: bool,
-    /// A fault is active, and nothing has been collected during it.
-    fault: bool,
     collected: usize,
 }
 
 impl Reasons {
     /// A new folder name if a collection is due.
-    fn take(&mut self, all: bool) -> Option<String> {
-        (self.suspicion || (all && self.fault)).then(|| self.next())
+    fn take(&mut self) -> Option<String> {
+        self.suspicion.then(|| self.next())
     }
 
     fn next(&mut self) -> String {
         let collected = self.collected + 1;
-        *self = Self { collected, ..Self::default() };
+        *self = Self { suspicion: false, collected };
         if collected == 1 { "during-the-fault".to_owned() } else { format!("during-the-fault-{collected}") }
     }
 }
 
 impl DiagnosticsSession {
-    pub fn new(scenario: &str, collector: Collector, all: bool) -> Self {
+    pub fn new(scenario: &str, collector: Collector) -> Self {
         let state = State { reasons: Reasons::default(), room: ByteBudget(collector.bounds().all) };
         let folder = Folder::diagnostics(scenario);
-        Self { scenario: scenario.to_owned(), folder, collector, all, state: Mutex::new(state) }
+        Self { scenario: scenario.to_owned(), folder, collector, state: Mutex::new(state) }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -87,13 +83,9 @@ impl DiagnosticsSession {
         self.state().reasons.suspicion = true;
     }
 
-    pub fn injected(&self) {
-        self.state().reasons.fault = true;
-    }
-
     /// Collects diagnostics before a fault is healed, if a collection is due.
     pub async fn before_healing(&self, cluster: &dyn Cluster) {
-        let part = self.state().reasons.take(self.all);
+        let part = self.state().reasons.take();
         if let Some(part) = part {
             self.during(cluster, &part).await;
         }
@@ -160,15 +152,14 @@ impl DiagnosticsSession {
 mod tests {
     use super::*;
 
-    /// What was collected before each heal. `s`: something looks broken, `f`: a fault, `h`: it is healed.
-    fn collected(all: bool, steps: &str) -> Vec<String> {
+    /// What was collected before each heal. `s`: something looks broken, `h`: a fault is healed.
+    fn collected(steps: &str) -> Vec<String> {
         let mut reasons = Reasons::default();
         let mut collected = Vec::new();
         for step in steps.chars() {
             match step {
                 's' => reasons.suspicion = true,
-                'f' => reasons.fault = true,
-                _ => collected.extend(reasons.take(all)),
+                _ => collected.extend(reasons.take()),
             }
         }
         collected
@@ -193,19 +184,14 @@ mod tests {
     fn suspected_failure_is_collected_once_before_healing() {
         let first = "during-the-fault";
         let second = "during-the-fault-2";
-        for (all, steps, expected) in [
-            (false, "fh", &[][..]),
-            (false, "fsh", &[first]),
-            // It was seen to be broken before the fault.
-            (false, "sfhfh", &[first]),
-            (false, "fshfsh", &[first, second]),
-            // Two faults at once, healed one after the other.
-            (false, "ffshh", &[first]),
-            (true, "fhfh", &[first, second]),
-            (true, "ffhh", &[first]),
-            (true, "fsh", &[first]),
+        for (steps, expected) in [
+            ("h", &[][..]),
+            ("sh", &[first]),
+            ("shsh", &[first, second]),
+            // Two faults, healed one after the other.
+            ("shh", &[first]),
         ] {
-            assert_eq!(collected(all, steps), expected, "{all} {steps}");
+            assert_eq!(collected(steps), expected, "{steps}");
         }
     }
 }

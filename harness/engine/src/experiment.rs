@@ -81,7 +81,6 @@ impl ScenarioContext {
         }
         let seen = self.observe_beside(tests, observe).await?;
         let observed_us = now_us();
-        self.pause_under_faults().await;
         self.phase(Phase::Heal);
         let mut first_healed_us = None;
         for mut fault in ongoing {
@@ -145,15 +144,6 @@ impl ScenarioContext {
         Ok(seen)
     }
 
-    /// Pauses under the faults that are in place, if that is asked for and something is broken.
-    pub async fn pause_under_faults(&self) {
-        let Some(pause) = &self.pause else { return };
-        let faults: Vec<String> = self.observe(|seen| {
-            seen.faults.iter().filter(|it| it.healing_ms.is_none()).map(|it| it.description.clone()).collect()
-        });
-        pause.take(&self.name, &faults, self.cluster(), &self.emitter).await;
-    }
-
     /// Judges the time without a fault. Pods that restart or are replaced from now on may have been disturbed.
     async fn end_undisturbed(&self) {
         self.check_undisturbed().await;
@@ -190,7 +180,6 @@ impl ScenarioContext {
         ongoing.injected.prove_effect().await;
         self.intervals().set_effective(ongoing.index, now_us());
         self.record_intervals();
-        self.diagnostics.injected();
         let proof = ongoing.injected.effect().clone();
         self.observe(|observations| observations.faults[ongoing.index].effect = proof.clone());
         self.emitter.emit(Event::FaultProven { scenario: self.name.clone(), fault: ongoing.id.clone(), proof });

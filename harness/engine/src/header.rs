@@ -24,8 +24,6 @@ use std::path::Path;
 
 /// The header of the run's first event.
 pub(crate) fn header(options: &Options) -> RunHeader {
-    // With `--until-fail` the number of repetitions is not known in advance.
-    let planned = || options.scenarios.iter().filter(|it| !options.until_fail || it.repetition == 1);
     let expected_ms = |it: &Planned| Some((it.name(), micros(it.expected(&options.system)?) / 1000));
     RunHeader {
         run: options.run.clone(),
@@ -35,8 +33,8 @@ pub(crate) fn header(options: &Options) -> RunHeader {
         mutant: options.system.mutant.as_deref().map(mutant),
         provider: options.provider.name().to_owned(),
         versions: options.versions.clone(),
-        scenarios: planned().map(Planned::name).collect(),
-        expected_ms: planned().filter_map(expected_ms).collect(),
+        scenarios: options.scenarios.iter().map(Planned::name).collect(),
+        expected_ms: options.scenarios.iter().filter_map(expected_ms).collect(),
         part_of: options.part_of.clone(),
         commit: options.system.commit.clone(),
         rerun: options.rerun.run(options.seed),

@@ -24,7 +24,7 @@
 //! - [`worker`]: scenarios one after the other on clusters; `replicas`, `spread`: whether one fits the next
 //! - [`trials`]: scenarios that are planned as they go; `decisions`: what becomes of each trial
 //! - `queue`: which scenario runs next; `capacity`: how many clusters the machine has room for
-//! - [`failure`]: what is known when a scenario has failed; `pause`: stopping at a failure
+//! - [`failure`]: what is known when a scenario has failed
 //! - [`recorder`]: records pod changes and Kubernetes Events while a scenario runs
 //! - [`mod@run`]: the top-level run
 //! - [`clean`]: healing what dead runs left
@@ -61,7 +61,6 @@ pub mod listing;
 mod options;
 mod outside;
 mod overload;
-mod pause;
 mod phase_run;
 pub mod phases;
 mod placement;
@@ -93,7 +92,7 @@ pub mod worker;
 
 pub use context::ScenarioContext;
 pub use header::redactor;
-pub use options::{OnFailure, Options, Schedule};
+pub use options::{Options, Schedule};
 pub use rerun::RerunCommand;
 pub use run::run;
 pub use scenario::{Plan, Scenario, any_of};

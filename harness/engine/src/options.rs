@@ -1,6 +1,5 @@
 //! The configuration of a run.
 
-use crate::diagnostics;
 use crate::failure::Explain;
 use crate::folder::Folder;
 use crate::plan::Planned;
@@ -37,9 +36,8 @@ pub struct Options {
     pub workers: Option<u8>,
     /// Which clusters are retained after the run.
     pub keep: Keep,
-    /// Start no further scenario after one has failed or was inconclusive.
-    pub until_fail: bool,
-    pub on_failure: OnFailure,
+    /// After the first failure, the scenarios that run are broken off, and the others are skipped.
+    pub fail_fast: bool,
     /// Smoke test: scenarios run only their most important part.
     pub is_smoke_test: bool,
     /// Exit successfully even if every scenario was skipped.
@@ -57,7 +55,6 @@ pub struct Options {
     pub expected: Expected,
     /// The placement of the run that is repeated, as [`gauntlet_core::placement::encode`] wrote it.
     pub expected_placement: Option<String>,
-    pub diagnostics: diagnostics::DiagnosticsOptions,
 }
 
 /// How many scenarios run at once, and in which order. By default one at a time, as they are planned.
@@ -71,12 +68,3 @@ pub struct Schedule {
     pub first: Vec<BTreeSet<String>>,
 }
 
-/// What a run does once a scenario has failed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum OnFailure {
-    Continue,
-    /// The scenarios that run are broken off, and the others skipped.
-    Stop,
-    /// It waits for the user, if possible before the fault is healed.
-    Pause,
-}

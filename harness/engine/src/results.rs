@@ -44,7 +44,6 @@ impl ScenarioContext {
         self.emitter.emit(Event::Checked { scenario: self.name.clone(), result: result.clone() });
         if result.is_broken() {
             self.diagnostics.suspect();
-            self.pause.iter().for_each(|pause| pause.set_due());
         }
         self.observe(|observations| observations.checks.push(result));
     }
@@ -101,7 +100,7 @@ impl ScenarioContext {
             Some((client.to_owned(), file.clone()))
         });
         let saved = SavedInput { histories: files.collect(), input };
-        if !self.is_preview
+        if !self.is_muted
             && let Err(error) = histories::save_input(&self.folder, &saved, &self.redactor)
         {
             self.note(format!("cannot save the input for a recheck: {error}"));

@@ -184,8 +184,7 @@ async fn execute(
         emitter.emit(Event::Contents(contents(&options, &rendered)));
     }
     let folder = options.folder.path().to_owned();
-    let bounds = options.diagnostics.bounds;
-    let collector = Collector::new(emitter.clone(), options.redactor.clone(), options.system.clone(), folder, bounds);
+    let collector = Collector::new(emitter.clone(), options.redactor.clone(), options.system.clone(), folder);
     let collector = collector.with_versions(options.versions.clone());
     collector.system(&objects, listing.as_deref().unwrap_or_default());
     let deployment = options.system.deployment();

@@ -6,7 +6,6 @@ use crate::connections::Connections;
 use crate::controllers::{self, Controllers};
 use crate::diagnostics::{self, Collector, Target};
 use crate::failure::{self, Facts};
-use crate::pause::Pause;
 use crate::phase_run::PhaseRun;
 use crate::phases::{self, Phase};
 use crate::release::{InProgress, Release};
@@ -101,8 +100,6 @@ pub struct Deployer<'a> {
     pub interrupted: &'a CancellationToken,
     /// Cancelled if the run no longer needs the cluster, which is then deleted without diagnostics.
     pub abandoned: &'a CancellationToken,
-    /// Whether to wait for the user if the deployment does not come up.
-    pub pauses: bool,
 }
 
 /// A failed deployment.
@@ -201,12 +198,6 @@ impl Deployer<'_> {
             Err(cause) => cause,
         };
         let facts = self.diagnose(cluster.as_ref(), &view, calls).await;
-        if self.pauses && matches!(&cause, StartupFailure::Broken(checks) if checks.iter().any(CheckResult::is_broken))
-        {
-            let pause = Pause::default();
-            pause.set_due();
-            self.interrupted.run_until_cancelled(pause.take(self.scenario, &[], cluster.as_ref(), self.emitter)).await;
-        }
         if keep {
             return Err(Failed { cause, kept: Some(cluster), facts });
         }

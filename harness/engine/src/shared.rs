@@ -5,7 +5,7 @@ use crate::capacity::Capacity;
 use crate::context::controls::Controls;
 use crate::diagnostics::Collector;
 use crate::failure::{Facts, Failure};
-use crate::options::{OnFailure, Options};
+use crate::options::Options;
 use crate::plan::{self, Planned};
 use crate::queue::{self, Queued};
 use crate::release::Release;
@@ -142,12 +142,6 @@ impl Shared {
         })
     }
 
-    /// Whether no further scenario is to run because of the verdict of one.
-    pub fn is_stopped(&self) -> bool {
-        let open = |verdict: &Verdict| matches!(verdict, Verdict::Failed | Verdict::Inconclusive { .. });
-        self.stopped.is_cancelled() || (self.options.until_fail && self.state().verdicts.iter().any(open))
-    }
-
     /// The results of a scenario that only checks the manifests.
     pub async fn check_manifests(&self, planned: &Planned) -> Option<Vec<CheckResult>> {
         let deployment = self.options.system.deployment()?;
@@ -228,7 +222,7 @@ impl Shared {
     /// Records a verdict.
     pub fn judged(&self, scenario: &str, verdict: Verdict) {
         let mut state = self.state();
-        if verdict == Verdict::Failed && self.options.on_failure == OnFailure::Stop {
+        if verdict == Verdict::Failed && self.options.fail_fast {
             self.stopped.cancel();
         }
         state.judged.insert(scenario.to_owned());

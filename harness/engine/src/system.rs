@@ -10,7 +10,6 @@ use gauntlet_core::admission::WITHOUT_NAME;
 use gauntlet_core::contents::Commit;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::manifests::lines::Source;
@@ -58,8 +57,6 @@ pub struct System {
     pub is_strict: bool,
     /// The names, or parts of names, by which the command line selects scenarios.
     pub selection: Vec<String>,
-    /// The share of requests that may fail in planned disruptions, if the command line sets one.
-    pub errors_at_most: Option<Percent>,
     /// The names of the CronJobs that are deployed as suspended.
     pub suspended: BTreeSet<String>,
     /// See [`Model::left_out`].
@@ -109,7 +106,6 @@ impl System {
             disabled,
             is_strict: false,
             selection: Vec::new(),
-            errors_at_most: None,
             suspended: BTreeSet::new(),
             left_out,
             absent_operators: Arc::default(),

@@ -4,7 +4,6 @@ use crate::context::ScenarioContext;
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::failure::{self, Facts};
 use crate::folder::Folder;
-use crate::options::OnFailure;
 use crate::overload::{LateRules, Processors};
 use crate::placement;
 use crate::plan::{Planned, skip_reason, too_few_nodes};
@@ -168,11 +167,8 @@ impl Worker<'_> {
 /// Finishes a scenario that does not apply, or that the run has no use for any more.
 /// Returns whether it is one of those.
 fn is_settled(shared: &Shared, planned: &Planned) -> bool {
-    let is_stopped = shared.is_stopped();
+    let is_stopped = shared.stopped.is_cancelled();
     let abort = shared.stop_verdict();
-    if shared.options.until_fail && planned.repetition > 1 && (is_stopped || abort.is_some()) {
-        return true;
-    }
     let verdict = match (planned.applies(&shared.options.system), is_stopped, abort) {
         (Err(cause), ..) => Verdict::Skipped { reason: SkipReason::NotApplicable { cause } },
         (_, true, _) => Verdict::Skipped { reason: SkipReason::Stopped },
@@ -249,7 +245,7 @@ async fn leftover(shared: &Shared, queued: Queued, deployed: &Deployed) -> Optio
         return Some(format!("earlier faults have gathered the pods of {workload} on one node"));
     }
     let contract = deployed.confirmed.get().map_or(&shared.options.system.contract, |it| &it.contract).clone();
-    let ctx = ScenarioContext { contract, pause: None, ..context(shared, planned, deployed).muted() };
+    let ctx = ScenarioContext { contract, ..context(shared, planned, deployed).muted() };
     planned.scenario.leftover(&ctx).await
 }
 
@@ -390,7 +386,6 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         diagnostics: &folder,
         interrupted: &shared.interrupted,
         abandoned: &shared.abandoned(),
-        pauses: options.on_failure == OnFailure::Pause,
     };
     let deployed = match reuse {
         Some(reuse) => Box::pin(reuse_or_deploy(shared, reuse, &deployer, wanted, planned)).await,
@@ -418,7 +413,7 @@ async fn reuse_or_deploy(
             break deployer.deploy(wanted, shared.capacity.launch().await).await?;
         };
         let deployed = deployer.update(&reused).await?;
-        let ctx = ScenarioContext { pause: None, ..context(shared, planned, &deployed).muted() };
+        let ctx = context(shared, planned, &deployed).muted();
         match planned.scenario.leftover(&ctx).await {
             Some(text) => shared.emitter.emit(Event::Note { scenario: None, text }),
             None => break deployed,
@@ -540,9 +535,6 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     let (diagnostics, facts) = diagnose(shared, &ctx, clean, before).await;
     observations.explanations = shared.explain(&observations, &facts);
     let took_ms = elapsed_ms(started);
-    if let Some(pause) = ctx.pause.as_ref().filter(|_| !clean) {
-        shared.interrupted.run_until_cancelled(pause.take(&name, &[], ctx.cluster(), &shared.emitter)).await;
-    }
     if !observations.faults.is_empty() && observations.checks.iter().any(|it| it.outcome == Outcome::Accepted) {
         deployed.damaged_by = Some(name.clone());
     }
@@ -603,7 +595,7 @@ async fn diagnose(
     before: Vec<Arc<Pod>>,
 ) -> (Option<String>, Facts) {
     let calls = shared.interrupted.run_until_cancelled(ctx.connections.after_scenario(ctx.info, !is_clean)).await;
-    if (is_clean && !shared.options.diagnostics.all) || shared.interrupted.is_cancelled() {
+    if is_clean || shared.interrupted.is_cancelled() {
         return (ctx.diagnostics.forget(), Facts::default());
     }
     let after = ctx.view().snapshot().pods;
@@ -668,7 +660,6 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         accepted: shared.options.system.accepted.clone(),
         disabled: shared.options.system.disabled.clone(),
         is_strict: shared.options.system.is_strict,
-        errors_at_most: shared.options.system.errors_at_most,
         has_given_nodes: shared.options.workers.is_some(),
         workloads: release.workloads_of_scenarios(),
         endpoints: match next {
@@ -705,14 +696,12 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         diagnostics: Arc::new(DiagnosticsSession::new(
             &name,
             shared.collector.with_stores(&deployed.confirmed),
-            shared.options.diagnostics.all,
         )),
         observations: Arc::new(Mutex::new(Observations::default())),
         clients: Arc::default(),
         confirmed: deployed.confirmed.clone(),
         controls: shared.controls(planned),
-        pause: (shared.options.on_failure == OnFailure::Pause).then(Arc::default),
-        is_preview: false,
+        is_muted: false,
         is_smoke_test: shared.options.is_smoke_test,
         is_selected: !shared.options.system.selection.is_empty(),
         is_named: shared.options.system.selection.iter().any(|it| it == planned.scenario.info().name),
@@ -735,20 +724,13 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
     let subjects = planned.scenario.plan(Deployment { contract, ..ctx.deployment() }).map_or(1, |plans| plans.len());
     let deadline = HumanDuration(planned.scenario.info().deadline.0 * u32::try_from(subjects).unwrap_or(1));
     let progress = EventProgress { emitter: shared.emitter.clone(), scenario: None };
-    let overdue = async {
-        tokio::time::sleep(deadline.0).await;
-        // The user decides how long a pause takes.
-        if ctx.pause.as_ref().is_some_and(|pause| pause.has_begun()) {
-            std::future::pending::<()>().await;
-        }
-    };
     let off = |why: String| Broken::Off(Error::harness(why));
     let broken = tokio::select! {
         ended = &mut task => return match ended {
             Ok(result) => result.map_err(Broken::Off),
             Err(error) => Err(off(format!("the scenario panicked: {}", panic_message(error)))),
         },
-        () = overdue => off(format!("the scenario did not end within its deadline of {deadline}")),
+        () = tokio::time::sleep(deadline.0) => off(format!("the scenario did not end within its deadline of {deadline}")),
         () = shared.interrupted.cancelled() => off("interrupted".to_owned()),
         () = shared.stopped.cancelled() => off("another scenario has failed".to_owned()),
         error = ctx.cluster().ended(&progress) => Broken::Cluster(error),

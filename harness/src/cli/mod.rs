@@ -16,7 +16,7 @@ mod search;
 pub use charts::ChartArgs;
 pub use clusters::{ClusterArgs, ClusterCommand, KindArgs};
 pub use images::ImageArgs;
-pub use run::{DiagnosticsFor, KeepClusters, RunArgs};
+pub use run::{KeepClusters, RunArgs};
 pub use runs::{CheckArgs, DiffArgs, HistoryArgs, MergeArgs, ReportArgs};
 pub use search::SearchArgs;
 
@@ -394,8 +394,8 @@ mod tests {
     #[test]
     fn an_invalid_number_reports_the_valid_range() {
         for (arguments, range) in [
-            (&["cluster", "up", "--port", "99999"][..], "from 0 to 65535"),
-            (&["run", "--diagnostics-limit", "much"][..], "from 0 to 1048576"),
+            (&["cluster", "up", "--nodes", "99"][..], "from 1 to 50"),
+            (&["run", "--repeat", "often"][..], "from 1 to 1000"),
         ] {
             let error = Cli::try_parse_from(["gauntlet"].iter().chain(arguments)).unwrap_err().to_string();
             assert!(error.contains(&format!("expected a whole number {range}")), "{error}");

@@ -4,10 +4,8 @@ use super::clusters::{CLUSTER, EMBEDDED, EXISTING};
 use super::images::{IMAGES, replacement};
 use super::{ChartArgs, ClusterArgs, ImageArgs, KindArgs, RenderArgs};
 use clap::{Args, ValueEnum};
-use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::digest::Expected;
 use gauntlet_core::shard::Shard;
-use gauntlet_engine::diagnostics::DEFAULT_MIB;
 use std::path::PathBuf;
 
 #[derive(Debug, Args)]
@@ -20,7 +18,7 @@ pub struct RunArgs {
     ///
     /// Several without a contract are deployed in their order, each when those before are up: an operator,
     /// then what needs it.
-    #[arg(value_name = "DEPLOYMENT", conflicts_with = "system")]
+    #[arg(value_name = "DEPLOYMENT")]
     pub deployments: Vec<String>,
 
     /// Application of a repository, with what it needs
@@ -98,13 +96,6 @@ pub struct RunArgs {
     #[arg(long, hide_short_help = true)]
     pub strict: bool,
 
-    /// The share of requests that may fail during restarts, upgrades and drains, such as 1%
-    ///
-    /// It applies to Services with several replicas, except stores and those for which a contract sets a limit.
-    /// By default none may fail, or 1% where a stand-in or an Ingress answers.
-    #[arg(long, value_name = "PERCENT", hide_short_help = true)]
-    pub errors_at_most: Option<Percent>,
-
     /// Match --only and --skip against whole names
     #[arg(long, hide_short_help = true)]
     pub exact: bool,
@@ -122,23 +113,16 @@ pub struct RunArgs {
     )]
     pub repeat: Option<u32>,
 
-    /// Repeat all scenarios until one does not pass, at most 1000 times or as often as --repeat says
-    #[arg(long, hide_short_help = true)]
-    pub until_fail: bool,
-
     /// End the run at the first scenario that fails
     #[arg(long, hide_short_help = true)]
     pub fail_fast: bool,
-    /// At a failure, print the kubeconfig and wait for Enter, if possible with the fault still in place
-    ///
-    /// Scenarios then run one at a time.
-    #[arg(long, conflicts_with_all = ["parallel", "fail_fast"], hide_short_help = true)]
-    pub pause_on_failure: bool,
+
     /// Run only shard I of N, for one of several jobs; `gauntlet merge` joins them
     ///
     /// The scenarios are split by their usual time. All shards need the same other options.
     #[arg(long, value_name = "I/N", hide_short_help = true)]
     pub shard: Option<Shard>,
+
     /// Seed for random choices; use that of an earlier run to repeat it
     #[arg(
         long,
@@ -160,16 +144,6 @@ pub struct RunArgs {
     /// Exit with 0 instead of 3 if all scenarios are skipped, or one that --only names in full
     #[arg(long, hide_short_help = true)]
     pub allow_empty: bool,
-
-    /// System under test: the name of a bundled one, or a folder with a system.yaml; same as DEPLOYMENT
-    #[arg(
-        long,
-        default_value = gauntlet_systems::DEFAULT,
-        value_name = "NAME|DIR",
-        hide_short_help = true,
-        help_heading = SYSTEM
-    )]
-    pub system: String,
 
     /// Overlay to deploy (default: set by the contract)
     #[arg(long, value_name = "NAME", help_heading = SYSTEM)]
@@ -302,28 +276,6 @@ pub struct RunArgs {
     #[arg(long, value_name = "-", value_parser = ["-"], hide_short_help = true, help_heading = REPORTS)]
     pub events: Option<String>,
 
-    /// Scenarios to collect diagnostics for
-    #[arg(
-        long,
-        value_enum,
-        default_value_t = DiagnosticsFor::Failed,
-        value_name = "WHICH",
-        hide_short_help = true,
-        help_heading = REPORTS
-    )]
-    pub diagnostics: DiagnosticsFor,
-
-    /// Maximum size of the diagnostics of each scenario, in MiB
-    #[arg(
-        long,
-        default_value_t = DEFAULT_MIB,
-        value_parser = |text: &str| super::whole::<usize>(text, 0, 1 << 20),
-        value_name = "MIB",
-        hide_short_help = true,
-        help_heading = REPORTS
-    )]
-    pub diagnostics_limit: usize,
-
 }
 
 const SYSTEM: &str = "A system with a contract";
@@ -335,14 +287,6 @@ pub enum KeepClusters {
     All,
     /// Clusters on which a scenario did not pass
     Failed,
-}
-
-/// Which scenarios to collect diagnostics for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum DiagnosticsFor {
-    /// Scenarios that did not pass
-    Failed,
-    All,
 }
 
 const RUN_EXAMPLES: &str = "Examples:

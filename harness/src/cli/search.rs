@@ -7,9 +7,8 @@ use gauntlet_core::Error;
 use gauntlet_core::duration::HumanDuration;
 
 /// The ids of the options that only `run` has.
-const OF_RUNS: [&str; 19] = [
+const OF_RUNS: [&str; 13] = [
     "allow_empty",
-    "errors_at_most",
     "exact",
     "fail_fast",
     "from",
@@ -17,13 +16,11 @@ const OF_RUNS: [&str; 19] = [
     "list",
     "only",
     "parallel",
-    "pause_on_failure",
     "repeat",
     "reuse",
     "schedule",
     "skip",
     "smoke",
-    "until_fail",
 ];
 
 #[derive(Debug, Args)]
@@ -62,7 +59,6 @@ impl SearchArgs {
         let run = &self.run;
         let given = [
             ("--allow-empty", run.allow_empty),
-            ("--errors-at-most", run.errors_at_most.is_some()),
             ("--exact", run.exact),
             ("--fail-fast", run.fail_fast),
             ("--from", run.from.is_some()),
@@ -71,12 +67,10 @@ impl SearchArgs {
             ("--schedule", run.schedule.is_some()),
             ("--only", !run.only.is_empty()),
             ("--parallel", run.parallel.is_some()),
-            ("--pause-on-failure", run.pause_on_failure),
             ("--repeat", run.repeat.is_some()),
             ("--reuse", run.reuse),
             ("--skip", !run.skip.is_empty()),
             ("--smoke", run.smoke),
-            ("--until-fail", run.until_fail),
         ];
         if let Some((option, _)) = given.into_iter().find(|(_, is_given)| *is_given) {
             let hint = "it is one of `gauntlet run`, which replays a finding with --schedule FILE";

@@ -24,9 +24,6 @@ findings! {
         );
 }
 
-/// Default limit of repetitions with `--until-fail`.
-const MAX_REPETITIONS: u32 = 1000;
-
 pub struct RunPlan {
     pub system: System,
     /// The scenarios of this shard, with those that will be skipped.
@@ -82,7 +79,7 @@ pub async fn list(arguments: &RunArgs) -> Result<Vec<String>, Error> {
 /// A filter selects nothing, or an option has no effect on what is selected.
 pub fn selected(arguments: &RunArgs) -> Result<Vec<Planned>, Error> {
     let selection = Selection { filters: arguments.only.clone(), exact: arguments.exact, skip: arguments.skip.clone() };
-    let repetitions = arguments.repeat.unwrap_or(if arguments.until_fail { MAX_REPETITIONS } else { 1 });
+    let repetitions = arguments.repeat.unwrap_or(1);
     let all = registry::all().into_iter().filter(|scenario| !arguments.smoke || scenario.info().is_smoke_test);
     let planned = plan::plan(&all.collect::<Vec<_>>(), &selection, repetitions)?;
     check_selection(arguments, &planned)?;

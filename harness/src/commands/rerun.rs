@@ -1,6 +1,6 @@
 //! Builds the rerun command from the arguments of a run.
 
-use crate::cli::{DiagnosticsFor, KeepClusters, RunArgs};
+use crate::cli::{KeepClusters, RunArgs};
 use gauntlet_core::Redactor;
 use gauntlet_engine::RerunCommand;
 use scenarios::search::Settings;
@@ -48,13 +48,12 @@ pub fn redact<'a>(set: &mut [String], objects: impl IntoIterator<Item = &'a Valu
     set.iter_mut().for_each(|values| *values = redactor.text(values));
 }
 
-/// The options that affect how a scenario runs and which diagnostics are collected.
+/// The options that affect how a scenario runs.
 fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     let mut words = Words(vec!["gauntlet run".to_owned()]);
     let cluster = &arguments.cluster;
     let kind = &arguments.kind;
     words.0.extend(arguments.deployments.iter().map(|deployment| quoted(deployment)));
-    words.options("--system", arguments.deployments.is_empty().then_some(&arguments.system));
     words.options("--app", &arguments.apps);
     words.options("--values", arguments.chart.values.iter().map(|file| file.display()));
     words.options("--set", &arguments.chart.set);
@@ -69,7 +68,6 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.options("--accept", &arguments.accept);
     words.options("--disable", &arguments.disable);
     words.0.extend(arguments.strict.then(|| "--strict".to_owned()));
-    words.options("--errors-at-most", arguments.errors_at_most.map(|share| format!("{}%", share.0)));
     words.option("--cluster", &cluster.cluster);
     words.options("--nodes", arguments.nodes);
     words.options("--context", &cluster.context);
@@ -94,9 +92,6 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.flag("--ideal", arguments.ideal);
     words.options("--dns-ttl", arguments.dns_ttl);
     words.flag("--no-install", arguments.no_install);
-    words.flag("--diagnostics all", arguments.diagnostics == DiagnosticsFor::All);
-    let limit = arguments.diagnostics_limit;
-    words.options("--diagnostics-limit", (limit != gauntlet_engine::diagnostics::DEFAULT_MIB).then_some(limit));
     words.joined()
 }
 
@@ -114,7 +109,6 @@ fn scenarios(arguments: &RunArgs) -> String {
     let mut words = Words(vec![]);
     words.options("--kubernetes", has_several_versions(arguments).then(|| arguments.kind.kubernetes.join(",")));
     words.options("--repeat", arguments.repeat);
-    words.flag("--until-fail", arguments.until_fail);
     words.flag("--fail-fast", arguments.fail_fast);
     words.flag("--allow-empty", arguments.allow_empty);
     words.flag("--keep", arguments.keep == Some(KeepClusters::All));
@@ -230,8 +224,8 @@ mod tests {
             "gauntlet run shop --image a=b:1 --pull always --stand-ins --allow-host a.example:1=b:2 \
              --registry-ca a.pem",
             "gauntlet run shop --registry-mirror a.example=b:1/c --insecure-registry b:1",
-            "gauntlet run --until-fail --keep --diagnostics all --diagnostics-limit 7 --allow-host-access",
-            "gauntlet run --system './my system' --overlay \"it's\" --cluster kubeconfig --context 'a b' \
+            "gauntlet run --fail-fast --keep --allow-host-access",
+            "gauntlet run './my system' --overlay \"it's\" --cluster kubeconfig --context 'a b' \
              --kubeconfig '/k $x'",
             "gauntlet run --cluster kind --image-archive a.tar --image-archive 'b c.tar' --kubernetes 1.35",
             "gauntlet run --cluster kind --kind-config mine.yaml --node-image 'example.com/node:1'",

@@ -4,20 +4,18 @@ use super::plan::{RunPlan, list, searches, selected};
 use super::providers::{self, CommandLineProvider, Details, PreparedRun};
 use super::rerun::{redact, rerun_command, search_options, unsharded_command};
 use super::schedule;
-use crate::cli::{DiagnosticsFor, KeepClusters, RunArgs};
+use crate::cli::{KeepClusters, RunArgs};
 use crate::console::print_line;
 use crate::{console, deployment, interrupt};
 use gauntlet_cluster::Kubernetes;
-use gauntlet_cluster::diagnostics::Bounds;
 use gauntlet_core::accepted::day;
 use gauntlet_core::shard::Whole;
 use gauntlet_core::{Error, ExitCode, Seed};
 use gauntlet_engine::bus::now_ms;
-use gauntlet_engine::diagnostics;
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
-use gauntlet_engine::{OnFailure, Options, RerunCommand, run as engine_run};
+use gauntlet_engine::{Options, RerunCommand, run as engine_run};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::stream::Stream;
 use gauntlet_report::terminal::{Style, Terminal};
@@ -114,7 +112,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         schedule,
         part_of,
         explain: scenarios::causes::explain,
-        on_failure: on_failure(&arguments),
+        fail_fast: arguments.fail_fast,
         provider,
         validator,
         expected_placement: arguments.expect_placement.clone(),
@@ -122,15 +120,10 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         seed,
         workers: arguments.nodes,
         keep: keep(&arguments),
-        until_fail: arguments.until_fail,
         is_smoke_test: arguments.smoke,
         // `gauntlet merge` sees whether all shards together are empty.
         allow_empty: arguments.allow_empty || arguments.shard.is_some(),
         required: if arguments.allow_empty { vec![] } else { arguments.only.clone() },
-        diagnostics: diagnostics::DiagnosticsOptions {
-            all: arguments.diagnostics == DiagnosticsFor::All,
-            bounds: Bounds::from_total_bytes(arguments.diagnostics_limit << 20),
-        },
         folder,
         redactor,
         state_dir: gauntlet_provider_embedded::default_state_dir(),
@@ -146,9 +139,7 @@ fn reporters(
     verbose: bool,
 ) -> Vec<Box<dyn Reporter>> {
     let streams = arguments.events.is_some();
-    // Keys that are echoed during a pause would displace live lines.
-    let live = console::is_watched() && !arguments.pause_on_failure;
-    let style = Style { live, colour: console::wants_colour(), verbose };
+    let style = Style { live: console::is_watched(), colour: console::wants_colour(), verbose };
     let terminal = Terminal::new(style, folder.path().to_owned(), streams);
     let mut reporters: Vec<Box<dyn Reporter>> = vec![
         Box::new(junit::Writer::new(folder.junit())),
@@ -160,14 +151,6 @@ fn reporters(
         reporters.push(Box::new(Stream::new(std::io::stdout())));
     }
     reporters
-}
-
-fn on_failure(arguments: &RunArgs) -> OnFailure {
-    match (arguments.fail_fast, arguments.pause_on_failure) {
-        (true, _) => OnFailure::Stop,
-        (_, true) => OnFailure::Pause,
-        _ => OnFailure::Continue,
-    }
 }
 
 fn keep(arguments: &RunArgs) -> Keep {

@@ -33,7 +33,7 @@ pub fn schedule(
     system: &System,
 ) -> Result<Schedule, Error> {
     // Clusters that are kept would never make room for others.
-    let is_serial = arguments.pause_on_failure || arguments.reuse || arguments.keep == Some(KeepClusters::All);
+    let is_serial = arguments.reuse || arguments.keep == Some(KeepClusters::All);
     let parallel = provider.parallelism(arguments.parallel.map(usize::from).or(is_serial.then_some(1)))?;
     let named = |is_meant: fn(gauntlet_core::Info) -> bool| {
         planned

@@ -66,7 +66,6 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
         system.remarks.push(NodesNeeded { nodes }.into());
     }
     system.is_strict = arguments.strict;
-    system.errors_at_most = arguments.errors_at_most;
     system.selection.clone_from(&arguments.only);
     if let Some(from) = &arguments.from {
         let previous = previous::load(from, &system, arguments).await?;
@@ -145,7 +144,7 @@ fn is_found(input: &str) -> bool {
 
 async fn named(arguments: &RunArgs) -> Result<System, Error> {
     let known = arguments.deployments.iter().find(|named| systems::is_known(named));
-    let named = known.or(arguments.deployments.first()).unwrap_or(&arguments.system);
+    let named = known.or(arguments.deployments.first()).map_or(systems::DEFAULT, String::as_str);
     if arguments.deployments.is_empty() || known.is_some() {
         if arguments.deployments.len() > 1 {
             return Err(Error::input(format!("{named} is a system with a contract, which is deployed alone"))

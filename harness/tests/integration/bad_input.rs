@@ -26,12 +26,12 @@ fn refused_contract(from: &str, to: &str, says: &[&str]) {
         assert!(text.contains(from), "the contract no longer contains {from:?}");
         text.replacen(from, to, 1)
     });
-    let ended = place.gauntlet(&["run", "--system", system.to_str().unwrap()]);
+    let ended = place.gauntlet(&["run", system.to_str().unwrap()]);
     assert_refused(&place, &ended, says);
 }
 
 fn an_unknown_system_gets_the_likely_name() {
-    refused(&["run", "--system", "cordun"], &["error: no system is called `cordun`", "hint: did you mean `cordum`?"]);
+    refused(&["list", "--system", "cordun"], &["error: no system is called `cordun`", "hint: did you mean `cordum`?"]);
 }
 
 fn an_unknown_scenario_gets_the_likely_name() {
@@ -59,7 +59,6 @@ fn manifests_without_a_contract_have_no_overlays_and_must_be_objects() {
 fn a_namespace_is_for_manifests_alone_and_has_a_name_that_kubernetes_takes() {
     let says = ["--namespace is for manifests alone", "has its namespaces in its contract"];
     refused(&["run", "nexus", "-n", "shop"], &says);
-    refused(&["run", "--system", "nexus", "--namespace", "shop"], &says);
     refused(&["run", "shop.yaml", "-n", "My_Shop"], &["'My_Shop'", "lower-case letters"]);
 }
 

@@ -1,4 +1,4 @@
-//! The share of requests to a Service that may fail: the contract's, that of the command line, or the default.
+//! The share of requests to a Service that may fail: the contract's, or the default.
 
 use gauntlet_cluster::images::is_substitute;
 use gauntlet_core::contract::objective::Percent;
@@ -66,10 +66,7 @@ pub fn promised_errors(
 
 /// The limit for planned disruptions if the contract has none. A headless Service has no endpoint.
 pub fn default_errors(ctx: &ScenarioContext, endpoint: Option<&Endpoint>) -> Percent {
-    match endpoint.map_or(Server::Other, |endpoint| Server::for_endpoint(ctx, endpoint)) {
-        Server::Store => Server::Store.allowance(),
-        server => ctx.errors_at_most.unwrap_or(server.allowance()),
-    }
+    endpoint.map_or(Server::Other, |endpoint| Server::for_endpoint(ctx, endpoint)).allowance()
 }
 
 /// The promise that checks of the endpoint count for in this situation.

@@ -75,7 +75,6 @@ impl StepRun<'_> {
             ctx.suspect(error.message.clone());
         }
         let observed_us = now_us();
-        ctx.pause_under_faults().await;
         ctx.phase(Phase::Heal);
         let healed = timeline.heal_all().await;
         let (halt, played) = ended?;
@@ -103,7 +102,6 @@ impl StepRun<'_> {
             may_recover &= actions::take(stage, action, &self.check(ctx), self.recovers_within(ctx)).await?;
         }
         timeline.await_end().await;
-        preview(stage, observer, times).await?;
         Ok(Played { times, observed_for, may_recover, ..Played::default() })
     }
 
@@ -142,16 +140,3 @@ impl StepRun<'_> {
     }
 }
 
-/// A run that pauses at a failure also judges the histories so far, since most failures would otherwise show only when
-/// the fault is gone.
-async fn preview(stage: &Stage<'_>, observer: &mut dyn Observer, times: Times) -> Result<(), Error> {
-    let Some(preview) = stage.ctx.preview() else { return Ok(()) };
-    let steps = vec![Times { injected_us: times.effective_us, observed_us: now_us(), ..times }];
-    let histories = stage.fleet.preview(&preview).await?;
-    if let Some(writers) = &stage.writers {
-        writers.preview(&preview).await?;
-    }
-    let record = Record { histories, of_writers: None, steps, injections_us: vec![], has_recovered: false };
-    observer.add_checks(&preview, &record);
-    Ok(())
-}

@@ -6,12 +6,11 @@ use gauntlet_cluster::Provider;
 use gauntlet_core::digest::Expected;
 use gauntlet_core::event::{Consumer, Event, Record};
 use gauntlet_core::{RunId, Seed};
-use gauntlet_engine::diagnostics::DiagnosticsOptions;
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::plan::Planned;
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
-use gauntlet_engine::{OnFailure, Options, RerunCommand, Scenario, Schedule};
+use gauntlet_engine::{Options, RerunCommand, Scenario, Schedule};
 use live_test::Failed;
 use scenarios::registry;
 use std::collections::BTreeMap;
@@ -110,10 +109,9 @@ fn options(
         schedule: Schedule { parallel: 1, ..Schedule::default() },
         part_of: None,
         explain: scenarios::causes::explain,
-        on_failure: OnFailure::Continue,
+        fail_fast: false,
         workers: None,
         keep: Keep::Never,
-        until_fail: false,
         is_smoke_test,
         allow_empty: false,
         required: vec![],
@@ -121,7 +119,6 @@ fn options(
         redactor,
         state_dir: gauntlet_provider_embedded::default_state_dir(),
         versions: BTreeMap::new(),
-        diagnostics: DiagnosticsOptions::default(),
         rerun,
         expected: Expected::default(),
     })

@@ -24,7 +24,6 @@ use crate::confirmed::{Confirmed, Unusable};
 use crate::connections::Connections;
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::overload::{LateRules, Processors};
-use crate::pause::Pause;
 use crate::release::Release;
 use crate::startup::StartupFailure;
 use gauntlet_chaos::disturbance::Disturbance;
@@ -36,7 +35,6 @@ use gauntlet_cluster::{Access, Cluster, Progress, Provider, ready};
 use gauntlet_core::accepted::Accepted;
 use gauntlet_core::connections::Graph;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::event::{Event, Phase};
 use gauntlet_core::manifests::endpoint::Endpoint;
@@ -71,8 +69,6 @@ pub struct ScenarioContext {
     /// Ids of expectations that are not judged.
     pub(crate) disabled: Arc<BTreeSet<String>>,
     pub(crate) is_strict: bool,
-    /// The share of requests that may fail in planned disruptions, if the command line sets one.
-    pub errors_at_most: Option<Percent>,
     /// Whether the command line sets the number of nodes.
     pub has_given_nodes: bool,
     /// All workloads of the deployment, including those that the manifests do not create directly.
@@ -121,10 +117,8 @@ pub struct ScenarioContext {
     pub(crate) confirmed: Arc<OnceCell<Confirmed>>,
     /// `None` if its cluster differs from those of other scenarios.
     pub(crate) controls: Option<Arc<controls::Controls>>,
-    /// Set if the run pauses at a failure.
-    pub(crate) pause: Option<Arc<Pause>>,
     /// Nothing that it records is saved.
-    pub(crate) is_preview: bool,
+    pub(crate) is_muted: bool,
     /// Whether this is a smoke test, which runs only the most important part of the scenario.
     pub is_smoke_test: bool,
     /// Whether the command line selects it by name. Otherwise it may run in a short form.
@@ -175,16 +169,9 @@ impl ScenarioContext {
         Self { omitted_phases: phases, ..self.clone() }
     }
 
-    /// If the run is going to pause at a failure: a copy of the context on which checks can be tried before the fault
-    /// is healed. A broken one makes the run pause; nothing is reported or counted.
-    pub fn preview(&self) -> Option<Self> {
-        self.pause.as_ref().filter(|pause| !pause.has_begun())?;
-        Some(self.muted())
-    }
-
     /// A copy of the context of which nothing is reported or counted.
     pub(crate) fn muted(&self) -> Self {
-        Self { emitter: Emitter::muted(), observations: Arc::default(), is_preview: true, ..self.clone() }
+        Self { emitter: Emitter::muted(), observations: Arc::default(), is_muted: true, ..self.clone() }
     }
 
     /// The contract, resolved for the run's overlay.

@@ -19,7 +19,7 @@ fn mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts() {
     std::fs::write(&base, text + extension).expect("the base can be written");
     let system = system.to_str().expect("a temporary path is text");
     // The manifests alone decide this scenario.
-    let ended = place.gauntlet(&["run", "--system", system, "--only", "deployment.conformance"]);
+    let ended = place.gauntlet(&["run", system, "--only", "deployment.conformance"]);
     assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
     for expected in [
         "the overlay does not match the contract: cordum-safety-kernel (replicas: 2, promised 3)",

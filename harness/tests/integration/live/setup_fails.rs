@@ -22,7 +22,7 @@ fn assert_reported(place: &Place, element: &str, says: &[&str]) {
 }
 
 fn run(place: &Place, system: &Path) -> Ended {
-    place.gauntlet(&["run", "--system", system.to_str().expect("a temporary path is text")])
+    place.gauntlet(&["run", system.to_str().expect("a temporary path is text")])
 }
 
 fn append(file: &Path, text: &str) {
@@ -61,7 +61,7 @@ fn an_image_missing_from_the_embedded_cluster_is_an_error_not_a_failure() {
     let text = std::fs::read_to_string(&frontend).expect("the manifest is there");
     std::fs::write(&frontend, text.replace("/gb-frontend:", "/missing-image:")).unwrap();
     let system = system.to_str().expect("a temporary path is text");
-    let ended = place.gauntlet(&["run", "--system", system, "--only", "deployment.ready"]);
+    let ended = place.gauntlet(&["run", system, "--only", "deployment.ready"]);
     let says = ["cannot run the image", "/missing-image:", "--image-archive"];
     assert_failed(&place, &ended, 3, &says);
     assert_reported(&place, "<error", &["cannot run the image"]);

@@ -32,16 +32,6 @@ impl Fleet<'_> {
         self.close().await.map(|()| histories)
     }
 
-    /// Judges the histories so far, on the context of a preview.
-    ///
-    /// # Errors
-    /// A history could not be fetched.
-    pub async fn preview(&self, preview: &ScenarioContext) -> Result<Histories, Error> {
-        let histories = self.so_far("preview").await?;
-        self.judge(preview, &histories).await;
-        Ok(histories)
-    }
-
     async fn judge(&self, ctx: &ScenarioContext, histories: &Histories) -> Vec<CheckResult> {
         let all = ctx.fault_intervals();
         let situation = all.is_empty().then_some(Situation::NoFault);
