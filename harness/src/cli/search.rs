@@ -34,17 +34,9 @@ pub struct SearchArgs {
     #[arg(long = "for", default_value = "10m", value_parser = span, value_name = "TIME")]
     pub length: HumanDuration,
 
-    /// How long to try smaller schedules for each finding
-    #[arg(long, default_value = "10m", value_parser = span, value_name = "TIME")]
-    pub shrink_for: HumanDuration,
-
     /// End at the first confirmed failure
-    #[arg(long, conflicts_with = "shrink_for")]
-    pub no_shrink: bool,
-
-    /// Also flip bits in the files of one member of a store that has at least three
     #[arg(long)]
-    pub damage_files: bool,
+    pub no_shrink: bool,
 
     #[command(flatten)]
     pub run: RunArgs,

@@ -19,10 +19,8 @@ pub fn rerun_command(arguments: &RunArgs, overlay: Option<&str>) -> RerunCommand
 
 /// The options that only a search has.
 pub fn search_options(settings: Settings) -> String {
-    let shrinking =
-        settings.shrink_for.map_or("--no-shrink".to_owned(), |time| format!("--shrink-for {}", whole(time)));
-    let damage = if settings.damages_files { " --damage-files" } else { "" };
-    format!("--for {} {shrinking}{damage}", whole(settings.length))
+    let shrinking = if settings.shrink_for.is_none() { " --no-shrink" } else { "" };
+    format!("--for {}{shrinking}", whole(settings.length))
 }
 
 /// `90s`: other formats may round.

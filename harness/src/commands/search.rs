@@ -4,6 +4,10 @@ use super::run;
 use crate::cli::SearchArgs;
 use gauntlet_core::{Error, ExitCode};
 use scenarios::search::Settings;
+use std::time::Duration;
+
+/// How long smaller schedules are tried for each finding.
+const SHRINK_FOR: Duration = Duration::from_secs(600);
 
 /// # Errors
 /// As [`run::run`].
@@ -11,9 +15,8 @@ pub async fn search(arguments: SearchArgs, verbose: bool) -> Result<ExitCode, Er
     arguments.check()?;
     let settings = Settings {
         length: arguments.length.0,
-        shrink_for: (!arguments.no_shrink).then_some(arguments.shrink_for.0),
+        shrink_for: (!arguments.no_shrink).then_some(SHRINK_FOR),
         shard: arguments.run.shard,
-        damages_files: arguments.damage_files,
     };
     run::run(arguments.run, Some(settings), verbose).await
 }

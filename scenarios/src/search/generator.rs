@@ -2,8 +2,6 @@
 //!
 //! A step is a chain of two to four faults, each of which begins while the one before it is in place or its pods
 //! return. Neighbours are drawn as a pair of [sites](Site): close and harsh ones first, and much less often once tried.
-//!
-//! Where files may be damaged, a round ends with the only step that does so. That keeps the damage on one member.
 
 use super::space::{Effect, Site, Space, Workload, may_share_step};
 use super::timing;
@@ -40,14 +38,12 @@ impl Generator {
     /// The steps of the next round; none if the space has no fault.
     pub fn round(&mut self, space: &Space, seed: Seed) -> Vec<Step> {
         let mut draw = Draw { generator: self, faults: space.faults(), space: space.clone(), rng: seed.rng() };
-        let mut steps = Vec::from_iter(draw.step_with_damage());
-        let last = steps.len();
-        for _ in last..MOST_STEPS {
+        let mut steps = Vec::new();
+        for _ in 0..MOST_STEPS {
             if steps.iter().map(timing::length).sum::<Duration>() < ROUND {
                 steps.extend(draw.step());
             }
         }
-        steps.rotate_left(last);
         steps
     }
 }
@@ -79,22 +75,6 @@ impl Draw<'_> {
         let mut chain = Vec::new();
         self.extend(&mut chain, first);
         self.grow(chain, size)
-    }
-
-    /// Files of a member are damaged, it has to start with them, and other faults follow.
-    fn step_with_damage(&mut self) -> Option<Step> {
-        let sites = self.faults.keys().filter(|site| site.effect == Effect::Damage);
-        let site = self.choose(sites.map(|site| (site.clone(), 1.0)).collect())?;
-        let name = site.workload.clone()?;
-        let member = || Target::One(name.clone()).into();
-        let restarts = [(Effect::Stop, Fault::Stop(member())), (Effect::Crash, Fault::Kill(member()))];
-        let (effect, fault) = self.choose(restarts.map(|restart| (restart, 1.0)).into())?;
-        let mut chain = Vec::new();
-        self.extend(&mut chain, site.clone());
-        chain.push(Link { site: Site { effect, ..site }, fault });
-        let mut step = self.grow(chain, 3)?;
-        timing::restart_with_damage(&mut step, self.space.workloads.get(&name)?);
-        Some(step).filter(Step::can_run)
     }
 
     /// The step of a chain that is continued to at most this size.
@@ -182,7 +162,7 @@ impl Draw<'_> {
         let Some(name) = link.site.workload.clone() else { return fault };
         let Some(workload) = self.space.workloads.get(&name).filter(|it| it.pods > 1) else { return fault };
         let is_power_cut = fault.is_node_outage() && workload.store.is_some();
-        let is_of_one = fault.nodes().is_some() || matches!(link.site.effect, Effect::Partition | Effect::Damage);
+        let is_of_one = fault.nodes().is_some() || link.site.effect == Effect::Partition;
         let may_hit_several = is_power_cut || !is_of_one;
         let when = |applies: bool, weight: f64| if applies { weight } else { 0.0 };
         let roles = vec![
@@ -247,8 +227,6 @@ fn harshness(site: &Site) -> f64 {
     match site.effect {
         Effect::Crash | Effect::Outage | Effect::Partition => 3.0,
         Effect::Stop | Effect::Backup => 1.5,
-        // It has a step of its own.
-        Effect::Damage => 0.0,
     }
 }
 

@@ -50,8 +50,6 @@ findings! {
         => "a search judges data and recovery; `gauntlet run` also judges the requests during a fault";
     EarlierWritesNotRead = "earlier-writes-not-read"
         => "each round reads back its own writes and a sample of earlier records, but no earlier writes to a store";
-    NoFilesToDamage = "no-files-to-damage"
-        => "not tested: damaged files, since no store has three members with claims of their own";
 }
 
 /// What the faults of a search use, where the cluster has it.
@@ -76,14 +74,12 @@ struct State {
     /// Those of the current trial.
     task: Option<Task>,
     course: Course,
-    /// Whether the latest trial may have left damaged files.
-    has_damaged: bool,
 }
 
 impl Search {
     pub fn new(settings: Settings) -> Self {
         let state =
-            State { campaign: Campaign::new(settings), task: None, course: Course::default(), has_damaged: false };
+            State { campaign: Campaign::new(settings), task: None, course: Course::default() };
         Self { settings, began: OnceLock::new(), state: Mutex::new(state) }
     }
 
@@ -102,20 +98,16 @@ impl Search {
             ctx.remark(EarlierWritesNotRead);
         }
         let narrowed = OnceLock::new();
-        // Some calls and files exist only under load.
+        // Some calls exist only under load.
         let Some(stage) = Box::pin(Stage::start(ctx, &narrowed, Clients::USUAL)).await? else { return Ok(()) };
         let task = self.state().task.clone();
         let (steps, until) = match task {
             Some(Task::Replay(_, replay)) => (replay.steps, Duration::MAX),
             _ => {
-                let space = survey::space(ctx, self.settings.damages_files).await?;
-                if self.settings.damages_files && space.workloads.values().all(|it| it.files.is_empty()) {
-                    ctx.remark(NoFilesToDamage);
-                }
+                let space = survey::space(ctx).await?;
                 (self.state().campaign.draw(space, ctx.seed), self.settings.length)
             }
         };
-        self.state().has_damaged = steps.iter().flat_map(|step| &step.faults).any(|timed| timed.fault.is_damage());
         let experiment = Experiment::new(expectation::REPLACES.id, situation(0), steps.clone());
         Box::pin(experiment.run_on(stage, &mut Watcher { search: self, steps, until })).await.map(drop)
     }
@@ -151,7 +143,7 @@ impl Scenario for Search {
         let state = self.state();
         let reason = match &state.task {
             Some(Task::Replay(_, replay)) if replay.is_fresh => Some("a replay must not depend on earlier faults"),
-            _ => state.has_damaged.then_some("a member may still have damaged files"),
+            _ => None,
         };
         Box::pin(async move { reason.map(str::to_owned) })
     }

@@ -11,6 +11,4 @@ pub struct Settings {
     /// For so long smaller schedules are tried for each finding. With `None` the first failure ends the search.
     pub shrink_for: Option<Duration>,
     pub shard: Option<Shard>,
-    /// Whether files of stores may be damaged.
-    pub damages_files: bool,
 }

@@ -1,9 +1,9 @@
 //! The faults that a search may draw on a deployment. Pure.
 //!
-//! A deployment should survive any number of those that leave every disk as it is, and also damage to one member.
+//! A deployment should survive any number of those that leave every disk as it is.
 
 use crate::experiment::faults::needs;
-use crate::schedule::{Calls, CallsAre, DamagedFiles, Fault, Pause, Target, Targets};
+use crate::schedule::{Calls, CallsAre, Fault, Pause, Target, Targets};
 use gauntlet_core::Capability;
 use gauntlet_core::duration::HumanDuration;
 use std::collections::{BTreeMap, BTreeSet};
@@ -44,8 +44,6 @@ pub struct Workload {
     pub starts_in: Duration,
     /// The longest time after which one of its probes gives up.
     pub longest_timeout: Duration,
-    /// Patterns for the kinds of files that may be damaged on one of its pods.
-    pub files: BTreeSet<String>,
 }
 
 /// What a fault does to a workload. Faults with the same effect tend to show the same defects.
@@ -60,8 +58,6 @@ pub enum Effect {
     /// Members do not reach each other.
     Partition,
     Backup,
-    /// Files of one member have flipped bits.
-    Damage,
 }
 
 impl Effect {
@@ -113,9 +109,7 @@ impl Space {
             (self.nodes > 1, Effect::Outage, Fault::StopNodeOf(one())),
             (has_peers, Effect::Partition, Fault::CutFromPeers(one())),
         ];
-        let damage = |named: &String| Fault::DamageFiles(DamagedFiles { of: one(), named: named.clone() });
-        let damages = workload.files.iter().map(|named| (true, Effect::Damage, damage(named)));
-        faults.into_iter().chain(damages).filter(|(applies, ..)| *applies).map(|(_, effect, it)| (effect, it)).collect()
+        faults.into_iter().filter(|(applies, ..)| *applies).map(|(_, effect, fault)| (effect, fault)).collect()
     }
 
     /// The workloads that a fault is aimed at. That of DNS is aimed at all.

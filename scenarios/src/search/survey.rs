@@ -1,8 +1,7 @@
 //! Reads the [`Space`] of a search from the running deployment.
 
 use super::space::{Space, Workload};
-use crate::experiment::faults::files;
-use crate::experiment::victims::{self, name_in, name_of, store_of};
+use crate::experiment::victims::{name_in, name_of, store_of};
 use crate::{backup, calls, driver, replacement};
 use gauntlet_cluster::ready::statuses;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -11,17 +10,11 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::{Capability, Error};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{Pod, Probe};
-use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// The fewest members of which one is a minority.
-const FEWEST_FOR_DAMAGE: usize = 3;
-
-/// With `damages_files`, it has the files of the stores that can spare a member.
-///
 /// # Errors
 /// The cluster does not answer.
-pub async fn space(ctx: &ScenarioContext, damages_files: bool) -> Result<Space, Error> {
+pub async fn space(ctx: &ScenarioContext) -> Result<Space, Error> {
     let snapshot = ctx.view().snapshot();
     let all = ctx.current_workloads();
     let running = all.iter().filter(|it| it.is_serving() && it.pods(&snapshot).next().is_some());
@@ -35,12 +28,6 @@ pub async fn space(ctx: &ScenarioContext, damages_files: bool) -> Result<Space, 
         let ends = [&dependency.caller, &dependency.callee].map(|workload| name_of(ctx, workload));
         if ends.iter().all(|name| space.workloads.contains_key(name)) {
             space.calls.insert(ends.into());
-        }
-    }
-    for (name, workload) in &mut space.workloads {
-        let deployed = victims::workload(ctx, name)?;
-        if damages_files && workload.pods >= FEWEST_FOR_DAMAGE && store_of(ctx, &deployed).is_some() {
-            workload.files = files::kinds(ctx, &deployed).await?;
         }
     }
     // Elsewhere a backup may write to a real bucket.
@@ -71,7 +58,6 @@ fn workload(ctx: &ScenarioContext, workload: &WorkloadRef, snapshot: &Snapshot) 
         restarts: restarts.and_then(|count| usize::try_from(count).ok()).unwrap_or(0),
         starts_in: pods.iter().filter_map(|pod| start_time(pod)).min().unwrap_or_default(),
         longest_timeout: pods.iter().flat_map(|pod| probes(pod)).map(timeout).max().unwrap_or_default(),
-        files: BTreeSet::new(),
     }
 }
 

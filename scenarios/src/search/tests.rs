@@ -30,7 +30,6 @@ const TEN_MINUTES: Settings = Settings {
     length: Duration::from_secs(600),
     shrink_for: Some(Duration::from_secs(900)),
     shard: None,
-    damages_files: false,
 };
 
 /// `web` calls `db`, which fails over.
@@ -327,21 +326,6 @@ fn the_seed_decides_the_steps_and_they_use_only_what_the_cluster_allows() {
         .filter_map(|timed| Some(timed.timing.length?.0.as_secs()))
         .collect();
     assert!(lengths.contains(&0) && lengths.iter().any(|seconds| *seconds > 30));
-}
-
-#[test]
-fn files_are_damaged_only_in_the_last_step_of_a_round_on_one_member_which_is_restarted() {
-    let mut space = space();
-    space.workloads.get_mut("db").unwrap().files = ["*.wal".into(), "db".into()].into();
-    let mut generator = Generator::default();
-    for seed in 0..50 {
-        let steps = generator.round(&space, Seed(seed));
-        assert_eq!(steps.iter().flat_map(|step| &step.faults).filter(|timed| timed.fault.is_damage()).count(), 1);
-        let step = steps.last().unwrap();
-        let [damage, restart, ..] = &step.faults[..] else { panic!("{}", json!(step)) };
-        assert!(step.can_run() && damage.fault.is_damage() && !damage.has_own_end(), "{}", json!(step));
-        assert_eq!(restart.fault.pods().unwrap().0, [Target::SamePod(damage.timing.id.clone().unwrap())]);
-    }
 }
 
 #[test]

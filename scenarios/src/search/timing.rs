@@ -72,20 +72,6 @@ impl Gap<'_> {
     }
 }
 
-/// Lets the damage that a step begins with last, and the second fault restart its member. The third waits until that
-/// has had time to rejoin, so that it can be elected.
-pub fn restart_with_damage(step: &mut Step, workload: &Workload) {
-    let [damage, restart, others @ ..] = &mut step.faults[..] else { return };
-    damage.value.timing = Timing::default();
-    restart.value.timing = Timing { id: restart.timing.id.clone(), ..Timing::default() };
-    if let Some(targets) = restart.value.fault.pods_mut() {
-        *targets = Target::SamePod(id_of(&mut damage.value, 0)).into();
-    }
-    if let Some(third) = others.first_mut() {
-        third.value.timing.plus = Some(HumanDuration::from_secs(start_of(Some(workload)) + MEDIUM.start()));
-    }
-}
-
 /// A moment of a start that takes so many seconds. Each doubling of the time is as likely: a start that was measured
 /// on a busy machine, or while it waited for others, is much longer than the next.
 fn within_start(seconds: u64, rng: &mut StdRng) -> u64 {
