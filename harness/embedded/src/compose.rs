@@ -56,7 +56,7 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
         let mounted = embedded_node::runtime::try_layers(&paths.nodes().join("layers"));
         mounted.map_err(|error| Error::NoLayers { path: config.state_dir.clone(), reason: error.to_string() })?;
     }
-    let port = Port::bind(config.port).map_err(|error| Error::Port { port: config.port, reason: error.to_string() })?;
+    let port = Port::bind().doing(|| "take a port for the API server")?;
     let server_url = format!("https://{}", port.address().doing(|| "read the API server's port")?);
     let network = make_network(config, &paths.network()).await?;
     port.open(network.namespace()).await.doing(|| "open the API server's port")?;

@@ -41,8 +41,6 @@ pub struct Config {
     /// The directory of all clusters' state; this one's is `clusters/<id>` below it.
     pub state_dir: PathBuf,
     pub nodes: Vec<NodeConfig>,
-    /// The port of the API server on 127.0.0.1; 0 lets the system choose.
-    pub port: u16,
     /// Whether the cluster outlives the process that launched it.
     pub detached: bool,
     /// The control plane.
@@ -148,7 +146,7 @@ impl Default for Capacity {
 }
 
 impl Config {
-    /// A cluster of plain nodes, `node-1` and so on, on a port that the system chooses, which ends with its launcher.
+    /// A cluster of plain nodes, `node-1` and so on, which ends with its launcher.
     /// It can be launched once `kubernetes` is set.
     pub fn new(id: impl Into<String>, workers: u8) -> Self {
         let worker =
@@ -157,7 +155,6 @@ impl Config {
             id: id.into(),
             state_dir: default_state_dir(),
             nodes: (1..=workers).map(worker).collect(),
-            port: 0,
             detached: false,
             kubernetes: Programs::default(),
             programs: BTreeMap::new(),

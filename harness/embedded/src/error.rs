@@ -29,8 +29,6 @@ pub enum Error {
     NoLayers { path: PathBuf, reason: String },
     #[error("the disk of {} is full: {free_mib} MiB free, {needed_mib} MiB needed", path.display())]
     DiskFull { path: PathBuf, free_mib: u64, needed_mib: u64 },
-    #[error("the API server cannot listen on port {port} of 127.0.0.1: {reason}")]
-    Port { port: u16, reason: String },
     #[error("the configuration of the embedded cluster is wrong: {what}")]
     InvalidConfig { what: String },
     #[error("cluster {id:?} is running")]
@@ -84,7 +82,6 @@ impl Error {
             Self::DiskFull { .. } => {
                 format!("free some space, or name a directory on another disk in {STATE_DIR_VARIABLE}")
             }
-            Self::Port { .. } => "choose another port, or none and let the system choose".into(),
             Self::Running { .. } => "stop it first, or choose another id".into(),
             Self::NotStopped { .. } | Self::Leftovers { .. } => "run `gauntlet clean`".into(),
             _ => return None,

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::io::Write;
-use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
 
 use embedded_node::programs::find_program;
@@ -20,7 +19,7 @@ const PROGRAMS: [(&[&str], &str); 2] = [(&["runc", "crun"], "runc"), (&["nft"], 
 /// The size of `sun_path` less the final zero, see unix(7).
 const SOCKET_LIMIT: usize = 107;
 
-/// Checks programs, disk and port; makes the state directory. Of an ordinary user's cluster the latter is checked from
+/// Checks programs and disk; makes the state directory. Of an ordinary user's cluster the latter is checked from
 /// within its namespace, as it starts.
 pub fn check(config: &Config) -> Result<()> {
     config.check()?;
@@ -30,7 +29,6 @@ pub fn check(config: &Config) -> Result<()> {
         }
     }
     check_length(&config.paths().admin_socket())?;
-    check_port(config.port)?;
     check_executable(&config.state_dir)?;
     if rootless::is_needed() {
         return rootless::check();
@@ -106,24 +104,9 @@ fn check_state_dir(path: &Path) -> Result<()> {
     disk::check(path, NEEDED_MIB)
 }
 
-/// Detects a port in use before a server is started; the server's own bind is authoritative.
-fn check_port(port: u16) -> Result<()> {
-    let bound = TcpListener::bind((Ipv4Addr::LOCALHOST, port));
-    bound.map(drop).map_err(|error| Error::Port { port, reason: error.to_string() })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_taken_port_is_named() {
-        let taken = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
-        let port = taken.local_addr().unwrap().port();
-        let error = check_port(port).unwrap_err();
-        assert!(matches!(error, Error::Port { port: named, .. } if named == port), "{error}");
-        assert!(error.remedy().is_some());
-    }
 
     #[test]
     fn ids_end_where_the_last_range_of_the_map_does() {

@@ -21,13 +21,9 @@ use crate::protocol::Report;
 use crate::state::write_whole;
 use crate::{compose, disk};
 
-/// Names the filter of the server's log, in the syntax of `tracing`. Warnings are logged without it.
-pub const LOG_VARIABLE: &str = "GAUNTLET_EMBEDDED_LOG";
-
 /// Runs the server to its end. Called before anything else in the process, as long as it has one thread.
 pub(crate) fn main() -> ExitCode {
-    let filter = EnvFilter::try_from_env(LOG_VARIABLE)
-        .unwrap_or_else(|_| EnvFilter::new("warn,kube_client=off,kube_runtime=off"));
+    let filter = EnvFilter::new("warn,kube_client=off,kube_runtime=off");
     let log = tracing_subscriber::fmt().with_writer(io::stderr).with_ansi(false).with_env_filter(filter);
     // Reporting a failed write would panic on a full disk.
     log.log_internal_errors(false).init();

@@ -67,4 +67,3 @@ pub struct Schedule {
     /// Groups of scenarios, by name, that run before the others.
     pub first: Vec<BTreeSet<String>>,
 }
-

@@ -352,7 +352,6 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         kubernetes: planned.kubernetes,
         images: vec![],
         detached: reuse.is_some() || options.keep.keeps(false),
-        port: 0,
         seed: options.seed,
         interrupted: shared.interrupted.clone(),
     };
@@ -693,10 +692,7 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         },
         emitter: shared.emitter.clone(),
         redactor: shared.collector.redactor().clone(),
-        diagnostics: Arc::new(DiagnosticsSession::new(
-            &name,
-            shared.collector.with_stores(&deployed.confirmed),
-        )),
+        diagnostics: Arc::new(DiagnosticsSession::new(&name, shared.collector.with_stores(&deployed.confirmed))),
         observations: Arc::new(Mutex::new(Observations::default())),
         clients: Arc::default(),
         confirmed: deployed.confirmed.clone(),

@@ -7,11 +7,11 @@
 
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
+use crate::promises;
 use crate::reporter::Reporter;
 use crate::text;
 use crate::text::metric;
 use crate::text::verdict::{control, reasons};
-use crate::promises;
 use chrono::DateTime;
 use gauntlet_core::verdict::FaultRecord;
 

@@ -1,7 +1,6 @@
-//! The result of `gauntlet lint`, and its formats: `text`, `junit` and `sarif`.
+//! The result of `gauntlet lint`, and its formats: `text` and `junit`.
 
 mod junit;
-mod sarif;
 #[cfg(test)]
 mod tests;
 mod text;

@@ -1,6 +1,6 @@
 //! Arguments that select a cluster provider, and those of `gauntlet cluster`.
 
-use super::{ImageArgs, SystemArgs};
+use super::ImageArgs;
 use clap::{Args, Subcommand};
 use gauntlet_cluster::Kubernetes;
 use gauntlet_core::Error;
@@ -101,25 +101,8 @@ pub enum ClusterCommand {
         /// Number of worker nodes
         #[arg(long, default_value_t = 3, value_parser = |text: &str| super::whole::<u8>(text, 1, 50), value_name = "N")]
         nodes: u8,
-        /// Kubernetes version, e.g. 1.32
-        #[arg(long, default_value_t, value_name = "VERSION")]
-        kubernetes: Kubernetes,
-        /// Port of the API server on 127.0.0.1 (default: any free port)
-        #[arg(
-            long,
-            default_value_t = 0,
-            hide_default_value = true,
-            value_parser = |text: &str| super::whole::<u16>(text, 0, u64::from(u16::MAX)),
-            value_name = "PORT"
-        )]
-        port: u16,
-        #[command(flatten)]
-        system: SystemArgs,
         #[command(flatten)]
         images: Box<ImageArgs>,
-        /// Give hostPath volumes and privileged pods access to this machine's files, devices and processes
-        #[arg(long)]
-        allow_host_access: bool,
         /// Simulate no delays of real clusters
         #[arg(long)]
         ideal: bool,

@@ -185,7 +185,7 @@ pub struct InitArgs {
     pub manifests: Option<PathBuf>,
 
     /// Confirm all promises of a proposed contract, after you have read it
-    #[arg(long, conflicts_with_all = ["values", "set", "version", "load_restrictor", "name", "force"])]
+    #[arg(long, conflicts_with_all = ["values", "set", "version", "load_restrictor"])]
     #[arg(conflicts_with_all = ["release_name", "api_versions"])]
     pub accept: bool,
 
@@ -202,14 +202,6 @@ pub struct InitArgs {
     /// Folder to write the contract to
     #[arg(long, default_value = "gauntlet", value_name = "DIR")]
     pub into: PathBuf,
-
-    /// Name of the system (default: the namespace of most of its objects)
-    #[arg(long, value_name = "NAME")]
-    pub name: Option<String>,
-
-    /// Overwrite existing files, including confirmed promises
-    #[arg(long)]
-    pub force: bool,
 }
 
 #[derive(Debug, Args)]
@@ -252,10 +244,6 @@ pub struct LintArgs {
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
 
-    /// Also write the mistakes to FILE as SARIF, for code scanning on GitHub and GitLab
-    #[arg(long, value_name = "FILE")]
-    pub sarif: Option<PathBuf>,
-
     /// Version of the API server that says whether it accepts the objects, e.g. 1.32
     #[arg(long, default_value_t, value_name = "VERSION")]
     pub kubernetes: gauntlet_cluster::Kubernetes,
@@ -275,7 +263,7 @@ and judges none of them. Delete `unconfirmed: true` to confirm what is written t
 
 Examples:
   gauntlet init deploy/overlays/production
-  gauntlet init rendered.yaml --into qualification --name shop
+  gauntlet init rendered.yaml --into qualification
   gauntlet init --accept qualification";
 
 #[derive(Debug, Args)]
@@ -296,17 +284,7 @@ pub struct CleanArgs {
 }
 
 #[derive(Debug, Args)]
-pub struct SystemArgs {
-    /// System under test: the name of a bundled one, or a folder with a system.yaml
-    #[arg(long, default_value = gauntlet_systems::DEFAULT, value_name = "NAME|DIR")]
-    pub system: String,
-}
-
-#[derive(Debug, Args)]
 pub struct DoctorArgs {
-    #[command(flatten)]
-    pub system: SystemArgs,
-
     /// Do not fetch Kubernetes and etcd if they are missing
     #[arg(long)]
     pub no_install: bool,
@@ -362,10 +340,6 @@ pub struct ListArgs {
     /// Show which scenarios apply to a system, and why others do not
     #[arg(long, value_name = "NAME|DIR")]
     pub system: Option<String>,
-
-    /// Overlay of the system (default: set by the contract)
-    #[arg(long, value_name = "NAME", requires = "system")]
-    pub overlay: Option<String>,
 
     /// Show what is expected of every deployment, and why; --disable and --accept take these ids
     #[arg(long, conflicts_with = "system")]

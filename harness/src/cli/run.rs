@@ -275,7 +275,6 @@ pub struct RunArgs {
     /// The table of verdicts goes to standard error, and reports/schema/ describes the events
     #[arg(long, value_name = "-", value_parser = ["-"], hide_short_help = true, help_heading = REPORTS)]
     pub events: Option<String>,
-
 }
 
 const SYSTEM: &str = "A system with a contract";

@@ -5,13 +5,9 @@ use std::path::PathBuf;
 
 #[derive(Debug, Args)]
 pub struct ReportArgs {
-    /// ID or folder of the run
+    /// Folder of the run, or its ID in reports/
     #[arg(value_name = "RUN")]
     pub run: PathBuf,
-
-    /// Directory with the folders of runs
-    #[arg(long, default_value = "reports", value_name = "DIR")]
-    pub report: PathBuf,
 }
 
 #[derive(Debug, Args)]
@@ -50,30 +46,22 @@ pub struct HistoryArgs {
 
 #[derive(Debug, Args)]
 pub struct CheckArgs {
-    /// ID or folder of the run
+    /// Folder of the run, or its ID in reports/
     #[arg(value_name = "RUN")]
     pub run: PathBuf,
 
     /// Also show unchanged results, and results that cannot be rechecked
     #[arg(long)]
     pub all: bool,
-
-    /// Directory with the folders of runs
-    #[arg(long, default_value = "reports", value_name = "DIR")]
-    pub report: PathBuf,
 }
 
 #[derive(Debug, Args)]
 pub struct DiffArgs {
-    /// ID or folder of the earlier run
+    /// Folder of the earlier run, or its ID in reports/
     #[arg(value_name = "BEFORE")]
     pub before: PathBuf,
 
-    /// ID or folder of the later run
+    /// Folder of the later run, or its ID in reports/
     #[arg(value_name = "AFTER")]
     pub after: PathBuf,
-
-    /// Directory with the folders of runs
-    #[arg(long, default_value = "reports", value_name = "DIR")]
-    pub report: PathBuf,
 }

@@ -15,7 +15,7 @@ use gauntlet_report::recheck as report;
 /// The run cannot be read, has no saved inputs, or a scenario's inputs cannot be read. The other scenarios are still
 /// rechecked.
 pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
-    let path = super::run_folder(&arguments.report, &arguments.run)?;
+    let path = super::run_folder(&arguments.run)?;
     let run = RunModel::from_records(&bus::read(&path.join("events.jsonl"))?);
     let folder = Folder::existing(path);
     let judged = run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. }));

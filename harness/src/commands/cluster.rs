@@ -21,15 +21,14 @@ use std::path::Path;
 pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
     let provider = Embedded::default();
     match command {
-        ClusterCommand::Up { name, nodes, kubernetes, port, system, images, allow_host_access, ideal, no_install } => {
+        ClusterCommand::Up { name, nodes, images, ideal, no_install } => {
             let provider = Embedded {
-                control_plane: ControlPlane { version: kubernetes, no_install },
-                host_access: allow_host_access,
+                control_plane: ControlPlane { no_install, ..ControlPlane::default() },
                 allowed_hosts: images.allow_host.clone(),
                 ideal,
                 ..provider
             };
-            let contract = systems::load(&system.system, &scenarios::registry::sections())?.contract;
+            let contract = systems::load(systems::DEFAULT, &scenarios::registry::sections())?.contract;
             let settings = images.settings(false)?;
             host::ensure_cluster(no_install).await?;
             match host::ensure(&contract, &[], &Tool::ALL, &[], no_install).await {
@@ -38,8 +37,7 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
             }
             provider.check().await?;
             provider.pull(RequiredImages::default(), settings).await?;
-            let wanted =
-                ClusterSpec { images: contract.images, detached: true, port, ..ClusterSpec::bare(name, nodes) };
+            let wanted = ClusterSpec { images: contract.images, detached: true, ..ClusterSpec::bare(name, nodes) };
             up(&provider, wanted).await
         }
         ClusterCommand::Down { name, forget } => {

@@ -10,7 +10,7 @@ use gauntlet_report::{RunModel, diff};
 /// One of the runs does not exist, or its events cannot be read.
 pub fn diff(arguments: &DiffArgs) -> Result<ExitCode, Error> {
     let read = |run| -> Result<RunModel, Error> {
-        let folder = super::run_folder(&arguments.report, run)?;
+        let folder = super::run_folder(run)?;
         Ok(RunModel::from_records(&bus::read(&folder.join("events.jsonl"))?))
     };
     let before = read(&arguments.before)?;

@@ -18,9 +18,9 @@ use std::fmt::Display;
 /// Only the embedded cluster decides the exit code. What some runs need besides is a note.
 ///
 /// # Errors
-/// The system does not exist.
+/// The default system cannot be read.
 pub async fn doctor(arguments: &DoctorArgs) -> Result<ExitCode, Error> {
-    let system = &arguments.system.system;
+    let system = systems::DEFAULT;
     let contract = systems::load(system, &scenarios::registry::sections())?.contract;
     let works = check_programs() && check_cluster(arguments.no_install).await;
     match render::find_renderer().await {

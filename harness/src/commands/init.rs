@@ -40,7 +40,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
             nameless => error.hint(format!("{nameless} of them have no `metadata.name` and are left out")),
         });
     }
-    let name = arguments.name.clone().unwrap_or_else(|| manifests::system_name(&read.manifests, &read.overlay));
+    let name = manifests::system_name(&read.manifests, &read.overlay);
     let values = values(&arguments.chart, &mut read, &into).await?;
     let fetched = read.by.chart().filter(|_| is_remote(path));
     if fetched.is_some() {
@@ -60,7 +60,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
             .hint("this is a bug in gauntlet: please report it with these manifests")
     })?;
     let mut files = vec![(into.join(CONTRACT), proposal.text)];
-    // The schema of an earlier proposal is no reason to ask for `--force`.
+    // The schema of an earlier proposal is no reason to refuse this one.
     if std::fs::read_to_string(into.join(SCHEMA_FILE)).ok().as_deref() != Some(SCHEMA) {
         files.push((into.join(SCHEMA_FILE), SCHEMA.to_owned()));
     }
@@ -70,7 +70,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
     files.extend(read.further.into_iter().map(|(path, text)| (into.join(path), text)));
     let mut files: Vec<(PathBuf, Vec<u8>)> = files.into_iter().map(|(path, text)| (path, text.into())).collect();
     files.extend(fetched.map(|chart| (into.join(&read.path), chart.archive.clone())));
-    write(&files, arguments.force)?;
+    write(&files)?;
     print_summary(arguments, &contract, &files, read.manifests.len());
     let others = gauntlet_proposal::judged_without_contract(&read.manifests);
     if !others.is_empty() {
@@ -173,11 +173,11 @@ fn stream(objects: &[Value]) -> String {
     objects.iter().map(|object| format!("---\n{object:#}\n")).collect()
 }
 
-/// Writes all files, or none if one exists already and `force` is not set.
-fn write(files: &[(PathBuf, impl AsRef<[u8]>)], force: bool) -> Result<(), Error> {
-    if let Some((path, _)) = files.iter().find(|(path, _)| !force && path.exists()) {
+/// Writes all files, or none if one exists already.
+fn write(files: &[(PathBuf, impl AsRef<[u8]>)]) -> Result<(), Error> {
+    if let Some((path, _)) = files.iter().find(|(path, _)| path.exists()) {
         return Err(Error::input(format!("{} exists already, and nothing was written", path.display()))
-            .hint("name another folder with --into, or add --force to replace it"));
+            .hint("name another folder with --into, or delete the file to propose it again"));
     }
     for (path, text) in files {
         let folder = path.parent().unwrap_or(Path::new("."));
@@ -257,10 +257,9 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let files = ["a", "b"].map(|name| (folder.path().join(name), "new".to_owned()));
         std::fs::write(folder.path().join("b"), "old").unwrap();
-        let error = write(&files, false).unwrap_err();
+        let error = write(&files).unwrap_err();
         assert_eq!(error.exit_code(), ExitCode::BadInput);
         assert!(!folder.path().join("a").exists());
-        write(&files, true).unwrap();
-        assert_eq!(std::fs::read_to_string(folder.path().join("b")).unwrap(), "new");
+        assert_eq!(std::fs::read_to_string(folder.path().join("b")).unwrap(), "old");
     }
 }

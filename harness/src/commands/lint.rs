@@ -50,9 +50,6 @@ pub async fn lint(arguments: LintArgs) -> Result<ExitCode, Error> {
     if let Some(path) = &arguments.junit {
         write(path, &report.junit().map_err(Error::harness)?)?;
     }
-    if let Some(path) = &arguments.sarif {
-        write(path, &format!("{:#}\n", report.sarif(env!("CARGO_PKG_VERSION"))))?;
-    }
     Ok(match report.exit_code() {
         ExitCode::Inconclusive if is_all_of_other_tools(&entries) => ExitCode::BadInput,
         code => code,

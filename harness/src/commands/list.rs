@@ -12,14 +12,14 @@ use gauntlet_systems as systems;
 use scenarios::registry;
 
 /// # Errors
-/// The system or the overlay does not exist.
+/// The system does not exist.
 pub async fn list(arguments: &ListArgs) -> Result<ExitCode, Error> {
     if arguments.expectations {
         expectation::ALL.into_iter().map(explained).for_each(print_line);
         return Ok(ExitCode::Passed);
     }
     match &arguments.system {
-        Some(system) => list_system(system, arguments.overlay.as_deref()).await?,
+        Some(system) => list_system(system).await?,
         None => list_all()?,
     }
     print_line("\nsystems:");
@@ -39,9 +39,9 @@ fn explained(expected: Expectation) -> String {
     format!("{}: {}\n  why: {}\n  {}", expected.id, expected.says, expected.reason, expected.url())
 }
 
-async fn list_system(system: &str, overlay: Option<&str>) -> Result<(), Error> {
+async fn list_system(system: &str) -> Result<(), Error> {
     let found = systems::load(system, &scenarios::registry::sections())?;
-    let overlay = deployment::overlay(&found.contract, overlay)?.overlay_name;
+    let overlay = deployment::overlay(&found.contract, None)?.overlay_name;
     let system = System::new(found.contract.clone(), found.folder, overlay.to_owned(), None);
     let system = deployment::overlays::renderable(system, true).await?.modelled(true, &registry::sections()).await?;
     let deployment = deployment::overlay(&system.contract, Some(overlay))?;

@@ -60,6 +60,6 @@ mod tests {
     fn the_manual_has_the_options_of_nested_commands() {
         let page = String::from_utf8(page().unwrap()).unwrap();
         let (_, section) = page.split_once(".SH \"GAUNTLET CLUSTER UP\"").unwrap();
-        assert!(section.split("\n.SH ").next().unwrap().contains("port"), "{section}");
+        assert!(section.split("\n.SH ").next().unwrap().contains("nodes"), "{section}");
     }
 }

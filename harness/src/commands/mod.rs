@@ -55,8 +55,9 @@ pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
     }
 }
 
-/// Resolves `run`, an id in `reports` or a path, to the run's folder.
-fn run_folder(reports: &Path, run: &Path) -> Result<PathBuf, Error> {
+/// Resolves `run`, an id in `reports/` or a path, to the run's folder.
+fn run_folder(run: &Path) -> Result<PathBuf, Error> {
+    let reports = Path::new("reports");
     let found = [reports.join(run), run.to_owned()].into_iter().find(|folder| folder.join("events.jsonl").is_file());
     found.ok_or_else(|| {
         let message = format!("no run `{}` with an events.jsonl is in {}", run.display(), reports.display());

@@ -13,7 +13,7 @@ use std::path::Path;
 /// # Errors
 /// There is no such run, or its events cannot be read.
 pub fn report(arguments: &ReportArgs, verbose: bool) -> Result<ExitCode, Error> {
-    let folder = &super::run_folder(&arguments.report, &arguments.run)?;
+    let folder = &super::run_folder(&arguments.run)?;
     let run = write_all(folder)?;
     if verbose {
         print_line(table::promises(&run));

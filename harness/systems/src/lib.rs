@@ -28,14 +28,8 @@ pub struct Found {
     pub folder: PathBuf,
 }
 
-/// The environment variable for a folder of systems to use instead of the bundled ones.
-pub const FOLDER_VARIABLE: &str = "GAUNTLET_SYSTEMS";
-
 /// The folder of the bundled systems.
 fn folder() -> Result<PathBuf, Error> {
-    if let Some(folder) = std::env::var_os(FOLDER_VARIABLE) {
-        return Ok(folder.into());
-    }
     if let Some(folder) = std::env::current_exe().ok().and_then(|program| in_checkout(&program)) {
         return Ok(folder);
     }
@@ -110,9 +104,6 @@ fn find(system: &str, bundled: Option<&Path>) -> Option<PathBuf> {
 fn unknown(system: &str, bundled: &Path) -> Error {
     let error = Error::input(format!("no system is called `{system}`, and no folder of that name has a {CONTRACT}"));
     let names = names_in(bundled);
-    if names.is_empty() {
-        return error.hint(format!("{FOLDER_VARIABLE} names {}, which has no systems", bundled.display()));
-    }
     suggest::sentence(system, names.iter().map(String::as_str)).into_iter().fold(error, Error::hint)
 }
 
@@ -130,12 +121,6 @@ mod tests {
         }
         std::fs::write(root.path().join("harness/systems/Cargo.toml"), "").unwrap();
         assert_eq!(in_checkout(&program), Some(root.path().join("scenarios/systems")));
-    }
-
-    #[test]
-    fn a_folder_without_systems_is_named() {
-        let error = unknown("cordum", Path::new("/no/systems"));
-        assert_eq!(error.hints, ["GAUNTLET_SYSTEMS names /no/systems, which has no systems"]);
     }
 
     #[test]

@@ -26,7 +26,6 @@ impl Installed {
             .current_dir(self.root.path())
             .env("HOME", self.root.path())
             .env_remove("XDG_CACHE_HOME")
-            .env_remove("GAUNTLET_SYSTEMS")
             .output()
             .expect("the program starts")
     }
@@ -57,28 +56,6 @@ fn an_installed_program_that_cannot_write_its_systems_says_where_and_what_to_do(
     assert!(output.contains(".cache/gauntlet") && output.contains("hint: set XDG_CACHE_HOME"), "{output}");
 }
 
-fn a_folder_of_systems_can_take_the_place_of_the_bundled_ones() {
-    let root = tempfile::tempdir().unwrap();
-    let list = |system: &str| {
-        let mut list = Command::new(env!("CARGO_BIN_EXE_gauntlet"));
-        list.args(["list", "--system", system]).env("GAUNTLET_SYSTEMS", root.path()).output().unwrap()
-    };
-    let listed = list("planted");
-    let output = String::from_utf8_lossy(&listed.stderr);
-    assert_eq!(listed.status.code(), Some(2), "{output}");
-    assert!(output.contains(&format!("hint: GAUNTLET_SYSTEMS names {}", root.path().display())), "{output}");
-
-    std::fs::create_dir(root.path().join("planted")).unwrap();
-    let planted = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/planted");
-    for file in ["system.yaml", "deploy.yaml"] {
-        std::fs::copy(planted.join(file), root.path().join("planted").join(file)).unwrap();
-    }
-    let listed = list("planted");
-    let output = String::from_utf8_lossy(&listed.stdout);
-    assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
-    assert!(output.contains("\nsystems:\n  planted ") && !output.contains("cordum"), "{output}");
-}
-
 /// Needs no toolchain for those systems, since nothing may be compiled for them.
 fn a_build_for_another_system_only_points_to_the_container_image() {
     let folder = tempfile::tempdir().unwrap();
@@ -96,7 +73,6 @@ pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         an_installed_program_has_the_bundled_systems_whole,
         an_installed_program_that_cannot_write_its_systems_says_where_and_what_to_do,
-        a_folder_of_systems_can_take_the_place_of_the_bundled_ones,
         a_build_for_another_system_only_points_to_the_container_image,
     ]
 }

@@ -31,9 +31,9 @@ fn a_base_and_its_overlay_have_one_report_with_each_cause_once() {
         ("live/kustomization.yaml", "{namespace: live, resources: [../base, settings.yaml]}"),
         ("live/settings.yaml", SETTINGS),
     ]);
-    let output = ends(&place, "lint base live --sarif out.sarif", 1, "flags, which is missing (in base, live)");
+    let output = ends(&place, "lint base live", 1, "flags, which is missing (in base, live)");
     assert!(output.contains("settings, which is missing (in base)"), "{output}");
-    assert_eq!(std::fs::read_to_string(place.path("out.sarif")).unwrap().matches("ruleId").count(), 2);
+    assert_eq!(output.matches("which is missing").count(), 2, "{output}");
     ends(&place, "lint . --rules-only", 1, "2 applications, 3 objects, 1 mistake");
 }
 

@@ -139,4 +139,3 @@ impl StepRun<'_> {
             && matches!(&self.step.faults[..], [only] if matches!(only.fault, Fault::Kill(_) | Fault::Restart(_)))
     }
 }
-

@@ -74,11 +74,6 @@ impl Draw<'_> {
         let first = self.choose(firsts.collect())?;
         let mut chain = Vec::new();
         self.extend(&mut chain, first);
-        self.grow(chain, size)
-    }
-
-    /// The step of a chain that is continued to at most this size.
-    fn grow(&mut self, mut chain: Vec<Link>, size: usize) -> Option<Step> {
         for _ in chain.len()..size {
             let last = &chain.last()?.site;
             let next = self.sites_after(&chain).into_iter().map(|site| (site.clone(), self.weight(last, &site)));

@@ -78,8 +78,7 @@ struct State {
 
 impl Search {
     pub fn new(settings: Settings) -> Self {
-        let state =
-            State { campaign: Campaign::new(settings), task: None, course: Course::default() };
+        let state = State { campaign: Campaign::new(settings), task: None, course: Course::default() };
         Self { settings, began: OnceLock::new(), state: Mutex::new(state) }
     }
 

@@ -26,11 +26,8 @@ gauntlet_core::check_kinds! {
     RECORDS_KEPT = "records-kept", "no record is lost";
 }
 
-const TEN_MINUTES: Settings = Settings {
-    length: Duration::from_secs(600),
-    shrink_for: Some(Duration::from_secs(900)),
-    shard: None,
-};
+const TEN_MINUTES: Settings =
+    Settings { length: Duration::from_secs(600), shrink_for: Some(Duration::from_secs(900)), shard: None };
 
 /// `web` calls `db`, which fails over.
 fn space() -> Space {

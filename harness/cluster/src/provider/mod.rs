@@ -47,8 +47,6 @@ pub struct ClusterSpec {
     pub images: Vec<Image>,
     /// Whether the cluster outlives this process.
     pub detached: bool,
-    /// The port of the API on this machine; 0 lets the system choose.
-    pub port: u16,
     /// Seeds the cluster's random behaviour, such as its delays.
     pub seed: Seed,
     /// Cancelled when the cluster is no longer needed.
@@ -71,7 +69,6 @@ impl ClusterSpec {
             kubernetes: None,
             images: vec![],
             detached: false,
-            port: 0,
             seed: Seed(0),
             interrupted: CancellationToken::new(),
         }

@@ -23,12 +23,12 @@ pub(crate) struct Port {
 }
 
 impl Port {
-    /// Takes a port of 127.0.0.1; 0 lets the system choose.
-    pub fn bind(port: u16) -> io::Result<Self> {
+    /// Takes a free port of 127.0.0.1.
+    pub fn bind() -> io::Result<Self> {
         // A socket that stops listening keeps only a port that it was bound to by number.
         let free = TcpSocket::new_v4()?;
         free.set_reuseaddr(true)?;
-        free.bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port)))?;
+        free.bind(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)))?;
         let socket = std::net::TcpListener::bind(free.local_addr()?)?;
         socket.set_nonblocking(true)?;
         Ok(Self { socket, relay: Mutex::default() })

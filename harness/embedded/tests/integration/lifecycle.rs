@@ -56,7 +56,6 @@ pub fn tests() -> Vec<Test> {
         cluster_test("two_clusters_do_not_disturb_each_other", two_clusters_do_not_disturb_each_other).busy(),
         cluster_test("one_of_two_racing_starts_wins", one_of_two_racing_starts_wins),
         cluster_test("a_running_cluster_is_not_cleaned", a_running_cluster_is_not_cleaned),
-        cluster_test("a_taken_port_is_refused", a_taken_port_is_refused),
         cluster_test("a_full_disk_is_refused", a_full_disk_is_refused),
         cluster_test("an_unusable_state_directory_is_refused", an_unusable_state_directory_is_refused),
         cluster_test(
@@ -408,13 +407,6 @@ async fn refused(sandbox: &Sandbox, config: Config, matches: fn(&Error) -> bool)
         Err(error) => Err(format!("refused with {error} (remedy: {:?})", error.remedy()).into()),
         Ok(_) => Err("it was not refused".into()),
     }
-}
-
-async fn a_taken_port_is_refused() -> Outcome {
-    let sandbox = Sandbox::new()?;
-    let taken = std::net::TcpListener::bind("127.0.0.1:0")?;
-    let config = Config { port: taken.local_addr()?.port(), ..sandbox.config("a") };
-    refused(&sandbox, config, |error| matches!(error, Error::Port { .. })).await
 }
 
 async fn a_full_disk_is_refused() -> Outcome {

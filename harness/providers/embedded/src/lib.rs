@@ -345,7 +345,6 @@ impl Embedded {
         config.programs = tools.iter().filter_map(|name| Some(((*name).to_owned(), programs::find(name)?))).collect();
         // Containers see /usr as it is, but the recipe of mc wants it at one path.
         config.programs.retain(|name, path| !path.starts_with("/usr") || name == "mc");
-        config.port = wanted.port;
         config.host_access = self.host_access;
         if !self.ideal {
             config.min_sync_period_seconds = MIN_SYNC_PERIOD_SECONDS;
@@ -409,7 +408,6 @@ fn convert_error(error: gauntlet_embedded::Error) -> Error {
         | gauntlet_embedded::Error::UserNamespaceForbidden { .. }
         | gauntlet_embedded::Error::MissingProgram { .. }
         | gauntlet_embedded::Error::StateDir { .. }
-        | gauntlet_embedded::Error::Port { .. }
         | gauntlet_embedded::Error::InvalidConfig { .. }
         | gauntlet_embedded::Error::Unknown { .. }
         | gauntlet_embedded::Error::Running { .. } => Error::input(message),

@@ -3,7 +3,6 @@
 use super::*;
 use gauntlet_core::Finding;
 use gauntlet_core::expectation::REFERS;
-use serde_json::Value;
 
 fn report() -> Report {
     let found = Located {
@@ -20,19 +19,9 @@ fn report() -> Report {
     Report { applications, found: vec![found], ..Report::default() }
 }
 
-fn first_result(report: &Report) -> Value {
-    report.sarif("1.0.0")["runs"][0]["results"][0].take()
-}
-
 #[test]
 fn a_mistake_is_reported_with_its_file_and_line() {
     assert!(report().lines()[0].starts_with("deploy/web.yaml:7: Service shop/web: it selects no pods ["));
-    let place = &first_result(&report())["locations"][0]["physicalLocation"];
-    assert_eq!(place["region"]["startLine"], 7);
-    assert_eq!(place["artifactLocation"]["uri"], "deploy/web.yaml");
-    let sarif = report().sarif("1.0.0");
-    let rules = sarif["runs"][0]["tool"]["driver"]["rules"].as_array().unwrap();
-    assert!(rules.iter().all(|rule| rule["helpUri"].as_str().unwrap().starts_with("https://")), "{rules:?}");
 }
 
 #[test]
@@ -41,7 +30,6 @@ fn a_warning_is_shown_everywhere_and_fails_only_when_strict() {
         let mut report = Report { is_strict, ..report() };
         report.found[0].problem.is_warning = true;
         assert!(report.lines()[0].starts_with("deploy/web.yaml:7: warning: Service"));
-        assert_eq!(first_result(&report)["level"], "warning");
         let xml = report.junit().unwrap();
         assert_eq!((xml.contains("<failure"), xml.contains("selects no pods")), (is_strict, true), "{xml}");
     }
@@ -62,7 +50,6 @@ fn an_accepted_finding_stays_visible_with_its_reason() {
     assert_eq!(report.exit_code(), ExitCode::Passed);
     assert_eq!(report.lines()[1], "2 objects, 1 finding accepted");
     assert!(report.junit().unwrap().contains("accepted (spare)"));
-    assert_eq!(first_result(&report)["suppressions"][0]["justification"], "spare");
 }
 
 #[test]
@@ -79,6 +66,5 @@ fn a_gap_is_shown_everywhere_and_is_never_no_mistakes() {
         assert_eq!(report.exit_code(), code);
         assert!(!report.lines().concat().contains("no mistakes"));
         assert!(report.junit().unwrap().contains(element));
-        assert_eq!(first_result(&report)["message"]["text"], report.lines()[0]);
     }
 }

@@ -94,12 +94,13 @@ fn an_existing_contract_is_replaced_only_with_force() {
     assert_eq!(ended.code, 2, "{}", ended.stderr);
     assert!(ended.stderr.contains("is a file, so nothing can be put into"), "{}", ended.stderr);
 
-    assert_eq!(place.gauntlet(&["init", "shop.yaml", "--force"]).code, 0);
+    std::fs::remove_file(&contract).unwrap();
+    assert_eq!(place.gauntlet(&["init", "shop.yaml"]).code, 0);
     assert!(std::fs::read_to_string(&contract).unwrap().contains("name: shop\n"));
     assert!(place.path("gauntlet/system.schema.json").is_file());
 
     std::fs::remove_file(&contract).unwrap();
-    assert_eq!(place.gauntlet(&["init", "shop.yaml"]).code, 0, "the schema alone needs no --force");
+    assert_eq!(place.gauntlet(&["init", "shop.yaml"]).code, 0, "the schema alone is no obstacle");
 }
 
 fn an_overlay_is_referred_to() {

@@ -80,15 +80,6 @@ fn a_failure_to_start_names_the_policy_the_port_the_name_and_the_request() {
     assert_failed(&place, &place.gauntlet(&["run", "shop.yaml", "--only", "deployment.ready"]), 1, &says);
 }
 
-fn a_port_in_use_is_invalid_input() {
-    live_test::require_root();
-    let taken = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
-    let port = taken.local_addr().expect("an address").port().to_string();
-    let place = Place::new();
-    let ended = place.gauntlet(&["cluster", "up", "--port", &port]);
-    assert_failed(&place, &ended, 2, &[&format!("port {port}"), "hint:"]);
-}
-
 fn a_user_without_subordinate_ids_gets_a_hint() {
     use std::os::unix::fs::PermissionsExt;
     use std::os::unix::process::CommandExt;
@@ -136,7 +127,6 @@ pub fn tests() -> Vec<live_test::Test> {
         an_overlay_that_does_not_render_is_invalid_input,
         a_deployment_with_a_manifest_that_the_api_refuses_has_failed,
         an_image_missing_from_the_embedded_cluster_is_an_error_not_a_failure,
-        a_port_in_use_is_invalid_input,
         a_user_without_subordinate_ids_gets_a_hint,
         an_unwritable_report_folder_is_invalid_input,
         a_full_disk_is_reported,
