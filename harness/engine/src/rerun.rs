@@ -5,7 +5,7 @@ use gauntlet_core::Seed;
 use std::path::Path;
 
 /// Options whose values are names: of systems, overlays, scenarios and the like.
-const NAMING: [&str; 6] = ["--overlay", "--mutant", "--cluster", "--only", "--skip", "--disable"];
+const NAMING: [&str; 5] = ["--overlay", "--mutant", "--cluster", "--only", "--skip"];
 
 /// The parts that a rerun command adds to the original arguments.
 const ADDED: [&str; 8] = [

@@ -215,6 +215,7 @@ impl System {
     }
 
     /// Accepts the contract's accepted failures that are valid on `today`, plus the `given` ones.
+    /// Remarks name those that have ended, and the expectations that the contract disables.
     #[must_use]
     pub fn accepting(mut self, today: &str, given: Vec<Accepted>) -> Self {
         let (of_contract, ended) = self.deployment().map(|it| it.accepted(today)).unwrap_or_default();
@@ -222,17 +223,9 @@ impl System {
         let subjects = self.accepted.iter().filter_map(|accepted| accepted.subject.clone());
         Arc::make_mut(&mut self.contract).origin.accepted_findings = subjects.collect();
         self.remarks.extend(ended);
-        self
-    }
-
-    /// Disables these expectations in addition to those that the contract disables.
-    #[must_use]
-    pub fn without(mut self, expectations: &[String]) -> Self {
-        let of_contract = self.disabled.iter().cloned();
-        self.disabled = Arc::new(of_contract.chain(expectations.iter().cloned()).collect());
         if !self.disabled.is_empty() {
-            self.remarks
-                .push(Finding::from(ExpectationsDisabled { expectations: self.disabled.iter().cloned().collect() }));
+            let expectations = self.disabled.iter().cloned().collect();
+            self.remarks.push(Finding::from(ExpectationsDisabled { expectations }));
         }
         self
     }

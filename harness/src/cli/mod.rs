@@ -139,10 +139,6 @@ pub enum Command {
     ///
     /// Exits with 1 if a result changes, and with 2 if the run cannot be read.
     Check(CheckArgs),
-    /// Print the script that completes commands and options in a shell
-    Completions { shell: clap_complete::Shell },
-    /// Print the manual page, for `man -l -`
-    Manual,
 }
 
 /// The option of every command that renders.
@@ -235,10 +231,6 @@ pub struct LintArgs {
     /// Accept one finding, or all against an expectation: they are reported, but do not fail (can be repeated)
     #[arg(long, value_name = "ID=REASON")]
     pub accept: Vec<String>,
-
-    /// Leave out mistakes against an expectation, such as kubernetes.drains (can be repeated)
-    #[arg(long, value_name = "EXPECTATION")]
-    pub disable: Vec<String>,
 
     /// Also write the mistakes to FILE as JUnit XML
     #[arg(long, value_name = "FILE")]
@@ -341,7 +333,7 @@ pub struct ListArgs {
     #[arg(long, value_name = "NAME|DIR")]
     pub system: Option<String>,
 
-    /// Show what is expected of every deployment, and why; --disable and --accept take these ids
+    /// Show what is expected of every deployment, and why; --accept takes these ids
     #[arg(long, conflicts_with = "system")]
     pub expectations: bool,
 }

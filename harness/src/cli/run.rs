@@ -137,10 +137,6 @@ pub struct RunArgs {
     #[arg(long, value_name = "PROMISE=REASON", hide_short_help = true)]
     pub accept: Vec<String>,
 
-    /// Disable an expectation that applies to every deployment, such as kubernetes.rolls-back (can be repeated)
-    #[arg(long, value_name = "EXPECTATION", hide_short_help = true)]
-    pub disable: Vec<String>,
-
     /// Exit with 0 instead of 3 if all scenarios are skipped, or one that --only names in full
     #[arg(long, hide_short_help = true)]
     pub allow_empty: bool,

@@ -20,8 +20,8 @@ mod validation;
 
 use crate::cli::LintArgs;
 use crate::console::print_line;
+use crate::deployment::namespace;
 use crate::deployment::repository::NotRead;
-use crate::deployment::{check_expectation, namespace};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_lint::acceptance::Acceptance;
@@ -35,7 +35,6 @@ use std::path::Path;
 /// # Errors
 /// An option is invalid, the only input cannot be read, or a file cannot be written.
 pub async fn lint(arguments: LintArgs) -> Result<ExitCode, Error> {
-    arguments.disable.iter().try_for_each(|id| check_expectation(id))?;
     let acceptances = arguments.accept.iter().map(|text| Acceptance::parse(text)).collect::<Result<Vec<_>, Error>>()?;
     let mut lines = Lines::new(std::env::current_dir().with_context(|| "cannot find the current directory")?);
     let entries = inputs::read(&arguments, &mut lines).await?;

@@ -12,7 +12,6 @@ mod history;
 mod init;
 mod lint;
 mod list;
-mod manual;
 mod merge;
 mod plan;
 #[cfg(test)]
@@ -50,8 +49,6 @@ pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
         Command::History(arguments) => history::history(&arguments),
         Command::Diff(arguments) => diff::diff(&arguments),
         Command::Check(arguments) => check::check(&arguments),
-        Command::Completions { shell } => Ok(manual::completions(shell)),
-        Command::Manual => manual::manual(),
     }
 }
 

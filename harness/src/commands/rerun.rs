@@ -64,7 +64,6 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.options("--schedule", arguments.schedule.as_deref().map(Path::display));
     words.options("--get", &arguments.get);
     words.options("--accept", &arguments.accept);
-    words.options("--disable", &arguments.disable);
     words.0.extend(arguments.strict.then(|| "--strict".to_owned()));
     words.option("--cluster", &cluster.cluster);
     words.options("--nodes", arguments.nodes);

@@ -64,7 +64,6 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         RunPlan::new(&arguments, selected, provider.pulls_images()).await?;
     let schedule = schedule::schedule(&arguments, provider.as_ref(), &planned, &system)?;
     let accepted = deployment::accepted(&system.contract, &arguments.accept)?;
-    deployment::check_disabled(&system.contract, &arguments.disable)?;
     let interrupted = interrupt::token()?;
     let prepared = PreparedRun { arguments: &arguments, system: &system, scenarios: &planned };
     let prepare = async {
@@ -81,7 +80,6 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     let id = super::run_id::unused(&arguments.report);
     let seed = arguments.seed.map_or_else(|| Seed::short(uuid::Uuid::new_v4().as_u64_pair().1), Seed);
     let system = system.accepting(&day(i64::try_from(now_ms() / 1000).unwrap_or(0)), accepted);
-    let system = system.without(&arguments.disable);
     let folder = Folder::create(&arguments.report, &id)?;
     let reporters = Reporters::new(reporters(&arguments, &folder, summary, verbose));
     let rendered = system.charts().into_iter().flat_map(|chart| chart.objects.iter().chain(&chart.later_hooks));

@@ -218,35 +218,6 @@ pub fn accepted(contract: &Contract, given: &[String]) -> Result<Vec<Accepted>, 
     given.iter().map(accepted).collect()
 }
 
-/// Validates the ids given to `--disable`.
-///
-/// # Errors
-/// An id is not an expectation, or a promise of the contract covers it.
-pub fn check_disabled(contract: &Contract, given: &[String]) -> Result<(), Error> {
-    for id in given {
-        check_expectation(id)?;
-        let promise = contract.promise_of(id);
-        if promise != id {
-            return Err(Error::input(format!("--disable: `{id}` is promised by the contract, as `{promise}`"))
-                .hint("take that promise out of the contract, or accept its failures with --accept"));
-        }
-    }
-    Ok(())
-}
-
-/// Validates one id given to `--disable`.
-///
-/// # Errors
-/// The id is not an expectation.
-pub fn check_expectation(id: &str) -> Result<(), Error> {
-    let known = expectation::ALL.map(|expected| expected.id);
-    if known.contains(&id) {
-        return Ok(());
-    }
-    let error = Error::input(format!("--disable: `{id}` is not expected of every deployment"));
-    Err(suggest::sentence(id, known).into_iter().fold(error, Error::hint))
-}
-
 /// The overlay of that name, or the default one.
 ///
 /// # Errors

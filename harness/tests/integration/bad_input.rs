@@ -168,17 +168,6 @@ fn a_closed_pipe_is_not_an_error() {
     assert!(list.status.success());
 }
 
-fn lint_leaves_out_what_is_disabled_and_refuses_unknown_expectations() {
-    let place = Place::new();
-    let service =
-        "{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}\n";
-    std::fs::write(place.path("web.yaml"), service).unwrap();
-    for (id, code) in [("kubernetes.drains", 1), ("kubernetes.refers-to-what-exists", 0), ("kubernetes.refers", 2)] {
-        let ended = place.gauntlet(&["lint", "web.yaml", "--strict", "--disable", id]);
-        assert_eq!(ended.code, code, "{id}: {}{}", ended.stdout, ended.stderr);
-    }
-}
-
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         an_unknown_system_gets_the_likely_name,
@@ -202,6 +191,5 @@ pub fn tests() -> Vec<live_test::Test> {
         a_cluster_that_is_not_there_cannot_be_stopped,
         listing_runs_nothing,
         a_closed_pipe_is_not_an_error,
-        lint_leaves_out_what_is_disabled_and_refuses_unknown_expectations,
     ]
 }

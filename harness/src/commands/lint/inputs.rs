@@ -41,7 +41,6 @@ pub struct Input {
     pub settings: Settings,
     pub namespace: Option<String>,
     restrictor: LoadRestrictor,
-    disabled: Vec<String>,
     system: Option<System>,
 }
 
@@ -122,14 +121,12 @@ impl Input {
             settings: arguments.chart.settings(),
             namespace: arguments.namespace.clone(),
             restrictor: arguments.render.restrictor(),
-            disabled: arguments.disable.clone(),
             system: contract_in(path, arguments.overlay.as_deref())?,
         };
         let Some(system) = &input.system else { return Ok(input) };
         let overlay = overlay(&system.contract, Some(&system.overlay))?.overlay;
         input.path = system.folder.join(&overlay.path.value);
         gauntlet_cluster::overlay::check_keys(&input.path, overlay)?;
-        input.disabled.extend(system.disabled.iter().cloned());
         input.settings.values.splice(..0, overlay.values.iter().map(|file| system.folder.join(file)));
         input.namespace = input.namespace.or_else(|| Some(overlay.namespace.as_ref()?.as_str().to_owned()));
         input.restrictor = input.restrictor.max(overlay.load_restrictor);
@@ -140,7 +137,7 @@ impl Input {
     }
 
     pub fn is_enabled(&self, expectation: Expectation) -> bool {
-        !self.disabled.iter().any(|id| id == expectation.id)
+        self.system.as_ref().is_none_or(|system| !system.disabled.contains(expectation.id))
     }
 
     async fn applications(&self, no_install: bool, lines: &mut Lines) -> Result<Vec<Application>, NotRendered> {

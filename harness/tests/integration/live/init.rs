@@ -80,7 +80,7 @@ fn a_kustomization_that_does_not_render_is_invalid_input() {
     assert_refused(&place, &place.gauntlet(&["init", "broken"]), &["does not render", "nowhere.yaml", "hint: see it"]);
 }
 
-fn an_existing_contract_is_replaced_only_with_force() {
+fn an_existing_contract_is_never_replaced() {
     let place = Place::new();
     write(&place.path("shop.yaml"), SHOP);
     let contract = place.path("gauntlet/system.yaml");
@@ -198,7 +198,7 @@ pub fn tests() -> Vec<live_test::Test> {
         a_broken_unconfirmed_promise_fails_only_once_confirmed,
         unreadable_manifests_are_invalid_input_and_nothing_is_written,
         a_kustomization_that_does_not_render_is_invalid_input,
-        an_existing_contract_is_replaced_only_with_force,
+        an_existing_contract_is_never_replaced,
         an_overlay_is_referred_to,
         accept_requires_an_existing_proposal,
         a_folder_of_manifests_gets_a_kustomization_that_refers_to_them,

@@ -28,11 +28,12 @@ impl Fleet<'_> {
     /// A history could not be fetched. Failed read-backs are recorded in the history instead.
     pub async fn finish(self) -> Result<Histories, Error> {
         let mut histories = self.collect().await?;
-        histories.is_broken = self.judge(self.ctx, &histories).await.iter().any(CheckResult::is_broken);
+        histories.is_broken = self.judge(&histories).await.iter().any(CheckResult::is_broken);
         self.close().await.map(|()| histories)
     }
 
-    async fn judge(&self, ctx: &ScenarioContext, histories: &Histories) -> Vec<CheckResult> {
+    async fn judge(&self, histories: &Histories) -> Vec<CheckResult> {
+        let ctx = self.ctx;
         let all = ctx.fault_intervals();
         let situation = all.is_empty().then_some(Situation::NoFault);
         let faults = met_since(all, self.started_us);
