@@ -28,7 +28,7 @@ use gauntlet_cluster::{Access, Cluster, Provider, apply, node_loss, prerequisite
 use gauntlet_core::connections::Edge;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::{CheckResult, Error, Finding, findings};
+use gauntlet_core::{Error, Finding, findings};
 use k8s_openapi::jiff::Timestamp;
 use serde_json::Value;
 use std::path::Path;

@@ -2,7 +2,7 @@
 
 use super::actions;
 use super::injector::LiveInjector;
-use super::observer::{Observer, Record, Terms, Times};
+use super::observer::{Observer, Terms, Times};
 use super::stage::Stage;
 use crate::clients::now_us;
 use crate::schedule::timeline::{Halt, Timeline};

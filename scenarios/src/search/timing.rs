@@ -1,7 +1,7 @@
 //! Draws how long faults last, and at which moment of one fault the next begins. Pure.
 
 use super::space::{Space, Workload};
-use crate::schedule::{Condition, Fault, Step, Target, TimedFault, Timing};
+use crate::schedule::{Condition, Fault, Step, Target, TimedFault};
 use gauntlet_core::duration::HumanDuration;
 use rand::Rng;
 use rand::rngs::StdRng;

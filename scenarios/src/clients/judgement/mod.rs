@@ -17,7 +17,6 @@ use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::judge::Judgement;
 use gauntlet_core::interval::FaultInterval;
 use gauntlet_core::{CheckResult, Error, Situation};
-use gauntlet_engine::ScenarioContext;
 use gauntlet_histories::checkers::TimeWindow;
 
 impl Fleet<'_> {
