@@ -720,13 +720,14 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
     let subjects = planned.scenario.plan(Deployment { contract, ..ctx.deployment() }).map_or(1, |plans| plans.len());
     let deadline = HumanDuration(planned.scenario.info().deadline.0 * u32::try_from(subjects).unwrap_or(1));
     let progress = EventProgress { emitter: shared.emitter.clone(), scenario: None };
+    let overdue = tokio::time::sleep(deadline.0);
     let off = |why: String| Broken::Off(Error::harness(why));
     let broken = tokio::select! {
         ended = &mut task => return match ended {
             Ok(result) => result.map_err(Broken::Off),
             Err(error) => Err(off(format!("the scenario panicked: {}", panic_message(error)))),
         },
-        () = tokio::time::sleep(deadline.0) => off(format!("the scenario did not end within its deadline of {deadline}")),
+        () = overdue => off(format!("the scenario did not end within its deadline of {deadline}")),
         () = shared.interrupted.cancelled() => off("interrupted".to_owned()),
         () = shared.stopped.cancelled() => off("another scenario has failed".to_owned()),
         error = ctx.cluster().ended(&progress) => Broken::Cluster(error),
