@@ -10,7 +10,6 @@ use gauntlet_core::admission::WITHOUT_NAME;
 use gauntlet_core::contents::Commit;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::manifests::lines::Source;
@@ -58,8 +57,6 @@ pub struct System {
     pub is_strict: bool,
     /// The names, or parts of names, by which the command line selects scenarios.
     pub selection: Vec<String>,
-    /// The share of requests that may fail in planned disruptions, if the command line sets one.
-    pub errors_at_most: Option<Percent>,
     /// The names of the CronJobs that are deployed as suspended.
     pub suspended: BTreeSet<String>,
     /// See [`Model::left_out`].
@@ -109,7 +106,6 @@ impl System {
             disabled,
             is_strict: false,
             selection: Vec::new(),
-            errors_at_most: None,
             suspended: BTreeSet::new(),
             left_out,
             absent_operators: Arc::default(),
@@ -219,6 +215,7 @@ impl System {
     }
 
     /// Accepts the contract's accepted failures that are valid on `today`, plus the `given` ones.
+    /// Remarks name those that have ended, and the expectations that the contract disables.
     #[must_use]
     pub fn accepting(mut self, today: &str, given: Vec<Accepted>) -> Self {
         let (of_contract, ended) = self.deployment().map(|it| it.accepted(today)).unwrap_or_default();
@@ -226,17 +223,9 @@ impl System {
         let subjects = self.accepted.iter().filter_map(|accepted| accepted.subject.clone());
         Arc::make_mut(&mut self.contract).origin.accepted_findings = subjects.collect();
         self.remarks.extend(ended);
-        self
-    }
-
-    /// Disables these expectations in addition to those that the contract disables.
-    #[must_use]
-    pub fn without(mut self, expectations: &[String]) -> Self {
-        let of_contract = self.disabled.iter().cloned();
-        self.disabled = Arc::new(of_contract.chain(expectations.iter().cloned()).collect());
         if !self.disabled.is_empty() {
-            self.remarks
-                .push(Finding::from(ExpectationsDisabled { expectations: self.disabled.iter().cloned().collect() }));
+            let expectations = self.disabled.iter().cloned().collect();
+            self.remarks.push(Finding::from(ExpectationsDisabled { expectations }));
         }
         self
     }

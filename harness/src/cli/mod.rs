@@ -16,8 +16,8 @@ mod search;
 pub use charts::ChartArgs;
 pub use clusters::{ClusterArgs, ClusterCommand, KindArgs};
 pub use images::ImageArgs;
-pub use run::{DiagnosticsFor, KeepClusters, RunArgs};
-pub use runs::{BaselineCommand, CheckArgs, DiffArgs, HistoryArgs, Level, MergeArgs, ReportArgs};
+pub use run::{KeepClusters, RunArgs};
+pub use runs::{CheckArgs, DiffArgs, HistoryArgs, MergeArgs, ReportArgs};
 pub use search::SearchArgs;
 
 use clap::error::{ContextKind, ErrorKind};
@@ -139,13 +139,6 @@ pub enum Command {
     ///
     /// Exits with 1 if a result changes, and with 2 if the run cannot be read.
     Check(CheckArgs),
-    /// Record metrics of runs and detect regressions
-    #[command(subcommand)]
-    Baseline(BaselineCommand),
-    /// Print the script that completes commands and options in a shell
-    Completions { shell: clap_complete::Shell },
-    /// Print the manual page, for `man -l -`
-    Manual,
 }
 
 /// The option of every command that renders.
@@ -188,7 +181,7 @@ pub struct InitArgs {
     pub manifests: Option<PathBuf>,
 
     /// Confirm all promises of a proposed contract, after you have read it
-    #[arg(long, conflicts_with_all = ["values", "set", "version", "load_restrictor", "name", "force"])]
+    #[arg(long, conflicts_with_all = ["values", "set", "version", "load_restrictor"])]
     #[arg(conflicts_with_all = ["release_name", "api_versions"])]
     pub accept: bool,
 
@@ -205,14 +198,6 @@ pub struct InitArgs {
     /// Folder to write the contract to
     #[arg(long, default_value = "gauntlet", value_name = "DIR")]
     pub into: PathBuf,
-
-    /// Name of the system (default: the namespace of most of its objects)
-    #[arg(long, value_name = "NAME")]
-    pub name: Option<String>,
-
-    /// Overwrite existing files, including confirmed promises
-    #[arg(long)]
-    pub force: bool,
 }
 
 #[derive(Debug, Args)]
@@ -247,17 +232,9 @@ pub struct LintArgs {
     #[arg(long, value_name = "ID=REASON")]
     pub accept: Vec<String>,
 
-    /// Leave out mistakes against an expectation, such as kubernetes.drains (can be repeated)
-    #[arg(long, value_name = "EXPECTATION")]
-    pub disable: Vec<String>,
-
     /// Also write the mistakes to FILE as JUnit XML
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
-
-    /// Also write the mistakes to FILE as SARIF, for code scanning on GitHub and GitLab
-    #[arg(long, value_name = "FILE")]
-    pub sarif: Option<PathBuf>,
 
     /// Version of the API server that says whether it accepts the objects, e.g. 1.32
     #[arg(long, default_value_t, value_name = "VERSION")]
@@ -278,7 +255,7 @@ and judges none of them. Delete `unconfirmed: true` to confirm what is written t
 
 Examples:
   gauntlet init deploy/overlays/production
-  gauntlet init rendered.yaml --into qualification --name shop
+  gauntlet init rendered.yaml --into qualification
   gauntlet init --accept qualification";
 
 #[derive(Debug, Args)]
@@ -299,17 +276,7 @@ pub struct CleanArgs {
 }
 
 #[derive(Debug, Args)]
-pub struct SystemArgs {
-    /// System under test: the name of a bundled one, or a folder with a system.yaml
-    #[arg(long, default_value = gauntlet_systems::DEFAULT, value_name = "NAME|DIR")]
-    pub system: String,
-}
-
-#[derive(Debug, Args)]
 pub struct DoctorArgs {
-    #[command(flatten)]
-    pub system: SystemArgs,
-
     /// Do not fetch Kubernetes and etcd if they are missing
     #[arg(long)]
     pub no_install: bool,
@@ -366,11 +333,7 @@ pub struct ListArgs {
     #[arg(long, value_name = "NAME|DIR")]
     pub system: Option<String>,
 
-    /// Overlay of the system (default: set by the contract)
-    #[arg(long, value_name = "NAME", requires = "system")]
-    pub overlay: Option<String>,
-
-    /// Show what is expected of every deployment, and why; --disable and --accept take these ids
+    /// Show what is expected of every deployment, and why; --accept takes these ids
     #[arg(long, conflicts_with = "system")]
     pub expectations: bool,
 }
@@ -397,8 +360,8 @@ mod tests {
     #[test]
     fn an_invalid_number_reports_the_valid_range() {
         for (arguments, range) in [
-            (&["cluster", "up", "--port", "99999"][..], "from 0 to 65535"),
-            (&["run", "--diagnostics-limit", "much"][..], "from 0 to 1048576"),
+            (&["cluster", "up", "--nodes", "99"][..], "from 1 to 50"),
+            (&["run", "--repeat", "often"][..], "from 1 to 1000"),
         ] {
             let error = Cli::try_parse_from(["gauntlet"].iter().chain(arguments)).unwrap_err().to_string();
             assert!(error.contains(&format!("expected a whole number {range}")), "{error}");

@@ -7,26 +7,20 @@ use gauntlet_core::Error;
 use gauntlet_core::duration::HumanDuration;
 
 /// The ids of the options that only `run` has.
-const OF_RUNS: [&str; 19] = [
+const OF_RUNS: [&str; 13] = [
     "allow_empty",
-    "baseline",
-    "errors_at_most",
     "exact",
     "fail_fast",
-    "fail_on_regression",
     "from",
     "keep",
-    "level",
     "list",
     "only",
     "parallel",
-    "pause_on_failure",
     "repeat",
     "reuse",
     "schedule",
     "skip",
     "smoke",
-    "until_fail",
 ];
 
 #[derive(Debug, Args)]
@@ -40,17 +34,9 @@ pub struct SearchArgs {
     #[arg(long = "for", default_value = "10m", value_parser = span, value_name = "TIME")]
     pub length: HumanDuration,
 
-    /// How long to try smaller schedules for each finding
-    #[arg(long, default_value = "10m", value_parser = span, value_name = "TIME")]
-    pub shrink_for: HumanDuration,
-
     /// End at the first confirmed failure
-    #[arg(long, conflicts_with = "shrink_for")]
-    pub no_shrink: bool,
-
-    /// Also flip bits in the files of one member of a store that has at least three
     #[arg(long)]
-    pub damage_files: bool,
+    pub no_shrink: bool,
 
     #[command(flatten)]
     pub run: RunArgs,
@@ -65,8 +51,6 @@ impl SearchArgs {
         let run = &self.run;
         let given = [
             ("--allow-empty", run.allow_empty),
-            ("--baseline", run.baseline.is_some()),
-            ("--errors-at-most", run.errors_at_most.is_some()),
             ("--exact", run.exact),
             ("--fail-fast", run.fail_fast),
             ("--from", run.from.is_some()),
@@ -75,12 +59,10 @@ impl SearchArgs {
             ("--schedule", run.schedule.is_some()),
             ("--only", !run.only.is_empty()),
             ("--parallel", run.parallel.is_some()),
-            ("--pause-on-failure", run.pause_on_failure),
             ("--repeat", run.repeat.is_some()),
             ("--reuse", run.reuse),
             ("--skip", !run.skip.is_empty()),
             ("--smoke", run.smoke),
-            ("--until-fail", run.until_fail),
         ];
         if let Some((option, _)) = given.into_iter().find(|(_, is_given)| *is_given) {
             let hint = "it is one of `gauntlet run`, which replays a finding with --schedule FILE";

@@ -2,7 +2,6 @@
 
 mod agent_image;
 mod audit;
-mod baseline;
 mod check;
 mod clean;
 mod cluster;
@@ -13,7 +12,6 @@ mod history;
 mod init;
 mod lint;
 mod list;
-mod manual;
 mod merge;
 mod plan;
 #[cfg(test)]
@@ -51,14 +49,12 @@ pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
         Command::History(arguments) => history::history(&arguments),
         Command::Diff(arguments) => diff::diff(&arguments),
         Command::Check(arguments) => check::check(&arguments),
-        Command::Baseline(command) => baseline::baseline(&command),
-        Command::Completions { shell } => Ok(manual::completions(shell)),
-        Command::Manual => manual::manual(),
     }
 }
 
-/// Resolves `run`, an id in `reports` or a path, to the run's folder.
-fn run_folder(reports: &Path, run: &Path) -> Result<PathBuf, Error> {
+/// Resolves `run`, an id in `reports/` or a path, to the run's folder.
+fn run_folder(run: &Path) -> Result<PathBuf, Error> {
+    let reports = Path::new("reports");
     let found = [reports.join(run), run.to_owned()].into_iter().find(|folder| folder.join("events.jsonl").is_file());
     found.ok_or_else(|| {
         let message = format!("no run `{}` with an events.jsonl is in {}", run.display(), reports.display());

@@ -3,21 +3,19 @@
 use super::plan::{RunPlan, list, searches, selected};
 use super::providers::{self, CommandLineProvider, Details, PreparedRun};
 use super::rerun::{redact, rerun_command, search_options, unsharded_command};
-use super::{baseline, schedule};
-use crate::cli::{DiagnosticsFor, KeepClusters, RunArgs};
+use super::schedule;
+use crate::cli::{KeepClusters, RunArgs};
 use crate::console::print_line;
 use crate::{console, deployment, interrupt};
 use gauntlet_cluster::Kubernetes;
-use gauntlet_cluster::diagnostics::Bounds;
 use gauntlet_core::accepted::day;
 use gauntlet_core::shard::Whole;
 use gauntlet_core::{Error, ExitCode, Seed};
 use gauntlet_engine::bus::now_ms;
-use gauntlet_engine::diagnostics;
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
-use gauntlet_engine::{OnFailure, Options, RerunCommand, run as engine_run};
+use gauntlet_engine::{Options, RerunCommand, run as engine_run};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::stream::Stream;
 use gauntlet_report::terminal::{Style, Terminal};
@@ -61,15 +59,11 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         no_install: arguments.no_install,
     };
     let provider = providers::choose(&arguments.cluster, &details)?;
-    let baseline = arguments.baseline.as_ref();
-    let baseline =
-        baseline.map(|file| baseline::read(file, arguments.level, arguments.fail_on_regression)).transpose()?;
     let summary = arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)?;
     let RunPlan { mut system, scenarios: planned, of_all_shards } =
         RunPlan::new(&arguments, selected, provider.pulls_images()).await?;
     let schedule = schedule::schedule(&arguments, provider.as_ref(), &planned, &system)?;
     let accepted = deployment::accepted(&system.contract, &arguments.accept)?;
-    deployment::check_disabled(&system.contract, &arguments.disable)?;
     let interrupted = interrupt::token()?;
     let prepared = PreparedRun { arguments: &arguments, system: &system, scenarios: &planned };
     let prepare = async {
@@ -86,7 +80,6 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     let id = super::run_id::unused(&arguments.report);
     let seed = arguments.seed.map_or_else(|| Seed::short(uuid::Uuid::new_v4().as_u64_pair().1), Seed);
     let system = system.accepting(&day(i64::try_from(now_ms() / 1000).unwrap_or(0)), accepted);
-    let system = system.without(&arguments.disable);
     let folder = Folder::create(&arguments.report, &id)?;
     let reporters = Reporters::new(reporters(&arguments, &folder, summary, verbose));
     let rendered = system.charts().into_iter().flat_map(|chart| chart.objects.iter().chain(&chart.later_hooks));
@@ -111,14 +104,13 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         confirm_stores: scenarios::stores::confirm,
         run: id,
         rerun,
-        baseline,
         expected: arguments.expect_digest.clone().unwrap_or_default(),
         versions,
         system,
         schedule,
         part_of,
         explain: scenarios::causes::explain,
-        on_failure: on_failure(&arguments),
+        fail_fast: arguments.fail_fast,
         provider,
         validator,
         expected_placement: arguments.expect_placement.clone(),
@@ -126,15 +118,10 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         seed,
         workers: arguments.nodes,
         keep: keep(&arguments),
-        until_fail: arguments.until_fail,
         is_smoke_test: arguments.smoke,
         // `gauntlet merge` sees whether all shards together are empty.
         allow_empty: arguments.allow_empty || arguments.shard.is_some(),
         required: if arguments.allow_empty { vec![] } else { arguments.only.clone() },
-        diagnostics: diagnostics::DiagnosticsOptions {
-            all: arguments.diagnostics == DiagnosticsFor::All,
-            bounds: Bounds::from_total_bytes(arguments.diagnostics_limit << 20),
-        },
         folder,
         redactor,
         state_dir: gauntlet_provider_embedded::default_state_dir(),
@@ -150,9 +137,7 @@ fn reporters(
     verbose: bool,
 ) -> Vec<Box<dyn Reporter>> {
     let streams = arguments.events.is_some();
-    // Keys that are echoed during a pause would displace live lines.
-    let live = console::is_watched() && !arguments.pause_on_failure;
-    let style = Style { live, colour: console::wants_colour(), verbose };
+    let style = Style { live: console::is_watched(), colour: console::wants_colour(), verbose };
     let terminal = Terminal::new(style, folder.path().to_owned(), streams);
     let mut reporters: Vec<Box<dyn Reporter>> = vec![
         Box::new(junit::Writer::new(folder.junit())),
@@ -164,14 +149,6 @@ fn reporters(
         reporters.push(Box::new(Stream::new(std::io::stdout())));
     }
     reporters
-}
-
-fn on_failure(arguments: &RunArgs) -> OnFailure {
-    match (arguments.fail_fast, arguments.pause_on_failure) {
-        (true, _) => OnFailure::Stop,
-        (_, true) => OnFailure::Pause,
-        _ => OnFailure::Continue,
-    }
 }
 
 fn keep(arguments: &RunArgs) -> Keep {

@@ -66,7 +66,6 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
         system.remarks.push(NodesNeeded { nodes }.into());
     }
     system.is_strict = arguments.strict;
-    system.errors_at_most = arguments.errors_at_most;
     system.selection.clone_from(&arguments.only);
     if let Some(from) = &arguments.from {
         let previous = previous::load(from, &system, arguments).await?;
@@ -145,7 +144,7 @@ fn is_found(input: &str) -> bool {
 
 async fn named(arguments: &RunArgs) -> Result<System, Error> {
     let known = arguments.deployments.iter().find(|named| systems::is_known(named));
-    let named = known.or(arguments.deployments.first()).unwrap_or(&arguments.system);
+    let named = known.or(arguments.deployments.first()).map_or(systems::DEFAULT, String::as_str);
     if arguments.deployments.is_empty() || known.is_some() {
         if arguments.deployments.len() > 1 {
             return Err(Error::input(format!("{named} is a system with a contract, which is deployed alone"))
@@ -217,35 +216,6 @@ pub fn accepted(contract: &Contract, given: &[String]) -> Result<Vec<Accepted>, 
         Ok(entry(id, None))
     };
     given.iter().map(accepted).collect()
-}
-
-/// Validates the ids given to `--disable`.
-///
-/// # Errors
-/// An id is not an expectation, or a promise of the contract covers it.
-pub fn check_disabled(contract: &Contract, given: &[String]) -> Result<(), Error> {
-    for id in given {
-        check_expectation(id)?;
-        let promise = contract.promise_of(id);
-        if promise != id {
-            return Err(Error::input(format!("--disable: `{id}` is promised by the contract, as `{promise}`"))
-                .hint("take that promise out of the contract, or accept its failures with --accept"));
-        }
-    }
-    Ok(())
-}
-
-/// Validates one id given to `--disable`.
-///
-/// # Errors
-/// The id is not an expectation.
-pub fn check_expectation(id: &str) -> Result<(), Error> {
-    let known = expectation::ALL.map(|expected| expected.id);
-    if known.contains(&id) {
-        return Ok(());
-    }
-    let error = Error::input(format!("--disable: `{id}` is not expected of every deployment"));
-    Err(suggest::sentence(id, known).into_iter().fold(error, Error::hint))
 }
 
 /// The overlay of that name, or the default one.

@@ -26,12 +26,12 @@ fn refused_contract(from: &str, to: &str, says: &[&str]) {
         assert!(text.contains(from), "the contract no longer contains {from:?}");
         text.replacen(from, to, 1)
     });
-    let ended = place.gauntlet(&["run", "--system", system.to_str().unwrap()]);
+    let ended = place.gauntlet(&["run", system.to_str().unwrap()]);
     assert_refused(&place, &ended, says);
 }
 
 fn an_unknown_system_gets_the_likely_name() {
-    refused(&["run", "--system", "cordun"], &["error: no system is called `cordun`", "hint: did you mean `cordum`?"]);
+    refused(&["list", "--system", "cordun"], &["error: no system is called `cordun`", "hint: did you mean `cordum`?"]);
 }
 
 fn an_unknown_scenario_gets_the_likely_name() {
@@ -59,7 +59,6 @@ fn manifests_without_a_contract_have_no_overlays_and_must_be_objects() {
 fn a_namespace_is_for_manifests_alone_and_has_a_name_that_kubernetes_takes() {
     let says = ["--namespace is for manifests alone", "has its namespaces in its contract"];
     refused(&["run", "nexus", "-n", "shop"], &says);
-    refused(&["run", "--system", "nexus", "--namespace", "shop"], &says);
     refused(&["run", "shop.yaml", "-n", "My_Shop"], &["'My_Shop'", "lower-case letters"]);
 }
 
@@ -78,6 +77,10 @@ fn an_unknown_mutant_gets_the_likely_name() {
 
 fn an_unknown_flag_gets_the_likely_one() {
     refused(&["run", "--sede", "1"], &["no option `--sede`", "--seed"]);
+}
+
+fn an_expected_digest_must_be_a_digest() {
+    refused(&["run", "--expect-digest", "system=xyz"], &["is not a digest"]);
 }
 
 fn a_provider_that_cannot_be_used_says_why() {
@@ -105,7 +108,6 @@ fn an_option_that_would_have_no_effect_is_refused() {
         (vec!["clean", "--kubeconfig", "file"], "--kubeconfig requires --cluster kubeconfig"),
         (vec!["run", "--from", "base", "--smoke"], "--from has no effect"),
         (vec!["run", "--exact"], "--exact requires --only or --skip"),
-        (vec!["run", "--level", "1%"], "--baseline"),
     ] {
         refused(&arguments, &[says]);
     }
@@ -166,17 +168,6 @@ fn a_closed_pipe_is_not_an_error() {
     assert!(list.status.success());
 }
 
-fn lint_leaves_out_what_is_disabled_and_refuses_unknown_expectations() {
-    let place = Place::new();
-    let service =
-        "{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}\n";
-    std::fs::write(place.path("web.yaml"), service).unwrap();
-    for (id, code) in [("kubernetes.drains", 1), ("kubernetes.refers-to-what-exists", 0), ("kubernetes.refers", 2)] {
-        let ended = place.gauntlet(&["lint", "web.yaml", "--strict", "--disable", id]);
-        assert_eq!(ended.code, code, "{id}: {}{}", ended.stdout, ended.stderr);
-    }
-}
-
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         an_unknown_system_gets_the_likely_name,
@@ -188,6 +179,7 @@ pub fn tests() -> Vec<live_test::Test> {
         an_unknown_overlay_gets_the_likely_name,
         an_unknown_mutant_gets_the_likely_name,
         an_unknown_flag_gets_the_likely_one,
+        an_expected_digest_must_be_a_digest,
         a_provider_that_cannot_be_used_says_why,
         an_option_that_would_have_no_effect_is_refused,
         #[busy]
@@ -199,6 +191,5 @@ pub fn tests() -> Vec<live_test::Test> {
         a_cluster_that_is_not_there_cannot_be_stopped,
         listing_runs_nothing,
         a_closed_pipe_is_not_an_error,
-        lint_leaves_out_what_is_disabled_and_refuses_unknown_expectations,
     ]
 }

@@ -4,7 +4,6 @@
 mod agent;
 mod agent_image;
 mod bad_input;
-mod baseline;
 mod cleanup;
 mod contract;
 mod defects;
@@ -50,7 +49,6 @@ fn main() -> std::process::ExitCode {
         renderers::tests(),
         gitops::tests(),
         bad_input::tests(),
-        baseline::tests(),
         diff::tests(),
         installed::tests(),
         recheck::tests(),

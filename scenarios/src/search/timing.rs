@@ -1,7 +1,7 @@
 //! Draws how long faults last, and at which moment of one fault the next begins. Pure.
 
 use super::space::{Space, Workload};
-use crate::schedule::{Condition, Fault, Step, Target, TimedFault, Timing};
+use crate::schedule::{Condition, Fault, Step, Target, TimedFault};
 use gauntlet_core::duration::HumanDuration;
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -69,20 +69,6 @@ impl Gap<'_> {
         earlier.timing.until = earlier.fault.workloads().first().map(|name| Condition::NewPrimary((*name).to_owned()));
         earlier.timing.at_most = Some(HumanDuration::from_secs(2 * *TIMEOUTS.start()));
         later.timing.after = Some(Condition::Ended(id_of(earlier, index)));
-    }
-}
-
-/// Lets the damage that a step begins with last, and the second fault restart its member. The third waits until that
-/// has had time to rejoin, so that it can be elected.
-pub fn restart_with_damage(step: &mut Step, workload: &Workload) {
-    let [damage, restart, others @ ..] = &mut step.faults[..] else { return };
-    damage.value.timing = Timing::default();
-    restart.value.timing = Timing { id: restart.timing.id.clone(), ..Timing::default() };
-    if let Some(targets) = restart.value.fault.pods_mut() {
-        *targets = Target::SamePod(id_of(&mut damage.value, 0)).into();
-    }
-    if let Some(third) = others.first_mut() {
-        third.value.timing.plus = Some(HumanDuration::from_secs(start_of(Some(workload)) + MEDIUM.start()));
     }
 }
 

@@ -58,6 +58,7 @@ pub fn tests() -> Vec<Test> {
         cluster_test("a_detached_cluster_outlives_its_launcher", a_detached_cluster_outlives_its_launcher).slow(),
         cluster_test("one_of_two_racing_starts_wins", one_of_two_racing_starts_wins).slow(),
         cluster_test("a_running_cluster_is_not_cleaned", a_running_cluster_is_not_cleaned).slow(),
+        cluster_test("a_full_disk_is_refused", a_full_disk_is_refused),
         cluster_test("an_unusable_state_directory_is_refused", an_unusable_state_directory_is_refused),
         cluster_test(
             "the_control_plane_has_more_cpu_weight_than_pods",
@@ -400,6 +401,13 @@ async fn refused(sandbox: &Sandbox, config: Config, matches: fn(&Error) -> bool)
         Err(error) => Err(format!("refused with {error} (remedy: {:?})", error.remedy()).into()),
         Ok(_) => Err("it was not refused".into()),
     }
+}
+
+async fn a_full_disk_is_refused() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let disk = sandbox.small_disk()?;
+    let config = Config { state_dir: disk.path().to_owned(), ..sandbox.config("a") };
+    refused(&sandbox, config, |error| matches!(error, Error::DiskFull { free_mib, .. } if *free_mib < 10)).await
 }
 
 async fn an_unusable_state_directory_is_refused() -> Outcome {

@@ -80,7 +80,7 @@ fn a_kustomization_that_does_not_render_is_invalid_input() {
     assert_refused(&place, &place.gauntlet(&["init", "broken"]), &["does not render", "nowhere.yaml", "hint: see it"]);
 }
 
-fn an_existing_contract_is_replaced_only_with_force() {
+fn an_existing_contract_is_never_replaced() {
     let place = Place::new();
     write(&place.path("shop.yaml"), SHOP);
     let contract = place.path("gauntlet/system.yaml");
@@ -94,12 +94,13 @@ fn an_existing_contract_is_replaced_only_with_force() {
     assert_eq!(ended.code, 2, "{}", ended.stderr);
     assert!(ended.stderr.contains("is a file, so nothing can be put into"), "{}", ended.stderr);
 
-    assert_eq!(place.gauntlet(&["init", "shop.yaml", "--force"]).code, 0);
+    std::fs::remove_file(&contract).unwrap();
+    assert_eq!(place.gauntlet(&["init", "shop.yaml"]).code, 0);
     assert!(std::fs::read_to_string(&contract).unwrap().contains("name: shop\n"));
     assert!(place.path("gauntlet/system.schema.json").is_file());
 
     std::fs::remove_file(&contract).unwrap();
-    assert_eq!(place.gauntlet(&["init", "shop.yaml"]).code, 0, "the schema alone needs no --force");
+    assert_eq!(place.gauntlet(&["init", "shop.yaml"]).code, 0, "the schema alone is no obstacle");
 }
 
 fn an_overlay_is_referred_to() {
@@ -197,7 +198,7 @@ pub fn tests() -> Vec<live_test::Test> {
         a_broken_unconfirmed_promise_fails_only_once_confirmed,
         unreadable_manifests_are_invalid_input_and_nothing_is_written,
         a_kustomization_that_does_not_render_is_invalid_input,
-        an_existing_contract_is_replaced_only_with_force,
+        an_existing_contract_is_never_replaced,
         an_overlay_is_referred_to,
         accept_requires_an_existing_proposal,
         a_folder_of_manifests_gets_a_kustomization_that_refers_to_them,

@@ -17,7 +17,6 @@ use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::judge::Judgement;
 use gauntlet_core::interval::FaultInterval;
 use gauntlet_core::{CheckResult, Error, Situation};
-use gauntlet_engine::ScenarioContext;
 use gauntlet_histories::checkers::TimeWindow;
 
 impl Fleet<'_> {
@@ -28,21 +27,12 @@ impl Fleet<'_> {
     /// A history could not be fetched. Failed read-backs are recorded in the history instead.
     pub async fn finish(self) -> Result<Histories, Error> {
         let mut histories = self.collect().await?;
-        histories.is_broken = self.judge(self.ctx, &histories).await.iter().any(CheckResult::is_broken);
+        histories.is_broken = self.judge(&histories).await.iter().any(CheckResult::is_broken);
         self.close().await.map(|()| histories)
     }
 
-    /// Judges the histories so far, on the context of a preview.
-    ///
-    /// # Errors
-    /// A history could not be fetched.
-    pub async fn preview(&self, preview: &ScenarioContext) -> Result<Histories, Error> {
-        let histories = self.so_far("preview").await?;
-        self.judge(preview, &histories).await;
-        Ok(histories)
-    }
-
-    async fn judge(&self, ctx: &ScenarioContext, histories: &Histories) -> Vec<CheckResult> {
+    async fn judge(&self, histories: &Histories) -> Vec<CheckResult> {
+        let ctx = self.ctx;
         let all = ctx.fault_intervals();
         let situation = all.is_empty().then_some(Situation::NoFault);
         let faults = met_since(all, self.started_us);
