@@ -5,12 +5,6 @@
 # `null` removes, `=path` copies, and an index at the end inserts.
 cordum/production:
   - [right, PodDisruptionBudget/cordum-nats, {metadata/name: cordum-nats-pdb}]
-  - [right, PodDisruptionBudget/cordum-nats, {spec/minAvailable: null, spec/maxUnavailable: 1}]
-  - [right, PodDisruptionBudget/cordum-redis, {spec/minAvailable: 66%}]
-  - [right, PodDisruptionBudget/cordum-safety-kernel, {spec/maxUnavailable: null, spec/minAvailable: 1}]
-  - [broken, PodDisruptionBudget/cordum-scheduler, {spec/maxUnavailable: null, spec/minAvailable: 1}]
-  - [broken, PodDisruptionBudget/cordum-dashboard, {spec/maxUnavailable: null, spec/minAvailable: 1}]
-  - [broken, +PodDisruptionBudget/cordum-nats, {metadata/name: second}]
   - [right, Deployment/cordum-scheduler, {C/readinessProbe/httpGet/port: 9090}]
   - [broken, Deployment/cordum-api-gateway, {C/readinessProbe/httpGet/port: metrics}]
   - [right, Deployment/cordum-scheduler, {C/name: main}]
@@ -32,7 +26,6 @@ cordum/production:
   - [right, Ingress/cordum, {spec/rules/0/host: "*.example.com", spec/tls/0/hosts: ["*.example.com"]}]
   - [broken, Ingress/cordum, {spec/rules/0/host: "*.com"}]
 gorax/production:
-  - [right, PodDisruptionBudget/prod-gorax-api-pdb, {spec/minAvailable: null, spec/maxUnavailable: 1}]
   - [right, Deployment/prod-gorax-api, {C/image: "gorax/api@sha256:0123456789abcdef0123456789abcdef"}]
   - [broken, Deployment/prod-gorax-api, {C/image: "gorax/worker@sha256:0123456789abcdef0123456789abcdef"}]
   - [right, Deployment/prod-gorax-api, {C/image: "docker.io/gorax/api:v1.2.3"}]

@@ -2,7 +2,7 @@
 //! workloads. Uses only the rendered objects, so it needs no cluster. Other scenarios check runtime behaviour.
 //!
 //! - [`workload`]: workloads, their pods' security, and the Services and claims that belong to them
-//! - [`rules`]: disruption budgets, autoscalers, room in quotas, and default limits
+//! - [`quotas`]: whether quotas have room for the maximum of the autoscalers
 //! - [`nodes`]: whether everything fits on the documented nodes
 //! - [`access`]: ingresses and monitoring
 //! - [`objects`]: fields of single objects, in their [`effective`] form and by [`matching`] their meaning
@@ -19,12 +19,10 @@ mod nodes;
 mod objects;
 mod plain_text;
 mod promql;
+mod quotas;
 mod rights;
-mod rules;
 mod secrets;
 mod workload;
-
-pub use rules::admitted_resources;
 
 use gauntlet_core::admission::Answers;
 use gauntlet_core::check::{Check, CheckKind, CheckResult, Situation, Subject};
@@ -44,7 +42,7 @@ pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value], answ
     let manifests = Manifests::new(&all);
     let context = Context { scenario, deployment, manifests: &manifests };
     let mut results = workload::check(&context);
-    results.extend(rules::check(&context));
+    results.extend(quotas::check(&context));
     results.extend(nodes::check(&context));
     results.extend(access::check(&context));
     results.extend(secrets::check(&context));
@@ -77,6 +75,17 @@ pub fn mismatches(deployment: Deployment<'_>, objects: &[Value]) -> Vec<(String,
 pub fn too_few_replicas(scenario: &str, deployment: Deployment<'_>, objects: &[Value]) -> Vec<CheckResult> {
     let all = Manifest::rendered(objects);
     workload::too_few_replicas(&Context { scenario, deployment, manifests: &Manifests::new(&all) })
+}
+
+/// Compares the `resources` that admission gave a container without any with the defaults in an item of a LimitRange.
+pub fn admitted_resources(check: &Check, item: &Value, resources: &Value) -> CheckResult {
+    let mut comparison = Comparison::default();
+    for (defaults, field) in [("defaultRequest", "requests"), ("default", "limits")] {
+        for (resource, expected) in item[defaults].as_object().into_iter().flatten() {
+            comparison.quantity(format!("{field}.{resource}"), expected, &resources[field][resource]);
+        }
+    }
+    comparison.result(check)
 }
 
 /// The contract and the manifests to compare.
@@ -142,9 +151,10 @@ impl Comparison {
     }
 
     /// Compares resource quantities: `1000m` equals `1`.
-    fn quantity(&mut self, property: impl Display, expected: &str, found: &Value) {
-        let found = found.as_str().map(str::to_owned).or_else(|| found.as_f64().map(|number| number.to_string()));
-        let is_same = found.as_deref().is_some_and(|found| quantity::is_same(expected, found));
+    fn quantity(&mut self, property: impl Display, expected: &Value, found: &Value) {
+        let expected = expected.as_str().map_or_else(|| expected.to_string(), str::to_owned);
+        let found = found.as_str();
+        let is_same = found.is_some_and(|found| quantity::is_same(&expected, found));
         self.expect(property, is_same, expected, or_absent(found));
     }
 

@@ -52,6 +52,7 @@ impl<'a> Matching<'a> {
     pub fn matches(self, path: &str, expected: &Value, found: &Value) -> bool {
         match (expected, found) {
             (_, Value::Null) if self.assumed == Assumed::Defaults && !is_never_defaulted(path) => true,
+            (Value::Object(_), _) if self.is_selector_of_pdb(path) => self.selects_the_same(path, expected, found),
             (Value::Object(fields), _) => {
                 self.selects_the_same(path, expected, found)
                     || fields.iter().all(|(key, expected)| self.matches(&below(path, key), expected, &found[key]))
@@ -167,6 +168,11 @@ impl<'a> Matching<'a> {
         both(expected, found, required_labels) || (is_of_own_pods && both(expected, found, names))
     }
 
+    /// Such a selector is compared as a whole, since one more label can leave the pods unprotected.
+    pub fn is_selector_of_pdb(self, path: &str) -> bool {
+        self.manifest.kind() == "PodDisruptionBudget" && path == "spec.selector"
+    }
+
     fn selected(self, selector: &Value) -> Vec<&'a Workload<'a>> {
         let is_selected = |it: &&Workload<'_>| match self.manifest.kind() {
             "Service" => service_selects(selector, &it.labels()),
@@ -189,6 +195,7 @@ pub fn below(path: &str, key: &str) -> String {
 /// Whether only the author of a manifest fills this field, so that no API server has to be started for it.
 fn is_never_defaulted(path: &str) -> bool {
     path.split('.').any(|key| ["data", "stringData", "annotations"].contains(&key))
+        || ["spec.minAvailable", "spec.maxUnavailable"].contains(&path)
         || [".env", ".env.value", ".valueFrom", "Probe", ".configMap", ".secret"].iter().any(|end| path.ends_with(end))
 }
 

@@ -161,7 +161,8 @@ struct Fields<'a> {
 impl Fields<'_> {
     /// Compares field by field, so that a difference names its field. `found` is the value as stated and in effect.
     fn compare(&mut self, path: &str, expected: &Value, found: [&Value; 2], matching: Matching<'_>) {
-        if let Some(fields) = expected.as_object().filter(|_| !matching.selects_the_same(path, expected, found[0])) {
+        let is_one_field = matching.is_selector_of_pdb(path) || matching.selects_the_same(path, expected, found[0]);
+        if let Some(fields) = expected.as_object().filter(|_| !is_one_field) {
             for (key, expected) in fields {
                 self.compare(&below(path, key), expected, found.map(|it| &it[key]), matching);
             }
@@ -182,7 +183,9 @@ impl Fields<'_> {
     }
 
     fn record(&mut self, path: &str, holds: bool, expected: &Value, found: &Value) {
-        let found = or_absent((!found.is_null()).then(|| format_value(&part(expected, found))));
+        // A further label can be all that is wrong with a selector.
+        let shown = if path == "spec.selector" { found.clone() } else { part(expected, found) };
+        let found = or_absent((!found.is_null()).then(|| format_value(&shown)));
         self.comparison.expect(format!("{}{path}", self.place), holds, format_value(expected), found);
     }
 }

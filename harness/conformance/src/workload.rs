@@ -159,7 +159,8 @@ fn check_workload(context: &Context<'_>, promised: &WorkloadEntry) -> Vec<CheckR
 /// Whether the contract leaves the number of replicas open: it states none, or an autoscaler with any minimum.
 fn may_have_more(context: &Context<'_>, promised: &WorkloadEntry) -> bool {
     let mut scalers = context.deployment.autoscalers();
-    promised.replicas.is_none() || scalers.any(|it| it.workload.value == promised.name.value && it.min.is_none())
+    promised.replicas.is_none()
+        || scalers.any(|scaler| scaler.workload.name.value == promised.name.value && scaler.min_replicas.is_none())
 }
 
 /// The comparison for a workload that is missing or of another kind.

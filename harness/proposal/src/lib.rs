@@ -3,7 +3,7 @@
 //! promises, example limits, and the network with its peers and rows. Such entries are checked and reported,
 //! but do not affect the verdict.
 //!
-//! - [`inventory`], [`budgets`]: workloads; PodDisruptionBudgets and the quorums that they imply
+//! - [`inventory`], [`budgets`]: workloads; the quorums that PDBs imply
 //! - [`stores`]: data stores that their kinds recognise, and their quorums
 //! - [`network`]: NetworkPolicies as rows of a table
 //! - [`images`]: the stand-ins that `--stand-ins` adds
@@ -76,7 +76,7 @@ pub struct Proposal {
 /// The JSON schema of contracts, which a proposal expects in its folder.
 pub const SCHEMA_FILE: &str = "system.schema.json";
 
-/// The promise that quorums and their budgets refer to.
+/// The promise that quorums refer to.
 const DRAIN: &str = "drain";
 
 /// The number of workloads. Without any, nothing can be proposed.
@@ -86,8 +86,15 @@ pub fn workloads(manifests: &[Manifest]) -> usize {
 
 /// Object counts for the kinds that get no proposal because every run judges them without a contract.
 pub fn judged_without_contract(manifests: &[Manifest]) -> BTreeMap<&str, usize> {
-    const KINDS: [&str; 6] =
-        ["GRPCRoute", "HTTPRoute", "HorizontalPodAutoscaler", "Ingress", "LimitRange", "ResourceQuota"];
+    const KINDS: [&str; 7] = [
+        "GRPCRoute",
+        "HTTPRoute",
+        "HorizontalPodAutoscaler",
+        "Ingress",
+        "LimitRange",
+        "PodDisruptionBudget",
+        "ResourceQuota",
+    ];
     let mut counts = BTreeMap::new();
     for manifest in manifests.iter().filter(|manifest| KINDS.contains(&manifest.kind())) {
         *counts.entry(manifest.kind()).or_default() += 1;
@@ -98,13 +105,11 @@ pub fn judged_without_contract(manifests: &[Manifest]) -> BTreeMap<&str, usize> 
 /// Proposes the contract that the manifests appear to satisfy.
 pub fn propose(source: Source<'_>, manifests: &[Manifest], sections: &[Section]) -> Proposal {
     let manifests = Manifests::new(manifests);
-    let budgets = budgets::propose(&manifests);
     let stores = stores::propose(&manifests, sections);
     let network = network::propose(&manifests);
     let definitions = definitions::propose(&manifests);
-    let quorums: Vec<Row> = stores.quorums.into_iter().chain(budgets.quorums).collect();
+    let quorums: Vec<Row> = stores.quorums.into_iter().chain(budgets::quorums(&manifests)).collect();
     let drains = quorums.iter().any(Row::is_on);
-    let budgets = needed(budgets.budgets, &quorums);
     let mut promises: Vec<Row> = stores.promises.iter().map(|(id, says)| promise(id, says)).collect();
     if drains {
         promises.push(promise(DRAIN, "Every store keeps its quorum while nodes are drained one after the other"));
@@ -124,7 +129,6 @@ pub fn propose(source: Source<'_>, manifests: &[Manifest], sections: &[Section])
     section(&mut text, "", "workloads", "", &workload_rows(&manifests, network.restricts(), sections));
     section(&mut text, "", "stores", "", &stores.stores);
     section(&mut text, "", "quorums", "", &quorums);
-    section(&mut text, "", "budgets", "", &budgets);
     network.write(&mut text);
     section(&mut text, "", "backups", BACKUPS, &backups(&manifests));
     steady_state(&mut text, &manifests);
@@ -170,16 +174,6 @@ fn head(source: Source<'_>) -> String {
 
 fn promise(id: &str, says: &str) -> Row {
     Row::new("").with("id", id).with("says", says).with("unconfirmed", true)
-}
-
-/// Keeps budgets of workloads with a quorum, which a scenario exhausts, and invalid budgets. Every run drains the
-/// others anyway.
-fn needed(mut budgets: Vec<Row>, quorums: &[Row]) -> Vec<Row> {
-    let has_quorum = |budget: &Row| {
-        quorums.iter().any(|quorum| quorum.is_on() && quorum.text("workload") == budget.text("workload"))
-    };
-    budgets.retain(|budget| !budget.is_on() || has_quorum(budget));
-    budgets
 }
 
 /// The workload entries. Ports are included only for store clients and the network table.

@@ -159,7 +159,7 @@ fn a_proposal_is_short_and_leaves_out_what_every_run_judges() {
     assert!(text.lines().count() <= 30, "{} lines for 16 objects\n{text}", text.lines().count());
     let (text, contract) = proposed(SHOP);
     assert!(contract.workloads.iter().all(|workload| workload.promise.is_none()));
-    assert!(contract.budgets.is_empty(), "drains show whether budgets let pods go\n{text}");
+    assert!(contract.objects.is_empty(), "drains show whether budgets let pods go\n{text}");
     assert!(contract.promises.iter().all(|promise| promise.reference == "../deploy"), "{text}");
     let (text, contract) = proposed(&deployment("web", ""));
     assert!(contract.promises.is_empty(), "{text}");
@@ -272,18 +272,16 @@ fn autoscaler_sets_the_minimum_replicas() {
              spec: {{scaleTargetRef: {{kind: Deployment, name: web}}, {spec} maxReplicas: 9}}\n"
         )
     };
-    let budget = budget("web", "minAvailable: 2").replace("namespace: db", "namespace: a");
     for (stated, spec, replicas) in [
         ("", "minReplicas: 3,", 3),
         ("replicas: 2,", "minReplicas: 3,", 3),
         ("replicas: 4,", "minReplicas: 3,", 4),
         ("replicas: 2,", "", 2),
     ] {
-        let all = format!("{}{}{budget}", deployment("web", stated), scaler(spec));
+        let all = format!("{}{}", deployment("web", stated), scaler(spec));
         let (text, contract) = proposed(&all);
         assert_eq!(contract.workloads[0].replicas.unwrap_or(1), replicas, "{text}");
         assert_eq!(text.contains("# The autoscaler's minimum replica count."), replicas == 3, "{text}");
-        assert!(!text.contains("# left out"), "its budget fits\n{text}");
     }
     let elsewhere = scaler("minReplicas: 3,").replace("namespace: a", "namespace: b");
     assert_eq!(proposed(&format!("{}{elsewhere}", deployment("web", ""))).1.workloads[0].replicas.unwrap_or(1), 1);

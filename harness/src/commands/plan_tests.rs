@@ -73,7 +73,6 @@ fn planned_checks(plan: &RunPlan) -> BTreeSet<String> {
     }
     all.extend(deployment.stores().map(|store| format!("data of {}", store.workload.value)));
     all.extend(deployment.workloads().map(|workload| format!("pods of {}", workload.name.value)));
-    all.extend(deployment.autoscalers().map(|scaler| format!("scaling of {}", scaler.workload.value)));
     all.extend(deployment.ingresses().map(|ingress| format!("routes of {}", ingress.name.value)));
     all.extend(deployment.endpoints().filter_map(|it| Some(format!("requests to {}", it.service()?))));
     all

@@ -149,10 +149,9 @@ pub(crate) async fn loads(ctx: &ScenarioContext, workloads: &[WorkloadRef]) -> R
 /// Reports promised autoscalers that are not among the `targets`, since they may share a promise with one that is.
 fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
     for scaler in ctx.deployment().autoscalers() {
-        let name = scaler.workload.as_str();
-        let Some(promise) = &scaler.promise else { continue };
+        let name = scaler.workload.name.as_str();
         if targets.iter().all(|target| target.scaled.name != name) {
-            let check = ctx.check(SCALES_OUT, promise.as_str()).about(Subject::workload(name));
+            let check = ctx.check(SCALES_OUT, scaler.promise.as_str()).about(Subject::workload(name));
             ctx.record(check.not_judged(NotScaledByLoad));
         }
     }

@@ -26,6 +26,6 @@ use gauntlet_core::expectation::Expectation;
 fn promises<'a>(deployment: Deployment<'a>, expected: Expectation, direction: &str) -> Vec<&'a str> {
     let rules =
         deployment.objects().filter(|object| object.scaling_rules(direction).is_some()).map(|object| &object.promise);
-    let promises = deployment.autoscalers().flat_map(|autoscaler| &autoscaler.promise).chain(rules);
+    let promises = deployment.autoscalers().map(|autoscaler| autoscaler.promise).chain(rules);
     promises.map(|promise| promise.as_str()).chain(deployment.promises_of(&[expected])).collect()
 }

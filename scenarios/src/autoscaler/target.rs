@@ -100,8 +100,8 @@ impl Target {
 
     /// A check of this autoscaler, under the contract's promise if there is one.
     pub fn check(&self, ctx: &ScenarioContext, name: CheckKind) -> Check {
-        let promised = ctx.deployment().autoscalers().find(|scaler| scaler.workload.value == self.scaled.name);
-        let promise = promised.and_then(|scaler| scaler.promise.as_ref());
+        let promised = ctx.deployment().autoscalers().find(|scaler| scaler.workload.name.value == self.scaled.name);
+        let promise = promised.map(|scaler| scaler.promise);
         let check = ctx.check(name, promise.map_or(expectation::SCALES.id, |promise| promise.as_str()));
         check.when(LOADED).about(Subject::workload(&self.scaled.name))
     }
@@ -174,16 +174,20 @@ pub fn record_absent(ctx: &ScenarioContext, name: CheckKind, expected: &Expectat
     if scaled.is_empty() && !has_other && ctx.deployment().expects(expected) {
         ctx.record_absent(ctx.check(name, expected.id), NoAutoscaler);
     }
-    for promised in ctx.deployment().autoscalers().filter(|it| scaled.iter().all(|name| **name != it.workload.value)) {
-        let Some(promise) = &promised.promise else { continue };
-        let check = ctx.check(name, promise.as_str()).about(Subject::workload(promised.workload.as_str()));
-        ctx.record_absent(check, NoAutoscaler);
+    for promised in ctx.deployment().autoscalers() {
+        let workload = promised.workload.name.as_str();
+        if scaled.iter().all(|target| **target != workload) {
+            let check = ctx.check(name, promised.promise.as_str()).about(Subject::workload(workload));
+            ctx.record_absent(check, NoAutoscaler);
+        }
     }
 }
 
 /// Whether a deployment has something for scenarios of autoscalers.
 pub fn has_autoscaler(deployment: Deployment<'_>, expected: &Expectation) -> Result<(), Finding> {
-    let has_one = deployment.autoscalers().next().is_some() || deployment.expects(expected);
+    let has_one = deployment.contract.has_autoscalers
+        || deployment.autoscalers().next().is_some()
+        || deployment.expects(expected);
     has_one.then_some(()).ok_or(Finding::from(NoAutoscaler))
 }
 

@@ -52,7 +52,7 @@ pub async fn check(ctx: &ScenarioContext, targets: &[Target], control: &Control)
 }
 
 async fn check_one(ctx: &ScenarioContext, target: &Target, control: &Control) -> Result<(), Error> {
-    let promised = ctx.deployment().autoscalers().find(|it| it.workload.value == target.scaled.name);
+    let promised = ctx.deployment().autoscalers().find(|scaler| scaler.workload.name.value == target.scaled.name);
     let steps = promised.map(|it| steps(it.cpu_percent, it.memory_percent)).unwrap_or_default();
     let Some(low) = steps.first() else { return Ok(()) };
     let fault = LoadPods::new(target.scaled.clone(), &target.autoscaler, low.cpu).with_memory(low.memory);

@@ -4,7 +4,6 @@
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL};
 use gauntlet_conformance::admitted_resources;
-use gauntlet_core::contract::policy::Resources;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
@@ -33,12 +32,10 @@ const OF_LIMIT_RANGER: [&str; 2] = [" usage per Container ", " ratio per Contain
 /// # Errors
 /// The API server could not be reached.
 pub async fn check(ctx: &ScenarioContext) -> Result<(), Error> {
-    for limits in ctx.deployment().limits().collect::<Vec<_>>() {
-        let namespace = limits.namespace.as_str();
-        let Some(promise) = &limits.promise else { continue };
-        let check = ctx.check(LIMITS_APPLIED, promise.as_str()).when(Situation::NoFault);
-        let admitted = dry_run(ctx, namespace).await?;
-        ctx.record(judge(&check.about(Subject::object(namespace)), &limits.default, admitted));
+    for promised in ctx.deployment().default_resources().collect::<Vec<_>>() {
+        let check = ctx.check(LIMITS_APPLIED, promised.promise.as_str()).when(Situation::NoFault);
+        let admitted = dry_run(ctx, promised.namespace).await?;
+        ctx.record(judge(&check.about(Subject::object(promised.namespace)), promised.item, admitted));
     }
     Ok(())
 }
@@ -65,7 +62,7 @@ async fn dry_run(ctx: &ScenarioContext, namespace: &str) -> Result<Result<Value,
     Ok(Ok(json!(container.and_then(|it| it.resources))))
 }
 
-fn judge(check: &Check, promised: &Resources, admitted: Result<Value, String>) -> CheckResult {
+fn judge(check: &Check, promised: &Value, admitted: Result<Value, String>) -> CheckResult {
     match admitted {
         Ok(resources) => admitted_resources(check, promised, &resources),
         Err(message) if OF_LIMIT_RANGER.iter().any(|part| message.contains(part)) => {
@@ -82,8 +79,8 @@ mod tests {
 
     #[test]
     fn a_container_must_get_the_promised_defaults_and_be_allowed_to_have_them() {
-        let promised = json!({"cpuRequest": "100m", "cpuLimit": "1", "memoryRequest": "1Gi", "memoryLimit": "2Gi"});
-        let promised: Resources = serde_json::from_value(promised).unwrap();
+        let promised =
+            json!({"defaultRequest": {"cpu": "100m", "memory": "1Gi"}, "default": {"cpu": 1, "memory": "2Gi"}});
         let with_limits = |limits: Value| Ok(json!({"requests": {"cpu": "0.1", "memory": "1Gi"}, "limits": limits}));
         for (admitted, expected) in [
             (with_limits(json!({"cpu": "1000m", "memory": "2Gi"})), Held),

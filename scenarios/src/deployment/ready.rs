@@ -96,9 +96,10 @@ impl Scenario for Ready {
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let listening =
             deployment.workloads().filter(|workload| workload.kind.is_serving() && !workload.ports.is_empty());
-        let promises = listening.map(|it| &it.promise).chain(deployment.limits().map(|it| &it.promise));
-        let promises = promises.chain(deployment.endpoints().map(|it| &it.promise));
-        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(promises.flatten()).judges(deployment.promises_of(&[
+        let promises = listening.map(|workload| &workload.promise);
+        let promises = promises.chain(deployment.endpoints().map(|endpoint| &endpoint.promise)).flatten();
+        let promises = promises.chain(deployment.default_resources().map(|defaults| defaults.promise));
+        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(promises).judges(deployment.promises_of(&[
             expectation::ACCEPTED,
             expectation::REFERS,
             expectation::STARTS,

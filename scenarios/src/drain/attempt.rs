@@ -7,7 +7,7 @@ use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::disruption::{self, Evictions, Late};
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::policy::{Budget, Disruption};
+use gauntlet_core::contract::object::{Budget, Disruption};
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::duration::micros;
@@ -41,7 +41,8 @@ pub fn allowed(allows: Disruption, replicas: u32) -> u32 {
 ///
 /// # Errors
 /// The pods were not all ready and counted to begin with, or the API gave neither a grant nor a refusal.
-pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &WorkloadEntry) -> Result<Evictions, Error> {
+pub async fn exhaust(ctx: &ScenarioContext, budget: Budget<'_>) -> Result<Evictions, Error> {
+    let workload = budget.workload;
     let replicas = ctx.deployment().replicas(workload);
     let what = format!("all pods of {} to be ready, and its budget to count them", workload.name.value);
     let counted = |snapshot: &Snapshot| {
@@ -51,7 +52,7 @@ pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &Workload
     let snapshot = ctx.view().snapshot();
     let others = also_counted(workload, &snapshot);
     // The budget is not to blame for pods that should not be there.
-    let promise = others.iter().find_map(|pod| broken_by(pod, ctx.deployment(), &snapshot)).unwrap_or(&budget.promise);
+    let promise = others.iter().find_map(|pod| broken_by(pod, ctx.deployment(), &snapshot)).unwrap_or(budget.promise);
     let mut requested = Vec::new();
     let mut evicted = Vec::new();
     let mut pods = ready::pods_of(workload, &ctx.view().snapshot());

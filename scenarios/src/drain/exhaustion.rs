@@ -10,7 +10,7 @@ use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::{CheckInput, disruption};
-use gauntlet_core::contract::policy::Budget;
+use gauntlet_core::contract::object::Budget;
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::expectation::{DRAINS, REFERS, SERVES};
 use gauntlet_core::manifests::{Manifest, Manifests};
@@ -64,19 +64,17 @@ struct Answers {
 /// # Errors
 /// The API gave neither a grant nor a refusal.
 pub(super) async fn exhaust_budgets(ctx: &ScenarioContext, watcher: &Watcher<'_>) -> Result<(), Error> {
-    let deployment = ctx.deployment();
-    let mut promised: Vec<(&Budget, &WorkloadEntry)> =
-        deployment.budgets().filter_map(|it| Some((it, deployment.workload(&it.workload.value)?))).collect();
+    let mut promised: Vec<Budget<'_>> = ctx.deployment().budgets().collect();
     let snapshot = ctx.view().snapshot();
     let mut others = own_budgets(ctx, &snapshot);
-    others.retain(|budget| !promised.iter().any(|(_, workload)| selects_any(budget, &pods_of(workload, &snapshot))));
+    others.retain(|budget| !promised.iter().any(|listed| selects_any(budget, &pods_of(listed.workload, &snapshot))));
     let mut turns = BTreeSet::new();
     for floor in &watcher.floors {
         if !turns.insert(floor.name()) {
             continue;
         }
         watcher.began(Situation::PodsEvicted(floor.name()));
-        if let Some(index) = promised.iter().position(|(_, workload)| workload.name.value == floor.name()) {
+        if let Some(index) = promised.iter().position(|budget| budget.workload.name.value == floor.name()) {
             exhaust_promised(ctx, promised.remove(index)).await?;
             continue;
         }
@@ -84,13 +82,13 @@ pub(super) async fn exhaust_budgets(ctx: &ScenarioContext, watcher: &Watcher<'_>
         let workloads = floor.workloads.iter().copied().map(reference).collect();
         Round { name: floor.name(), workloads, floor: Some(floor), budgets }.run(ctx).await?;
     }
-    let of_promised: Vec<_> = promised.into_iter().map(|it| exhaust_promised(ctx, it)).collect();
+    let of_promised: Vec<_> = promised.into_iter().map(|budget| exhaust_promised(ctx, budget)).collect();
     let of_others: Vec<_> = others.into_iter().map(|budget| exhaust_other(ctx, budget)).collect();
     tokio::try_join!(try_join_all(of_promised), try_join_all(of_others)).map(drop)
 }
 
-async fn exhaust_promised(ctx: &ScenarioContext, (budget, workload): (&Budget, &WorkloadEntry)) -> Result<(), Error> {
-    ctx.check_input(CheckInput::Evictions(attempt::exhaust(ctx, budget, workload).await?));
+async fn exhaust_promised(ctx: &ScenarioContext, budget: Budget<'_>) -> Result<(), Error> {
+    ctx.check_input(CheckInput::Evictions(attempt::exhaust(ctx, budget).await?));
     Ok(())
 }
 

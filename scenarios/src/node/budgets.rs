@@ -5,7 +5,7 @@ use crate::drain::attempt::allowed;
 use futures::future::try_join_all;
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready::{is_finished, is_ready, pods_of};
-use gauntlet_core::contract::policy::{Budget, Disruption};
+use gauntlet_core::contract::object::{Budget, Disruption};
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::{Error, Situation, Subject, check_kinds};
 use gauntlet_engine::ScenarioContext;
@@ -27,11 +27,12 @@ const COUNTED_WITHIN: Duration = Duration::from_secs(30);
 /// # Errors
 /// The request for an eviction failed.
 pub async fn check_used_up(ctx: &ScenarioContext, lost: &[String], situation: &Situation) -> Result<(), Error> {
-    try_join_all(ctx.deployment().budgets().map(|budget| check(ctx, budget, lost, situation))).await.map(drop)
+    let checks: Vec<_> = ctx.deployment().budgets().map(|budget| check(ctx, budget, lost, situation)).collect();
+    try_join_all(checks).await.map(drop)
 }
 
-async fn check(ctx: &ScenarioContext, budget: &Budget, lost: &[String], situation: &Situation) -> Result<(), Error> {
-    let Some(workload) = ctx.deployment().workload(budget.workload.as_str()) else { return Ok(()) };
+async fn check(ctx: &ScenarioContext, budget: Budget<'_>, lost: &[String], situation: &Situation) -> Result<(), Error> {
+    let workload = budget.workload;
     let namespace = workload.namespace.as_str();
     let name = workload.name.as_str();
     // The answer to an eviction; `None` if the promise lets the API grant it.

@@ -638,43 +638,6 @@ quorums:
     promise: redis.quorum
     overlays: [production]
 
-budgets:
-  - name: cordum-api-gateway
-    workload: cordum-api-gateway
-    allows: {maxUnavailable: 1}
-    promise: budget.services
-    overlays: [production]
-  - name: cordum-scheduler
-    workload: cordum-scheduler
-    allows: {maxUnavailable: 1}
-    promise: budget.services
-    overlays: [production]
-  - name: cordum-workflow-engine
-    workload: cordum-workflow-engine
-    allows: {maxUnavailable: 1}
-    promise: budget.services
-    overlays: [production]
-  - name: cordum-safety-kernel
-    workload: cordum-safety-kernel
-    allows: {maxUnavailable: 1}
-    promise: budget.services
-    overlays: [production]
-  - name: cordum-dashboard
-    workload: cordum-dashboard
-    allows: {maxUnavailable: 1}
-    promise: budget.services
-    overlays: [production]
-  - name: cordum-nats
-    workload: cordum-nats
-    allows: {minAvailable: 2}
-    promise: nats.quorum
-    overlays: [production]
-  - name: cordum-redis
-    workload: cordum-redis
-    allows: {minAvailable: 4}
-    promise: redis.quorum
-    overlays: [production]
-
 # Rows as the guide's tables have them; what it says of the jobs, of monitoring and of the ingress stands in other chapters.
 network:
   promise: network
@@ -844,12 +807,6 @@ migrations:
       - apply-overlay: {path: deploy/k8s/production}
     promise: migration
 
-limits:
-  - namespace: cordum
-    default: {cpuRequest: 100m, cpuLimit: 500m, memoryRequest: 128Mi, memoryLimit: 256Mi}
-    promise: limits
-    overlays: [base, local, production]
-
 # Findings of FINDINGS.md.
 accepted:
   - &stores-keep-certificates
@@ -975,10 +932,6 @@ accepted:
       is judged is redis-cli --cluster fix (finding 43)
     link: FINDINGS.md#finding-43
 
-autoscalers:
-  - {workload: cordum-api-gateway, min: 2, max: 10, cpuPercent: 70, memoryPercent: 80, promise: scaling, overlays: [production]}
-  - {workload: cordum-scheduler, min: 2, max: 10, cpuPercent: 70, memoryPercent: 80, promise: scaling, overlays: [production]}
-
 ingresses:
   - name: cordum
     routes:
@@ -1024,10 +977,85 @@ objects:
     promise: ingress.production
     overlays: [production]
   - kind: HorizontalPodAutoscaler
+    name: cordum-api-gateway
+    namespace: cordum
+    has:
+      spec:
+        scaleTargetRef: {kind: Deployment, name: cordum-api-gateway}
+        minReplicas: 2
+        maxReplicas: 10
+        metrics:
+          - resource: {name: cpu, target: {averageUtilization: 70}}
+          - resource: {name: memory, target: {averageUtilization: 80}}
+    promise: scaling
+    overlays: [production]
+  - kind: HorizontalPodAutoscaler
+    name: cordum-scheduler
+    namespace: cordum
+    has:
+      spec:
+        scaleTargetRef: {kind: Deployment, name: cordum-scheduler}
+        minReplicas: 2
+        maxReplicas: 10
+        metrics:
+          - resource: {name: cpu, target: {averageUtilization: 70}}
+          - resource: {name: memory, target: {averageUtilization: 80}}
+    promise: scaling
+    overlays: [production]
+  - kind: HorizontalPodAutoscaler
     namespace: cordum
     lacks: {spec: {behavior: {scaleUp: {selectPolicy: Disabled}}}}
     promise: scaling
     overlays: [production]
+  - kind: PodDisruptionBudget
+    name: cordum-api-gateway
+    namespace: cordum
+    has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: cordum-api-gateway}}}}
+    promise: budget.services
+    overlays: [production]
+  - kind: PodDisruptionBudget
+    name: cordum-scheduler
+    namespace: cordum
+    has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: cordum-scheduler}}}}
+    promise: budget.services
+    overlays: [production]
+  - kind: PodDisruptionBudget
+    name: cordum-workflow-engine
+    namespace: cordum
+    has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: cordum-workflow-engine}}}}
+    promise: budget.services
+    overlays: [production]
+  - kind: PodDisruptionBudget
+    name: cordum-safety-kernel
+    namespace: cordum
+    has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: cordum-safety-kernel}}}}
+    promise: budget.services
+    overlays: [production]
+  - kind: PodDisruptionBudget
+    name: cordum-dashboard
+    namespace: cordum
+    has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: cordum-dashboard}}}}
+    promise: budget.services
+    overlays: [production]
+  - kind: PodDisruptionBudget
+    name: cordum-nats
+    namespace: cordum
+    has: {spec: {minAvailable: 2, selector: {matchLabels: {app: nats}}}}
+    promise: nats.quorum
+    overlays: [production]
+  - kind: PodDisruptionBudget
+    name: cordum-redis
+    namespace: cordum
+    has: {spec: {minAvailable: 4, selector: {matchLabels: {app: redis}}}}
+    promise: redis.quorum
+    overlays: [production]
+  # Every LimitRange counts, since any of them may supply the defaults. Without a default request, the limit takes its place.
+  - kind: LimitRange
+    namespace: cordum
+    has: {spec: {limits: [{type: Container, defaultRequest: {cpu: 100m, memory: 128Mi}, default: {cpu: 500m, memory: 256Mi}}]}}
+    lacks: {spec: {limits: [{type: Container, defaultRequest: {cpu: null}}]}}
+    promise: limits
+    overlays: [base, local, production]
   - kind: Deployment
     name: cordum-api-gateway
     namespace: cordum

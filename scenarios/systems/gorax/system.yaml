@@ -353,19 +353,6 @@ quorums:
     promise: availability
     overlays: [production]
 
-# The guide does not name its budgets: these names are for reports.
-budgets:
-  - name: prod-gorax-api-pdb
-    workload: prod-gorax-api
-    allows: {minAvailable: 2}
-    promise: availability
-    overlays: [production]
-  - name: prod-gorax-worker-pdb
-    workload: prod-gorax-worker
-    allows: {minAvailable: 2}
-    promise: availability
-    overlays: [production]
-
 network:
   promise: network
   overlays: [production, printed]
@@ -486,6 +473,71 @@ objects:
   - {kind: HorizontalPodAutoscaler, namespace: gorax-dev, lacks: {spec: {maxReplicas: 10}}, promise: scaling.development, overlays: [development]}
   - {kind: HorizontalPodAutoscaler, namespace: gorax-dev, lacks: {spec: {maxReplicas: 20}}, promise: scaling.development, overlays: [development]}
   - {kind: HorizontalPodAutoscaler, namespace: gorax-dev, lacks: {spec: {maxReplicas: 30}}, promise: scaling.development, overlays: [development]}
+  # The guide names neither its autoscalers nor its PDBs. Those of other names are found by their workloads.
+  - kind: HorizontalPodAutoscaler
+    name: staging-gorax-api-hpa
+    namespace: gorax-staging
+    has:
+      spec:
+        scaleTargetRef: {kind: Deployment, name: staging-gorax-api}
+        minReplicas: 2
+        maxReplicas: 6
+        metrics:
+          - resource: {name: cpu, target: {averageUtilization: 70}}
+          - resource: {name: memory, target: {averageUtilization: 80}}
+    promise: scaling.staging
+    overlays: [staging]
+  - kind: HorizontalPodAutoscaler
+    name: staging-gorax-worker-hpa
+    namespace: gorax-staging
+    has:
+      spec:
+        scaleTargetRef: {kind: Deployment, name: staging-gorax-worker}
+        minReplicas: 2
+        maxReplicas: 10
+        metrics:
+          - resource: {name: cpu, target: {averageUtilization: 75}}
+          - resource: {name: memory, target: {averageUtilization: 85}}
+    promise: scaling.staging
+    overlays: [staging]
+  - kind: HorizontalPodAutoscaler
+    name: prod-gorax-api-hpa
+    namespace: gorax-prod
+    has:
+      spec:
+        scaleTargetRef: {kind: Deployment, name: prod-gorax-api}
+        minReplicas: 3
+        maxReplicas: 20
+        metrics:
+          - resource: {name: cpu, target: {averageUtilization: 70}}
+          - resource: {name: memory, target: {averageUtilization: 80}}
+    promise: scaling.production
+    overlays: [production]
+  - kind: HorizontalPodAutoscaler
+    name: prod-gorax-worker-hpa
+    namespace: gorax-prod
+    has:
+      spec:
+        scaleTargetRef: {kind: Deployment, name: prod-gorax-worker}
+        minReplicas: 3
+        maxReplicas: 30
+        metrics:
+          - resource: {name: cpu, target: {averageUtilization: 75}}
+          - resource: {name: memory, target: {averageUtilization: 85}}
+    promise: scaling.production
+    overlays: [production]
+  - kind: PodDisruptionBudget
+    name: prod-gorax-api-pdb
+    namespace: gorax-prod
+    has: {spec: {minAvailable: 2, selector: {matchLabels: {app: gorax, component: api}}}}
+    promise: availability
+    overlays: [production]
+  - kind: PodDisruptionBudget
+    name: prod-gorax-worker-pdb
+    namespace: gorax-prod
+    has: {spec: {minAvailable: 2, selector: {matchLabels: {app: gorax, component: worker}}}}
+    promise: availability
+    overlays: [production]
   - kind: Ingress
     name: prod-gorax-ingress
     namespace: gorax-prod
@@ -740,12 +792,6 @@ objects:
      has: {spec: {template: {spec: {containers: [{name: api, readinessProbe: {httpGet: {port: 8080, path: /health/ready}}}]}}}}}
   - {kind: Deployment, name: prod-gorax-worker, namespace: gorax-prod, promise: production, overlays: [production, printed],
      has: {spec: {template: {spec: {containers: [{name: worker, readinessProbe: {httpGet: {port: 8081, path: /health/ready}}}]}}}}}
-
-autoscalers:
-  - {workload: staging-gorax-api, min: 2, max: 6, cpuPercent: 70, memoryPercent: 80, promise: scaling.staging, overlays: [staging]}
-  - {workload: staging-gorax-worker, min: 2, max: 10, cpuPercent: 75, memoryPercent: 85, promise: scaling.staging, overlays: [staging]}
-  - {workload: prod-gorax-api, min: 3, max: 20, cpuPercent: 70, memoryPercent: 80, promise: scaling.production, overlays: [production]}
-  - {workload: prod-gorax-worker, min: 3, max: 30, cpuPercent: 75, memoryPercent: 85, promise: scaling.production, overlays: [production]}
 
 # A domain of its own for the API and one for webhooks, both of which the API service takes in. The overview has CORS, and a
 # rate limit without a value. The guide's settings list allowed origins, so the ingress must not allow all (finding 26).

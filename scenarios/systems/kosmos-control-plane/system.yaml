@@ -76,15 +76,17 @@ workloads:
     promise: backup
     overlays: [etcd]
 
-budgets:
-  - name: athena
-    workload: athena
-    allows: {maxUnavailable: 1}
+objects:
+  - kind: PodDisruptionBudget
+    name: athena
+    namespace: kosmos-control-plane
+    has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: athena}}}}
     promise: upgrade
     overlays: [cluster]
-  - name: etcd
-    workload: etcd
-    allows: {maxUnavailable: 1}
+  - kind: PodDisruptionBudget
+    name: etcd
+    namespace: kosmos-control-plane
+    has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: etcd}}}}
     promise: upgrade
     overlays: [etcd]
 

@@ -613,6 +613,12 @@ objects:
     namespace: kosmos-core
     has: {spec: {template: {spec: {containers: [{startupProbe: {httpGet: {path: /health, port: 8000}, failureThreshold: 30, periodSeconds: 10}}]}}}}
     promise: health.startup
+  # Every LimitRange counts, since any of them may supply the defaults. Without a default request, the limit takes its place.
+  - kind: LimitRange
+    namespace: kosmos-core
+    has: {spec: {limits: [{type: Container, defaultRequest: {cpu: 100m, memory: 128Mi}, default: {cpu: 500m, memory: 512Mi}}]}}
+    lacks: {spec: {limits: [{type: Container, defaultRequest: {cpu: null}}]}}
+    promise: limits
   - kind: LimitRange
     name: kosmos-default-limits
     namespace: kosmos-core
@@ -724,6 +730,19 @@ objects:
   - kind: HorizontalPodAutoscaler
     name: zeus-hpa
     namespace: kosmos-core
+    has:
+      spec:
+        scaleTargetRef: {kind: Deployment, name: zeus-orchestrator}
+        minReplicas: 2
+        maxReplicas: 10
+        metrics:
+          - resource: {name: cpu, target: {averageUtilization: 70}}
+          - resource: {name: memory, target: {averageUtilization: 80}}
+    promise: scaling
+    overlays: [production, printed]
+  - kind: HorizontalPodAutoscaler
+    name: zeus-hpa
+    namespace: kosmos-core
     exactly:
       spec:
         scaleTargetRef: {name: zeus-orchestrator}
@@ -775,11 +794,6 @@ objects:
     has: {spec: {hard: {limits.cpu: "1", limits.memory: 2Gi}}}
     promise: quota.others
 
-limits:
-  - namespace: kosmos-core
-    default: {cpuRequest: 100m, cpuLimit: 500m, memoryRequest: 128Mi, memoryLimit: 512Mi}
-    promise: limits
-
 # Nodes depend on the installation: this only checks that everything fits on three of this size. The document gives no size for
 # the node of staging.
 nodes: {count: 3, cpu: "4", memory: 8G, storage: 100G, promise: nodes, overlays: [production, printed, canary, canary-standin]}
@@ -809,15 +823,6 @@ accepted:
     overlays: [production, printed]
     reason: the quota of memory has no room for ten Zeus (finding 8)
     link: FINDINGS.md#finding-8
-
-autoscalers:
-  - workload: zeus-orchestrator
-    min: 2
-    max: 10
-    cpuPercent: 70
-    memoryPercent: 80
-    promise: scaling
-    overlays: [production, printed]
 
 monitoring:
   from: prometheus

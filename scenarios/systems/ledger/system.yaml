@@ -91,23 +91,6 @@ workloads:
     promise: archive
     overlays: [single]
 
-budgets:
-  - name: etcd
-    workload: etcd
-    allows: {maxUnavailable: 1}
-    promise: maintenance
-    overlays: [production]
-  - name: postgres
-    workload: postgres
-    allows: {maxUnavailable: 1}
-    promise: maintenance
-    overlays: [production]
-  - name: pgbouncer
-    workload: pgbouncer
-    allows: {maxUnavailable: 1}
-    promise: maintenance
-    overlays: [production]
-
 nodes: {count: 3, cpu: "1", memory: 2Gi, storage: 10G, promise: size}
 
 stores:
@@ -147,6 +130,24 @@ backups:
     overlays: [single]
 
 objects:
+  - kind: PodDisruptionBudget
+    name: etcd
+    namespace: ledger
+    has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: etcd}}}}
+    promise: maintenance
+    overlays: [production]
+  - kind: PodDisruptionBudget
+    name: postgres
+    namespace: ledger
+    has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: postgres}}}}
+    promise: maintenance
+    overlays: [production]
+  - kind: PodDisruptionBudget
+    name: pgbouncer
+    namespace: ledger
+    has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: pgbouncer}}}}
+    promise: maintenance
+    overlays: [production]
   - kind: StatefulSet
     name: postgres-single
     namespace: ledger

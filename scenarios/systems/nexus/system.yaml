@@ -132,15 +132,6 @@ quorums:
     because: at least one pod remains available
     promise: availability
 
-budgets:
-  - name: nexus-runtime
-    workload: nexus-runtime
-    allows: {minAvailable: 1}
-    promise: availability
-
-autoscalers:
-  - {workload: nexus-runtime, min: 2, max: 10, promise: scaling}
-
 # The document gives neither the host nor the time-outs. "Long-running" is read as longer than nginx's default of a minute.
 ingresses:
   - name: nexus-runtime
@@ -384,12 +375,19 @@ objects:
     lacks: {spec: {strategy: {rollingUpdate: {maxUnavailable: "100%"}}}}
     promise: updates
 
+  - kind: PodDisruptionBudget
+    name: nexus-runtime
+    namespace: nexus-runtime
+    has: {spec: {minAvailable: 1, selector: {matchLabels: {app: nexus-runtime}}}}
+    promise: availability
   - kind: HorizontalPodAutoscaler
     name: nexus-runtime
     namespace: nexus-runtime
     exactly:
       spec:
         scaleTargetRef: {kind: Deployment, name: nexus-runtime}
+        minReplicas: 2
+        maxReplicas: 10
         metrics:
           - {type: Resource, resource: {name: cpu, target: {type: Utilization}}}
           - {type: Resource, resource: {name: memory, target: {type: Utilization}}}

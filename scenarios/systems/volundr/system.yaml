@@ -653,8 +653,21 @@ objects:
     lacks: {spec: {template: {spec: {containers: [{resources: {limits: {memory: null}}}]}}}}
     promise: resources
     overlays: [production, alternatives, development]
-  # Development has none of these. Their required contents are in separate tables, whose scenarios would have nothing to test
-  # here.
+  # The checklist leaves the numbers open: the maximum only has to be above the two replicas that there always are.
+  - kind: HorizontalPodAutoscaler
+    name: volundr
+    namespace: volundr
+    has: {spec: {scaleTargetRef: {kind: Deployment, name: volundr}}}
+    lacks: {spec: {maxReplicas: 2}}
+    promise: scaling
+    overlays: [production, alternatives]
+  - kind: PodDisruptionBudget
+    name: volundr
+    namespace: volundr
+    has: {spec: {minAvailable: 1, selector: {matchLabels: {app: volundr}}}}
+    promise: availability
+    overlays: [production, alternatives]
+  # Development has none of these. The entries say too little for scenarios on a cluster, which would have nothing to test here.
   - kind: HorizontalPodAutoscaler
     namespace: volundr
     has: {spec: {scaleTargetRef: {name: volundr}}}
@@ -755,17 +768,6 @@ quorums:
     duringRollouts: true
     promise: availability
     overlays: [production, alternatives]
-
-budgets:
-  - name: volundr
-    workload: volundr
-    allows: {minAvailable: 1}
-    promise: availability
-    overlays: [production, alternatives]
-
-# The checklist leaves the numbers open: the maximum only has to be above the minimum.
-autoscalers:
-  - {workload: volundr, promise: scaling, overlays: [production, alternatives]}
 
 ingresses:
   - name: volundr

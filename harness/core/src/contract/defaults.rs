@@ -64,7 +64,6 @@ impl Contract {
             .chain(prerequisites.claims.iter().map(|x| &x.namespace))
             .chain(self.migrations.iter().map(|x| &x.namespace))
             .chain(self.overlays.values().filter_map(|x| x.namespace.as_ref()))
-            .chain(self.limits.iter().map(|x| &x.namespace))
             .chain(&self.sections.namespaces)
     }
 }

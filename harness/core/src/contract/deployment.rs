@@ -3,9 +3,9 @@
 use super::accepted::AcceptedFailure;
 use super::migration::Migration;
 use super::model::{Contract, Overlay, Promise};
-use super::object::ObjectFields;
+use super::object::{Autoscaler, Budget, DefaultResources, ObjectFields};
 use super::objective::{Consensus, ControlPlane, Failover, Pipeline, Serving};
-use super::policy::{Autoscaler, Budget, Ingress, Limits, Monitoring, Nodes, Quorum};
+use super::policy::{Ingress, Monitoring, Nodes, Quorum};
 use super::prerequisites::{Certificate, Claim, Secret};
 use super::records::Records;
 use super::reference::{Ref, exists};
@@ -113,7 +113,6 @@ impl<'a> Deployment<'a> {
         stores: |c| &c.stores => Store;
         tokens: |c| &c.tokens => TokenCheck;
         quorums: |c| &c.quorums => Quorum;
-        budgets: |c| &c.budgets => Budget;
         pipelines: |c| &c.pipelines => Pipeline;
         records: |c| &c.records => Records;
         tests: |c| &c.tests => UserTest;
@@ -121,12 +120,25 @@ impl<'a> Deployment<'a> {
         certificates: |c| &c.prerequisites.certificates => Certificate;
         secrets: |c| &c.prerequisites.secrets => Secret;
         claims: |c| &c.prerequisites.claims => Claim;
-        autoscalers: |c| &c.autoscalers => Autoscaler;
-        limits: |c| &c.limits => Limits;
         ingresses: |c| &c.ingresses => Ingress;
         objects: |c| &c.objects => ObjectFields;
         promises: |c| &c.promises => Promise;
         accepted_failures: |c| &c.accepted => AcceptedFailure;
+    }
+
+    /// The PDBs that `objects` promises, each with a number of pods for one workload of the file.
+    pub fn budgets(self) -> impl Iterator<Item = Budget<'a>> {
+        self.objects().filter_map(move |entry| entry.budget(self.listed_workloads()))
+    }
+
+    /// The HorizontalPodAutoscalers that `objects` promises, each with the kind and name of its workload.
+    pub fn autoscalers(self) -> impl Iterator<Item = Autoscaler<'a>> {
+        self.objects().filter_map(move |entry| entry.autoscaler(self.workloads()))
+    }
+
+    /// The defaults that `objects` promises of the LimitRanges in a namespace.
+    pub fn default_resources(self) -> impl Iterator<Item = DefaultResources<'a>> {
+        self.objects().filter_map(ObjectFields::default_resources)
     }
 
     /// Security contexts that also apply to unlisted workloads, if their promise applies to this overlay.

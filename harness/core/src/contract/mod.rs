@@ -7,8 +7,8 @@
 //! - [`tokens`]: requests that need a valid token
 //! - [`store`]: data stores, and the steps of a restore; [`candidate`]: a workload that looks like one
 //! - [`migration`]: migrations from one overlay to another
-//! - [`object`]: fields of single objects
-//! - [`policy`]: budgets, quorums, default limits, autoscaling, ingress, monitoring
+//! - [`object`]: fields of single objects, and what scenarios on a cluster take from them
+//! - [`policy`]: quorums, nodes, ingress, monitoring
 //! - [`series`]: example time series for testing alerts
 //! - [`network`]: allowed connections, and the expectation for each cell of the network matrix
 //! - [`cause`]: a mistake in one object; [`command`]: commands as they are printed

@@ -5,7 +5,7 @@ use super::migration::Migration;
 use super::network::Network;
 use super::object::ObjectFields;
 use super::objective::{Objectives, Pipeline, Serving, SteadyState};
-use super::policy::{Autoscaler, Budget, Ingress, Limits, Monitoring, Nodes, Quorum};
+use super::policy::{Ingress, Monitoring, Nodes, Quorum};
 use super::prerequisites::Prerequisites;
 use super::records::Records;
 use super::reference::{OverlayFilter, Ref};
@@ -69,24 +69,15 @@ pub struct Contract {
     /// How many pods of a workload must stay ready.
     #[serde(default)]
     pub quorums: Vec<Quorum>,
-    /// PodDisruptionBudgets that the manifests must have.
-    #[serde(default)]
-    pub budgets: Vec<Budget>,
     /// The connections that are allowed, and those that must be denied.
     #[serde(default)]
     pub network: Option<Network>,
     /// Migrations between overlays that preserve the data.
     #[serde(default)]
     pub migrations: Vec<Migration>,
-    /// Default requests and limits that a LimitRange must set.
-    #[serde(default)]
-    pub limits: Vec<Limits>,
     /// The nodes that everything has to fit on.
     #[serde(default)]
     pub nodes: Option<Nodes>,
-    /// HorizontalPodAutoscalers that the manifests must have.
-    #[serde(default)]
-    pub autoscalers: Vec<Autoscaler>,
     /// Ingresses that the manifests must have, with their routes.
     #[serde(default)]
     pub ingresses: Vec<Ingress>,
@@ -128,6 +119,9 @@ pub struct Contract {
     /// Whether the manifests have a PodDisruptionBudget. Only a model knows.
     #[serde(skip)]
     pub has_budgets: bool,
+    /// Whether the manifests have a HorizontalPodAutoscaler of a running workload. Only a model knows.
+    #[serde(skip)]
+    pub has_autoscalers: bool,
     #[serde(skip)]
     pub origin: Origin,
 }

@@ -1,7 +1,9 @@
 //! Promises about fields of individual objects that no other table covers: settings, images, probes, resources,
-//! quotas, storage classes, permissions.
+//! autoscalers, PDBs, quotas, storage classes, permissions. Scenarios on a cluster test some of them too.
 
 use super::reference::{OverlayFilter, Ref};
+use super::workload::WorkloadEntry;
+use crate::manifests::selector::selects;
 use crate::yaml::Located;
 use serde::Deserialize;
 use serde_json::Value;
@@ -49,6 +51,42 @@ pub struct ObjectFields {
     pub overlays: OverlayFilter,
 }
 
+/// A promised PDB.
+#[derive(Debug, Clone, Copy)]
+pub struct Budget<'a> {
+    pub workload: &'a WorkloadEntry,
+    pub allows: Disruption,
+    pub promise: &'a Ref,
+}
+
+/// The limit that a PDB sets, as a number of pods.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Disruption {
+    MinAvailable(u32),
+    MaxUnavailable(u32),
+}
+
+/// A promised HorizontalPodAutoscaler. A number is `None` if the entry leaves it open.
+#[derive(Debug, Clone, Copy)]
+pub struct Autoscaler<'a> {
+    pub workload: &'a WorkloadEntry,
+    pub min_replicas: Option<u32>,
+    /// The target of average CPU use, in percent of the request.
+    pub cpu_percent: Option<u32>,
+    /// The target of average memory use, in percent of the request.
+    pub memory_percent: Option<u32>,
+    pub promise: &'a Ref,
+}
+
+/// The promised requests and limits of containers that set none.
+#[derive(Debug, Clone, Copy)]
+pub struct DefaultResources<'a> {
+    pub namespace: &'a str,
+    /// The item of a LimitRange that has `default` or `defaultRequest`.
+    pub item: &'a Value,
+    pub promise: &'a Ref,
+}
+
 impl ObjectFields {
     /// Whether this entry is about that object.
     pub fn refers_to(&self, kind: &str, namespace: &str, name: &str) -> bool {
@@ -59,8 +97,119 @@ impl ObjectFields {
 
     /// The `scaleUp` or `scaleDown` rules of `spec.behavior`, if this entry promises them of an autoscaler.
     pub fn scaling_rules(&self, direction: &str) -> Option<&Value> {
-        let is_autoscaler = self.kind.value == "HorizontalPodAutoscaler" && !self.absent;
-        let rules = [&self.exactly, &self.has].map(|fields| &fields["spec"]["behavior"][direction]);
-        rules.into_iter().find(|rules| is_autoscaler && rules.is_object())
+        self.required("HorizontalPodAutoscaler", &format!("/spec/behavior/{direction}"))
+            .filter(|rules| rules.is_object())
+    }
+
+    /// `None` unless the entry has a number of pods, and a selector of exactly one of these workloads.
+    pub(super) fn budget<'a>(&'a self, workloads: impl Iterator<Item = &'a WorkloadEntry>) -> Option<Budget<'a>> {
+        let required = |pointer| self.required("PodDisruptionBudget", pointer);
+        let pods = |pointer| required(pointer).and_then(number);
+        let min_available = pods("/spec/minAvailable").map(Disruption::MinAvailable);
+        let allows = min_available.or(pods("/spec/maxUnavailable").map(Disruption::MaxUnavailable))?;
+        let selector = required("/spec/selector")?;
+        let serving = workloads.filter(|workload| workload.kind.is_serving() && self.is_beside(workload));
+        let selected: Vec<_> = serving.filter(|workload| selects(selector, &workload.labels)).collect();
+        let [workload] = selected[..] else { return None };
+        Some(Budget { workload, allows, promise: &self.promise })
+    }
+
+    /// `None` unless the entry's `scaleTargetRef` has the kind and the name of one of these workloads.
+    pub(super) fn autoscaler<'a>(
+        &'a self,
+        mut workloads: impl Iterator<Item = &'a WorkloadEntry>,
+    ) -> Option<Autoscaler<'a>> {
+        let required = |pointer| self.required("HorizontalPodAutoscaler", pointer);
+        let target = required("/spec/scaleTargetRef")?;
+        let workload = workloads.find(|workload| {
+            target["kind"] == workload.kind.as_str()
+                && target["name"] == workload.name.value
+                && self.is_beside(workload)
+        })?;
+        let percent = |resource: &str| {
+            let metrics = required("/spec/metrics")?.as_array()?;
+            let metric = metrics.iter().find(|metric| metric["resource"]["name"] == resource)?;
+            number(&metric["resource"]["target"]["averageUtilization"])
+        };
+        Some(Autoscaler {
+            workload,
+            min_replicas: required("/spec/minReplicas").and_then(number),
+            cpu_percent: percent("cpu"),
+            memory_percent: percent("memory"),
+            promise: &self.promise,
+        })
+    }
+
+    /// `None` unless the entry is about the LimitRanges of one namespace, and has defaults.
+    pub(super) fn default_resources(&self) -> Option<DefaultResources<'_>> {
+        let items = self.required("LimitRange", "/spec/limits")?.as_array()?;
+        let item = items.iter().find(|item| item["default"].is_object() || item["defaultRequest"].is_object())?;
+        Some(DefaultResources { namespace: self.namespace.as_ref()?.as_str(), item, promise: &self.promise })
+    }
+
+    /// The value that the entry requires at a JSON pointer, if it is about objects of this kind.
+    fn required(&self, kind: &str, pointer: &str) -> Option<&Value> {
+        let value = self.exactly.pointer(pointer).or_else(|| self.has.pointer(pointer));
+        value.filter(|_| self.kind.value == kind && !self.absent)
+    }
+
+    /// Whether the entry applies to the namespace of the workload.
+    fn is_beside(&self, workload: &WorkloadEntry) -> bool {
+        self.namespace.as_ref().is_none_or(|namespace| namespace.value == workload.namespace.value)
+    }
+}
+
+fn number(value: &Value) -> Option<u32> {
+    u32::try_from(value.as_u64()?).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Contract;
+
+    fn contract(kind: &str, spec: &str) -> Contract {
+        let text = format!(
+            "
+name: shop
+overlays: {{production: {{path: deploy}}}}
+promises: [{{id: runs, says: The shop runs}}]
+workloads:
+  - {{name: web, kind: Deployment, namespace: shop, labels: {{app: shop, tier: web}}}}
+  - {{name: api, kind: Deployment, namespace: shop, labels: {{app: shop, tier: api}}}}
+objects: [{{kind: {kind}, namespace: shop, has: {{spec: {{{spec}}}}}, promise: runs}}]
+"
+        );
+        Contract::parse("system.yaml", &text).unwrap()
+    }
+
+    #[test]
+    fn a_pdb_is_tested_if_it_has_a_number_of_pods_for_one_workload() {
+        for (spec, expected) in [
+            ("minAvailable: 2, selector: {matchLabels: {tier: api}}", Some(("api", Disruption::MinAvailable(2)))),
+            ("maxUnavailable: 1, selector: {matchLabels: {tier: web}}", Some(("web", Disruption::MaxUnavailable(1)))),
+            ("maxUnavailable: 50%, selector: {matchLabels: {tier: web}}", None),
+            ("maxUnavailable: 1, selector: {matchLabels: {app: shop}}", None),
+            ("maxUnavailable: 1", None),
+        ] {
+            let contract = contract("PodDisruptionBudget", spec);
+            let budget = contract.deployment(None).unwrap().budgets().next();
+            assert_eq!(budget.map(|budget| (budget.workload.name.as_str(), budget.allows)), expected, "{spec}");
+        }
+    }
+
+    #[test]
+    fn an_autoscaler_is_tested_if_it_has_the_kind_and_name_of_a_workload() {
+        let metrics = "metrics: [{resource: {name: memory, target: {averageUtilization: 80}}}]";
+        for (target, expected) in [
+            ("{kind: Deployment, name: api}", Some(("api", None, Some(80)))),
+            ("{kind: StatefulSet, name: api}", None),
+            ("{name: api}", None),
+        ] {
+            let contract = contract("HorizontalPodAutoscaler", &format!("scaleTargetRef: {target}, {metrics}"));
+            let scaler = contract.deployment(None).unwrap().autoscalers().next();
+            let found = scaler.map(|scaler| (scaler.workload.name.as_str(), scaler.cpu_percent, scaler.memory_percent));
+            assert_eq!(found, expected, "{target}");
+        }
     }
 }

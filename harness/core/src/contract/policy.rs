@@ -1,4 +1,4 @@
-//! Rules around the workloads: budgets, quorums, default limits, autoscaling, ingress, monitoring.
+//! Rules around the workloads: quorums, nodes, ingress, monitoring.
 
 use super::reference::{OverlayFilter, Ref};
 use super::series::Series;
@@ -30,63 +30,6 @@ pub struct Quorum {
     pub overlays: OverlayFilter,
 }
 
-/// A PodDisruptionBudget.
-#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Budget {
-    /// The name by which reports refer to it. The PodDisruptionBudget is found by the pods that it selects.
-    pub name: Located<String>,
-    /// The workload whose pods it must select.
-    pub workload: Ref,
-    /// The limit that it must set, in any form that allows as many evictions.
-    pub allows: Disruption,
-    /// The id of the promise that this entry is checked for.
-    pub promise: Ref,
-    /// The overlays to which this entry applies; empty means all.
-    #[serde(default)]
-    pub overlays: OverlayFilter,
-}
-
-/// The limit that a PodDisruptionBudget sets, as a number of pods.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub enum Disruption {
-    /// This many pods must stay available.
-    MinAvailable(u32),
-    /// At most this many pods may be unavailable.
-    MaxUnavailable(u32),
-}
-
-/// The defaults that a LimitRange sets for containers without requests or limits.
-#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Limits {
-    /// The namespace of the LimitRange.
-    pub namespace: Ref,
-    /// The requests and limits that such containers must get.
-    pub default: Resources,
-    /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
-    #[serde(default)]
-    pub promise: Option<Ref>,
-    /// The overlays to which this entry applies; empty means all.
-    #[serde(default)]
-    pub overlays: OverlayFilter,
-}
-
-/// Kubernetes resource quantities, compared by value, not as text.
-#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Resources {
-    /// The CPU that a container requests.
-    pub cpu_request: String,
-    /// The most CPU that it may use.
-    pub cpu_limit: String,
-    /// The memory that a container requests.
-    pub memory_request: String,
-    /// The most memory that it may use.
-    pub memory_limit: String,
-}
-
 /// The nodes that everything has to fit on. Sizes are Kubernetes quantities.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -101,32 +44,6 @@ pub struct Nodes {
     pub storage: Located<String>,
     /// The id of the promise that this entry is checked for.
     pub promise: Ref,
-    /// The overlays to which this entry applies; empty means all.
-    #[serde(default)]
-    pub overlays: OverlayFilter,
-}
-
-/// A HorizontalPodAutoscaler.
-#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Autoscaler {
-    /// The workload that it scales.
-    pub workload: Ref,
-    /// The `minReplicas` that it must have. Without it, any minimum is right.
-    #[serde(default)]
-    pub min: Option<Located<u32>>,
-    /// The `maxReplicas` that it must have. Without it, any maximum above the minimum is right.
-    #[serde(default)]
-    pub max: Option<u32>,
-    /// The target of average CPU use, in percent of the request.
-    #[serde(default)]
-    pub cpu_percent: Option<u32>,
-    /// The target of average memory use, in percent of the request.
-    #[serde(default)]
-    pub memory_percent: Option<u32>,
-    /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
-    #[serde(default)]
-    pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: OverlayFilter,

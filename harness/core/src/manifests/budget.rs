@@ -5,12 +5,12 @@ use super::{Manifest, Manifests};
 use serde_json::Value;
 
 /// The long-running workloads whose pods a budget selects.
-pub fn subjects<'m, 'a>(manifests: &'m Manifests<'a>, budget: &'a Manifest) -> impl Iterator<Item = &'m Workload<'a>> {
+fn subjects<'m, 'a>(manifests: &'m Manifests<'a>, budget: &'a Manifest) -> impl Iterator<Item = &'m Workload<'a>> {
     manifests.selected(budget.namespace(), &budget.object["spec"]["selector"]).filter(|workload| workload.is_serving())
 }
 
 /// What a budget allows, in pods.
-pub fn allowance(budget: &Manifest, replicas: u64) -> Option<(&'static str, u64)> {
+fn allowance(budget: &Manifest, replicas: u64) -> Option<(&'static str, u64)> {
     let spec = &budget.object["spec"];
     let word = if spec["minAvailable"].is_null() { "maxUnavailable" } else { "minAvailable" };
     Some((word, pods(&spec[word], replicas)?))

@@ -1,7 +1,7 @@
 //! The model of a deployment: what the manifests of one overlay show, with the contract laid over it.
 //! Manifests without a contract take the same path, with an [empty](Contract::empty) one.
 //!
-//! - `observed`: workloads, autoscalers, Ingresses and requests to stores
+//! - `observed`: workloads, Ingresses and requests to stores
 //! - `stores`: the stores that their kinds recognise, with default objectives
 //! - `supplied`: what the manifests need and lack, unless the contract lists it; `secrets`: the Secrets among that
 //! - `hidden`: values that are encrypted or in a vault

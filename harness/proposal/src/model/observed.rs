@@ -1,4 +1,4 @@
-//! Adds the workloads, autoscalers, Ingresses and requests of the manifests for which the contract has no entry.
+//! Adds the workloads, Ingresses and requests of the manifests for which the contract has no entry.
 
 use super::{Model, parse};
 use crate::{inventory, startup_timeout, stores};
@@ -27,6 +27,7 @@ pub(super) fn add(
     let observed = parse(written, entries(known, sections))?;
     let contract = &mut model.contract;
     contract.has_budgets = known.by_kind("PodDisruptionBudget").next().is_some();
+    contract.has_autoscalers = known.by_kind("HorizontalPodAutoscaler").any(|scaler| can_scale(scaler, known));
     contract.has_policies = known.by_kind("NetworkPolicy").any(|policy| policy.group() == "networking.k8s.io");
     if !contract.origin.limits_startup {
         contract.steady_state.within = observed.steady_state.within;
@@ -34,8 +35,6 @@ pub(super) fn add(
     for workload in observed.workloads {
         add_workload(contract, written, workload);
     }
-    let has_autoscaler = |name: &str| written.autoscalers().any(|it| it.workload.value == name);
-    contract.autoscalers.extend(observed.autoscalers.into_iter().filter(|it| !has_autoscaler(&it.workload)));
     let has_ingress = |name: &str| written.ingresses().any(|it| it.name.value == name);
     contract.ingresses.extend(observed.ingresses.into_iter().filter(|it| !has_ingress(&it.name)));
     for endpoint in observed.endpoints {
@@ -52,11 +51,9 @@ fn entries(known: &Manifests<'_>, sections: &[Section]) -> Value {
     // Workloads with zero replicas have no pods to check.
     let started = known.workloads.iter().filter(|workload| workload.initial_replicas() > 0);
     let workloads = started.map(|workload| inventory::row(workload, known, true, sections).into_value());
-    let autoscalers = known.by_kind("HorizontalPodAutoscaler").filter_map(|scaler| autoscaler(scaler, known));
     let ingresses = known.by_kind("Ingress").map(|ingress| json!({"name": ingress.name(), "routes": []}));
     json!({
         "workloads": workloads.chain(unlabelled_cron_jobs(known)).collect::<Value>(),
-        "autoscalers": autoscalers.collect::<Value>(),
         "ingresses": ingresses.collect::<Value>(),
         "endpoints": stores::endpoints(known),
         "steadyState": {"within": format!("{}s", startup_timeout::steady_within(known))},
@@ -92,11 +89,10 @@ fn unlabelled_cron_jobs(manifests: &Manifests<'_>) -> Vec<Value> {
     entries
 }
 
-/// An autoscaler's replica bounds, if they are valid and it targets a workload of the manifests.
-fn autoscaler(scaler: &Manifest, manifests: &Manifests<'_>) -> Option<Value> {
-    let workload = manifests.workloads.iter().find(|it| it.initial_replicas() > 0 && it.is_scaled_by(scaler))?;
+/// Whether an autoscaler has valid bounds, and targets a workload of the manifests that has replicas.
+fn can_scale(scaler: &Manifest, manifests: &Manifests<'_>) -> bool {
     let spec = &scaler.object["spec"];
     let least = spec["minReplicas"].as_u64().unwrap_or(1);
-    let most = spec["maxReplicas"].as_u64()?;
-    (least <= most).then(|| json!({"workload": workload.name, "min": least, "max": most}))
+    spec["maxReplicas"].as_u64().is_some_and(|most| least <= most)
+        && manifests.workloads.iter().any(|workload| workload.initial_replicas() > 0 && workload.is_scaled_by(scaler))
 }

@@ -1,4 +1,4 @@
-//! Tests of proposed quorums and disruption budgets.
+//! Tests of proposed quorums.
 
 use super::{budget, deployment, proposed, store};
 
@@ -32,17 +32,10 @@ fn quorums_of_known_stores_are_recognised() {
 }
 
 #[test]
-fn contradictory_entries_are_omitted_with_a_reason() {
-    for (budget, quorum, why) in [
-        (budget("db", "maxUnavailable: 2"), 0, "a PodDisruptionBudget allows its ready pods to drop to 1"),
-        (budget("db", "minAvailable: 4"), 1, "it requires more available pods than the 3 that exist"),
-        (budget("other", "minAvailable: 1"), 1, "it selects no workload of the manifests"),
-        (budget("db", "minAvailable: some"), 1, "neither minAvailable nor maxUnavailable is a number of pods"),
-    ] {
-        let (text, contract) = proposed(&store("db", "etcd:3", 3, "[]", &budget));
-        assert_eq!(contract.quorums.len(), quorum, "{text}");
-        assert!(text.contains(&format!("# left out: {why}")), "{why} is not in\n{text}");
-    }
+fn a_quorum_that_a_pdb_undercuts_is_omitted_with_a_reason() {
+    let (text, contract) = proposed(&store("db", "etcd:3", 3, "[]", &budget("db", "maxUnavailable: 2")));
+    assert!(contract.quorums.is_empty(), "{text}");
+    assert!(text.contains("# left out: a PodDisruptionBudget allows its ready pods to drop to 1"), "{text}");
 }
 
 #[test]

@@ -40,8 +40,12 @@ stores:
 quorums:
   - {workload: nats, minReady: 2, because: Raft needs a majority, promise: quorum}
 
-budgets:
-  - {name: nats, workload: nats, allows: {minAvailable: 2}, promise: quorum, overlays: [cluster]}
+objects:
+  - kind: PodDisruptionBudget
+    name: nats
+    has: {spec: {minAvailable: 2, selector: {matchLabels: {app: nats}}}}
+    promise: quorum
+    overlays: [cluster]
 
 objectives:
   consensus:

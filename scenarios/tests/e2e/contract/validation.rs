@@ -70,12 +70,6 @@ fn mistakes_are_located_and_explained() {
             "no workload is called `cordum-nat`\nhint: did you mean `cordum-nats`?",
         ),
         ("within: 5m\n  completed", "within: 300\n  completed", "`300` is not a duration"),
-        (
-            "minAvailable: 4",
-            "minAvailable: 7",
-            "requires 7 pods of `cordum-redis` available, but overlay `production` has 6",
-        ),
-        ("minAvailable: 2", "minAvailable: 1", "lets `cordum-nats` go down to 1 pods, but its quorum is 2"),
         ("minReady: 2", "minReady: 4", "`cordum-nats` needs 4 ready pods, but overlay `production` has 3"),
         ("streamReplicas: 3", "streamReplicas: 5", "streams with 5 replicas do not fit on 3 servers"),
         ("replicasPerPrimary: 1", "replicasPerPrimary: 2", "are 9 members, not 6"),
@@ -105,7 +99,6 @@ fn mistakes_are_located_and_explained() {
         ("resume: {elections: 2", "resume: {elections: 0", "`elections` must be at least 1"),
         ("resume: {elections: 2", "resume: {election: 2", "unknown key `election`"),
         ("- {of: jobs, window: 30s}", "- {of: job, window: 30s}", "no store or pipeline is called `job`"),
-        ("min: 2, max: 10", "min: 20, max: 10", "scales from 20 up to 10"),
         (
             "to: [cordum-nats]\n      ports: [4222, 6222, 8222]",
             "to: [cordum-nats]\n      ports: [4222, 6223, 8222]",
@@ -188,7 +181,6 @@ fn an_unknown_key_or_value_is_reported_with_all_that_are_allowed_there() {
     for (from, to, expected) in [
         ("document:", "zzz:", &["hint: allowed here: name, title, document, ", ", disabled, accepted"][..]),
         ("{elections: 2", "{election: 2", &["hint: did you mean `elections`? allowed here: elections, plus, atMost"]),
-        ("allows: {minAvailable:", "allows: {zzz:", &["hint: allowed here: minAvailable, maxUnavailable"]),
     ] {
         let errors = mistakes(from, to);
         assert!(expected.iter().all(|part| errors.contains(part)), "{errors}");

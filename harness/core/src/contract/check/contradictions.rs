@@ -5,7 +5,6 @@ use crate::contract::accepted::is_day;
 use crate::contract::model::Contract;
 use crate::contract::network::BUILTIN_PEERS;
 use crate::contract::objective::{CLIENTS_WAIT, REQUESTS_PER_SECOND_AT_MOST, SCHEMES, WITH_PORT};
-use crate::contract::policy::Disruption;
 use crate::contract::reference::Ref;
 use crate::contract::store::RestoreStep;
 use crate::contract::workload::{ImageSource, JobPart, WorkloadEntry};
@@ -13,11 +12,9 @@ use crate::manifests::quantity;
 
 pub(super) fn check(validation: &mut Validation<'_>) {
     document(validation);
-    budgets_against_replicas(validation);
     quorums(validation);
     stores(validation);
     ports(validation);
-    autoscalers(validation);
     pipelines(validation);
     tests(validation);
     images(validation);
@@ -37,9 +34,6 @@ pub(super) fn check(validation: &mut Validation<'_>) {
 fn promises_of_other_overlays(validation: &mut Validation<'_>) {
     let c = validation.contract;
     let entries = (c.objects.iter().map(|x| (Some(&x.promise), &x.overlays)))
-        .chain(c.budgets.iter().map(|x| (Some(&x.promise), &x.overlays)))
-        .chain(c.limits.iter().map(|x| (x.promise.as_ref(), &x.overlays)))
-        .chain(c.autoscalers.iter().map(|x| (x.promise.as_ref(), &x.overlays)))
         .chain(c.ingresses.iter().map(|x| (x.promise.as_ref(), &x.overlays)));
     for (promise, overlays) in entries {
         let Some(promise) = promise else { continue };
@@ -105,25 +99,6 @@ fn accepted(validation: &mut Validation<'_>) {
     }
 }
 
-fn budgets_against_replicas(validation: &mut Validation<'_>) {
-    for budget in &validation.contract.budgets {
-        let overlays = validation.overlay_names(&budget.overlays);
-        for (overlay, _, replicas) in sizes(validation.contract, &budget.workload) {
-            let Disruption::MinAvailable(min) = budget.allows else { continue };
-            if overlays.contains(&overlay) && min > replicas {
-                validation.add_hinted(
-                    &budget.name,
-                    format!(
-                        "budget `{}` requires {min} pods of `{}` available, but overlay `{overlay}` has {replicas}",
-                        budget.name.value, budget.workload.value
-                    ),
-                    "no pod of it could ever be evicted; correct minAvailable or replicas",
-                );
-            }
-        }
-    }
-}
-
 fn quorums(validation: &mut Validation<'_>) {
     let contract = validation.contract;
     for quorum in &contract.quorums {
@@ -139,22 +114,6 @@ fn quorums(validation: &mut Validation<'_>) {
                     &quorum.min_ready,
                     format!("`{name}` needs {min} ready pods, but overlay `{overlay}` has {replicas}"),
                 );
-            }
-            let allowed = contract.budgets.iter().filter(|b| b.workload.value == quorum.workload.value);
-            for budget in allowed {
-                let floor = match budget.allows {
-                    Disruption::MinAvailable(min) => min,
-                    Disruption::MaxUnavailable(max) => replicas.saturating_sub(max),
-                };
-                if floor < quorum.min_ready.value {
-                    validation.add(
-                        &budget.name,
-                        format!(
-                            "budget `{}` lets `{}` go down to {floor} pods, but its quorum is {}",
-                            budget.name.value, quorum.workload.value, quorum.min_ready.value
-                        ),
-                    );
-                }
             }
         }
     }
@@ -193,16 +152,6 @@ fn ports(validation: &mut Validation<'_>) {
 
 fn has_port(workload: &WorkloadEntry, port: u16) -> bool {
     workload.ports.iter().any(|p| p.port.value == port)
-}
-
-fn autoscalers(validation: &mut Validation<'_>) {
-    for scaler in &validation.contract.autoscalers {
-        let Some(min) = &scaler.min else { continue };
-        let Some(max) = scaler.max else { continue };
-        if min.value > max {
-            validation.add(min, format!("`{}` scales from {} up to {max}", scaler.workload.value, min.value));
-        }
-    }
 }
 
 fn images(validation: &mut Validation<'_>) {

@@ -35,7 +35,6 @@ fn not_empty(validation: &mut Validation<'_>) {
         .chain(c.tokens.iter().map(|x| &x.name))
         .chain(c.workloads.iter().map(|x| &x.name))
         .chain(c.stores.iter().map(|x| &x.name))
-        .chain(c.budgets.iter().map(|x| &x.name))
         .chain(c.network.iter().flat_map(|x| &x.peers).map(|x| &x.name))
         .chain(c.ingresses.iter().map(|x| &x.name))
         .chain(c.records.iter().map(|x| &x.name))

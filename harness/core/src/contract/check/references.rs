@@ -39,7 +39,6 @@ fn unique(validation: &mut Validation<'_>) {
         ("test", contract.tests.iter().map(|t| (t.name.clone(), t.overlays.clone())).collect()),
         ("authority", contract.prerequisites.authorities.iter().map(|a| everywhere(&a.name)).collect()),
         ("security context", contract.security.iter().map(|s| everywhere(&s.name)).collect()),
-        ("budget", contract.budgets.iter().map(|b| (b.name.clone(), b.overlays.clone())).collect()),
         ("token", contract.tokens.iter().map(|t| (t.name.clone(), t.overlays.clone())).collect()),
     ];
     for (what, table) in tables {
@@ -66,11 +65,8 @@ fn overlays(validation: &mut Validation<'_>) {
     let only = (c.workloads.iter().flat_map(|x| [&x.overlays, &x.spread_in]))
         .chain(c.stores.iter().map(|x| &x.overlays))
         .chain(c.quorums.iter().map(|x| &x.overlays))
-        .chain(c.budgets.iter().map(|x| &x.overlays))
         .chain(c.network.iter().map(|x| &x.overlays))
         .chain(c.tokens.iter().map(|x| &x.overlays))
-        .chain(c.limits.iter().map(|x| &x.overlays))
-        .chain(c.autoscalers.iter().map(|x| &x.overlays))
         .chain(c.ingresses.iter().map(|x| &x.overlays))
         .chain(c.objects.iter().map(|x| &x.overlays))
         .chain(c.monitoring.iter().map(|x| &x.overlays))
@@ -110,8 +106,6 @@ fn promises(validation: &mut Validation<'_>) {
         .chain(c.prerequisites.promise.as_ref())
         .chain(c.security.iter().filter_map(|x| x.promise.as_ref()))
         .chain(c.stores.iter().flat_map(|x| [&x.promise, &x.durability_promise]).flatten())
-        .chain(c.limits.iter().filter_map(|x| x.promise.as_ref()))
-        .chain(c.autoscalers.iter().filter_map(|x| x.promise.as_ref()))
         .chain(c.ingresses.iter().filter_map(|x| x.promise.as_ref()))
         .chain(c.monitoring.iter().filter_map(|x| x.promise.as_ref()))
         .chain(c.pipelines.iter().filter_map(|x| x.promise.as_ref()))
@@ -119,7 +113,6 @@ fn promises(validation: &mut Validation<'_>) {
         .chain(c.endpoints.iter().filter_map(|x| x.promise.as_ref()));
     let required = (c.quorums.iter().map(|x| &x.promise))
         .chain(c.objects.iter().map(|x| &x.promise))
-        .chain(c.budgets.iter().map(|x| &x.promise))
         .chain(c.tests.iter().map(|x| &x.promise).filter(|id| id.is_written()))
         .chain(c.migrations.iter().map(|x| &x.promise))
         .chain(c.tokens.iter().map(|x| &x.promise))
@@ -197,9 +190,7 @@ fn workloads(validation: &mut Validation<'_>) {
     let references = (c.stores.iter().map(|x| &x.workload))
         .chain(c.stores.iter().filter_map(|x| x.init_job.as_ref()))
         .chain(c.quorums.iter().map(|x| &x.workload))
-        .chain(c.budgets.iter().map(|x| &x.workload))
         .chain(c.tokens.iter().map(|x| &x.workload))
-        .chain(c.autoscalers.iter().map(|x| &x.workload))
         .chain(c.ingresses.iter().flat_map(|x| x.routes.iter().map(|r| &r.workload)))
         .chain(c.monitoring.iter().flat_map(|x| x.targets.iter().map(|t| &t.workload)))
         .chain(c.monitoring.iter().flat_map(|x| x.metrics.iter().map(|m| &m.workload)))

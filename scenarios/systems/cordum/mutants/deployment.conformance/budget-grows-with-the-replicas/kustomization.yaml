@@ -5,7 +5,7 @@ metadata:
   name: budget-grows-with-the-replicas
   annotations:
     gauntlet.test/breaks: budget.services
-    gauntlet.test/check: deployment.conformance/disruption-budget
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/k8s/production
 patches:

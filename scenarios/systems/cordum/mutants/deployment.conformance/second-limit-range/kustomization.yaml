@@ -5,7 +5,7 @@ metadata:
   name: second-limit-range
   annotations:
     gauntlet.test/breaks: limits
-    gauntlet.test/check: deployment.conformance/default-limits
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/k8s/production
   - limits.yaml

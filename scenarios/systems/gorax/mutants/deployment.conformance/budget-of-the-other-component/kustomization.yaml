@@ -5,7 +5,7 @@ metadata:
   name: budget-of-the-other-component
   annotations:
     gauntlet.test/breaks: availability
-    gauntlet.test/check: deployment.conformance/disruption-budget
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

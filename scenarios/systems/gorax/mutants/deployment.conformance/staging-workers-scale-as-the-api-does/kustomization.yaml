@@ -5,7 +5,7 @@ metadata:
   name: staging-workers-scale-as-the-api-does
   annotations:
     gauntlet.test/breaks: scaling.staging
-    gauntlet.test/check: deployment.conformance/autoscaler
+    gauntlet.test/check: deployment.conformance/fields
     gauntlet.test/overlay: staging
 resources:
   - ../../../deploy/staging

@@ -5,7 +5,7 @@ metadata:
   name: workers-scale-as-the-api-does
   annotations:
     gauntlet.test/breaks: scaling.production
-    gauntlet.test/check: deployment.conformance/autoscaler
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

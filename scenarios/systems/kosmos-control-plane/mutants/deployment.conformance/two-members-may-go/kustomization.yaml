@@ -5,7 +5,7 @@ metadata:
   name: two-members-may-go
   annotations:
     gauntlet.test/breaks: upgrade
-    gauntlet.test/check: deployment.conformance/disruption-budget
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy
 patches:

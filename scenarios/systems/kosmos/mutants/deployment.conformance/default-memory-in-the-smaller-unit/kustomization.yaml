@@ -5,7 +5,7 @@ metadata:
   name: default-memory-in-the-smaller-unit
   annotations:
     gauntlet.test/breaks: limits
-    gauntlet.test/check: deployment.conformance/default-limits
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: scales-the-rollout-of-the-canary
   annotations:
     gauntlet.test/breaks: scaling
-    gauntlet.test/check: deployment.conformance/autoscaler
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

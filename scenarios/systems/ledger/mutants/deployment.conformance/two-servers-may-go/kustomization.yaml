@@ -5,7 +5,7 @@ metadata:
   name: two-servers-may-go
   annotations:
     gauntlet.test/breaks: maintenance
-    gauntlet.test/check: deployment.conformance/disruption-budget
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: budget-for-pairs
   annotations:
     gauntlet.test/breaks: availability
-    gauntlet.test/check: deployment.conformance/disruption-budget
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

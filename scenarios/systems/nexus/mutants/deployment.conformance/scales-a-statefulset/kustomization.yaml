@@ -5,7 +5,7 @@ metadata:
   name: scales-a-statefulset
   annotations:
     gauntlet.test/breaks: scaling
-    gauntlet.test/check: deployment.conformance/autoscaler
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

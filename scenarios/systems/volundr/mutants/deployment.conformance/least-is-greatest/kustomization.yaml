@@ -5,7 +5,7 @@ metadata:
   name: least-is-greatest
   annotations:
     gauntlet.test/breaks: scaling
-    gauntlet.test/check: deployment.conformance/autoscaler
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

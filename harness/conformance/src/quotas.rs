@@ -1,0 +1,52 @@
+//! Whether the quotas under `objects` have room for the maximum of the promised autoscalers.
+
+use super::{Comparison, Context, identity};
+use gauntlet_core::check::{CheckResult, Subject};
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::{check_kinds, findings};
+use gauntlet_lint::{RoomAtMaximum, room_at_maximum};
+
+check_kinds! {
+    QUOTA_AT_MAXIMUM = "quota-at-maximum", "quota at maximum of {subject} as promised",
+        "{subject} is not deployed as promised: {finding}";
+}
+
+findings! {
+    QuotaUseUnknown = "quota-use-unknown"
+        => "the manifests do not determine the use: the quota has scopes, the namespace has a DaemonSet, \
+            or a container has neither an amount nor a default";
+}
+
+pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
+    let deployment = context.deployment;
+    let room = context.manifests.by_kind("ResourceQuota").flat_map(|quota| {
+        let entries = deployment.objects().filter(|it| !it.absent && it.kind.value == quota.kind());
+        let own = entries.filter(|entry| {
+            identity::objects(deployment, context.manifests, entry).into_iter().any(|it| std::ptr::eq(it, quota))
+        });
+        // Accepted failures refer to a quota by its name in the contract.
+        match own.map(|entry| entry.name.as_deref()).max() {
+            Some(name) => at_maximum(context, quota, name.unwrap_or(quota.name())),
+            None => vec![],
+        }
+    });
+    room.collect()
+}
+
+/// Whether a quota has room for the maximum of all autoscalers in its namespace at once: one result for each counted
+/// resource, under the promise of the first such autoscaler.
+fn at_maximum(context: &Context<'_>, quota: &Manifest, name: &str) -> Vec<CheckResult> {
+    let mut autoscalers = context.deployment.autoscalers();
+    let first = autoscalers.find(|scaler| scaler.workload.namespace.value == quota.namespace());
+    let promise = first.map(|scaler| scaler.promise);
+    let results = room_at_maximum(context.manifests, quota).into_iter().filter_map(|(counted, room)| {
+        let check = context.check(QUOTA_AT_MAXIMUM, Subject::entry(format!("{counted} of {name}")), promise)?;
+        let RoomAtMaximum::Known { fits, wanted, allowed } = room else {
+            return Some(check.not_judged(QuotaUseUnknown));
+        };
+        let mut comparison = Comparison::default();
+        comparison.expect("use at the autoscalers' maximum", fits, format!("<= {allowed}"), wanted);
+        Some(comparison.result(&check))
+    });
+    results.collect()
+}
