@@ -57,7 +57,8 @@ images:
   - {name: shop/migrate, runs: {listener: []}, jobs: {migrate: DATABASE_URL}}
 workloads:
   - {name: web, kind: Deployment, namespace: shop, labels: {app: web}, ports: [{name: web, port: 8080}, {name: admin, port: 9000}]}
-objects: [{kind: HorizontalPodAutoscaler, has: {spec: {scaleTargetRef: {kind: Deployment, name: web}}}, promise: scales}]
+objects:
+  - {kind: HorizontalPodAutoscaler, has: {spec: {scaleTargetRef: {kind: Deployment, name: web}}}, promise: scales}
 ingresses:
   - {name: web, tls: tls, routes: [{path: /, workload: web, port: 8080}], promise: tls}
   - {name: admin, routes: [{path: /, workload: web, port: 9000}], promise: admin}

@@ -30,7 +30,7 @@ type Name = (Located<String>, Vec<Ref>);
 fn unique(validation: &mut Validation<'_>) {
     let contract = validation.contract;
     let everywhere = |name: &Located<String>| (name.clone(), vec![]);
-    let tables: [(&str, Vec<Name>); 10] = [
+    let tables: [(&str, Vec<Name>); 9] = [
         ("promise", contract.promises.iter().map(|p| everywhere(&p.id)).collect()),
         ("workload", contract.workloads.iter().map(|w| (w.name.clone(), w.overlays.clone())).collect()),
         ("store", contract.stores.iter().map(|s| (s.name.clone(), s.overlays.clone())).collect()),
