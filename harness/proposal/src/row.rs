@@ -90,11 +90,6 @@ impl Row {
         self.fields.into_iter().map(|(key, value)| (key.to_owned(), value)).collect()
     }
 
-    /// The text under a key.
-    pub fn text(&self, key: &str) -> Option<&str> {
-        self.fields.iter().find(|(known, _)| *known == key)?.1.as_str()
-    }
-
     /// The entry in YAML flow style. `unconfirmed` stays on a line with another key, so that removing it leaves valid
     /// YAML.
     fn in_few_lines(&self, indent: &str) -> String {
