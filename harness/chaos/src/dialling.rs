@@ -38,15 +38,10 @@ pub async fn dial_all(
     join_all(paths.iter().map(|path| dial(fault_context, path, within))).await
 }
 
-/// The paths that get a response, including a refusal.
-pub async fn answered(fault_context: &FaultContext, paths: Vec<Path>) -> Vec<Path> {
-    answered_within(fault_context, paths, ANSWERS_WITHIN).await
-}
-
-/// Like [`answered`], with a timeout as measured in the pod. If any path is open, only open paths count: a refusal may
+/// The paths that get a response, including a refusal. If any path is open, only open paths count: a refusal may
 /// come from a policy on the nearest node, and then does not cross the partition.
-pub async fn answered_within(fault_context: &FaultContext, paths: Vec<Path>, within: Duration) -> Vec<Path> {
-    let seen = dial_all(fault_context, &paths, within).await;
+pub async fn answered(fault_context: &FaultContext, paths: Vec<Path>) -> Vec<Path> {
+    let seen = dial_all(fault_context, &paths, ANSWERS_WITHIN).await;
     let is_open = |seen: &Result<DialOutcome, Error>| matches!(seen, Ok(DialOutcome::Open));
     let some_open = seen.iter().any(is_open);
     let counts = |seen: &Result<DialOutcome, Error>| if some_open { is_open(seen) } else { is_answer(seen) };

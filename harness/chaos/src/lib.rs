@@ -3,9 +3,9 @@
 //! - [`disturbance`]: what a fault does, as data with which another process can heal it; `catalog`: the list of them
 //! - [`journal`]: the fault journal, written before injection; [`open_faults`]: reading it, and healing what is left
 //! - [`fault`]: injecting, proving and healing
-//! - [`hold`], [`cordon`], [`outage`], [`api_outage`], [`shape`], [`traffic`], [`volumes`], [`deny`], [`cut`],
+//! - [`hold`], [`cordon`], [`outage`], [`api_outage`], [`traffic`], [`volumes`], [`deny`], [`cut`],
 //!   [`replace`], [`release`], [`mistake`], [`upgrade`], [`canary`], [`load`], [`database_migration`],
-//!   [`control_plane`], [`full_volume`], [`renewal`], [`pause`], [`member_volume`], [`member_files`],
+//!   [`control_plane`], [`full_volume`], [`renewal`], [`pause`], [`member_files`],
 //!   [`cron_job`]: the faults
 //! - [`commands`], [`small_volume`], [`wipe`]: the disturbances of faults that scenarios implement
 //! - [`rollout_history`]: the revisions that Deployments can roll back to
@@ -29,7 +29,6 @@ pub mod hold;
 pub mod journal;
 pub mod load;
 pub mod member_files;
-pub mod member_volume;
 pub mod mistake;
 pub mod open_faults;
 pub mod outage;
@@ -39,7 +38,6 @@ pub mod release;
 pub mod renewal;
 pub mod replace;
 pub mod rollout_history;
-pub mod shape;
 pub mod small_volume;
 mod successors;
 pub mod traffic;

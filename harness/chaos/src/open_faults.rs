@@ -99,7 +99,7 @@ fn from_earlier_form(mut json: Value) -> Option<Arc<dyn Disturbance>> {
         let both_ways = fault.remove("both-ways")?;
         fault.insert("both_ways".to_owned(), both_ways);
     }
-    for field in ["effect", "fault/effect", "fault/from", "fault/to"] {
+    for field in ["fault/effect", "fault/from", "fault/to"] {
         if let Some(value) = json.pointer_mut(&format!("/{field}")) {
             *value = with_kind(value)?;
         }
@@ -131,7 +131,6 @@ mod tests {
     use super::*;
     use crate::cordon::NodeCordoned;
     use crate::disturbance::Listed;
-    use crate::shape::NodeShaped;
     use crate::traffic::TrafficDisturbed;
     use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
     use std::fs::OpenOptions;
@@ -163,27 +162,17 @@ mod tests {
             ports: vec![80],
             effect: Effect::Cut,
         };
-        for (earlier, expected) in [
-            (
-                json!({"disturbance": "traffic", "id": "t", "fault": {
-                    "from": [{"pod": {"namespace": "a", "name": "b"}}, {"node": "n"}],
-                    "to": [{"address": "10.0.0.1"}], "both-ways": true, "ports": [80], "effect": "cut"}}),
-                TrafficDisturbed { id: "t".into(), fault }.to_json().unwrap(),
-            ),
-            (
-                json!({"disturbance": "shape-node", "node": "n", "effect": {"delay": {"ms": 9, "jitter-ms": 1}}}),
-                NodeShaped { node: "n".into(), effect: Effect::Delay { ms: 9, jitter_ms: 1 } }.to_json().unwrap(),
-            ),
-        ] {
-            let folder = tempfile::tempdir().unwrap();
-            let path = folder.path().join("journal.jsonl");
-            let entry = json!({"entry": "begun", "id": 1, "cluster": "k", "disturbance": earlier});
-            std::fs::write(&path, format!("{entry}\n")).unwrap();
-            let open = still_open(&Journal::open(&path).unwrap()).unwrap();
-            let open: Vec<_> =
-                open.into_iter().map(|it| (it.id, it.cluster, it.disturbance.to_json().unwrap())).collect();
-            assert_eq!(open, [(1, "k".to_owned(), expected)]);
-        }
+        let earlier = json!({"disturbance": "traffic", "id": "t", "fault": {
+            "from": [{"pod": {"namespace": "a", "name": "b"}}, {"node": "n"}],
+            "to": [{"address": "10.0.0.1"}], "both-ways": true, "ports": [80], "effect": "cut"}});
+        let expected = TrafficDisturbed { id: "t".into(), fault }.to_json().unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("journal.jsonl");
+        let entry = json!({"entry": "begun", "id": 1, "cluster": "k", "disturbance": earlier});
+        std::fs::write(&path, format!("{entry}\n")).unwrap();
+        let open = still_open(&Journal::open(&path).unwrap()).unwrap();
+        let open: Vec<_> = open.into_iter().map(|it| (it.id, it.cluster, it.disturbance.to_json().unwrap())).collect();
+        assert_eq!(open, [(1, "k".to_owned(), expected)]);
     }
 
     #[test]

@@ -226,7 +226,7 @@ impl Fault for NodeOutage {
 }
 
 /// A fault on the traffic from the pods of all other nodes to these nodes and their pods.
-pub(crate) fn from_others(snapshot: &Snapshot, nodes: &[String], effect: Effect) -> TrafficFault {
+fn from_others(snapshot: &Snapshot, nodes: &[String], effect: Effect) -> TrafficFault {
     let others = snapshot.nodes.iter().map(|other| other.name_any()).filter(|other| !nodes.contains(other));
     TrafficFault {
         from: others.map(Party::node).collect(),

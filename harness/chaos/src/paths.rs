@@ -24,10 +24,10 @@ findings! {
             milliseconds(*us),
             count(*packets)
         );
-    pub AnsweredAfterHealing { connections: Connections, within_us: Option<u64> } = "answered-again"
-        => format!("{} are answered{} again", describe(connections), within(*within_us));
-    pub NoAnswerBefore { within_us: Option<u64> } = "no-answer-before"
-        => format!("no connection was answered{} before the fault, so there is nothing to compare", within(*within_us));
+    pub AnsweredAfterHealing { connections: Connections } = "answered-again"
+        => format!("{} are answered again", describe(connections));
+    pub NoAnswerBefore = "no-answer-before"
+        => "no connection was answered before the fault, so there is nothing to compare";
     StillAnswered { connections: Connections, within_us: Option<u64> } = "still-answered"
         => format!("{} are still answered{}", describe(connections), within(*within_us));
     pub NothingDelayed { of: u64 } = "nothing-delayed" => format!("packets delayed: 0 of {}", count(*of));
@@ -91,7 +91,7 @@ impl fmt::Display for Target {
 /// # Errors
 /// There are no such paths, so nothing can be proven.
 pub(crate) fn connections(paths: &[Path]) -> Result<Connections, Finding> {
-    let first = paths.first().ok_or(Finding::from(NoAnswerBefore { within_us: None }))?;
+    let first = paths.first().ok_or(Finding::from(NoAnswerBefore))?;
     Ok(Connections { paths: paths.len(), ..first.connections() })
 }
 

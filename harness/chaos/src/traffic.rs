@@ -175,7 +175,7 @@ impl DisturbTraffic {
         self.current_paths(fault_context).await?;
         let current = |now: &Snapshot| at_least_one(current_paths(&self.paths, &self.before, now));
         let answered = dialling::all_answered(fault_context, &current, FLOWS_WITHIN).await?;
-        Ok(AnsweredAfterHealing { connections: connections(&answered)?, within_us: None }.into())
+        Ok(AnsweredAfterHealing { connections: connections(&answered)? }.into())
     }
 
     /// Generates traffic until packets are dropped.
@@ -295,7 +295,7 @@ impl Disturbance for TrafficDisturbed {
 }
 
 /// What the effect does to the traffic, as in `cut the traffic from a to b`.
-pub(crate) fn describe_effect(traffic: &str, effect: Effect) -> String {
+fn describe_effect(traffic: &str, effect: Effect) -> String {
     match effect {
         Effect::Cut => format!("cut {traffic}"),
         Effect::Refuse => format!("refuse {traffic}"),

@@ -18,8 +18,6 @@ pub enum Capability {
     StopApi,
     /// Kill etcd and the API server on some of three or more control plane nodes, and restore etcd from a snapshot.
     StopControlPlane,
-    /// Delay, drop or rate-limit a node's egress traffic.
-    NodeNetwork,
     /// Cut, refuse, reset, drop or rate-limit the traffic between pods and nodes.
     ShapeNetwork,
     /// Delay the traffic between pods.
@@ -54,7 +52,6 @@ impl fmt::Display for Capability {
             Self::LoseUnsynced => "lose-unsynced",
             Self::StopApi => "stop-api",
             Self::StopControlPlane => "stop-control-plane",
-            Self::NodeNetwork => "node-network",
             Self::ShapeNetwork => "shape-network",
             Self::EnforcePolicies => "enforce-policies",
             Self::DrainNodes => "drain-nodes",

@@ -133,9 +133,9 @@ fn a_schedule_runs_alone_and_needs_no_contract() {
 }
 
 fn a_fault_on_something_that_its_workload_lacks_is_bad_input() {
-    let schedule = "experiments: [{name: loss, steps: [{faults: [{lose-volume-of: web}]}]}]";
-    let place = place(&[("web.yaml", WEB), ("loss.yaml", schedule)]);
-    ends(&place, "run web.yaml --schedule loss.yaml --list", 2, "volumeClaimTemplates");
+    let schedule = "experiments: [{name: damage, steps: [{faults: [{damage-files: {of: web, named: db}}]}]}]";
+    let place = place(&[("web.yaml", WEB), ("damage.yaml", schedule)]);
+    ends(&place, "run web.yaml --schedule damage.yaml --list", 2, "volumeClaimTemplates");
 }
 
 pub fn tests() -> Vec<live_test::Test> {

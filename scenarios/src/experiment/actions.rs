@@ -30,9 +30,9 @@ pub(super) async fn take(
             let test = test.ok_or_else(|| Error::input(format!("this overlay has no test {}", name.value)))?;
             ctx.run_test(test, When::During, steady.situation.clone().unwrap_or(Situation::NoFault)).await?;
         }
-        Action::AwaitReady { workload: name, pods, within } => {
+        Action::AwaitReady { workload: name, within } => {
             let workload = victims::workload(ctx, name)?;
-            let unmet = |snapshot: &Snapshot| Vec::from_iter(lacking(&workload, *pods, snapshot));
+            let unmet = |snapshot: &Snapshot| Vec::from_iter(lacking(&workload, snapshot));
             let check = steady.named(PODS_READY).about(Subject::workload(name.as_str()));
             ctx.check_until(check, &format!("pods of {} to be ready", name.value), within.0, unmet).await;
         }
@@ -46,11 +46,10 @@ pub(super) async fn take(
     Ok(true)
 }
 
-/// Says so if fewer than these `pods` are ready, by default all of the workload's current template.
-pub(super) fn lacking(workload: &WorkloadRef, pods: Option<usize>, snapshot: &Snapshot) -> Option<String> {
+/// Says so unless all pods of the workload's current template are ready.
+pub(super) fn lacking(workload: &WorkloadRef, snapshot: &Snapshot) -> Option<String> {
     let unknown = (usize::from(workload.kind == "Pod"), 1);
     let (current, all) = workload.counts(snapshot).map_or(unknown, |(ready, all)| (ready as usize, all as usize));
-    let ready = workload.pods(snapshot).filter(|pod| is_ready(pod)).count();
-    let (ready, wanted) = pods.map_or((ready.min(current), all), |wanted| (ready, wanted));
-    (ready < wanted).then(|| format!("{ready} of {wanted} are ready"))
+    let ready = workload.pods(snapshot).filter(|pod| is_ready(pod)).count().min(current);
+    (ready < all).then(|| format!("{ready} of {all} are ready"))
 }

@@ -171,7 +171,7 @@ impl<'a> LiveInjector<'a> {
 
     fn is_ready(&self, name: &str, snapshot: &Snapshot) -> Result<(), String> {
         let workload = victims::workload(self.stage.ctx, name).map_err(|error| error.message)?;
-        lacking(&workload, None, snapshot).map_or(Ok(()), Err)
+        lacking(&workload, snapshot).map_or(Ok(()), Err)
     }
 
     async fn holds(&self, condition: &Condition) -> Result<(), String> {

@@ -23,8 +23,6 @@ pub enum Fault {
     HoldSidecar(Sidecar),
     /// Pauses one process with SIGSTOP.
     Pause(Pause),
-    /// Kills these members of a StatefulSet, which return with empty volumes.
-    LoseVolumeOf(Targets),
     /// Flips bits in the files of a minority of a StatefulSet's members. Healing repairs those that do not get ready.
     DamageFiles(DamagedFiles),
     /// Fills the volumes of these workloads.
@@ -35,10 +33,6 @@ pub enum Fault {
     FreezeNodeOf(Targets),
     /// Takes the nodes of these pods off the network.
     IsolateNodeOf(Targets),
-    /// Delays or drops the packets that the nodes of some pods send.
-    NodeTraffic(NodeTraffic),
-    /// The nodes of these pods take no new pods.
-    CordonNodeOf(Targets),
     /// Cordons the nodes of these pods, and checks that they can be drained.
     DrainNodeOf(Targets),
     /// Drops all packets between some pods and others.
@@ -90,15 +84,13 @@ pub struct Sidecar {
     pub container: String,
 }
 
-/// One process in each of some pods.
+/// One process in the main container of each of some pods.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "PausedProcess")]
 pub struct Pause {
     /// The pods.
     pub of: Targets,
-    /// The container. Defaults to the main one.
-    pub container: Option<String>,
     /// The name of the program or script. Defaults to the container's first process that is no shell or init.
     pub process: Option<String>,
 }
@@ -130,16 +122,6 @@ impl Cut {
         let targets = || self.of.0.iter().chain(&self.from.0);
         targets().find_map(Target::workload).filter(|name| targets().all(|target| target.is_within(name)))
     }
-}
-
-/// The packets that some nodes send.
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NodeTraffic {
-    /// The nodes, or pods on them.
-    pub of: Targets,
-    /// `delayed` or `lossy`.
-    pub is: CallsAre,
 }
 
 /// A release that has to be rolled back.
@@ -196,7 +178,7 @@ impl Fault {
     /// The targets whose pods it hits.
     pub fn pods(&self) -> Option<&Targets> {
         match self {
-            Self::Kill(of) | Self::Stop(of) | Self::Hold(of) | Self::LoseVolumeOf(of) => Some(of),
+            Self::Kill(of) | Self::Stop(of) | Self::Hold(of) => Some(of),
             Self::CutFromPeers(of) | Self::CutFromClients(of) | Self::ApiOutageAfterKill(of) => Some(of),
             Self::Pause(Pause { of, .. }) | Self::Cut(Cut { of, .. }) => Some(of),
             Self::HoldSidecar(Sidecar { of, .. }) | Self::DamageFiles(DamagedFiles { of, .. }) => Some(of),
@@ -207,12 +189,11 @@ impl Fault {
     /// As [`Self::pods`], to change them.
     pub fn pods_mut(&mut self) -> Option<&mut Targets> {
         match self {
-            Self::Kill(of) | Self::Stop(of) | Self::Hold(of) | Self::LoseVolumeOf(of) => Some(of),
+            Self::Kill(of) | Self::Stop(of) | Self::Hold(of) => Some(of),
             Self::CutFromPeers(of) | Self::CutFromClients(of) | Self::ApiOutageAfterKill(of) => Some(of),
             Self::Pause(Pause { of, .. }) | Self::Cut(Cut { of, .. }) => Some(of),
             Self::HoldSidecar(Sidecar { of, .. }) | Self::DamageFiles(DamagedFiles { of, .. }) => Some(of),
             Self::StopNodeOf(of) | Self::FreezeNodeOf(of) | Self::IsolateNodeOf(of) | Self::DrainNodeOf(of) => Some(of),
-            Self::CordonNodeOf(of) | Self::NodeTraffic(NodeTraffic { of, .. }) => Some(of),
             _ => None,
         }
     }
@@ -221,7 +202,6 @@ impl Fault {
     pub fn nodes(&self) -> Option<&Targets> {
         match self {
             Self::StopNodeOf(of) | Self::FreezeNodeOf(of) | Self::IsolateNodeOf(of) | Self::DrainNodeOf(of) => Some(of),
-            Self::CordonNodeOf(of) | Self::NodeTraffic(NodeTraffic { of, .. }) => Some(of),
             _ => None,
         }
     }
@@ -256,7 +236,6 @@ impl Fault {
             self,
             Self::Kill(_)
                 | Self::Stop(_)
-                | Self::LoseVolumeOf(_)
                 | Self::Restart(_)
                 | Self::Reapply
                 | Self::Upgrade
@@ -280,6 +259,6 @@ impl Fault {
 
     /// Whether it keeps the main process of its pods from running.
     pub fn suspends(&self) -> bool {
-        matches!(self, Self::Hold(_) | Self::Pause(Pause { container: None, .. }))
+        matches!(self, Self::Hold(_) | Self::Pause(_))
     }
 }

@@ -18,7 +18,7 @@ pub mod timeline;
 mod timing;
 mod validation;
 
-pub use fault::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Fault, NodeTraffic, Pause, Sidecar};
+pub use fault::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Fault, Pause, Sidecar};
 pub use printing::print;
 pub use set_up::SetUp;
 pub use step::{Action, Limits, Step};
@@ -85,7 +85,7 @@ impl Entry for Schedule {
                     if matches!(target, Target::Replica(_)) || timed.fault.is_damage() {
                         names.extend(name.clone().map(ManifestName::Replicated));
                     }
-                    if matches!(timed.fault, Fault::LoseVolumeOf(_) | Fault::DamageFiles(_)) {
+                    if timed.fault.is_damage() {
                         names.extend(name.map(ManifestName::WithClaims));
                     }
                 }

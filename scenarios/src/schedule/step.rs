@@ -63,13 +63,10 @@ impl Step {
 pub enum Action {
     /// Lets the faults last for this time.
     Wait(HumanDuration),
-    /// Checks that a workload has enough ready pods in time.
+    /// Checks that all pods of a workload, of its current template, are ready in time.
     AwaitReady {
         /// The workload.
         workload: Ref,
-        /// How many of its pods. Defaults to all, of its current template.
-        #[serde(default)]
-        pods: Option<usize>,
         /// The time limit.
         within: HumanDuration,
     },

@@ -1,6 +1,6 @@
 //! Finds what cannot be run in a step, before a cluster starts.
 
-use super::fault::{Calls, CallsAre, Fault, NodeTraffic};
+use super::fault::{Calls, CallsAre, Fault};
 use super::order::Moment::{Began, Ended};
 use super::step::{Action, Step};
 use super::target::Target;
@@ -57,10 +57,7 @@ fn in_settings(fault: &Fault) -> Option<&'static str> {
     let has_node = fault.targets().any(|target| matches!(target, Target::Node(_)));
     let is_fixed = |target: &Target| matches!(target, Target::All(_) | Target::Pod(_) | Target::SamePod(_));
     match fault {
-        Fault::NodeTraffic(traffic) if !matches!(traffic.is, CallsAre::Delayed(_) | CallsAre::Lossy(_)) => {
-            Some("the traffic of a node is `delayed` or `lossy`; `isolate-node-of` drops all of it")
-        }
-        Fault::Calls(Calls { are, .. }) | Fault::NodeTraffic(NodeTraffic { is: are, .. }) => match are {
+        Fault::Calls(Calls { are, .. }) => match are {
             CallsAre::Delayed(by) if by.0.is_zero() || by.0 > LONGEST_DELAY => Some("a delay is from 1ms to 10m"),
             CallsAre::Lossy(share) if share.0 < 1.0 => Some("a loss is from 1% to 100%"),
             _ => None,
@@ -227,7 +224,6 @@ mod tests {
             ("faults: [{pause: {of: web}}, {freeze-node-of: web}]", ""),
             ("faults: [{pause: {of: web}, id: a, for: 1s}, {freeze-node-of: web, after: {ended: a}}]", ""),
             ("faults: [{pause: {of: web}}, {freeze-node-of: web, for: 1s}]", "both end with the step"),
-            ("faults: [{node-traffic: {of: web, is: reset}}]", "`delayed` or `lossy`"),
             ("faults: [{mistake: {kind: Service, name: web, namespace: shop}}]", "no field that is wrong"),
             ("faults: [{hold: web}, {kill: web, after: {ready: web}}]", "the fault before it holds"),
             ("faults: [{hold: web, for: 1s}, {kill: web, after: {ready: web}}]", ""),

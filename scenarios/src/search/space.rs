@@ -105,7 +105,7 @@ impl Space {
             (workload.rolls, Effect::Stop, Fault::Restart(one())),
             (workload.moves && self.nodes > 1, Effect::Stop, Fault::DrainNodeOf(one())),
             (true, Effect::Outage, Fault::Hold(one())),
-            (true, Effect::Outage, Fault::Pause(Pause { of: one(), container: None, process: None })),
+            (true, Effect::Outage, Fault::Pause(Pause { of: one(), process: None })),
             (self.nodes > 1, Effect::Outage, Fault::StopNodeOf(one())),
             (has_peers, Effect::Partition, Fault::CutFromPeers(one())),
         ];

@@ -3,7 +3,7 @@
 //! Healing a fault that is not in effect is not an error.
 
 use crate::exec::ContainerRef;
-use crate::traffic::{Counters, DialOutcome, Effect, TrafficFault};
+use crate::traffic::{Counters, DialOutcome, TrafficFault};
 use async_trait::async_trait;
 pub use embedded_processes::{ProcessAction, ProcessRequest, ProcessState};
 use gauntlet_core::Error;
@@ -243,26 +243,4 @@ pub struct EtcdMember {
     pub leader: u64,
     /// The last revision that it has.
     pub revision: u64,
-}
-
-/// The egress traffic of nodes can be shaped.
-#[async_trait]
-pub trait NodeNetwork: Send + Sync {
-    /// Applies an effect to all of a node's traffic to other nodes, replacing any current effect.
-    ///
-    /// # Errors
-    /// The node refuses.
-    async fn shape(&self, node: &str, effect: Effect) -> Result<(), Error>;
-
-    /// Removes the effect. It is not an error if there is none.
-    ///
-    /// # Errors
-    /// The node refuses.
-    async fn unshape(&self, node: &str) -> Result<(), Error>;
-
-    /// The effect's counters so far; `None` if the node's traffic is not shaped.
-    ///
-    /// # Errors
-    /// The node refuses.
-    async fn counters(&self, node: &str) -> Result<Option<Counters>, Error>;
 }

@@ -10,7 +10,7 @@ use crate::images::AGENT_IMAGE;
 use crate::progress::Progress;
 use crate::traffic::{Activity, Diversion, OutsideHost};
 use async_trait::async_trait;
-use beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad, Traffic, Volumes};
+use beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, PodLoad, Traffic, Volumes};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::coverage::ContainerFile;
 use gauntlet_core::startup::Delay;
@@ -337,12 +337,6 @@ pub trait Cluster: Send + Sync {
     /// Without [`Capability::StopControlPlane`].
     fn control_plane(&self) -> Result<&dyn ControlPlane, Error> {
         Err(unsupported(Capability::StopControlPlane))
-    }
-
-    /// # Errors
-    /// Without [`Capability::NodeNetwork`].
-    fn node_network(&self) -> Result<&dyn NodeNetwork, Error> {
-        Err(unsupported(Capability::NodeNetwork))
     }
 
     /// Waits until the cluster has exited or has been unresponsive for too long, and returns that as an error.

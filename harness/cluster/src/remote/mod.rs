@@ -9,9 +9,7 @@ pub mod nodes;
 
 use crate::access::Access;
 use crate::node_agent::NodeAgents;
-use crate::provider::beyond_api::{
-    ApiLifecycle, Containers, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad, Traffic,
-};
+use crate::provider::beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, PodLoad, Traffic};
 use crate::provider::{Cluster, Diagnostics, NO_CONTROL_PLANE, unsupported};
 use async_trait::async_trait;
 use gauntlet_core::{Capability, Error};
@@ -43,11 +41,6 @@ pub trait ClusterBackend: Send + Sync {
 
     /// As [`Cluster::control_plane`], if the backend controls it.
     fn control_plane(&self) -> Option<&dyn ControlPlane> {
-        None
-    }
-
-    /// As [`Cluster::node_network`], if the backend controls the nodes' network.
-    fn node_network(&self) -> Option<&dyn NodeNetwork> {
         None
     }
 
@@ -103,7 +96,6 @@ impl Cluster for RemoteCluster {
             (Capability::StopNode, self.backend.node_lifecycle().is_some()),
             (Capability::StopApi, self.backend.api_lifecycle().is_some()),
             (Capability::StopControlPlane, self.backend.control_plane().is_some()),
-            (Capability::NodeNetwork, self.backend.node_network().is_some()),
             (Capability::LoadPods, self.backend.pod_load().is_some()),
             (Capability::EnterPods, true),
             (Capability::RestoreData, true),
@@ -126,7 +118,7 @@ impl Cluster for RemoteCluster {
             }
             Capability::DrainNodes => Some(self.nodes.too_few()),
             Capability::HoldContainer | Capability::ShapeNetwork => Some(agents.to_owned()),
-            Capability::StopNode | Capability::NodeNetwork => Some("this provider cannot stop nodes".to_owned()),
+            Capability::StopNode => Some("this provider cannot stop nodes".to_owned()),
             Capability::LoseUnsynced => Some("its nodes keep unsynced writes when they are stopped".to_owned()),
             Capability::DelayTraffic => Some("node agents cannot delay traffic".to_owned()),
             Capability::FillVolumes => Some("its volumes may share a disk with their node".to_owned()),
@@ -184,10 +176,6 @@ impl Cluster for RemoteCluster {
 
     fn control_plane(&self) -> Result<&dyn ControlPlane, Error> {
         self.backend.control_plane().ok_or_else(|| unsupported(Capability::StopControlPlane))
-    }
-
-    fn node_network(&self) -> Result<&dyn NodeNetwork, Error> {
-        self.backend.node_network().ok_or_else(|| unsupported(Capability::NodeNetwork))
     }
 
     async fn remarks(&self) -> Vec<String> {

@@ -3,13 +3,12 @@
 use crate::api_servers::ApiServers;
 use crate::control_plane::StaticPods;
 use crate::pod_metrics::PodMetrics;
-use crate::{Kind, cluster_name, ingress, outage, shaping};
+use crate::{Kind, cluster_name, ingress, outage};
 use async_trait::async_trait;
 use gauntlet_cluster::access::Access;
 use gauntlet_cluster::provider::Provider;
-use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad};
+use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, ControlPlane, NodeLifecycle, PodLoad};
 use gauntlet_cluster::remote::ClusterBackend;
-use gauntlet_cluster::traffic::{Counters, Effect};
 use gauntlet_core::{Capability, Error};
 use std::path::PathBuf;
 
@@ -31,10 +30,6 @@ impl ClusterBackend for KindBackend {
     }
 
     fn node_lifecycle(&self) -> Option<&dyn NodeLifecycle> {
-        Some(self)
-    }
-
-    fn node_network(&self) -> Option<&dyn NodeNetwork> {
         Some(self)
     }
 
@@ -82,20 +77,5 @@ impl NodeLifecycle for KindBackend {
 
     async fn bring_back(&self, node: &str) -> Result<(), Error> {
         outage::restore(&self.docker, node).await
-    }
-}
-
-#[async_trait]
-impl NodeNetwork for KindBackend {
-    async fn shape(&self, node: &str, effect: Effect) -> Result<(), Error> {
-        shaping::shape(&self.docker, node, effect).await
-    }
-
-    async fn unshape(&self, node: &str) -> Result<(), Error> {
-        shaping::unshape(&self.docker, node).await
-    }
-
-    async fn counters(&self, node: &str) -> Result<Option<Counters>, Error> {
-        shaping::counters(&self.docker, node).await
     }
 }

@@ -5,7 +5,7 @@
 //! - [`ingress`]: how an ingress controller is reached from this machine
 //! - [`programs`]: the required programs; [`command`]: running them
 //! - [`backend`]: capabilities of a running cluster; [`outage`]: stopping, freezing, disconnecting and restoring nodes;
-//!   [`shaping`]: shaping their traffic; [`api_servers`]: stopping the API; [`control_plane`]:
+//!   [`api_servers`]: stopping the API; [`control_plane`]:
 //!   killing and restoring etcd
 //! - [`pod_metrics`]: the usage of pods for autoscalers, measured or simulated
 //! - [`record`]: the state on disk that ensures a cluster's deletion; [`containers`]: its Docker containers;
@@ -25,7 +25,6 @@ mod outage;
 mod pod_metrics;
 mod programs;
 mod record;
-mod shaping;
 pub mod topology;
 mod volumes;
 

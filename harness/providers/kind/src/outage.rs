@@ -89,7 +89,7 @@ enum Step {
 
 /// Whether a node's processes are running.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Power {
+enum Power {
     Running,
     /// Docker calls it running as well, but nothing can be started on it.
     Paused,
@@ -180,7 +180,7 @@ async fn state(docker: &Path, node: &str, network: &str) -> Result<State, Error>
 }
 
 /// A node's power state; programs can be started only on a running node.
-pub(crate) async fn power(docker: &Path, node: &str) -> Result<Power, Error> {
+async fn power(docker: &Path, node: &str) -> Result<Power, Error> {
     state(docker, node, &network()).await.map(|state| state.power)
 }
 

@@ -150,22 +150,21 @@ experiments:
     atStart: false
     steps:
       - faults: [{hold: db}, {restart: web}, dns-outage]
-        meanwhile: [{await-ready: {workload: web, pods: 1, within: 30s}}]
+        meanwhile: [{await-ready: {workload: web, within: 30s}}]
         services: [{name: web, unavailableAtMost: 5s}]
         recoversWithin: 2m
       - faults: [{stop-node-of: db}, {freeze-node-of: db}, {isolate-node-of: db}]
       - faults: [{calls: {from: web, to: db, are: {delayed: 500ms}}}, {calls: {from: db, to: web, ports: [8080], are: {lossy: 20%}}}]
       - faults:
           - {id: a, cut-from-peers: {primary: db}, until: {new-primary: db}, atMost: 60s}
-          - {pause: {of: {replica: db}, container: db, process: patroni}, after: {began: a}, plus: 2s, for: 10s}
+          - {pause: {of: {replica: db}, process: patroni}, after: {began: a}, plus: 2s, for: 10s}
           - {stop: {same-pod: a}, after: {ended: a}}
-          - {lose-volume-of: {pod: db-0}, after: {ready: db}}
+          - {kill: {pod: db-0}, after: {ready: db}}
       - faults: [{cut: {of: {majority: db}, from: {all: web}}}, {cut-from-clients: {one: db}}]
       - faults: [{drain-node-of: {node: node-1}}, {start-cron-job: backup}, {fill-volumes-of: db}]
-      - faults: [{cordon-node-of: web}, {cpu-load: web}, {renew-certificate: web-tls}]
+      - faults: [{cpu-load: web}, {renew-certificate: web-tls}]
       - faults: [{damage-files: {of: {replica: db}, named: '*.wal'}, id: a}, {stop: {same-pod: a}}]
       - faults: [{hold-sidecar: {of: web, container: proxy}}]
-      - faults: [{node-traffic: {of: db, is: {delayed: 200ms}}}]
       - faults: [{mistake: {kind: ConfigMap, name: settings, namespace: shop, data: {DATABASE_URL: null}, restarts: web}}]
       - faults: [{control-plane-member-outage, for: 30s}]
       - faults: [{bad-release: {of: web, defect: image}}]

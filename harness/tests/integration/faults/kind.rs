@@ -6,11 +6,9 @@ use gauntlet_chaos::fault::{Fault, FaultContext};
 use gauntlet_chaos::inject;
 use gauntlet_chaos::open_faults::{heal_all, still_open};
 use gauntlet_chaos::outage::NodeOutage;
-use gauntlet_chaos::shape::ShapeNode;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::node_agent::NodeAgents;
-use gauntlet_cluster::traffic::Effect;
 use gauntlet_core::{Capability, Proof};
 use gauntlet_provider_kind::Kind;
 use gauntlet_provider_kind::load::Agent;
@@ -23,10 +21,6 @@ const ID: &str = "hands-1-1";
 const RUN: &str = "hands";
 
 const NODE: &str = "node-1";
-
-/// The node's traffic to all other nodes: `tc` shapes all of it, regardless of the pods involved.
-const HERE: &str = r#"{"kind":"node","name":"node-1"}"#;
-const THERE: &str = r#"{"kind":"node","name":"node-2"},{"kind":"node","name":"control-plane"}"#;
 
 /// Starts pods, then returns a context that controls the cluster through the kind provider and the fake Docker.
 async fn hand_over(fault_context: &FaultContext) -> Result<(Machine, FaultContext), Failed> {
@@ -41,39 +35,23 @@ async fn hand_over(fault_context: &FaultContext) -> Result<(Machine, FaultContex
 
 async fn takes_and_gives_back(fault_context: &FaultContext) -> Outcome {
     let (machine, fault_context) = hand_over(fault_context).await?;
-    for capability in [Capability::StopNode, Capability::NodeNetwork] {
-        check(fault_context.cluster.capabilities().contains(&capability), format!("it lacks {capability}"))?;
-    }
-    is_proven_and_healed(&fault_context, NodeOutage::stop(NODE), true).await?;
+    check(fault_context.cluster.capabilities().contains(&Capability::StopNode), "it cannot stop nodes")?;
+    is_proven_and_healed(&fault_context, NodeOutage::stop(NODE)).await?;
     machine.expect_calls(&["docker kill node-1", "docker start node-1"])?;
-    is_proven_and_healed(&fault_context, NodeOutage::freeze(NODE), true).await?;
+    is_proven_and_healed(&fault_context, NodeOutage::freeze(NODE)).await?;
     machine.expect_calls(&["docker pause node-1", "docker unpause node-1"])
 }
 
-async fn disconnects_and_shapes(fault_context: &FaultContext) -> Outcome {
+async fn disconnects(fault_context: &FaultContext) -> Outcome {
     let (machine, fault_context) = hand_over(fault_context).await?;
-    is_proven_and_healed(&fault_context, NodeOutage::disconnect(NODE), true).await?;
+    is_proven_and_healed(&fault_context, NodeOutage::disconnect(NODE)).await?;
     machine.expect_calls(&["docker network disconnect kind node-1", "docker network connect kind node-1"])?;
-    check(!machine.calls().contains("docker restart"), "a node that has its address was started again")?;
-    is_proven_and_healed(&fault_context, ShapeNode::new(NODE, Effect::Loss { percent: 30 }), false).await?;
-    is_proven_and_healed(&fault_context, ShapeNode::new(NODE, Effect::Delay { ms: 800, jitter_ms: 0 }), false).await?;
-    // The node has had a different network device since it was reconnected.
-    machine.expect_calls(&[
-        "dev eth1 root handle 6a6e: netem loss 30%",
-        "del dev eth1 root",
-        "eth1 root handle 6a6e: netem delay 800ms",
-        "del dev eth1",
-    ])
+    check(!machine.calls().contains("docker restart"), "a node that has its address was started again")
 }
 
 async fn finds_nodes_changed(fault_context: &FaultContext) -> Outcome {
     let (machine, fault_context) = hand_over(fault_context).await?;
     node_operations_are_idempotent(&fault_context, &machine).await
-}
-
-async fn finds_devices_changed(fault_context: &FaultContext) -> Outcome {
-    let (machine, fault_context) = hand_over(fault_context).await?;
-    shaping_uses_the_current_device(&fault_context, &machine).await
 }
 
 async fn finds_addresses_changed(fault_context: &FaultContext) -> Outcome {
@@ -87,12 +65,12 @@ async fn refuses(fault_context: &FaultContext) -> Outcome {
     failed_healing_stays_in_the_journal(&fault_context, &machine).await
 }
 
-async fn is_proven_and_healed(fault_context: &FaultContext, fault: impl Fault, silences: bool) -> Outcome {
+async fn is_proven_and_healed(fault_context: &FaultContext, fault: impl Fault) -> Outcome {
     let name = fault.disturbance();
     println!("{name}");
     let injected = inject(fault_context, fault).await.map_err(text)?;
     shown(injected.effect())?;
-    check(!silences || !reaches(fault_context, "client", "a").await?, format!("{name}: a pod of the node answers"))?;
+    check(!reaches(fault_context, "client", "a").await?, format!("{name}: a pod of the node answers"))?;
     shown(&injected.heal().await.map_err(text)?)?;
     check(reaches(fault_context, "client", "a").await?, format!("{name}: the pod does not answer again"))
 }
@@ -106,7 +84,6 @@ async fn node_operations_are_idempotent(fault_context: &FaultContext, machine: &
     for _ in 0..2 {
         cluster.node_lifecycle().map_err(text)?.disconnect(NODE).await.map_err(text)?;
     }
-    cluster.node_network().map_err(text)?.unshape(NODE).await.map_err(text)?;
     let refused = cluster.node_lifecycle().map_err(text)?.freeze(NODE).await.err().ok_or("what is off was frozen")?;
     check(refused.message.contains("is not running"), &refused.message)?;
     shown(&outage.heal().await.map_err(text)?)?;
@@ -114,9 +91,6 @@ async fn node_operations_are_idempotent(fault_context: &FaultContext, machine: &
     let outage = inject(fault_context, NodeOutage::freeze(NODE)).await.map_err(text)?;
     shown(outage.effect())?;
     cluster.node_lifecycle().map_err(text)?.freeze(NODE).await.map_err(text)?;
-    let refused =
-        cluster.node_network().map_err(text)?.unshape(NODE).await.err().ok_or("what is paused was changed")?;
-    check(refused.message.contains("node-1 is paused"), &refused.message)?;
     for _ in 0..2 {
         cluster.node_lifecycle().map_err(text)?.disconnect(NODE).await.map_err(text)?;
     }
@@ -124,25 +98,6 @@ async fn node_operations_are_idempotent(fault_context: &FaultContext, machine: &
     machine.docker(&["network", "connect", "kind", NODE])?;
     shown(&outage.heal().await.map_err(text)?)?;
     cluster.node_lifecycle().map_err(text)?.bring_back(NODE).await.map_err(text)
-}
-
-/// A restarted node has its original device again, and a disconnected node has none.
-async fn shaping_uses_the_current_device(fault_context: &FaultContext, machine: &Machine) -> Outcome {
-    let effect = Effect::Loss { percent: 30 };
-    is_proven_and_healed(fault_context, NodeOutage::stop(NODE), true).await?;
-    is_proven_and_healed(fault_context, ShapeNode::new(NODE, effect), false).await?;
-    machine.expect_calls(&["replace dev eth0 root handle 6a6e: netem loss 30%", "qdisc del dev eth0 root"])?;
-    let outage = inject(fault_context, NodeOutage::disconnect(NODE)).await.map_err(text)?;
-    let refused = fault_context
-        .cluster
-        .node_network()
-        .map_err(text)?
-        .shape(NODE, effect)
-        .await
-        .err()
-        .ok_or("what has no device was shaped")?;
-    check(refused.message.contains("it has no default route"), &refused.message)?;
-    shown(&outage.heal().await.map_err(text)?)
 }
 
 async fn a_node_that_comes_back_with_another_address_is_started_again(
@@ -158,11 +113,6 @@ async fn a_node_that_comes_back_with_another_address_is_started_again(
 }
 
 async fn failed_injection_is_healed(fault_context: &FaultContext, machine: &Machine) -> Outcome {
-    let shape = ShapeNode::new(NODE, Effect::Loss { percent: 30 });
-    machine.write("fail", "docker exec node-1 tc qdisc replace")?;
-    let refused = inject(fault_context, shape).await.err().ok_or("it was shaped")?;
-    check(refused.message.contains("no luck with docker exec"), &refused.message)?;
-    check(refused.hints.iter().any(|hint| hint.contains("sch_netem")), format!("{:?}", refused.hints))?;
     for (fault, step) in [
         (NodeOutage::stop(NODE), "docker kill"),
         (NodeOutage::freeze(NODE), "docker pause"),
@@ -212,11 +162,8 @@ impl Machine {
         let fake = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/integration/kind/fake-program");
         let admin = kubeconfig.with_file_name("admin.sock");
         for name in ["docker", "kind", "kubectl"] {
-            let variables = format!(
-                "FAKE_NAME={name} FAKE='{}' FAKE_ADMIN='{}' FAKE_FROM='{HERE}' FAKE_TO='{THERE}'",
-                machine.path("fake").display(),
-                admin.display()
-            );
+            let variables =
+                format!("FAKE_NAME={name} FAKE='{}' FAKE_ADMIN='{}'", machine.path("fake").display(), admin.display());
             let program = machine.path("bin").join(name);
             std::fs::write(&program, format!("#!/bin/sh\n{variables} exec '{}' \"$@\"\n", fake.display()))?;
             std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755))?;
@@ -268,14 +215,8 @@ pub fn tests() -> Vec<live_test::Test> {
     vec![
         cluster_test(module_path!(), "docker_stops_and_freezes_nodes_with_proof", takes_and_gives_back).slow(),
         cluster_test(module_path!(), "nodes_tolerate_repeated_docker_operations", finds_nodes_changed).slow(),
-        cluster_test(module_path!(), "shaping_finds_the_device_that_a_node_has_now", finds_devices_changed).slow(),
         cluster_test(module_path!(), "failed_docker_calls_are_healed_or_journalled", refuses).slow(),
-        cluster_test(
-            module_path!(),
-            "networks_of_docker_are_disconnected_and_shaped_with_proof",
-            disconnects_and_shapes,
-        )
-        .slow(),
+        cluster_test(module_path!(), "networks_of_docker_are_disconnected_with_proof", disconnects).slow(),
         cluster_test(module_path!(), "another_address_makes_docker_restart_the_node", finds_addresses_changed).slow(),
     ]
 }

@@ -5,8 +5,6 @@ use crate::support::elsewhere::Elsewhere;
 use gauntlet_chaos::Disturbance;
 use gauntlet_chaos::api_outage::ApiServerStopped;
 use gauntlet_chaos::outage::{NodesDown, Outage};
-use gauntlet_chaos::shape::NodeShaped;
-use gauntlet_cluster::traffic::Effect;
 use gauntlet_core::RunId;
 use gauntlet_engine::folder::RunRecord;
 
@@ -21,13 +19,11 @@ fn clean_heals_node_faults_of_a_killed_run() {
     // Recreate the state of a run that was killed while its faults were active.
     let outage =
         |node: &str, outage| -> Box<dyn Disturbance> { Box::new(NodesDown { nodes: vec![node.to_owned()], outage }) };
-    let shaped = NodeShaped { node: "node-4".to_owned(), effect: Effect::Loss { percent: 5 } };
     let dead = RunRecord::create(&machine.place.path("state"), &RunId::new(0, 1), "kind", true).expect("a record");
     for (disturbance, command) in [
         (outage("node-1", Outage::Stop), "kill node-1"),
         (outage("node-2", Outage::Freeze), "pause node-2"),
         (outage("node-3", Outage::Disconnect), "network disconnect kind node-3"),
-        (Box::new(shaped), "exec node-4 tc qdisc replace dev eth0 root handle 6a6e: netem loss 5%"),
         (Box::new(ApiServerStopped { pods: vec![] }), "version"),
         // The run was killed before it injected this fault.
         (outage("node-5", Outage::Stop), "version"),
@@ -63,7 +59,6 @@ fn clean_heals_node_faults_of_a_killed_run() {
     }
     let accepts_again = |call: &String| call.starts_with("docker exec node-2 ") && call.contains("iptables -w -D");
     assert!(machine.calls().iter().any(accepts_again), "{:?}", machine.calls());
-    assert!(machine.was_called("docker exec node-4 tc qdisc del"), "{:?}", machine.calls());
     assert!(machine.was_called(&format!("docker exec {leading} sh -c")), "the API server: {:?}", machine.calls());
     assert!(!machine.was_called("docker start node-5"), "{:?}", machine.calls());
     assert_eq!(machine.clean().stdout, "nothing to clean\n");

@@ -27,12 +27,10 @@ use gauntlet_chaos::full_volume::VolumesFull;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::load::LoadPods;
 use gauntlet_chaos::member_files::MemberFilesDamaged;
-use gauntlet_chaos::member_volume::LoseMemberVolume;
 use gauntlet_chaos::mistake::Mistake;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_chaos::pause::PauseProcess;
 use gauntlet_chaos::replace::{KillPods, PodId, RollingRestart, StopPods};
-use gauntlet_chaos::shape::ShapeNode;
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::nodes;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -58,15 +56,13 @@ pub fn needs(fault: &Fault) -> Option<Capability> {
         Fault::BadRelease(_) | Fault::InterruptMigrations | Fault::FailMigrations => None,
         Fault::Hold(_) | Fault::HoldSidecar(_) => Some(HoldContainer::NEEDS),
         Fault::Pause(_) => Some(PauseProcess::NEEDS),
-        Fault::LoseVolumeOf(_) => Some(LoseMemberVolume::NEEDS),
         Fault::DamageFiles(_) => Some(MemberFilesDamaged::NEEDS),
         Fault::FillVolumesOf(_) => Some(VolumesFull::NEEDS),
         Fault::StopNodeOf(_) | Fault::FreezeNodeOf(_) | Fault::IsolateNodeOf(_) => Some(NodeOutage::NEEDS),
         Fault::Mistake(_) | Fault::RenewCertificate(_) => None,
         Fault::CpuLoad(_) => Some(LoadPods::NEEDS),
         Fault::ControlPlaneMemberOutage => Some(ControlPlaneOutage::NEEDS),
-        Fault::NodeTraffic(_) => Some(ShapeNode::NEEDS),
-        Fault::CordonNodeOf(_) | Fault::DrainNodeOf(_) => Some(Capability::DrainNodes),
+        Fault::DrainNodeOf(_) => Some(Capability::DrainNodes),
         Fault::Calls(Calls { are: CallsAre::Delayed(_), .. }) => Some(Capability::DelayTraffic),
         Fault::Calls(_) | Fault::DnsOutage => Some(DisturbTraffic::NEEDS),
         Fault::Cut(_) | Fault::CutFromPeers(_) | Fault::CutFromClients(_) => Some(DisturbTraffic::NEEDS),
@@ -78,9 +74,7 @@ pub fn needs(fault: &Fault) -> Option<Capability> {
 pub(super) async fn start_witness<'a>(ctx: &'a ScenarioContext, step: &Step) -> Result<Option<ToolPod<'a>>, Error> {
     let faults: Vec<&Fault> = step.faults.iter().map(|timed| &timed.fault).collect();
     // A client on another node has to see that a node stops responding.
-    if ctx.endpoints.is_empty()
-        && faults.iter().any(|fault| fault.is_node_outage() || matches!(fault, Fault::NodeTraffic(_)))
-    {
+    if ctx.endpoints.is_empty() && faults.iter().any(|fault| fault.is_node_outage()) {
         ToolPod::client(ctx, &Client::Services(&[])).await?;
     }
     if faults.iter().any(|fault| matches!(fault, Fault::DnsOutage)) {
@@ -136,14 +130,11 @@ pub(super) async fn build(stage: &Stage<'_>, fault: &Fault, aim: &Aim) -> Result
         Fault::Hold(_) => boxed(aim.victims.iter().map(|victim| hold(victim, &main_container(ctx, victim)))),
         Fault::HoldSidecar(sidecar) => boxed(aim.victims.iter().map(|victim| hold(victim, &sidecar.container))),
         Fault::Pause(settings) => boxed(aim.victims.iter().map(|victim| pause(ctx, victim, settings))),
-        Fault::LoseVolumeOf(_) => boxed(aim.pods().into_iter().map(LoseMemberVolume::new)),
         Fault::DamageFiles(settings) => boxed(files::damaged(ctx, settings, &aim.victims)?),
         Fault::FillVolumesOf(_) => boxed(volumes::filled(ctx, &aim.workloads).await?),
         Fault::StopNodeOf(_) => outage(Outage::Stop),
         Fault::FreezeNodeOf(_) => outage(Outage::Freeze),
         Fault::IsolateNodeOf(_) => outage(Outage::Disconnect),
-        Fault::NodeTraffic(it) => boxed(aim.nodes.iter().map(|node| ShapeNode::new(node, traffic::effect(it.is)))),
-        Fault::CordonNodeOf(_) => boxed(aim.nodes.iter().map(Cordon::new)),
         Fault::DrainNodeOf(_) => return drain(ctx, &aim.nodes).await,
         Fault::Cut(sides) => boxed([traffic::cut(ctx, sides, aim)?]),
         Fault::CutFromPeers(_) => boxed([traffic::cut_from_peers(ctx, &aim.victims).await?]),
@@ -209,7 +200,7 @@ fn hold(victim: &Victim, container: &str) -> HoldContainer {
 }
 
 fn pause(ctx: &ScenarioContext, victim: &Victim, settings: &Pause) -> PauseProcess {
-    let container = settings.container.clone().unwrap_or_else(|| main_container(ctx, victim));
+    let container = main_container(ctx, victim);
     PauseProcess::new(victim.workload.namespace.clone(), victim.pod.name_any(), container, settings.process.clone())
 }
 

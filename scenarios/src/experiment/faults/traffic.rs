@@ -75,7 +75,7 @@ pub(super) fn disturbed(ctx: &ScenarioContext, calls: &Calls) -> Result<DisturbT
     Ok(calls::disturbed(ctx, &dependency, effect(calls.are)))
 }
 
-pub(super) fn effect(are: CallsAre) -> Effect {
+fn effect(are: CallsAre) -> Effect {
     match are {
         CallsAre::Refused => Effect::Refuse,
         CallsAre::Unanswered => Effect::Cut,

@@ -102,7 +102,6 @@ pub fn for_capability(capability: Capability) -> BTreeSet<Need> {
         | Capability::DivertHosts
         | Capability::StopApi
         | Capability::StopControlPlane
-        | Capability::NodeNetwork
         | Capability::EnforcePolicies
         | Capability::LoadPods
         | Capability::MeasureProcessors => &[],
