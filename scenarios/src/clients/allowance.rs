@@ -61,7 +61,7 @@ pub fn promised_errors(
 ) -> Option<Percent> {
     let objective = ctx.deployment().serving(endpoint)?;
     let of_rollout = objective.rollout_limit(situation).map(|it| it.errors_at_most);
-    of_rollout.or(objective.limits(is_planned).errors_at_most)
+    of_rollout.or(objective.planned.errors_at_most.filter(|_| is_planned))
 }
 
 /// The limit for planned disruptions if the contract has none. A headless Service has no endpoint.

@@ -59,7 +59,6 @@ impl AfterNotice {
     }
 
     /// Checks that hardly any request failed to Services that had a ready pod all the time.
-    /// Where a contract limits how many may fail while nodes are lost, that is checked elsewhere.
     pub fn check(&self, ctx: &ScenarioContext, histories: &Histories, situation: &Situation) {
         let Some(history) = histories.get(SERVICES) else { return };
         let kept_a_pod = |it| ctx.longest_without_pods(it, self.window).is_some_and(|gap| gap.to_us == gap.from_us);
@@ -67,7 +66,7 @@ impl AfterNotice {
             let objective = ctx.deployment().serving(endpoint);
             let may_be_away =
                 objective.and_then(|it| it.unavailable_at_most).is_some_and(|limit| limit.0 >= NOTICED_AFTER);
-            if may_be_away || objective.is_some_and(|it| it.limits(false).errors_at_most.is_some()) {
+            if may_be_away {
                 continue;
             }
             let group = OperationGroup::Service(endpoint.name.clone());

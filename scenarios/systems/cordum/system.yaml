@@ -1747,7 +1747,5 @@ objectives:
     plainLossPercent: 1
     promise: redis.quorum
   jobs:
-    lost: 0
-    duplicated: 0
     settledWithin: 2m
     promise: scheduler.locking

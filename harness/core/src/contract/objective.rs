@@ -142,25 +142,15 @@ pub struct Serving {
     #[serde(default)]
     pub token: Option<Ref>,
     /// The request rate, from 1 to 1000, over new and reused connections together. Defaults to 20, or to the rate
-    /// needed to detect more failures than `errorsAtMost`.
+    /// needed to detect more failures than `planned.errorsAtMost`.
     #[serde(default)]
     pub requests_per_second: Option<u32>,
     /// The longest time without an answer.
     #[serde(default)]
     pub unavailable_at_most: Option<HumanDuration>,
-    /// The share of requests that may fail in any scenario. Unanswered requests count as failed.
-    #[serde(default)]
-    pub errors_at_most: Option<Percent>,
-    /// The limit on the 99th percentile of latency in any scenario. It must be less than the clients' timeout of 3
-    /// seconds.
-    #[serde(default)]
-    pub p99: Option<HumanDuration>,
-    /// Separate limits for planned disruptions: restarts, releases and drains.
+    /// The limits for planned disruptions: restarts, releases and drains.
     #[serde(default)]
     pub planned: RequestLimits,
-    /// Separate limits for unplanned disruptions: loss of pods, nodes or the API server.
-    #[serde(default)]
-    pub unplanned: RequestLimits,
     /// A separate limit for rolling restarts and upgrades.
     #[serde(default)]
     pub rollouts: Option<RolloutLimit>,
@@ -175,7 +165,7 @@ pub struct Serving {
     pub is_inferred: bool,
 }
 
-/// Limits on error rate and latency for one kind of disruption. Each replaces the endpoint's general limit.
+/// Limits on error rate and latency during planned disruptions.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "camelCase")]
 pub struct RequestLimits {
@@ -201,12 +191,6 @@ impl Serving {
         self.rollouts.as_ref().filter(|_| matches!(situation, Situation::Restarted | Situation::Upgraded))
     }
 
-    /// The limits for planned disruptions (restarts, releases, drains) or for unplanned ones.
-    pub fn limits(&self, is_planned: bool) -> RequestLimits {
-        let own = if is_planned { self.planned } else { self.unplanned };
-        RequestLimits { errors_at_most: own.errors_at_most.or(self.errors_at_most), p99: own.p99.or(self.p99) }
-    }
-
     /// The Service behind the endpoint; `None` if the contract does not identify it.
     pub fn service(&self) -> Option<&str> {
         let named = self.service.as_ref().map(|service| service.value.as_str());
@@ -223,7 +207,7 @@ impl Serving {
 
     /// Requests per second; `None` for the clients' default.
     pub fn rate(&self) -> Option<u32> {
-        let share = self.limits(true).errors_at_most.filter(|share| share.0 > 0.0);
+        let share = self.planned.errors_at_most.filter(|share| share.0 > 0.0);
         self.requests_per_second.or_else(|| share.map(Percent::shown_by))
     }
 
@@ -437,14 +421,10 @@ pub struct ControlPlane {
     pub restore_promise: Option<Ref>,
 }
 
-/// The limits for jobs under any single disruption.
+/// The time limit for jobs under any single disruption.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Jobs {
-    /// How many accepted jobs may be lost.
-    pub lost: u64,
-    /// How many jobs may be done more than once.
-    pub duplicated: u64,
     /// The time after the disruption by which every accepted job must have ended.
     pub settled_within: HumanDuration,
     /// The id of the promise that this entry is checked for.
@@ -495,7 +475,7 @@ mod tests {
     fn an_endpoint_names_its_service_by_its_url() {
         let endpoint = |text: &str| crate::yaml::parse::<Serving>("e", text);
         for (text, service, is_of_service) in [
-            ("{name: shop, url: 'http://web.shop.svc/health', errorsAtMost: 0.1%}", Some("web"), false),
+            ("{name: shop, url: 'http://web.shop.svc/health'}", Some("web"), false),
             ("{name: web, url: 'http://web.shop.svc.cluster.local:81/'}", Some("web"), true),
             ("{name: web, unavailableAtMost: 2s}", Some("web"), true),
             ("{url: 'grpc://web:5000'}", Some("web"), true),
@@ -506,38 +486,17 @@ mod tests {
             assert_eq!((endpoint.service(), endpoint.is_of_service()), (service, is_of_service), "{text}");
         }
         for (text, rate) in [
-            ("errorsAtMost: 0.1%", Some(134)),
-            ("errorsAtMost: 0.01%", Some(200)),
-            ("errorsAtMost: 5%", Some(20)),
-            ("errorsAtMost: 0%", None),
-            ("errorsAtMost: 0.1%, requestsPerSecond: 7", Some(7)),
-            ("errorsAtMost: 5%, planned: {errorsAtMost: 0.1%}", Some(134)),
-            ("p99: 1s", None),
+            ("planned: {errorsAtMost: 0.1%}", Some(134)),
+            ("planned: {errorsAtMost: 0.01%}", Some(200)),
+            ("planned: {errorsAtMost: 5%}", Some(20)),
+            ("planned: {errorsAtMost: 0%}", None),
+            ("planned: {errorsAtMost: 0.1%}, requestsPerSecond: 7", Some(7)),
+            ("planned: {p99: 1s}", None),
         ] {
             assert_eq!(endpoint(&format!("{{name: web, {text}}}")).unwrap().rate(), rate, "{text}");
         }
         for wrong in ["0.1", "101%", "many%"] {
-            assert!(endpoint(&format!("{{name: web, errorsAtMost: '{wrong}'}}")).is_err(), "{wrong}");
-        }
-    }
-
-    #[test]
-    fn general_limits_apply_unless_overridden() {
-        let limits = |errors: Option<f64>, p99: Option<u64>| RequestLimits {
-            errors_at_most: errors.map(Percent),
-            p99: p99.map(HumanDuration::from_secs),
-        };
-        for (text, planned, unplanned) in [
-            ("errorsAtMost: 1%, p99: 1s", limits(Some(1.0), Some(1)), limits(Some(1.0), Some(1))),
-            ("errorsAtMost: 1%, unplanned: {errorsAtMost: 50%}", limits(Some(1.0), None), limits(Some(50.0), None)),
-            ("p99: 1s, unplanned: {p99: 2s}", limits(None, Some(1)), limits(None, Some(2))),
-            ("unplanned: {p99: 2s}", limits(None, None), limits(None, Some(2))),
-            ("planned: {p99: 1s}", limits(None, Some(1)), limits(None, None)),
-            ("errorsAtMost: 50%, planned: {errorsAtMost: 1%}", limits(Some(1.0), None), limits(Some(50.0), None)),
-            ("unavailableAtMost: 2s", limits(None, None), limits(None, None)),
-        ] {
-            let serving: Serving = crate::yaml::parse("e", &format!("{{name: web, {text}}}")).unwrap();
-            assert_eq!([serving.limits(true), serving.limits(false)], [planned, unplanned], "{text}");
+            assert!(endpoint(&format!("{{name: web, planned: {{errorsAtMost: '{wrong}'}}}}")).is_err(), "{wrong}");
         }
     }
 

@@ -332,7 +332,7 @@ spec:
     fn a_contract_overrides_and_adds_endpoints() {
         let objectives = "
 - {name: db, unavailableAtMost: 2s}
-- {name: web, url: 'http://web.shop.svc/cart', expect: 200, errorsAtMost: 0.2%}
+- {name: web, url: 'http://web.shop.svc/cart', expect: 200, planned: {errorsAtMost: 0.2%}}
 - {name: shop, service: web, url: 'https://shop.example/cart', promise: p}
 - {name: gone}
 ";

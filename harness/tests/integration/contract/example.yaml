@@ -94,8 +94,8 @@ monitoring:
       silentWhen: [errors_total 1, requests_total 100]
 
 endpoints:
-  - {name: web, requestsPerSecond: 50, errorsAtMost: 0.1%, unplanned: {errorsAtMost: 50%}}
-  - {name: outside, service: web, url: "https://shop.example.com/", p99: 500ms}
+  - {name: web, requestsPerSecond: 50, planned: {errorsAtMost: 0.1%}}
+  - {name: outside, service: web, url: "https://shop.example.com/"}
 
 objectives:
   failover:

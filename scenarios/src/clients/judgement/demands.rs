@@ -146,7 +146,8 @@ impl Part<'_> {
             }
             None => {}
         }
-        demand.p99_us = objective.and_then(|it| it.limits(self.is_planned()).p99).map(|limit| stated(limit.0));
+        let p99 = objective.and_then(|serving| serving.planned.p99).filter(|_| self.is_planned());
+        demand.p99_us = p99.map(|limit| stated(limit.0));
         demand.failed_percent = self.failures_at(ctx, endpoint);
         Some(demand)
     }

@@ -1,7 +1,6 @@
 //! Finds invalid and contradictory values in a contract.
 
 use super::Validation;
-use crate::contract::accepted::is_day;
 use crate::contract::model::Contract;
 use crate::contract::network::BUILTIN_PEERS;
 use crate::contract::objective::{CLIENTS_WAIT, REQUESTS_PER_SECOND_AT_MOST, SCHEMES, WITH_PORT};
@@ -86,15 +85,11 @@ fn document(validation: &mut Validation<'_>) {
     }
 }
 
-/// An accepted failure needs a reason and a valid date, so that a typo does not accept it forever.
+/// An accepted failure needs a reason.
 fn accepted(validation: &mut Validation<'_>) {
     for entry in &validation.contract.accepted {
         if entry.reason.value.trim().is_empty() {
             validation.add(&entry.reason, "an accepted failure needs a reason");
-        }
-        if let Some(until) = entry.until.as_ref().filter(|until| !is_day(&until.value)) {
-            let message = format!("`{}` is not a valid date", until.value);
-            validation.add_hinted(until, message, "write it as 2027-03-31");
         }
     }
 }
@@ -268,8 +263,7 @@ fn endpoints(validation: &mut Validation<'_>) {
         if let Some(status) = serving.expect.filter(|status| !(100..600).contains(status)) {
             validation.add(place, format!("expect: {status} is not an HTTP status code"));
         }
-        let latencies = [serving.p99, serving.planned.p99, serving.unplanned.p99];
-        if latencies.into_iter().flatten().any(|it| it.0.is_zero() || it >= CLIENTS_WAIT) {
+        if serving.planned.p99.is_some_and(|limit| limit.0.is_zero() || limit >= CLIENTS_WAIT) {
             // Such a limit could never be exceeded.
             validation.add(place, format!("p99 is not between 0 and {CLIENTS_WAIT}, the client timeout"));
         }
