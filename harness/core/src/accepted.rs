@@ -5,14 +5,9 @@ use crate::checks::findings::StaleAddress;
 use crate::contract::Deployment;
 use crate::contract::accepted::FailureCause;
 use crate::finding::Finding;
+use crate::pattern;
 use crate::startup::NotStarted;
-use crate::{findings, pattern};
 use serde::{Deserialize, Serialize};
-
-findings! {
-    AcceptanceEnded { promise: String, until: String } = "acceptance-ended"
-        => format!("failures of {promise} were accepted until {until} and count again");
-}
 
 impl FailureCause {
     fn from_finding(finding: &Finding) -> Option<Self> {
@@ -35,8 +30,6 @@ pub struct Accepted {
     pub reason: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub link: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub until: Option<String>,
 }
 
 impl Accepted {
@@ -65,37 +58,18 @@ pub fn counted(accepted: &[Accepted], result: CheckResult) -> CheckResult {
     if accepted.iter().any(|one| one.accepts(&result)) { result.accepted() } else { result }
 }
 
-/// The UTC date of a Unix time in seconds.
-pub fn day(unix_seconds: i64) -> String {
-    let at = time::OffsetDateTime::from_unix_timestamp(unix_seconds).unwrap_or(time::OffsetDateTime::UNIX_EPOCH);
-    format!("{:04}-{:02}-{:02}", at.year(), u8::from(at.month()), at.day())
-}
-
 impl Deployment<'_> {
-    /// The failures accepted on `today`, and a remark for each entry that has expired.
-    pub fn accepted(self, today: &str) -> (Vec<Accepted>, Vec<Finding>) {
-        let mut accepted = Vec::new();
-        let mut ended = Vec::new();
-        for entry in self.accepted_failures() {
-            let until = entry.until.as_ref().map(|until| until.value.clone());
-            if let Some(until) = until.as_deref().filter(|until| *until < today) {
-                ended.push(Finding::from(AcceptanceEnded {
-                    promise: entry.promise.value.clone(),
-                    until: until.to_owned(),
-                }));
-                continue;
-            }
-            accepted.push(Accepted {
-                promise: entry.promise.value.clone(),
-                check: entry.check.clone(),
-                subject: entry.subject.clone(),
-                cause: entry.cause,
-                reason: entry.reason.value.clone(),
-                link: entry.link.clone(),
-                until,
-            });
-        }
-        (accepted, ended)
+    /// The failures that the contract accepts for this overlay.
+    pub fn accepted(self) -> Vec<Accepted> {
+        let entries = self.accepted_failures().map(|entry| Accepted {
+            promise: entry.promise.value.clone(),
+            check: entry.check.clone(),
+            subject: entry.subject.clone(),
+            cause: entry.cause,
+            reason: entry.reason.value.clone(),
+            link: entry.link.clone(),
+        });
+        entries.collect()
     }
 }
 
@@ -121,28 +95,25 @@ objectives: {}
 accepted:
 ";
 
-    fn accepted(entries: &str, overlay: &str, today: &str) -> (Vec<Accepted>, Vec<Finding>) {
+    fn accepted(entries: &str, overlay: &str) -> Vec<Accepted> {
         let contract = Contract::parse("system.yaml", &format!("{SHOP}{entries}")).unwrap();
-        contract.deployment(Some(overlay)).unwrap().accepted(today)
+        contract.deployment(Some(overlay)).unwrap().accepted()
     }
 
     #[test]
-    fn an_entry_covers_its_promise_its_overlay_and_its_days() {
-        let entry = "  - {promise: updates, reason: known, until: 2027-03-31, overlays: [base]}\n";
-        let (known, ended) = accepted(entry, "base", "2027-03-31");
-        assert!(ended.is_empty(), "{ended:?}");
+    fn an_entry_covers_its_promise_and_its_overlay() {
+        let entry = "  - {promise: updates, reason: known, overlays: [base]}\n";
+        let known = accepted(entry, "base");
         assert!(known[0].covers(&Check::new("release.restart", "restarts", "updates")));
         assert!(!known[0].covers(&Check::new("release.restart", "restarts", "kubernetes.starts")));
-        assert_eq!(accepted(entry, "production", "2027-03-31"), (vec![], vec![]));
-        let (known, ended) = accepted(entry, "base", "2027-04-01");
-        assert_eq!((known.len(), ended.len()), (0, 1));
+        assert_eq!(accepted(entry, "production"), []);
     }
 
     #[test]
     fn an_entry_may_be_for_some_checks_only() {
         for check in ["release.restart/restarts", "release.restart/*"] {
             let entry = format!("  - {{promise: updates, check: {check}, reason: known}}\n");
-            let (known, _) = accepted(&entry, "base", "2027-01-01");
+            let known = accepted(&entry, "base");
             assert!(known[0].covers(&Check::new("release.restart", "restarts", "updates")));
             assert!(!known[0].covers(&Check::new("release.rollback", "restarts", "updates")));
         }
@@ -164,7 +135,7 @@ accepted:
             ("quota", stale, Outcome::Broken),
         ] {
             let entry = format!("  - {{promise: updates, cause: {cause}, reason: known}}\n");
-            let (known, _) = accepted(&entry, "base", "2027-01-01");
+            let known = accepted(&entry, "base");
             let result = counted(&known, Check::new("release.restart", "served", "updates").broken(finding));
             assert_eq!(result.outcome, expected, "{cause}: {:?}", result.finding);
         }
@@ -179,16 +150,10 @@ accepted:
             ),
             // It would accept everything else that the promise covers.
             ("  - {promise: kubernetes.rolling-restart, reason: known}\n", "is judged as the promise `updates`"),
-            ("  - {promise: updates, reason: known, until: 2027-02-30}\n", "`2027-02-30` is not a valid date"),
             ("  - {promise: updates, reason: \"\"}\n", "needs a reason"),
         ] {
             let problems = Contract::parse("system.yaml", &format!("{SHOP}{entry}")).unwrap_err().to_string();
             assert!(problems.contains(expected), "{problems}");
         }
-    }
-
-    #[test]
-    fn days_are_those_of_utc() {
-        assert_eq!(day(1_798_761_600), "2027-01-01");
     }
 }

@@ -168,9 +168,6 @@ pub struct Promised {
     /// The part of the document's URL that links to the passage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at: Option<String>,
-    /// The passage, verbatim.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub quote: Option<String>,
     /// Not confirmed by a person, so it does not affect the verdict.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unconfirmed: bool,
@@ -192,7 +189,6 @@ impl From<Expectation> for Promised {
             says: expectation.says.to_owned(),
             reference: expectation.reference.to_owned(),
             at: Some(expectation.url()),
-            quote: None,
             unconfirmed: false,
             judged_by: BTreeSet::new(),
             judged_in: None,

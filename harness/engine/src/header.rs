@@ -141,7 +141,6 @@ fn promised(system: &System, scenarios: &[&'static dyn Scenario]) -> Vec<Promise
         says: promise.says.clone(),
         reference: promise.reference.clone(),
         at: promise.at.as_ref().map(|at| at.value.clone()),
-        quote: promise.quote.clone(),
         unconfirmed: contract.is_unconfirmed(promise.id.as_str()),
         judged_by: judges.get(promise.id.as_str()).cloned().unwrap_or_default(),
         judged_in: promise.judged_in.clone(),

@@ -214,15 +214,14 @@ impl System {
         }
     }
 
-    /// Accepts the contract's accepted failures that are valid on `today`, plus the `given` ones.
-    /// Remarks name those that have ended, and the expectations that the contract disables.
+    /// Accepts the contract's accepted failures, plus the `given` ones.
+    /// A remark names the expectations that the contract disables.
     #[must_use]
-    pub fn accepting(mut self, today: &str, given: Vec<Accepted>) -> Self {
-        let (of_contract, ended) = self.deployment().map(|it| it.accepted(today)).unwrap_or_default();
+    pub fn accepting(mut self, given: Vec<Accepted>) -> Self {
+        let of_contract = self.deployment().map(Deployment::accepted).unwrap_or_default();
         self.accepted = of_contract.into_iter().chain(given).collect();
         let subjects = self.accepted.iter().filter_map(|accepted| accepted.subject.clone());
         Arc::make_mut(&mut self.contract).origin.accepted_findings = subjects.collect();
-        self.remarks.extend(ended);
         if !self.disabled.is_empty() {
             let expectations = self.disabled.iter().cloned().collect();
             self.remarks.push(Finding::from(ExpectationsDisabled { expectations }));

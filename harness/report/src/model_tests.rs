@@ -26,7 +26,6 @@ pub(crate) fn header(scenarios: &[&str]) -> Event {
             says: "A replica takes over".into(),
             reference: "guide, chapter 5".into(),
             at: None,
-            quote: None,
             unconfirmed: false,
             judged_by: std::collections::BTreeSet::new(),
             judged_in: None,
@@ -264,7 +263,6 @@ fn an_accepted_failure_is_in_every_report_with_its_reason_until_it_holds_again()
         check: None,
         reason: "the new release is late".into(),
         link: Some("https://issues.example/7".into()),
-        until: Some("2027-03-31".into()),
     };
     let header = RunHeader { accepted: vec![accepted], ..header };
     let run = |outcome: Outcome| {
@@ -286,7 +284,7 @@ fn an_accepted_failure_is_in_every_report_with_its_reason_until_it_holds_again()
         crate::page::render(&broken).unwrap(),
         crate::junit::render(&broken, folder).unwrap(),
     ] {
-        for expected in ["accepted failure", "the new release is late", "issues.example/7", "until 2027-03-31"] {
+        for expected in ["accepted failure", "the new release is late", "issues.example/7"] {
             assert!(report.contains(expected), "{expected}: {report}");
         }
     }
@@ -369,15 +367,8 @@ fn an_accepted_failure_is_named_with_its_check_and_subject() {
     ] {
         let check = check.map(str::to_owned);
         let subject = subject.map(str::to_owned);
-        let accepted = Accepted {
-            promise: "jobs".into(),
-            check,
-            subject,
-            cause: None,
-            reason: String::new(),
-            link: None,
-            until: None,
-        };
+        let accepted =
+            Accepted { promise: "jobs".into(), check, subject, cause: None, reason: String::new(), link: None };
         assert_eq!(scope(&accepted), expected);
     }
 }

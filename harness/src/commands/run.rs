@@ -8,10 +8,8 @@ use crate::cli::{KeepClusters, RunArgs};
 use crate::console::print_line;
 use crate::{console, deployment, interrupt};
 use gauntlet_cluster::Kubernetes;
-use gauntlet_core::accepted::day;
 use gauntlet_core::shard::Whole;
 use gauntlet_core::{Error, ExitCode, Seed};
-use gauntlet_engine::bus::now_ms;
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
@@ -79,7 +77,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     }
     let id = super::run_id::unused(&arguments.report);
     let seed = arguments.seed.map_or_else(|| Seed::short(uuid::Uuid::new_v4().as_u64_pair().1), Seed);
-    let system = system.accepting(&day(i64::try_from(now_ms() / 1000).unwrap_or(0)), accepted);
+    let system = system.accepting(accepted);
     let folder = Folder::create(&arguments.report, &id)?;
     let reporters = Reporters::new(reporters(&arguments, &folder, summary, verbose));
     let rendered = system.charts().into_iter().flat_map(|chart| chart.objects.iter().chain(&chart.later_hooks));

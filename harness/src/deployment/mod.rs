@@ -192,7 +192,6 @@ pub fn accepted(contract: &Contract, given: &[String]) -> Result<Vec<Accepted>, 
             cause: None,
             reason: reason.to_owned(),
             link: None,
-            until: None,
         };
         if !known.contains(&id) && id.contains(':') {
             let Acceptance { expectation, id, .. } = Acceptance::parse(text)?;

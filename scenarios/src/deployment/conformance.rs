@@ -105,7 +105,7 @@ mod tests {
             let deployment = system.contract.deployment(Some(overlay)).unwrap();
             let text = std::fs::read_to_string(system.folder.join(format!("rendered/{overlay}.yaml"))).unwrap();
             let rendered = yaml::parse_all(&of, &text).unwrap();
-            let (accepted, _) = deployment.accepted("2026-01-01");
+            let accepted = deployment.accepted();
             for (expected, object, changes) in variants {
                 let (kind, name) = object.trim_start_matches('+').split_once('/').unwrap();
                 let at = rendered.iter().position(|it| it["kind"] == kind && it["metadata"]["name"] == name).unwrap();

@@ -27,9 +27,6 @@ pub struct AcceptedFailure {
     /// A link to details, such as an issue.
     #[serde(default)]
     pub link: Option<String>,
-    /// The last day on which the failure is accepted, such as `2027-03-31`. After it the promise is judged again.
-    #[serde(default)]
-    pub until: Option<Located<String>>,
 }
 
 /// A cause that a check can prove, so that other failures of the same check still count.
@@ -40,29 +37,4 @@ pub enum FailureCause {
     StaleDns,
     /// A ResourceQuota refused pods, and nothing else was wrong with their workload.
     Quota,
-}
-
-/// Whether a text is a valid ISO 8601 calendar date. Such texts sort chronologically.
-pub fn is_day(text: &str) -> bool {
-    let numbers: Vec<&str> = text.split('-').collect();
-    let [year, month, day] = numbers[..] else { return false };
-    let has_lengths = (year.len(), month.len(), day.len()) == (4, 2, 2);
-    let date = || {
-        let month = time::Month::try_from(month.parse::<u8>().ok()?).ok()?;
-        time::Date::from_calendar_date(year.parse().ok()?, month, day.parse().ok()?).ok()
-    };
-    has_lengths && date().is_some()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_valid_calendar_dates_are_accepted() {
-        let days = [("2028-02-29", true), ("2027-02-29", false), ("2027-3-1", false), ("tomorrow", false), ("", false)];
-        for (text, expected) in days {
-            assert_eq!(is_day(text), expected, "{text}");
-        }
-    }
 }

@@ -231,9 +231,6 @@ pub struct Promise {
     /// The URL fragment that links to this passage of the document. It needs `documentUrl`.
     #[serde(default)]
     pub at: Option<Located<String>>,
-    /// The passage, word for word.
-    #[serde(default)]
-    pub quote: Option<String>,
     /// Ids of built-in expectations that mean the same: their checks count for this promise.
     #[serde(default)]
     pub expectations: Vec<Located<String>>,

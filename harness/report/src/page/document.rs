@@ -13,7 +13,6 @@ pub struct Passage {
     pub anchor: String,
     /// The promise's text; empty if the run did not record it.
     pub says: String,
-    pub quote: Option<String>,
     /// The document reference as text.
     pub reference: String,
     /// The document reference as a URL.
@@ -64,7 +63,6 @@ fn passage(promised: &Promised, document: Option<&str>) -> Passage {
         id: promised.id.clone(),
         anchor: anchor(&promised.id),
         says: promised.says.clone(),
-        quote: promised.quote.clone(),
         reference: promised.reference.clone(),
         address: match promised.at.as_deref().filter(|at| is_address(at)) {
             Some(elsewhere) => Some(elsewhere.to_owned()),
@@ -79,7 +77,6 @@ fn unknown(id: &str, document: Option<&str>) -> Passage {
         id: id.to_owned(),
         anchor: anchor(id),
         says: String::new(),
-        quote: None,
         reference: String::new(),
         address: document.map(str::to_owned),
         unconfirmed: false,

@@ -167,16 +167,13 @@ fn every_citation_leads_to_what_the_document_says() {
     let mut other = seen.checks[0].clone();
     other.check.promise = "of no header".into();
     seen.checks.push(other);
-    let Event::RunStarted(mut header) = header(&["a"]) else { panic!("no header") };
-    header.promises[0].quote = Some("A replica is promoted <within seconds>.".into());
-    let page = page(vec![Event::RunStarted(header), finished("a", seen.judge(), seen)]);
+    let page = page(vec![header(&["a"]), finished("a", seen.judge(), seen)]);
     let cited: Vec<&str> = page.split("<cite><a href=\"#").skip(1).filter_map(|rest| rest.split('"').next()).collect();
     assert_eq!(cited.len(), 4, "the table of promises and that of checks: {cited:?}");
     for anchor in cited {
         assert!(page.contains(&format!("<div class=\"passage\" id=\"{anchor}\">")), "{anchor}");
     }
     assert_eq!(page.matches("<cite>").count(), 4, "no citation without a link");
-    assert!(page.contains("<blockquote>A replica is promoted &#60;within seconds&#62;.</blockquote>"));
     assert!(page.contains("Written in guide, chapter 5."));
 }
 

@@ -59,10 +59,9 @@ pub fn why(result: &PromiseResult<'_>) -> Option<String> {
     }
 }
 
-/// The reason, link and end date with which a failure is accepted.
+/// The reason and the link with which a failure is accepted.
 pub fn acceptance(entry: &Accepted) -> String {
-    let until = entry.until.as_ref().map(|until| format!("until {until}"));
-    [Some(entry.reason.clone()), entry.link.clone(), until].into_iter().flatten().collect::<Vec<String>>().join(", ")
+    [Some(entry.reason.clone()), entry.link.clone()].into_iter().flatten().collect::<Vec<String>>().join(", ")
 }
 
 fn reason_of(reason: &NotJudged<'_>) -> String {

@@ -15,7 +15,6 @@ promises:
     says: The shop answers while one pod is down
     reference: Availability
     at: availability
-    quote: Customers do not notice the loss of a pod.
     unconfirmed: true
 
 prerequisites:
@@ -117,7 +116,7 @@ objectives:
   drain: {within: 5m, unavailableAtMost: [], plainLossPercent: 0, promise: availability, unconfirmed: true}
 
 accepted:
-  - {promise: availability, reason: a second replica comes with the next release, until: 2027-03-31}
+  - {promise: availability, reason: a second replica comes with the next release}
 
 records:
   - name: orders

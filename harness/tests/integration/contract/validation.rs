@@ -32,7 +32,7 @@ fn document_anchor_must_be_a_fragment_of_a_known_url() {
     let errors = mistakes(from, &format!("{from}    at: resource-inventory\n"));
     assert!(errors.contains("`at` requires a document URL"), "{errors}");
     for (at, accepted) in [("'#resource-inventory'", true), ("resource-inventory", true), ("'two words'", false)] {
-        let promise = format!("{from}    at: {at}\n    quote: The inventory lists what runs.\n");
+        let promise = format!("{from}    at: {at}\n");
         let text =
             CORDUM.replacen(from, &promise, 1).replacen("document:", "documentUrl: https://d.example\ndocument:", 1);
         let parsed = scenarios::registry::parse("system.yaml", &text);

@@ -8,9 +8,6 @@ use gauntlet_engine::{RerunCommand, Scenario};
 use gauntlet_systems::{Found, Mutant};
 use scenarios::registry;
 
-/// The fixed date of all tests, so that a contract's accepted failures do not expire.
-const DAY: &str = "2026-01-01";
-
 pub struct Case {
     /// The name of a bundled system, or a directory.
     system: String,
@@ -55,7 +52,7 @@ impl Case {
         let overlay = self.deployment().overlay_name.to_owned();
         let mutant = self.mutant.as_ref().map(|mutant| mutant.folder.clone());
         let system = System::new(self.found.contract.clone(), self.found.folder.clone(), overlay, mutant);
-        system.accepting(DAY, vec![]).modelled(is_simulated, &registry::sections()).await
+        system.accepting(vec![]).modelled(is_simulated, &registry::sections()).await
     }
 
     /// The system as the engine takes it, once the machine has what the scenario needs on an embedded cluster.

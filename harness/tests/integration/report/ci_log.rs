@@ -135,7 +135,6 @@ fn log(failures: &[String]) -> Vec<String> {
             says: promise.says.clone(),
             reference: promise.reference.clone(),
             at: None,
-            quote: None,
             unconfirmed: false,
             judged_by: std::collections::BTreeSet::new(),
             judged_in: None,
