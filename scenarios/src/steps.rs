@@ -4,7 +4,6 @@
 use crate::clients::pods;
 use crate::job_end::await_end;
 use gauntlet_cluster::apply::NotApplied;
-use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{apply, jobs, ready};
@@ -33,8 +32,6 @@ pub struct Procedure<'a> {
     /// The name in the timeline, such as `restore`.
     pub name: &'a str,
     pub namespace: &'a str,
-    /// The workload in whose pods commands run; if `None`, it is derived from the pod's name.
-    pub workload: Option<&'a str>,
     /// How long each step may take.
     pub within: Duration,
     /// The time of the backup that `{time}` stands for.
@@ -58,7 +55,6 @@ impl From<Error> for Stopped {
 fn describe(step: &RestoreStep) -> String {
     match step {
         RestoreStep::DeletePod { pod } => format!("delete {pod}"),
-        RestoreStep::Exec { pod, command } => format!("`{}` in {pod}", command.join(" ")),
         RestoreStep::AwaitReady { workload } => format!("await {workload}"),
         RestoreStep::RerunJob { job } => format!("run {job} again"),
         RestoreStep::RunJob { from, .. } => format!("run a job from {from}"),
@@ -92,10 +88,6 @@ impl Procedure<'_> {
     async fn take_step(self, step: &RestoreStep, number: usize) -> Result<(), Stopped> {
         match step {
             RestoreStep::DeletePod { pod } => self.delete_pod(pod).await,
-            RestoreStep::Exec { pod, command } => {
-                let command: Vec<String> = command.iter().map(|word| fill(word, self.time)).collect();
-                self.execute(pod, &command).await
-            }
             RestoreStep::AwaitReady { workload } => self.await_ready(workload).await,
             RestoreStep::RerunJob { job } => self.rerun(job).await,
             RestoreStep::RunJob { from, env } => {
@@ -211,25 +203,6 @@ impl Procedure<'_> {
             Err(NotApplied::Error(error)) => Err(error.into()),
             Err(refused @ NotApplied::Refused { .. }) => Err(Stopped::Failed(Error::from(refused).message)),
         }
-    }
-
-    async fn execute(self, pod: &str, command: &[String]) -> Result<(), Stopped> {
-        let deployment = self.ctx.deployment();
-        let workload = match self.workload {
-            Some(name) => deployment.workload(name),
-            None => {
-                let named = deployment.workloads().filter(|workload| pod.starts_with(&workload.name.value));
-                named.max_by_key(|workload| workload.name.value.len())
-            }
-        };
-        let container = workload.map_or("", |w| w.main_container());
-        let place = ContainerRef { namespace: self.namespace, pod, container };
-        let words: Vec<&str> = command.iter().map(String::as_str).collect();
-        let output = exec::exec(self.ctx.access(), place, &words, self.within).await?;
-        if output.success() {
-            return Ok(());
-        }
-        Err(Stopped::Failed(format!("it exited with {}: {}", output.code, output.stderr.trim())))
     }
 }
 

@@ -95,7 +95,7 @@ impl NodeOutage {
     async fn look(&self, fault_context: &FaultContext) -> Result<Before, Error> {
         fault_context.view.complete().await;
         let snapshot = fault_context.view.snapshot();
-        let fault = from_others(&snapshot, &self.nodes, Effect::Cut);
+        let fault = from_others(&snapshot, &self.nodes);
         let paths = dialling::answered(fault_context, paths(&snapshot, &fault)).await;
         Ok(Before {
             heartbeats: self.heartbeats(fault_context).await?,
@@ -226,14 +226,14 @@ impl Fault for NodeOutage {
 }
 
 /// A fault on the traffic from the pods of all other nodes to these nodes and their pods.
-fn from_others(snapshot: &Snapshot, nodes: &[String], effect: Effect) -> TrafficFault {
+fn from_others(snapshot: &Snapshot, nodes: &[String]) -> TrafficFault {
     let others = snapshot.nodes.iter().map(|other| other.name_any()).filter(|other| !nodes.contains(other));
     TrafficFault {
         from: others.map(Party::node).collect(),
         to: nodes.iter().map(Party::node).collect(),
         both_ways: false,
         ports: vec![],
-        effect,
+        effect: Effect::Cut,
     }
 }
 

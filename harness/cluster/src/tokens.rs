@@ -109,7 +109,7 @@ impl<'a> Signer<'a> {
         Ok(Self { check, secret: Some(secret.0) })
     }
 
-    /// The value of the entry's header, with a token as the contract describes it but for the flaw.
+    /// The value of the `Authorization` header, with a token as the contract describes it but for the flaw.
     ///
     /// # Errors
     /// The token cannot be signed.
@@ -122,7 +122,7 @@ impl<'a> Signer<'a> {
             (Some(_), TokenFlaw::ForeignSignature) => signed_with(&rand::random::<[u8; 32]>(), &claims),
             (Some(secret), _) => signed_with(secret, &claims),
         };
-        Ok(self.check.header_value(&token?))
+        Ok(format!("Bearer {}", token?))
     }
 }
 

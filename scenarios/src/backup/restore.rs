@@ -17,7 +17,6 @@ pub async fn restore(
     part: &str,
 ) -> Result<Result<(), Finding>, Error> {
     let namespace = target.namespace();
-    let workload = Some(target.store.workload.as_str());
     let within = target.backup.within.0;
-    Procedure { ctx, name: "restore", namespace, workload, within, time, part }.take(&target.backup.restore).await
+    Procedure { ctx, name: "restore", namespace, within, time, part }.take(&target.backup.restore).await
 }

@@ -55,7 +55,6 @@ impl Backup {
     /// Whether the restore is a point-in-time recovery, which requires the store to archive its write-ahead log.
     pub fn is_to_moment(&self) -> bool {
         self.restore.iter().any(|step| match step {
-            RestoreStep::Exec { command, .. } => command.iter().any(|word| word.contains(MOMENT)),
             RestoreStep::RunJob { env, .. } => env.values().any(|value| value.contains(MOMENT)),
             _ => false,
         })
@@ -66,14 +65,8 @@ impl Backup {
     pub fn to_moment(&self, moment: &str) -> Self {
         let mut backup = self.clone();
         for step in &mut backup.restore {
-            match step {
-                RestoreStep::Exec { command, .. } => {
-                    command.iter_mut().for_each(|word| *word = word.replace(MOMENT, moment));
-                }
-                RestoreStep::RunJob { env, .. } => {
-                    env.values_mut().for_each(|value| *value = value.replace(MOMENT, moment));
-                }
-                _ => {}
+            if let RestoreStep::RunJob { env, .. } = step {
+                env.values_mut().for_each(|value| *value = value.replace(MOMENT, moment));
             }
         }
         backup
@@ -127,10 +120,13 @@ mod tests {
     fn only_a_restore_with_until_promises_point_in_time_recovery() {
         let mut backup = systems::load("cordum").unwrap().contract.entries::<Backup>()[0].clone();
         assert!(!backup.is_to_moment());
-        let command = |moment: &str| vec!["recover".to_owned(), format!("--until={moment}")];
-        backup.restore = vec![RestoreStep::Exec { pod: "p".into(), command: command("{until}") }];
+        let recover = |moment: &str| RestoreStep::RunJob {
+            from: "restore".into(),
+            env: [("UNTIL".to_owned(), moment.to_owned())].into(),
+        };
+        backup.restore = vec![recover("{until}")];
         assert!(backup.is_to_moment());
         let restore = backup.to_moment("2026-02-13 12:00:00+00").restore;
-        assert_eq!(restore, [RestoreStep::Exec { pod: "p".into(), command: command("2026-02-13 12:00:00+00") }]);
+        assert_eq!(restore, [recover("2026-02-13 12:00:00+00")]);
     }
 }

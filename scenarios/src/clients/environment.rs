@@ -141,7 +141,7 @@ fn records_settings(records: &Records, session: &Session) -> (Value, Value) {
         }),
         json!({"name": name, "write": write, "read": read, "list": list,
             "update": records.update, "update_appends": records.update_appends,
-            "delete": records.delete, "conflicts": records.conflicts,
+            "delete": records.delete,
             "visible_within_ms": visible_within_ms, "writes_per_second": writes_per_second}),
     )
 }

@@ -11,6 +11,7 @@ use gauntlet_cluster::forward::{self, Port};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::tokens::{Signer, TokenFlaw};
 use gauntlet_core::checks::{CheckInput, Checked};
+use gauntlet_core::contract::tokens::AUTHORIZATION;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{CheckResult, Error, Situation};
@@ -461,7 +462,7 @@ async fn valid_tokens(ctx: &ScenarioContext) -> Result<BTreeMap<String, (String,
     let mut tokens = BTreeMap::new();
     for check in ctx.deployment().tokens() {
         let value = Signer::load(ctx.access(), ctx.deployment(), check).await?.header_value(TokenFlaw::None)?;
-        tokens.insert(check.name.value.clone(), (check.header.clone(), value));
+        tokens.insert(check.name.value.clone(), (AUTHORIZATION.to_owned(), value));
     }
     Ok(tokens)
 }

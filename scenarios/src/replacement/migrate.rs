@@ -176,7 +176,7 @@ impl<'a> Steps<'a> {
         let namespace = migration.namespace.as_str();
         let within = migration.within.0;
         Self {
-            procedure: Procedure { ctx, name, namespace, workload: None, within, time: "", part: "step" },
+            procedure: Procedure { ctx, name, namespace, within, time: "", part: "step" },
             steps: &migration.steps,
             workloads: release.workloads.iter().map(|workload| workload.name.clone()).collect(),
             pods: pods.collect(),

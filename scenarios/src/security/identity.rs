@@ -3,7 +3,7 @@
 
 use gauntlet_cluster::forward::{self, Port};
 use gauntlet_cluster::tokens::{SUBJECT, Signer, TokenFlaw};
-use gauntlet_core::contract::tokens::{ECHO_HEADER, ECHOED_HEADER, TokenCheck};
+use gauntlet_core::contract::tokens::{AUTHORIZATION, ECHO_HEADER, ECHOED_HEADER, TokenCheck};
 use gauntlet_core::finding::RequestFailed;
 use gauntlet_core::property::{ABSENT, Compared, PropertyDifference};
 use gauntlet_core::{Check, CheckResult, Error, Situation, Subject, check_kinds, findings};
@@ -45,7 +45,7 @@ pub async fn check(
     let mut answers = Vec::new();
     for port in ports {
         for path in promised.paths.iter().map(|path| path.as_str()) {
-            let request = Request::get(path).header(&promised.header, &token);
+            let request = Request::get(path).header(AUTHORIZATION, &token);
             let request = request.header(&identity.header, FORGED).header(ECHO_HEADER, &identity.header);
             match forward::send(ctx.access(), *port, request, ANSWERS_WITHIN).await {
                 Ok(answer) => answers.push((path, answer.headers)),

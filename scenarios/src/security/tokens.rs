@@ -13,7 +13,7 @@ use gauntlet_cluster::forward::{self, Port};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::tokens::{self, Keys, Signer, TokenFlaw};
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::tokens::TokenCheck;
+use gauntlet_core::contract::tokens::{AUTHORIZATION, TokenCheck};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NoReadyPod;
@@ -155,7 +155,7 @@ async fn check_gateway(
         // Only the control is awaited. If it never gets an answer, the requests below show that.
         let signer = Signer::load(ctx.access(), ctx.deployment(), promised).await?;
         let valid = signer.header_value(TokenFlaw::None)?;
-        let header = Some((promised.header.as_str(), valid.as_str()));
+        let header = Some((AUTHORIZATION, valid.as_str()));
         let path = promised.paths.first().map_or("/", |path| path.as_str());
         let look = async || match forward::status(ctx.access(), ports[0], path, header, ANSWERS_WITHIN).await {
             Ok(status) if status < 500 => Ok(()),
@@ -188,7 +188,7 @@ async fn probe_all(
     for port in ports {
         for path in &promised.paths {
             for (shown, value) in &headers {
-                let header = value.as_deref().map(|value| (promised.header.as_str(), value));
+                let header = value.as_deref().map(|value| (AUTHORIZATION, value));
                 probing.push(probe_path(ctx, &free, *port, path.as_str(), *shown, header));
             }
         }

@@ -107,8 +107,6 @@ pub struct RecordsConfig {
     #[serde(default)]
     pub update_appends: bool,
     pub delete: Option<Request>,
-    #[serde(default)]
-    pub conflicts: Vec<u16>,
     pub list: Option<Request>,
     pub visible_within_ms: u64,
     pub writes_per_second: u32,

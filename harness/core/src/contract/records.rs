@@ -36,9 +36,6 @@ pub struct Records {
     /// Deletes the record with this `{id}`.
     #[serde(default)]
     pub delete: Option<Located<Request>>,
-    /// The statuses with which `update` or `delete` is refused because of a concurrent change.
-    #[serde(default = "usual_conflicts")]
-    pub conflicts: Vec<u16>,
     /// Promises that every operation on a record takes effect at one moment between its request and its response.
     /// It needs `update` or `delete`.
     #[serde(default)]
@@ -72,10 +69,6 @@ pub struct Records {
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: OverlayFilter,
-}
-
-fn usual_conflicts() -> Vec<u16> {
-    vec![409, 412]
 }
 
 const fn ten() -> u32 {

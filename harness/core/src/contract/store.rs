@@ -224,13 +224,6 @@ pub enum RestoreStep {
         /// The name of the pod.
         pod: String,
     },
-    /// Runs a command in a pod.
-    Exec {
-        /// The name of the pod.
-        pod: String,
-        /// The program and its arguments.
-        command: Vec<String>,
-    },
     /// Waits until all pods of the workload are ready or, where it is a Job, until it has succeeded.
     AwaitReady {
         /// The name of the workload.

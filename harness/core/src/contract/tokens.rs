@@ -5,7 +5,7 @@ use super::store::SecretKey;
 use crate::yaml::Located;
 use serde::Deserialize;
 
-/// The default header for tokens.
+/// The header that carries tokens.
 pub const AUTHORIZATION: &str = "Authorization";
 
 /// A request header that names another one. The response of a stand-in has it once for each value of that header, which
@@ -30,9 +30,6 @@ pub struct TokenCheck {
     pub gateway: Option<String>,
     /// Paths that require a token, such as `/api/orders`.
     pub paths: Vec<Located<String>>,
-    /// The header that carries the token: with the prefix `Bearer` in `Authorization`, bare in any other header.
-    #[serde(default = "authorization")]
-    pub header: String,
     /// The claim `iss`. Without it, tokens of any issuer are valid.
     #[serde(default)]
     pub issuer: Option<String>,
@@ -63,35 +60,4 @@ pub struct Identity {
     pub header: String,
     /// The id of the promise that this entry is checked for.
     pub promise: Ref,
-}
-
-fn authorization() -> String {
-    AUTHORIZATION.to_owned()
-}
-
-impl TokenCheck {
-    /// The value of [`header`](Self::header) that carries this token.
-    pub fn header_value(&self, token: &str) -> String {
-        match self.header.eq_ignore_ascii_case(AUTHORIZATION) {
-            true => format!("Bearer {token}"),
-            false => token.to_owned(),
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_token_follows_bearer_in_the_usual_header_alone() {
-        for (header, value) in [("", "Bearer t"), ("header: authorization, ", "Bearer t"), ("header: X-Token, ", "t")] {
-            let text = format!(
-                "{{name: api, workload: shop, port: 80, paths: [/], {header}issuer: i, \
-                 keys: 'https://i/keys', promise: p}}"
-            );
-            let check: TokenCheck = crate::yaml::parse("t", &text).unwrap();
-            assert_eq!(check.header_value("t"), value, "{header}");
-        }
-    }
 }

@@ -42,8 +42,7 @@ access:
   - account: web
     namespace: shop
     may:
-      - {verbs: [get], resources: [configmaps], names: [settings]}
-      - {verbs: [list], resources: [nodes], everywhere: true}
+      - {verbs: [get], resources: [configmaps]}
     promise: availability
 
 tokens:
@@ -51,7 +50,6 @@ tokens:
     workload: web
     port: 8080
     paths: [/api/orders]
-    header: X-Token
     keys: https://login.example.com/keys
     promise: availability
 
@@ -71,7 +69,7 @@ backups:
     claim: backups
     files: "db-{time}.snapshot"
     restore:
-      - exec: {pod: db-0, command: [restore, "/backups/db-{time}.snapshot"]}
+      - run-job: {from: db-backup, env: {RESTORE: "db-{time}.snapshot"}}
 
 migrations:
   - from: development
@@ -130,7 +128,6 @@ records:
     read: {get: 'http://web.shop.svc/orders/{id}', value: /note, missing: [404]}
     update: {post: 'http://web.shop.svc/orders/{id}/note', json: {line: '{value}'}}
     updateAppends: true
-    conflicts: [409, 423]
     visibleWithin: 5s
 
 tests:

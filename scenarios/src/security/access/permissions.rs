@@ -60,8 +60,6 @@ const ESCALATIONS: [(&str, &str); 5] = [
 pub struct Request {
     /// As [`Permission::resources`](super::section::Permission::resources).
     pub resource: String,
-    /// Empty for any object.
-    pub name: String,
     /// Empty for all namespaces, and for cluster-scoped resources.
     pub namespace: String,
     pub verb: String,
@@ -70,25 +68,24 @@ pub struct Request {
 impl Request {
     pub fn new(verb: &str, resource: &str, namespace: &str) -> Self {
         let [verb, resource, namespace] = [verb, resource, namespace].map(str::to_owned);
-        Self { resource, name: String::new(), namespace, verb }
+        Self { resource, namespace, verb }
     }
 
     /// Group, resource and subresource, as the API has them.
-    pub fn parts(&self) -> (&str, &str, &str) {
+    pub fn parts(&self) -> (&str, &str) {
         let (kind, subresource) = self.resource.split_once('/').unwrap_or((&self.resource, ""));
         let (resource, group) = kind.split_once('.').unwrap_or((kind, ""));
         (group, resource, subresource)
     }
 
-    /// The resource, name and namespace, for display.
+    /// The resource and namespace, for display.
     fn place(&self) -> String {
-        let name = if self.name.is_empty() { String::new() } else { format!(" {}", self.name) };
         let place = match self.namespace.as_str() {
             "" if NAMESPACED.contains(&self.resource.as_str()) => " in all namespaces".to_owned(),
             "" => String::new(),
             namespace => format!(" in {namespace}"),
         };
-        format!("{}{name}{place}", self.resource)
+        format!("{}{place}", self.resource)
     }
 }
 
@@ -125,14 +122,10 @@ pub fn access_probes(access: &AccountAccess, others: &[&str]) -> Vec<AccessProbe
 fn promised(access: &AccountAccess) -> BTreeSet<Request> {
     let mut requests = BTreeSet::new();
     for permission in &access.may {
-        let namespace = if permission.everywhere { "" } else { access.namespace.as_str() };
-        let any = [String::new()];
-        let names = if permission.names.is_empty() { &any[..] } else { &permission.names };
         for (verb, resource) in
             permission.verbs.iter().flat_map(|verb| permission.resources.iter().map(move |it| (verb, it)))
         {
-            let request = Request::new(verb.as_str(), resource.as_str(), namespace);
-            requests.extend(names.iter().map(|name| Request { name: name.clone(), ..request.clone() }));
+            requests.insert(Request::new(verb.as_str(), resource.as_str(), access.namespace.as_str()));
         }
     }
     requests
@@ -140,10 +133,9 @@ fn promised(access: &AccountAccess) -> BTreeSet<Request> {
 
 fn is_promised(access: &AccountAccess, request: &Request) -> bool {
     access.may.iter().any(|permission| {
-        (permission.everywhere || request.namespace == access.namespace.value)
+        request.namespace == access.namespace.value
             && permission.verbs.iter().any(|verb| verb.value == "*" || verb.value == request.verb)
             && permission.resources.iter().any(|resource| resource.value == "*" || resource.value == request.resource)
-            && (permission.names.is_empty() || permission.names.contains(&request.name))
     })
 }
 
@@ -157,18 +149,18 @@ struct Verbs<'a> {
 /// Whether the account has exactly the promised permissions. A cluster-wide excess is not reported again for each
 /// namespace.
 pub fn judge(check: &Check, answers: &[AccessResult]) -> CheckResult {
-    let mut verbs: BTreeMap<(&str, &str, &str), (String, Verbs<'_>)> = BTreeMap::new();
+    let mut verbs: BTreeMap<(&str, &str), (String, Verbs<'_>)> = BTreeMap::new();
     for AccessResult { probe: AccessProbe { request, is_promised }, is_allowed } in answers {
-        let key = (request.resource.as_str(), request.name.as_str(), request.namespace.as_str());
+        let key = (request.resource.as_str(), request.namespace.as_str());
         let (_, verbs) = verbs.entry(key).or_insert_with(|| (request.place(), Verbs::default()));
         verbs.promised.extend(is_promised.then_some(request.verb.as_str()));
         verbs.allowed.extend(is_allowed.then_some(request.verb.as_str()));
     }
     let everywhere = |resource: &str, verb: &str| {
-        let verbs = verbs.get(&(resource, "", "")).map(|(_, verbs)| verbs);
+        let verbs = verbs.get(&(resource, "")).map(|(_, verbs)| verbs);
         verbs.is_some_and(|verbs| verbs.allowed.contains(&verb))
     };
-    let is_reported = |(resource, _, namespace): &(&str, &str, &str), verbs: &Verbs<'_>| {
+    let is_reported = |(resource, namespace): &(&str, &str), verbs: &Verbs<'_>| {
         let lacks = verbs.promised.iter().any(|verb| !verbs.allowed.contains(verb));
         let mut excess = verbs.allowed.iter().filter(|verb| !verbs.promised.contains(verb));
         lacks || excess.any(|verb| namespace.is_empty() || !everywhere(resource, verb))
@@ -181,7 +173,7 @@ pub fn judge(check: &Check, answers: &[AccessResult]) -> CheckResult {
             found: list(&verbs.allowed),
         })
         .collect();
-    let resources: BTreeSet<&str> = verbs.keys().map(|(resource, ..)| *resource).collect();
+    let resources: BTreeSet<&str> = verbs.keys().map(|(resource, _)| *resource).collect();
     let properties = resources.into_iter().map(str::to_owned).collect();
     let is_same = differences.is_empty();
     let finding = Finding::from(Compared { properties, differences });
@@ -204,7 +196,7 @@ mod tests {
     }
 
     /// The differences reported for an account, given its promise and a predicate on verb, resource and namespace.
-    fn reported(may: &str, is_allowed: impl Fn(&str, &str, &str) -> bool) -> Vec<String> {
+    fn reported(may: &str, is_allowed: impl Fn(&str, &str) -> bool) -> Vec<String> {
         let answer = |probe: AccessProbe| {
             let Request { verb, resource, namespace, .. } = &probe.request;
             AccessResult { is_allowed: is_allowed(verb, resource, namespace), probe }
@@ -243,16 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn a_promise_may_be_about_all_namespaces_or_about_objects_of_a_name() {
-        let everywhere = "[{verbs: [get], resources: [nodes, pods], everywhere: true}]";
-        assert_eq!(
-            reported(everywhere, |verb, resource, _| verb == "get" && ["nodes", "pods"].contains(&resource)),
-            [""; 0]
-        );
-        let named = "[{verbs: [get], resources: [secrets], names: [key]}]";
-        let any =
-            |verb: &str, resource: &str, namespace: &str| (verb, resource, namespace) == ("get", "secrets", "shop");
-        assert_eq!(reported(named, any), ["secrets in shop: get, promised nothing"], "it may read the others too");
+    fn a_promise_may_be_about_all_verbs_and_resources() {
         let owner = "[{verbs: ['*'], resources: ['*']}]";
         assert_eq!(reported(owner, |_, _, namespace| namespace == "shop"), [""; 0]);
     }

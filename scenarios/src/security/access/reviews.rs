@@ -75,7 +75,6 @@ fn review(user: &User, request: &Request) -> SubjectAccessReview {
         resource: Some(resource.to_owned()),
         subresource: stated(subresource),
         namespace: stated(&request.namespace),
-        name: stated(&request.name),
         ..ResourceAttributes::default()
     };
     let spec = SubjectAccessReviewSpec {

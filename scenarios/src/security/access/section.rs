@@ -32,12 +32,6 @@ pub struct Permission {
     pub verbs: Vec<Located<String>>,
     /// In `kubectl` notation: `secrets`, `pods/exec`, `deployments.apps`, `deployments.apps/scale`. `*` stands for all.
     pub resources: Vec<Located<String>>,
-    /// Only objects of these names.
-    #[serde(default)]
-    pub names: Vec<String>,
-    /// In all namespaces, and on cluster-scoped resources.
-    #[serde(default)]
-    pub everywhere: bool,
 }
 
 impl Entry for AccountAccess {

@@ -24,6 +24,9 @@ const TURNS_PER_RACE: usize = 5;
 /// doubles, so that the reserve lasts as long as 256 races usually do.
 const RESERVE: usize = 10;
 
+/// The statuses with which a change is refused because of a concurrent one.
+const CONFLICTS: [u16; 2] = [409, 412];
+
 /// The races in turn: the number of updates, and whether there is a delete.
 const RACES: [(usize, bool); 4] = [(3, false), (0, true), (3, false), (1, true)];
 
@@ -187,7 +190,7 @@ impl RecordsClient {
         match failure.status {
             _ if !is_contested => failure.completion,
             Some(status) if shared.may_be_deleted && self.config.read.is_missing(status) => Completion::ok(Reply::Gone),
-            Some(status) if self.config.conflicts.contains(&status) => Completion::ok(Reply::Conflict),
+            Some(status) if CONFLICTS.contains(&status) => Completion::ok(Reply::Conflict),
             _ => failure.completion,
         }
     }

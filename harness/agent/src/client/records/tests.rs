@@ -166,7 +166,7 @@ async fn races_fail_no_request_and_show_stale_reads_lost_updates_and_deleted_rec
         ("set", "{previous} {value}", false, "delete", [false, true, false]),
         ("ignore", "{value}", false, "ignore", [true, false, true]),
     ] {
-        let changes = json!({"update_appends": appends, "conflicts": [409], "list": null,
+        let changes = json!({"update_appends": appends, "list": null,
             "update": {"post": format!("SITEnotes/{{id}}/{update}"), "body": body},
             "delete": {"post": format!("SITEnotes/{{id}}/{delete}")}});
         let history = history(changes, |_| {}, 120).await.unwrap();

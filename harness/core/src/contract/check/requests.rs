@@ -115,7 +115,6 @@ fn changes(validation: &mut Validation<'_>, records: &Records, known: &BTreeSet<
         (records.update_appends && update.is_none(), "`updateAppends` needs `update`"),
         (records.linearizable && !is_changed, "`linearizable` needs `update` or `delete`"),
         (records.linearizable && !records.visible_within.0.is_zero(), "`linearizable` allows no `visibleWithin`"),
-        (records.conflicts.iter().any(|it| !(400..600).contains(it)), "`conflicts` are statuses from 400 to 599"),
     ];
     for (_, mistake) in mistakes.into_iter().filter(|(is_made, _)| *is_made) {
         validation.add(&records.name, mistake);
