@@ -22,7 +22,7 @@ fn with_outcome(objects: &[Value], is_wanted: impl Fn(Outcome) -> bool) -> Vec<S
     let text = include_str!("../../../scenarios/systems/cordum/system.yaml");
     let contract = Contract::parse("system.yaml", text).unwrap();
     let deployment = contract.deployment(None).unwrap();
-    let (accepted, _) = deployment.accepted("2026-01-01");
+    let accepted = deployment.accepted();
     let results =
         check("deployment.conformance", deployment, objects, &Ok(vec![])).into_iter().map(|it| counted(&accepted, it));
     let broken = results.filter(|result| is_wanted(result.outcome)).map(|result| {

@@ -197,7 +197,7 @@ impl Streams<'_> {
         let name = self.pipeline.token.as_ref().map(|token| token.as_str());
         if let Some(token) = self.ctx.deployment().tokens().find(|token| Some(token.name.as_str()) == name) {
             let signer = Signer::load(self.ctx.access(), self.ctx.deployment(), token).await?;
-            request = request.header(&token.header, signer.header_value(TokenFlaw::None)?);
+            request = request.header(header::AUTHORIZATION, signer.header_value(TokenFlaw::None)?);
         }
         let path = request.uri_ref().map(ToString::to_string).unwrap_or_default();
         let answer = forward::send(self.ctx.access(), port, request, ANSWERS_WITHIN).await?;

@@ -179,11 +179,6 @@ async fn state(docker: &Path, node: &str, network: &str) -> Result<State, Error>
     Ok(State::read(&output, network))
 }
 
-/// A node's power state; programs can be started only on a running node.
-async fn power(docker: &Path, node: &str) -> Result<Power, Error> {
-    state(docker, node, &network()).await.map(|state| state.power)
-}
-
 pub(crate) async fn run_docker(docker: &Path, arguments: &[&str]) -> Result<String, Error> {
     Call::new(docker, arguments, DONE_WITHIN).run().await
 }

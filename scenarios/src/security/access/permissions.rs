@@ -72,7 +72,7 @@ impl Request {
     }
 
     /// Group, resource and subresource, as the API has them.
-    pub fn parts(&self) -> (&str, &str) {
+    pub fn parts(&self) -> (&str, &str, &str) {
         let (kind, subresource) = self.resource.split_once('/').unwrap_or((&self.resource, ""));
         let (resource, group) = kind.split_once('.').unwrap_or((kind, ""));
         (group, resource, subresource)
@@ -196,7 +196,7 @@ mod tests {
     }
 
     /// The differences reported for an account, given its promise and a predicate on verb, resource and namespace.
-    fn reported(may: &str, is_allowed: impl Fn(&str, &str) -> bool) -> Vec<String> {
+    fn reported(may: &str, is_allowed: impl Fn(&str, &str, &str) -> bool) -> Vec<String> {
         let answer = |probe: AccessProbe| {
             let Request { verb, resource, namespace, .. } = &probe.request;
             AccessResult { is_allowed: is_allowed(verb, resource, namespace), probe }
