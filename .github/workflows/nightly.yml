@@ -1,5 +1,5 @@
-# Every night: all scenarios on real clusters of each supported version of Kubernetes, and of one with three control
-# planes. Long runs and the audits are split into shards. The summary of a whole or merged run names the seed and
+# Every night: all scenarios on real clusters of each supported version of Kubernetes.
+# Long runs and the audits are split into shards. The summary of a whole or merged run names the seed and
 # compares it with earlier nights; its artefact has the run's folder and that history.
 name: nightly
 on:
@@ -68,10 +68,8 @@ jobs:
           - {system: gorax, overlay: staging}
           - {system: guestbook, overlay: production}
           - {system: kosmos, overlay: canary}
-          - {system: kosmos, overlay: canary-standin}
           - {system: kosmos, overlay: production, shards: 2}
           - {system: kosmos, overlay: staging}
-          - {system: kosmos-control-plane, overlay: cluster}
           - {system: kosmos-control-plane, overlay: etcd}
           - {system: ledger, overlay: production}
           - {system: ledger, overlay: single}
@@ -173,23 +171,6 @@ jobs:
         with:
           command: merge
           artifact: gauntlet-audit-${{ matrix.system }}
-  # The scenarios that stop a control plane, with their mutants. No embedded cluster has one of several nodes.
-  control-plane:
-    needs: build
-    runs-on: ubuntu-24.04
-    timeout-minutes: 120
-    steps:
-      - uses: actions/checkout@v5
-      - uses: ./.github/actions/run
-        with:
-          args: kosmos-control-plane --overlay cluster --cluster kind --kind-config three-control-planes
-          artifact: gauntlet-control-plane
-      - uses: ./.github/actions/run
-        with:
-          command: audit
-          args: kosmos-control-plane --only control-plane. --healthy 0 --kind-config three-control-planes
-          report: gauntlet-audit
-          artifact: gauntlet-control-plane-audit
   # The README's commands on the Debian releases that it lists. The other jobs run on Ubuntu.
   debian:
     runs-on: ubuntu-24.04
@@ -227,27 +208,25 @@ jobs:
           name: gauntlet-virtual-machine
           path: target/vm/results
   run:
-    name: ${{ matrix.system }} ${{ matrix.kubernetes }} ${{ matrix.kind-config }}
+    name: ${{ matrix.system }} ${{ matrix.kubernetes }}
     needs: build
     strategy:
       fail-fast: false
       matrix:
         system: [cordum]
         kubernetes: ["1.30", "1.31", "1.32", "1.33", "1.34", "1.35", "1.36", "1.37"]
-        kind-config: [cluster]
         include:
-          - {system: cordum, kubernetes: "1.36", kind-config: three-control-planes}
-          - {system: gorax, kubernetes: "1.36", kind-config: cluster}
-          - {system: kosmos, kubernetes: "1.36", kind-config: cluster}
-          - {system: kosmos-control-plane, kubernetes: "1.36", kind-config: three-control-planes}
-          - {system: nexus, kubernetes: "1.36", kind-config: cluster}
-          - {system: volundr, kubernetes: "1.36", kind-config: cluster}
+          - {system: gorax, kubernetes: "1.36"}
+          - {system: kosmos, kubernetes: "1.36"}
+          - {system: kosmos-control-plane, kubernetes: "1.36"}
+          - {system: nexus, kubernetes: "1.36"}
+          - {system: volundr, kubernetes: "1.36"}
     uses: ./.github/workflows/qualify.yml
     with:
       gauntlet: ${{ github.repository }}
       gauntlet-ref: ${{ github.sha }}
-      args: ${{ matrix.system }} --cluster kind --kind-config ${{ matrix.kind-config }} ${{ inputs.args }}
+      args: ${{ matrix.system }} --cluster kind ${{ inputs.args }}
       kubernetes: '["${{ matrix.kubernetes }}"]'
       shards: 2
-      artifact: gauntlet-${{ matrix.system }}-${{ matrix.kind-config }}
+      artifact: gauntlet-${{ matrix.system }}-cluster
       history: ${{ !inputs.args }}

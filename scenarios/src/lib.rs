@@ -16,7 +16,6 @@
 //! - [`network`]: connectivity between pods
 //! - [`security`]: privileges of pods and their service accounts
 //! - [`volumes`]: volume sharing, and retention after a claim is deleted
-//! - [`sse`]: server-sent events of each pod
 //! - [`monitoring`]: Prometheus targets, metrics and alerts
 //! - [`ingress`]: routing of external traffic
 //! - [`node`]: losing nodes and zones
@@ -24,7 +23,6 @@
 //! - [`certificate`]: renewing certificates; [`disk`]: full volumes
 //! - [`custom`]: the experiments that a contract describes
 //! - [`api`]: losing the API server
-//! - [`control_plane`]: losing members of the cluster's own etcd, and its data
 //! - [`autoscaler`]: scaling under overload
 //! - [`troubleshooting`]: documented symptoms and their causes
 //! - [`procedures`]: documented commands, run verbatim
@@ -42,7 +40,6 @@ pub mod causes;
 pub mod certificate;
 mod certificate_names;
 pub mod clients;
-pub mod control_plane;
 pub mod custom;
 pub mod dependency;
 pub mod deployment;
@@ -66,7 +63,6 @@ pub mod running;
 pub mod schedule;
 pub mod search;
 pub mod security;
-pub mod sse;
 pub mod steps;
 pub mod stores;
 pub mod troubleshooting;

@@ -5,6 +5,7 @@ use crate::registry;
 use crate::systems;
 use gauntlet_core::contract::model::Promise;
 use gauntlet_core::{Contract, expectation};
+use gauntlet_engine::plan;
 use gauntlet_systems::Mutant;
 use regex::Regex;
 use std::collections::BTreeSet;
@@ -22,11 +23,15 @@ fn bundled() -> Vec<(Contract, Vec<Mutant>)> {
     names.iter().map(read).collect()
 }
 
-/// Whether no mutant could fail on a promise: another system judges it, or all of its failures are accepted.
+/// Whether no mutant could fail on a promise: no scenario of this system judges it, or all of its failures are
+/// accepted.
 fn cannot_fail(contract: &Contract, promise: &Promise) -> bool {
     let id = promise.id.value.as_str();
     let mut accepted = contract.accepted.iter().filter(|it| it.overlays.is_empty());
+    let mut deployments = contract.overlays.keys().filter_map(|overlay| contract.deployment(Some(overlay)));
+    let mut has_judge = || deployments.any(|deployment| plan::judges(&registry::all(), deployment).contains_key(id));
     promise.judged_in.is_some()
+        || (contract.absent_program(promise).is_some() && !has_judge())
         || accepted.any(|it| it.promise.value == id && it.subject.is_none() && it.check.is_none())
 }
 

@@ -1,8 +1,8 @@
 //! The list of all scenarios, and the only source of them and of their sections for the command line and the tests.
 
 use crate::{
-    api, autoscaler, backup, certificate, control_plane, custom, dependency, deployment, disk, drain, ingress,
-    monitoring, network, node, procedures, replacement, security, sse, stores, troubleshooting, volumes, worker,
+    api, autoscaler, backup, certificate, custom, dependency, deployment, disk, drain, ingress, monitoring, network,
+    node, procedures, replacement, security, stores, troubleshooting, volumes, worker,
 };
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::problem::Problems;
@@ -19,7 +19,6 @@ const INSPECTIONS: &[&dyn Scenario] = &[
     &security::SecurityTls,
     &security::SecurityTokens,
     &volumes::VolumesPromises,
-    &sse::SseStreams,
     &ingress::IngressRoutes,
     &monitoring::MonitoringScrape,
     &network::NetworkMatrix,
@@ -42,8 +41,6 @@ const OTHERS: &[&dyn Scenario] = &[
     &custom::CustomExperiments,
     &worker::WorkerLoss,
     &replacement::ReleaseRollback,
-    &replacement::ReleaseMigration,
-    &replacement::ReleaseCanary,
     &dependency::DependencyOutage,
     &dependency::DependencySlow,
     &dependency::DnsOutage,
@@ -53,8 +50,6 @@ const OTHERS: &[&dyn Scenario] = &[
     &certificate::CertificateRenewal,
     &autoscaler::AutoscalerLoad,
     &autoscaler::AutoscalerScaleDown,
-    &control_plane::ControlPlaneMemberLoss,
-    &control_plane::ControlPlaneRestore,
     &replacement::ReleaseHelm,
     &disk::DiskFull,
     &node::ZoneLoss,
@@ -120,17 +115,24 @@ mod tests {
     /// Reports rely on this to explain why a promise was not judged.
     #[test]
     fn every_promise_of_a_bundled_system_has_a_judge() {
+        let mut need_the_real_program = BTreeSet::new();
         for system in systems::names().unwrap() {
             let contract = systems::load(&system).unwrap().contract;
             for deployment in contract.overlays.keys().filter_map(|overlay| contract.deployment(Some(overlay))) {
                 let judges = plan::judges(&all(), deployment);
                 for promise in deployment.promises() {
                     let elsewhere = promise.judged_in.as_deref().is_some_and(systems::is_known);
-                    let is_judged = elsewhere || judges.contains_key(promise.id.as_str());
-                    assert!(is_judged, "nothing judges {} of {system} {}", promise.id.value, deployment.overlay_name);
+                    if elsewhere || judges.contains_key(promise.id.as_str()) {
+                        continue;
+                    }
+                    let name = format!("{} of {system} {}", promise.id.value, deployment.overlay_name);
+                    assert!(contract.absent_program(promise).is_some(), "nothing judges {name}");
+                    need_the_real_program.insert(name);
                 }
             }
         }
+        let expected = ["cluster.backup of kosmos-control-plane etcd", "cluster.members of kosmos-control-plane etcd"];
+        assert_eq!(need_the_real_program, expected.map(str::to_owned).into());
     }
 
     #[test]

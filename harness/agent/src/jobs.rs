@@ -29,7 +29,7 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
-use axum::{Extension, Json, Router};
+use axum::{Json, Router};
 use futures::future::join;
 use futures::stream::{self, StreamExt};
 use serde_json::json;
@@ -39,7 +39,6 @@ use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Config, SimpleQueryMessage, SimpleQueryRow};
 use tokio_util::sync::CancellationToken;
 
-use crate::event_stream::Events;
 use crate::settings::{env, millis};
 use crate::stores::postgres::link::{self as postgres_link, with_cause};
 
@@ -179,11 +178,10 @@ impl Jobs {
     }
 }
 
-/// `POST PATH` submits a job, whose id is that of [`id_of`]. `GET PATH/{id}` returns its status. The id of each
-/// accepted job is announced to `events`.
-pub fn api(path: &str, jobs: Jobs, events: Events) -> Router {
+/// `POST PATH` submits a job, whose id is that of [`id_of`]. `GET PATH/{id}` returns its status.
+pub fn api(path: &str, jobs: Jobs) -> Router {
     let routes = Router::new().route(path, post(submit)).route(&format!("{path}/{{id}}"), get(show));
-    routes.layer(Extension(events)).with_state(jobs)
+    routes.with_state(jobs)
 }
 
 /// `GET /metrics` has the number of unclaimed jobs as a gauge, without a sample while the database does not answer.
@@ -207,21 +205,13 @@ pub fn id_of(headers: &HeaderMap) -> Result<String, &'static str> {
     }
 }
 
-async fn submit(
-    State(jobs): State<Jobs>,
-    Extension(events): Extension<Events>,
-    headers: HeaderMap,
-    _: Bytes,
-) -> Response {
+async fn submit(State(jobs): State<Jobs>, headers: HeaderMap, _: Bytes) -> Response {
     let id = match id_of(&headers) {
         Ok(id) => id,
         Err(why) => return refuse(StatusCode::BAD_REQUEST, why),
     };
     match jobs.accept(&id).await {
-        Ok(()) => {
-            events.announce(&id);
-            (StatusCode::ACCEPTED, Json(json!({"id": id}))).into_response()
-        }
+        Ok(()) => (StatusCode::ACCEPTED, Json(json!({"id": id}))).into_response(),
         Err(error) => refuse(StatusCode::SERVICE_UNAVAILABLE, &format!("{error:#}")),
     }
 }

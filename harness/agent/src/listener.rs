@@ -27,11 +27,10 @@ use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_server::{Health, HealthServer};
 use tonic_health::pb::{HealthCheckRequest, HealthCheckResponse};
 
-use crate::event_stream::Events;
 use crate::jobs::{self, Jobs, Pace, Tables, Worker};
 use crate::lifecycle::LastClient;
 use crate::tls_or_plain::TlsOrPlain;
-use crate::{http_server, lifecycle, migrations, settings, websocket};
+use crate::{event_stream, http_server, lifecycle, migrations, settings, websocket};
 
 /// Prometheus parses this as a comment with no metrics.
 const ANSWER: &str = "# a stand-in that only answers\n";
@@ -57,9 +56,6 @@ pub struct ListenerArgs {
     /// Accept jobs into PostgreSQL: the variable that holds its URL, or a URL with `{NAME}` placeholders for variables.
     #[arg(long, value_name = "VARIABLE")]
     accepts_jobs: Option<String>,
-    /// Share the events of accepted jobs with other pods, if this variable holds the URL of a Redis.
-    #[arg(long, value_name = "VARIABLE")]
-    announces_jobs: Option<String>,
     /// Execute jobs from PostgreSQL, specified as for --accepts-jobs.
     #[arg(long, value_name = "VARIABLE")]
     does_jobs: Option<String>,
@@ -85,10 +81,7 @@ pub async fn run(args: ListenerArgs) -> Result<ExitCode> {
         tokio::spawn(Worker::from_env(Pace::default())?.run(Jobs::new(variable, TABLES)?, shutdown.clone()));
     }
     let router = match (&args.accepts_jobs, &args.answers_with) {
-        (Some(variable), _) => {
-            let events = args.announces_jobs.as_deref().map_or_else(|| Ok(Events::default()), Events::from_env)?;
-            router_with(events.clone()).merge(jobs::api("/api/v1/jobs", Jobs::new(variable, TABLES)?, events))
-        }
+        (Some(variable), _) => router().merge(jobs::api("/api/v1/jobs", Jobs::new(variable, TABLES)?)),
         (None, Some(file)) => {
             let text = std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
             Router::new().fallback(move || std::future::ready(text.clone()))
@@ -124,12 +117,7 @@ async fn serve(port: u16, router: Router, stop: &CancellationToken, last: &LastC
 
 /// The stand-in's routes.
 pub fn router() -> Router {
-    router_with(Events::default())
-}
-
-/// The same, with event streams that get what is announced to `events`.
-pub fn router_with(events: Events) -> Router {
-    let answer = move |request: Request| async move {
+    let answer = |request: Request| async move {
         if let Some(headers) = echo(request.headers()) {
             return Ok((headers, ANSWER).into_response());
         }
@@ -137,7 +125,7 @@ pub fn router_with(events: Events) -> Router {
         if let Some(seconds) = delay {
             tokio::time::sleep(std::time::Duration::from_secs(seconds)).await;
         }
-        events.stream(&request).or_else(|| websocket::echo(request)).ok_or(ANSWER)
+        event_stream::heartbeats(&request).or_else(|| websocket::echo(request)).ok_or(ANSWER)
     };
     Routes::new(HealthServer::new(Serving)).into_axum_router().fallback(answer)
 }

@@ -5,26 +5,24 @@
 //! | environment | meaning (default) |
 //! |---|---|
 //! | `MIGRATION_RELEASE` | the release whose steps are applied (`first`) |
-//! | `MIGRATION_PAUSE_MS` | how long to pause halfway through the middle step (0) |
 //! | `MIGRATION_FAILS` | set: the middle step fails halfway, with exit code 65 |
-//! | `MIGRATION_WITHOUT_TRANSACTION` | set: an interrupted run leaves a step half applied |
 //! | `MIGRATION_FROM_ZERO` | set: a run after an interrupted one deletes everything and starts over |
 
 use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use gauntlet_core::database_migration::{FAILED_HALFWAY, FAILS, HALF_DONE, PAUSE_MS, RELEASE};
+use gauntlet_core::database_migration::{FAILED_HALFWAY, FAILS, RELEASE};
 use tokio::time::{Instant, sleep};
 use tokio_postgres::{Client, Config, SimpleQueryMessage};
 
-use crate::settings::{env, millis};
+use crate::settings::env;
 use crate::stores::postgres::link::{self as postgres_link, with_cause};
 
-/// More than one, so that some steps are applied before an interruption and some after it.
+/// More than one, so that some steps are applied before a failure and some after it.
 const STEPS: u32 = 5;
 
-/// The step in which a run can be interrupted.
+/// The step in which a run can fail.
 const MIDDLE: u32 = 3;
 
 /// Number of rows that a step writes.
@@ -48,9 +46,7 @@ const CREATE_TABLE: &str = "CREATE TABLE IF NOT EXISTS gauntlet_migrations (\
 /// The migration settings of a release.
 struct Migrations {
     release: String,
-    pause: Duration,
     fails: bool,
-    without_transaction: bool,
     from_zero: bool,
 }
 
@@ -103,13 +99,7 @@ impl Migrations {
         // The release name is interpolated into SQL.
         let is_word = release.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
         ensure!(is_word, "{RELEASE} is {release:?}, which is not only letters, digits and dashes");
-        Ok(Self {
-            release,
-            pause: millis(PAUSE_MS, 0)?,
-            fails: env(FAILS).is_some(),
-            without_transaction: env("MIGRATION_WITHOUT_TRANSACTION").is_some(),
-            from_zero: env("MIGRATION_FROM_ZERO").is_some(),
-        })
+        Ok(Self { release, fails: env(FAILS).is_some(), from_zero: env("MIGRATION_FROM_ZERO").is_some() })
     }
 
     async fn run(&self, client: &Client) -> Result<()> {
@@ -148,22 +138,14 @@ impl Migrations {
             "INSERT INTO gauntlet_migrations (release, step) VALUES ('{release}', {step}) ON CONFLICT DO NOTHING"
         );
         execute(client, &begun).await?;
-        if !self.without_transaction {
-            execute(client, "BEGIN").await?;
-        }
+        execute(client, "BEGIN").await?;
         execute(client, &format!("CREATE TABLE {table} (id int PRIMARY KEY)")).await?;
-        if step == MIDDLE {
-            println!("step {step} of release {release} {HALF_DONE}");
-            sleep(self.pause).await;
-            ensure!(!self.fails, FailedHalfway);
-        }
+        ensure!(!(self.fails && step == MIDDLE), FailedHalfway);
         execute(client, &format!("INSERT INTO {table} SELECT generate_series(1, {ROWS})")).await?;
         let ended =
             format!("UPDATE gauntlet_migrations SET ended_at = now() WHERE release = '{release}' AND step = {step}");
         execute(client, &ended).await?;
-        if !self.without_transaction {
-            execute(client, "COMMIT").await?;
-        }
+        execute(client, "COMMIT").await?;
         Ok(())
     }
 

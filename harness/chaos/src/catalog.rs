@@ -27,13 +27,10 @@ macro_rules! disturbances {
 disturbances! {
     crate::api_outage::ApiServerStopped,
     crate::commands::CommandsRun,
-    crate::control_plane::ControlPlaneDataLost,
-    crate::control_plane::ControlPlaneKilled,
     crate::cordon::NodeCordoned,
     crate::cron_job::CronJobStarted,
     crate::cut::FileDamaged,
     crate::database_migration::MigrationBroken,
-    crate::database_migration::MigrationCutShort,
     crate::deny::PolicyCreated,
     crate::full_volume::VolumesFull,
     crate::hold::ContainerHeld,
@@ -94,7 +91,7 @@ mod tests {
     #[test]
     fn a_disturbance_is_written_as_it_was_read() {
         for json in [
-            json!({"disturbance": "lose-control-plane-data"}),
+            json!({"disturbance": "api-outage", "pods": []}),
             json!({"disturbance": "lose-volumes", "namespace": "shop", "stateful_set": "db", "replicas": 3}),
         ] {
             assert_eq!(from_json(&json).unwrap().to_json().unwrap().to_string(), json.to_string());

@@ -4,18 +4,16 @@
 //! - [`journal`]: the fault journal, written before injection; [`open_faults`]: reading it, and healing what is left
 //! - [`fault`]: injecting, proving and healing
 //! - [`hold`], [`cordon`], [`outage`], [`api_outage`], [`shape`], [`traffic`], [`volumes`], [`deny`], [`cut`],
-//!   [`replace`], [`release`], [`mistake`], [`upgrade`], [`canary`], [`load`], [`database_migration`],
-//!   [`control_plane`], [`full_volume`], [`renewal`], [`pause`], [`member_volume`], [`member_files`],
+//!   [`replace`], [`release`], [`mistake`], [`upgrade`], [`load`], [`database_migration`],
+//!   [`full_volume`], [`renewal`], [`pause`], [`member_volume`], [`member_files`],
 //!   [`cron_job`]: the faults
 //! - [`commands`], [`small_volume`], [`wipe`]: the disturbances of faults that scenarios implement
 //! - [`rollout_history`]: the revisions that Deployments can roll back to
 //! - `paths`, `dialling`, `successors`: the connections used to prove network faults
 
 pub mod api_outage;
-pub mod canary;
 mod catalog;
 pub mod commands;
-pub mod control_plane;
 pub mod cordon;
 pub mod cron_job;
 pub mod cut;

@@ -199,7 +199,6 @@ pub fn migrates(container: &Value) -> bool {
 fn part(jobs: &JobPart) -> [String; 2] {
     let (option, variable) = match jobs {
         JobPart::Accept(variable) => ("--accepts-jobs", variable),
-        JobPart::Announce(variable) => ("--announces-jobs", variable),
         JobPart::Do(variable) => ("--does-jobs", variable),
         JobPart::Migrate(variable) => (MIGRATES, variable),
     };

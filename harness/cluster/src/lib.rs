@@ -79,6 +79,5 @@ mod warnings;
 pub use access::Access;
 pub use gauntlet_programs::{Kubernetes, notice};
 pub use progress::Progress;
-pub use provider::beyond_api::{ControlPlane, EtcdMember};
 pub use provider::{Cluster, Provider};
 pub use render::chart;

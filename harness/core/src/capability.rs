@@ -16,8 +16,6 @@ pub enum Capability {
     LoseUnsynced,
     /// Stop the API server, which blocks all its clients, and restart it.
     StopApi,
-    /// Kill etcd and the API server on some of three or more control plane nodes, and restore etcd from a snapshot.
-    StopControlPlane,
     /// Delay, drop or rate-limit a node's egress traffic.
     NodeNetwork,
     /// Cut, refuse, reset, drop or rate-limit the traffic between pods and nodes.
@@ -53,7 +51,6 @@ impl fmt::Display for Capability {
             Self::StopNode => "stop-node",
             Self::LoseUnsynced => "lose-unsynced",
             Self::StopApi => "stop-api",
-            Self::StopControlPlane => "stop-control-plane",
             Self::NodeNetwork => "node-network",
             Self::ShapeNetwork => "shape-network",
             Self::EnforcePolicies => "enforce-policies",

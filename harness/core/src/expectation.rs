@@ -137,14 +137,6 @@ pub const REAPPLIES: Expectation = Expectation {
     page: "tasks/manage-kubernetes-objects/declarative-config/",
 };
 
-pub const MIGRATES: Expectation = Expectation {
-    id: "kubernetes.completes-migrations",
-    says: "A database migration that was interrupted is completed by another run",
-    reason: "The pod of a migration can be lost at any step, and a half-migrated database blocks every later release",
-    reference: "Kubernetes documentation, Jobs, Handling Pod and container failures",
-    page: "concepts/workloads/controllers/job/#handling-pod-and-container-failures",
-};
-
 pub const REPLACES: Expectation = Expectation {
     id: "kubernetes.replaces-pods",
     says: "A pod that is lost is replaced",
@@ -317,7 +309,7 @@ pub const COMPLETE: Expectation = Expectation {
 };
 
 /// All expectations.
-pub const ALL: [Expectation; 37] = [
+pub const ALL: [Expectation; 36] = [
     ACCEPTED,
     REFERS,
     STARTS,
@@ -333,7 +325,6 @@ pub const ALL: [Expectation; 37] = [
     ROLLS_BACK,
     UPGRADES,
     REAPPLIES,
-    MIGRATES,
     REPLACES,
     KEEPS_DATA,
     BACKS_UP,

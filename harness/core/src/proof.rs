@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 findings! {
-    pub NotChecked = "not-checked" => "never checked";
+    NotChecked = "not-checked" => "never checked";
     pub NotRecorded = "not-recorded" => "the state before the fault was not recorded";
     #[derive(Deserialize)]
     pub WaitedInVain { awaited: String, after_us: u64, last_seen: String } = "waited-in-vain"

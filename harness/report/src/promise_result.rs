@@ -69,6 +69,10 @@ pub enum NotJudged<'a> {
     OtherSystem {
         system: &'a str,
     },
+    /// No scenario judges it, and the program that enforces it does not run.
+    NeedsProgram {
+        program: &'a str,
+    },
     /// None of the scenarios that judge it was selected.
     NotSelected {
         scenarios: BTreeSet<&'a str>,

@@ -104,7 +104,8 @@ fn without_check<'a>(run: &'a RunModel, id: &str) -> NotJudged<'a> {
     }
     let judges = &promised.judged_by;
     if judges.is_empty() {
-        return NotJudged::NoEntry;
+        let program = promised.absent_program.as_deref();
+        return program.map_or(NotJudged::NoEntry, |program| NotJudged::NeedsProgram { program });
     }
     let judges_it = |name: &str| judges.contains(unnumbered(name));
     let planned: BTreeSet<&str> = header.scenarios.iter().map(String::as_str).filter(|name| judges_it(name)).collect();

@@ -162,6 +162,16 @@ fn promises_of_another_system_are_listed_but_not_counted() {
 }
 
 #[test]
+fn a_promise_without_a_judge_needs_the_program_that_enforces_it() {
+    let enforced = |promised: &mut Promised| {
+        promised.judged_by.clear();
+        promised.absent_program = Some("shop/api".into());
+    };
+    let expected = "it needs the real shop/api, which does not run here".to_owned();
+    assert_eq!(word_and_reason(&run(&["b"], enforced, vec![])), ("not judged", expected));
+}
+
+#[test]
 fn every_promise_is_in_every_report_with_its_reason() {
     let Event::RunStarted(header) = header(&["a"]) else { unreachable!("a header") };
     let also = |id: &str, reference: &str| Promised {

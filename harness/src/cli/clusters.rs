@@ -41,9 +41,8 @@ pub struct ClusterArgs {
 /// Options for kind clusters.
 #[derive(Debug, Default, Args)]
 pub struct KindArgs {
-    /// Cluster configuration: a name from kind/ (cluster, three-control-planes), or a file,
-    /// which also sets the number of nodes
-    #[arg(long, hide_short_help = true, help_heading = KIND, value_name = "NAME|FILE")]
+    /// A kind configuration of your own, which also sets the number of nodes
+    #[arg(long, hide_short_help = true, help_heading = KIND, value_name = "FILE")]
     pub kind_config: Option<String>,
 
     /// Kubernetes version, e.g. 1.32; for embedded clusters also several, separated by commas,

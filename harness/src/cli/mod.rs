@@ -336,17 +336,9 @@ pub struct AuditArgs {
     #[arg(long, default_value_t = 1, value_parser = |text: &str| whole::<u16>(text, 0, 1000), value_name = "N")]
     pub healthy: u16,
 
-    /// Number of parallel runs (default: one per processor, or per two processors if there are faults; one on kind)
+    /// Number of parallel runs (default: one per processor, or per two processors if there are faults)
     #[arg(long, value_parser = |text: &str| whole::<u16>(text, 1, 16), value_name = "N")]
     pub parallel: Option<u16>,
-
-    /// Run on kind clusters of this configuration, in place of embedded ones
-    #[arg(long, value_name = "NAME|FILE")]
-    pub kind_config: Option<String>,
-
-    /// Node image of those kind clusters
-    #[arg(long, requires = "kind_config", value_name = "IMAGE")]
-    pub node_image: Option<String>,
 
     #[command(flatten)]
     pub render: RenderArgs,

@@ -23,7 +23,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Record;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::shard::Inputs;
-use gauntlet_core::{Capability, Error, ExitCode, digest};
+use gauntlet_core::{Error, ExitCode, digest};
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::{Scenario, listing, plan};
 use gauntlet_provider_embedded::clusters_at_once;
@@ -48,10 +48,6 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     let mut mutants = systems::mutants(&found.folder)?;
     let is_allowed = |name: &str| !arguments.without_faults || effort(name).is_some_and(|it| it < Effort::Faults);
     mutants.retain(|mutant| is_chosen(&mutant.id(), &arguments.only) && is_allowed(&mutant.scenario));
-    let needs_kind = |name: &str| arguments.kind_config.is_none() && stops_control_plane(name);
-    for mutant in mutants.extract_if(.., |mutant| needs_kind(&mutant.scenario)) {
-        print_line(format!("left out: {} needs --kind-config three-control-planes", mutant.id()));
-    }
     if mutants.is_empty() {
         return Err(Error::input(format!("{} has no such mutants", arguments.system)).hint(
             "a mutant is the overlay broken in one way: a kustomization in mutants/SCENARIO/NAME beside the contract",
@@ -59,7 +55,7 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     }
     // A scenario without a mutant can raise false alarms too.
     let mut scenarios = deployment.map(applicable).unwrap_or_default();
-    scenarios.retain(|name| is_chosen(name, &arguments.only) && is_allowed(name) && !needs_kind(name));
+    scenarios.retain(|name| is_chosen(name, &arguments.only) && is_allowed(name));
     let tries = tries::tries(&found.contract, &mutants, &scenarios, arguments.healthy, effort);
     let inputs = arguments.shard.map(|_| inputs(arguments, &found, &tries)).transpose()?;
     let tries = match arguments.shard {
@@ -69,11 +65,9 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     let interrupted = interrupt::token()?;
     let mut all = Vec::new();
     // Quick runs get one cluster per processor. Runs with faults get fewer, since promises set time limits.
-    // A kind cluster needs the whole machine.
     for tries in tries.chunk_by(|one, next| one.effort == next.effort) {
         let has_faults = tries.first().is_some_and(|one| one.effort == Effort::Faults);
-        let by_default = || if arguments.kind_config.is_some() { 1 } else { clusters_at_once(has_faults) };
-        let parallel = arguments.parallel.map_or_else(by_default, usize::from);
+        let parallel = arguments.parallel.map_or_else(|| clusters_at_once(has_faults), usize::from);
         all.extend(results(arguments, &found, tries, parallel, &interrupted).await?);
     }
     print_line(matrix(&all));
@@ -112,7 +106,6 @@ fn inputs(arguments: &AuditArgs, found: &Found, tries: &[Try]) -> Result<Inputs,
         ("the system's folder", short(listing::checksums(&found.folder)?)),
         ("their mutants", short(listing::checksums(&found.folder.join("mutants"))?)),
         ("their runs", short(runs.collect())),
-        ("their clusters", arguments.kind_config.clone().unwrap_or_else(|| "embedded".to_owned())),
         ("the version of Gauntlet", env!("CARGO_PKG_VERSION").to_owned()),
     ];
     let commit = revision::head(Path::new(&arguments.system)).map(|commit| ("their commit", commit.id));
@@ -150,11 +143,6 @@ fn applicable(deployment: Deployment<'_>) -> Vec<&'static str> {
 
 fn scenario(name: &str) -> Option<&'static dyn Scenario> {
     registry::all().into_iter().find(|scenario| scenario.info().name == name)
-}
-
-/// Whether the scenario needs a control plane of several nodes, which no embedded cluster has.
-fn stops_control_plane(name: &str) -> bool {
-    scenario(name).is_some_and(|scenario| scenario.info().needs.contains(&Capability::StopControlPlane))
 }
 
 /// The effort needed to run a scenario. `None` if the healthy deployment would be rolled out over itself.
@@ -208,10 +196,6 @@ fn command(arguments: &AuditArgs, found: &Found, one: &Try) -> Result<Command, E
     command.arg("--allow-empty");
     // Several scenarios share one cluster.
     command.args(["--parallel", "1", "--events", "-", "--report"]).arg(&arguments.report);
-    if let Some(config) = &arguments.kind_config {
-        command.args(["--cluster", "kind", "--kind-config", config]);
-        command.args(arguments.node_image.iter().flat_map(|image| ["--node-image", image]));
-    }
     if let Target::Mutant { mutant, .. } = &one.target {
         command.args(["--mutant", &mutant.id()]);
     }

@@ -3,4 +3,3 @@
 mod outage;
 
 pub use outage::ApiServerOutage;
-pub(crate) use outage::replaceable;

@@ -105,7 +105,7 @@ impl Observer for ApiAway {
 
 /// One ready pod of each Deployment that has several. Stores may need all their pods, and a single replica would leave
 /// none.
-pub(crate) fn replaceable(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Vec<(WorkloadRef, PodId)> {
+fn replaceable(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Vec<(WorkloadRef, PodId)> {
     let candidate = |workload: &WorkloadRef| {
         let ready = workload.pods(snapshot).filter(|pod| is_ready(pod));
         let mut pods: Vec<PodId> = ready.map(|pod| PodId::from_pod(pod)).collect();

@@ -1,17 +1,14 @@
 //! Scenarios that replace pods: `release.restart` restarts all workloads, `release.rollback` rolls out and rolls back a
 //! release that does not start, `release.upgrade` rolls the deployment out over the previous release, `pod.kill`
-//! deletes a pod of each workload. Every deployment is expected to survive these, so they need no contract. Two do need
-//! one: `release.migrate` runs the documented steps from one overlay to another, and `release.migration` kills a
-//! release's database migration. `release.canary` follows the steps of an Argo Rollout.
+//! deletes a pod of each workload. Every deployment is expected to survive these, so they need no contract.
+//! `release.migrate` needs one: it runs the documented steps from one overlay to another.
 //! `release.helm` runs Helm's commands on a chart.
 //! `release.reapply` applies the same release again, and needs no contract.
 
 mod batches;
-mod canary;
 mod changes;
 mod claims;
 mod configuration;
-mod database_migration;
 mod helm;
 mod immutable;
 mod kill;
@@ -25,8 +22,6 @@ mod stale;
 mod termination;
 mod upgrade;
 
-pub use canary::ReleaseCanary;
-pub use database_migration::ReleaseMigration;
 pub use helm::ReleaseHelm;
 pub use kill::PodKill;
 pub use migrate::{ReleaseMigrate, overlay_before};

@@ -55,8 +55,6 @@ pub enum Fault {
     ApiOutage,
     /// The same, right after these pods were killed, so that controllers have to catch up afterwards.
     ApiOutageAfterKill(Targets),
-    /// One of at least three nodes of the control plane is down. Nothing but `wait` can happen meanwhile.
-    ControlPlaneMemberOutage,
     /// The autoscalers of these workloads see a high CPU usage, and add pods. Healing removes those.
     CpuLoad(Targets),
     /// Gives fields of one object wrong values. Healing restores them.
@@ -71,8 +69,6 @@ pub enum Fault {
     Upgrade,
     /// Rolls out a release with a defect. Healing restores the Deployments.
     BadRelease(BadRelease),
-    /// Kills the database migrations of a new release halfway.
-    InterruptMigrations,
     /// Lets the database migrations of a new release fail halfway.
     FailMigrations,
     /// Starts a Job from this CronJob, and waits for its end.
@@ -267,7 +263,7 @@ impl Fault {
 
     /// Whether the API may not answer while it lasts.
     pub fn is_api_outage(&self) -> bool {
-        matches!(self, Self::ApiOutage | Self::ApiOutageAfterKill(_) | Self::ControlPlaneMemberOutage)
+        matches!(self, Self::ApiOutage | Self::ApiOutageAfterKill(_))
     }
 
     pub fn is_node_outage(&self) -> bool {

@@ -38,7 +38,7 @@ findings! {
             .map(|(request, what)| format!("{request}: {}", described(what)))
             .collect::<Vec<_>>()
             .join("; ");
-    pub TokensNotChecked = "tokens-not-checked"
+    TokensNotChecked = "tokens-not-checked"
         => "the program that checks tokens does not run: a stand-in answers every request";
     NoTokensPromised = "no-tokens-promised" => "the contract does not say which requests need a token";
 }

@@ -20,7 +20,6 @@ pub fn dispatch() -> Option<ExitCode> {
         Some(gorax_standins::API) => gorax_standins::run_api(),
         Some(gorax_standins::WORKER) => gorax_standins::run_worker(),
         Some(kosmos_standins::AGENT) => kosmos_standins::run_agent(),
-        Some(kosmos_standins::ROLLOUTS_CONTROLLER) => kosmos_standins::run_rollouts_controller(),
         Some(kosmos_standins::ZEUS) => kosmos_standins::run_zeus(),
         Some(nexus_standins::RUNTIME) => nexus_standins::run_runtime(),
         Some(volundr_standins::API) => volundr_standins::run_api(),

@@ -113,7 +113,6 @@ promises:
   - id: migrations
     says: A Job runs the migrations of the database
     reference: gorax.md, Maintenance, Database Migrations
-    expectations: [kubernetes.completes-migrations]
     overlays: [production, printed]
   - id: troubleshooting.image
     says: Pods whose image is not found are in ImagePullBackOff

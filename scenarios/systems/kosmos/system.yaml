@@ -22,10 +22,6 @@ overlays:
       the pods of Zeus and the weights of its versions come from the controller of Argo Rollouts: where it is not installed, Zeus runs
       nowhere, and of the canary only its manifests are judged. The controller must be set to the API group traefik.containo.us
       (finding 21)
-  canary-standin:
-    path: deploy/canary-standin
-    rendered: rendered/canary-standin.yaml
-    remark: a stand-in replaces the controller of Argo Rollouts, and ends every pause after 5 s
   staging:
     path: deploy/staging
     rendered: rendered/staging.yaml
@@ -86,13 +82,13 @@ promises:
   - id: storage.local
     says: The volumes of PostgreSQL and MinIO are local paths, each on one node
     reference: kosmos.md, Storage Configuration, Storage Classes
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
   - id: edge
     says: The API is reached over HTTPS by its host name, at 100 requests a second, from one origin
     reference: kosmos.md, Ingress Configuration, Traefik IngressRoute
     # The route is tested with a Traefik that Gauntlet starts. The deployment's own is a stand-in.
     enforcedBy: Traefik
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
   - id: rolling.update
     says: An update of Zeus starts one new pod at a time and stops none before that is ready, so that no request fails
     reference: kosmos.md, Deployment Strategies, Rolling Update
@@ -100,8 +96,8 @@ promises:
   - id: canary
     says: A new version of Zeus gets 10, 30, 50 and 100 percent of the requests, in 20 minutes
     reference: kosmos.md, Deployment Strategies, Canary Deployment with Argo Rollouts
-    enforcedBy: argoproj/argo-rollouts
-    overlays: [canary, canary-standin]
+    enforcedBy: Argo Rollouts
+    overlays: [canary]
   - id: scaling.pace
     says: Zeus doubles within 15 s, and loses a tenth a minute after 5 quiet minutes
     reference: kosmos.md, Scaling Configuration, Horizontal Pod Autoscaler
@@ -110,7 +106,7 @@ promises:
     says: For an upgrade, nodes are drained and put back into service one after the other
     reference: kosmos.md, Cluster Operations, Upgrade Procedure
     expectations: [kubernetes.drains]
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
   - id: troubleshooting.resources
     says: Pods for which no node has enough resources are stuck in Pending
     reference: kosmos.md, Troubleshooting, Common Issues
@@ -129,7 +125,7 @@ promises:
   - id: nodes
     says: Three nodes with 4 CPUs, 8 GB and 100 GB each run the control plane and everything else
     reference: kosmos.md, Cluster Topology, Node Specifications
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
   - id: etcd.backup
     says: Snapshots of etcd are taken, and a cluster is restored from one
     # With servers in place of those within K3s.
@@ -168,8 +164,6 @@ images:
     runs: {standin: kosmos-agent}
   - name: nuvanta/kosmos-chronos
     runs: {standin: kosmos-agent}
-  - name: argoproj/argo-rollouts
-    runs: {standin: rollouts-controller}
   - name: dragonflydb/dragonfly
     runs: {listener: [6379]}
     nearest: redis-for-dragonfly
@@ -211,7 +205,7 @@ volumes:
     namespace: kosmos-db
     boundToNode: true
     promise: storage.local
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
 
 # The document counts replicas of Zeus alone. Of everything else its diagram shows one, so one is what is held to here.
 workloads:
@@ -288,7 +282,7 @@ workloads:
     kind: Deployment
     namespace: kosmos-observability
     labels: {app: prometheus}
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
     ports:
       - {name: web, port: 9090}
     promise: topology
@@ -296,31 +290,31 @@ workloads:
     kind: Deployment
     namespace: kosmos-observability
     labels: {app: grafana}
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
     promise: topology
   - name: loki
     kind: Deployment
     namespace: kosmos-observability
     labels: {app: loki}
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
     promise: topology
   - name: jaeger
     kind: Deployment
     namespace: kosmos-observability
     labels: {app: jaeger}
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
     promise: topology
   - name: langfuse
     kind: Deployment
     namespace: kosmos-observability
     labels: {app: langfuse}
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
     promise: topology
   - name: traefik
     kind: Deployment
     namespace: kosmos-ingress
     labels: {app: traefik}
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
     ports:
       - {name: websecure, port: 443}
     promise: topology
@@ -437,7 +431,7 @@ troubleshooting:
       spec: {selector: {app: athena}}
     seen: no-endpoints
     promise: troubleshooting.service
-    overlays: [canary, canary-standin]
+    overlays: [canary]
   - symptom: Node NotReady
     seen: node-not-ready
     promise: troubleshooting.node
@@ -489,22 +483,7 @@ procedures:
     expect: drained
     within: 2m
     promise: upgrade
-    overlays: [production, printed, canary, canary-standin]
-
-# The pauses take 20 minutes, and with the stand-in 15 s.
-canaries:
-  - rollout: zeus-orchestrator
-    namespace: kosmos-core
-    weights: [10, 30, 50, 100]
-    within: 25m
-    promise: canary
-    overlays: [canary]
-  - rollout: zeus-orchestrator
-    namespace: kosmos-core
-    weights: [10, 30, 50, 100]
-    within: 2m
-    promise: canary
-    overlays: [canary-standin]
+    overlays: [production, printed, canary]
 
 # Assertions that fit no other table.
 objects:
@@ -549,14 +528,14 @@ objects:
                   - {name: POSTGRES_HOST, valueFrom: {secretKeyRef: {name: kosmos-db-credentials, key: host}}}
                   - {name: POSTGRES_PASSWORD, valueFrom: {secretKeyRef: {name: kosmos-db-credentials, key: password}}}
     promise: credentials
-    overlays: [canary, canary-standin]
+    overlays: [canary]
   - kind: Rollout
     name: zeus-orchestrator
     namespace: kosmos-core
     has: {spec: {template: {spec: {serviceAccountName: kosmos-agent}}}}
     lacks: {spec: {template: {spec: {automountServiceAccountToken: false}}}}
     promise: account
-    overlays: [canary, canary-standin]
+    overlays: [canary]
   - kind: IngressRoute
     name: kosmos-api
     namespace: kosmos-ingress
@@ -567,8 +546,6 @@ objects:
     namespace: kosmos-core
     has: {roleRef: {kind: Role, name: kosmos-agent-role}}
     promise: account.rights
-    # Not where the stand-in for Argo Rollouts has a role, too.
-    overlays: [production, printed, staging, canary]
   - kind: Deployment
     name: zeus-orchestrator
     namespace: kosmos-core
@@ -658,13 +635,13 @@ objects:
             middlewares: [{name: rate-limit}, {name: cors-headers}]
         tls: {certResolver: letsencrypt}
     promise: edge
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
   - kind: Middleware
     name: rate-limit
     namespace: kosmos-ingress
     has: {spec: {rateLimit: {average: 100, burst: 200}}}
     promise: edge
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
   - kind: Middleware
     name: cors-headers
     namespace: kosmos-ingress
@@ -674,7 +651,7 @@ objects:
           accessControlAllowOriginList: ["https://kosmos.nuvanta-holding.com"]
           accessControlAllowMethods: [GET, POST, PUT, DELETE, OPTIONS]
     promise: edge
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
   - kind: Deployment
     name: zeus-orchestrator
     namespace: kosmos-core
@@ -700,13 +677,15 @@ objects:
             trafficRouting: {traefik: {weightedTraefikServiceName: zeus-weighted}}
     inOrder: true
     promise: canary
-    overlays: [canary, canary-standin]
+    overlays: [canary]
   - kind: IngressRoute
     name: kosmos-api
     namespace: kosmos-ingress
     has: {spec: {routes: [{services: [{kind: TraefikService, name: zeus-weighted}]}]}}
+    # A route to the plain Service would bypass the weights.
+    lacks: {spec: {routes: [{services: [{name: zeus-orchestrator}]}]}}
     promise: canary
-    overlays: [canary, canary-standin]
+    overlays: [canary]
   - kind: Deployment
     namespace: kosmos-core
     has: {spec: {template: {spec: {serviceAccountName: kosmos-agent}}}}
@@ -782,13 +761,13 @@ limits:
 
 # Nodes depend on the installation: this only checks that everything fits on three of this size. The document gives no size for
 # the node of staging.
-nodes: {count: 3, cpu: "4", memory: 8G, storage: 100G, promise: nodes, overlays: [production, printed, canary, canary-standin]}
+nodes: {count: 3, cpu: "4", memory: 8G, storage: 100G, promise: nodes, overlays: [production, printed, canary]}
 
 # Findings of FINDINGS.md.
 accepted:
   - promise: nodes
     check: deployment.conformance/volumes
-    overlays: [production, printed, canary, canary-standin]
+    overlays: [production, printed, canary]
     reason: MinIO's claim of 100Gi is larger than the disk of any node (finding 15)
     link: FINDINGS.md#finding-15
   - promise: scaling

@@ -45,7 +45,6 @@ promises:
   - id: database.migrations
     says: An init container applies the migrations of the database
     reference: volundr.md, Required
-    expectations: [kubernetes.completes-migrations]
     enforcedBy: volundr-migrations
   - id: identity
     says: EnvoyHeaderIdentityAdapter identifies users
@@ -385,19 +384,7 @@ pipelines:
     finalStates: [succeeded]
     doneState: succeeded
     doneWithin: 30s
-    events: {port: 8000, path: /api/v1/volundr/sessions/stream, reach: own-pod, promise: events.instance}
-    overlays: [production]
-  - name: sessions
-    workload: volundr
-    workers: [volundr]
-    submit: {post: "http://volundr.volundr.svc:8000/api/v1/volundr/sessions", headers: {Idempotency-Key: "{value}"}, id: /id}
-    status: {get: "http://volundr.volundr.svc:8000/api/v1/volundr/sessions/{id}", value: /state}
-    token: user
-    finalStates: [succeeded]
-    doneState: succeeded
-    doneWithin: 30s
-    events: {port: 8000, path: /api/v1/volundr/sessions/stream, reach: all-pods, promise: events.shared}
-    overlays: [alternatives]
+    overlays: [production, alternatives]
   - name: sessions
     workload: volundr
     workers: [volundr]
@@ -607,10 +594,17 @@ objects:
     environment: {volundr: {LOG_FORMAT: json}}
     promise: logs
     overlays: [production, alternatives, development]
+  # By default Envoy ends every response after 15 s, and so every stream of events.
+  - kind: ConfigMap
+    name: volundr-envoy
+    namespace: volundr
+    has: {data: {envoy.yaml: "* timeout: 0s*"}}
+    promise: events.instance
+    overlays: [production]
   - kind: Deployment
     name: volundr
     namespace: volundr
-    environment: {volundr: {EVENTS_URL: "*://events:*"}}
+    environment: {volundr: {EVENTS_URL: "*://events:6379*"}}
     promise: events.shared
     overlays: [alternatives]
   - kind: Deployment

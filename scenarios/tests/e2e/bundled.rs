@@ -4,7 +4,6 @@ use crate::case::Case;
 use crate::judged::Judged;
 use crate::run::{needs_cluster, run_one};
 use crate::{ineffective, manifests};
-use gauntlet_core::Capability;
 use gauntlet_engine::Scenario;
 use gauntlet_provider_embedded::Embedded;
 use gauntlet_systems::Mutant;
@@ -20,17 +19,12 @@ pub fn trials() -> Vec<Trial> {
         let healthy = Case::load(&system).unwrap_or_else(|error| panic!("{error}"));
         let mutants = gauntlet_systems::mutants(&healthy.found.folder).unwrap_or_else(|error| panic!("{error}"));
         trials.extend(other_overlays(&healthy));
-        trials.extend(embedded_scenarios().flat_map(|scenario| scenario_trials(&healthy, scenario, &mutants)));
+        trials.extend(registry::all().into_iter().flat_map(|scenario| scenario_trials(&healthy, scenario, &mutants)));
     }
     let kill = trials.iter().position(|trial| trial.name() == LOSES_DATA_WITH_ITS_POD).expect("the mutant exists");
     // It is the longest of those that run by default.
     trials.swap(0, kill);
     trials
-}
-
-/// All scenarios but those of the control plane, which `gauntlet audit` tests on kind clusters every night.
-fn embedded_scenarios() -> impl Iterator<Item = &'static dyn Scenario> {
-    registry::all().into_iter().filter(|scenario| !scenario.info().needs.contains(&Capability::StopControlPlane))
 }
 
 /// The smoke tests on every overlay but the default one.

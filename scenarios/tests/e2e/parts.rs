@@ -38,7 +38,7 @@ const ALL: &[Part] = &[
     part("nexus", SHORT, &[]),
     part("cordum", "network", &["network.matrix", "redis.failover", "nats.peer-loss", "backup.redis"]),
     part("gorax", "pods", &["monitoring.scrape", "postgres.connections", "worker.loss", "release.restart", "pod.kill"]),
-    part("volundr", "sessions", &["volumes.promises", "sse.streams"]),
+    part("volundr", "sessions", &["volumes.promises"]),
     part("cordum", "stores", &["drain.quorum", "nats.quorum-loss", "nats.partition", "backup.nats", "backup.faulty"]),
     part(
         "gorax",
@@ -49,13 +49,12 @@ const ALL: &[Part] = &[
     part(
         "gorax",
         "releases",
-        &["release.rollback", "release.migration", "procedures.printed", "troubleshooting.symptoms", "release.upgrade"],
+        &["release.rollback", "procedures.printed", "troubleshooting.symptoms", "release.upgrade"],
     ),
     part("gorax", "backup", &["ingress.routes", "backup.postgres"]),
     part("cordum", "migration", &["release.migrate"]),
     part("kosmos-control-plane", "etcd", &["etcd.member-loss", "backup.etcd"]),
     part("ledger", "failover", &["postgres.failover", "postgres.node-failover"]),
-    Part { overlay: Some("canary-standin"), ..part("kosmos", "canary", &["release.canary"]) },
     Part { overlay: Some("helm"), ..part("cordum", "chart", &["release.helm"]) },
     part("catalog", "database", &["mysql.restart", "store.power-loss", "backup.mysql"]),
     Part { overlay: Some("unlisted-backup"), ..part("catalog", "dump", &["backup.jobs"]) },

@@ -10,7 +10,7 @@ use crate::images::AGENT_IMAGE;
 use crate::progress::Progress;
 use crate::traffic::{Activity, Diversion, OutsideHost};
 use async_trait::async_trait;
-use beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad, Traffic, Volumes};
+use beyond_api::{ApiLifecycle, Containers, NodeLifecycle, NodeNetwork, PodLoad, Traffic, Volumes};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::coverage::ContainerFile;
 use gauntlet_core::startup::Delay;
@@ -337,12 +337,6 @@ pub trait Cluster: Send + Sync {
     }
 
     /// # Errors
-    /// Without [`Capability::StopControlPlane`].
-    fn control_plane(&self) -> Result<&dyn ControlPlane, Error> {
-        Err(unsupported(Capability::StopControlPlane))
-    }
-
-    /// # Errors
     /// Without [`Capability::NodeNetwork`].
     fn node_network(&self) -> Result<&dyn NodeNetwork, Error> {
         Err(unsupported(Capability::NodeNetwork))
@@ -384,10 +378,6 @@ pub struct Diagnostics {
     /// The cluster's packet forwarding rules; `None` if only its nodes know them.
     pub network_rules: Option<Result<String, Error>>,
 }
-
-/// Why a cluster lacks [`Capability::StopControlPlane`].
-pub const NO_CONTROL_PLANE: &str =
-    "it takes a cluster of the run with three control plane nodes: --cluster kind --kind-config three-control-planes";
 
 pub(crate) fn unsupported(capability: Capability) -> Error {
     Error::harness(format!("this cluster does not support `{capability}`"))

@@ -9,10 +9,8 @@ pub mod nodes;
 
 use crate::access::Access;
 use crate::node_agent::NodeAgents;
-use crate::provider::beyond_api::{
-    ApiLifecycle, Containers, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad, Traffic,
-};
-use crate::provider::{Cluster, Diagnostics, NO_CONTROL_PLANE, unsupported};
+use crate::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, NodeNetwork, PodLoad, Traffic};
+use crate::provider::{Cluster, Diagnostics, unsupported};
 use async_trait::async_trait;
 use gauntlet_core::{Capability, Error};
 use nodes::Nodes;
@@ -38,11 +36,6 @@ pub trait ClusterBackend: Send + Sync {
 
     /// As [`Cluster::api_lifecycle`], if the backend controls the API servers.
     fn api_lifecycle(&self) -> Option<&dyn ApiLifecycle> {
-        None
-    }
-
-    /// As [`Cluster::control_plane`], if the backend controls it.
-    fn control_plane(&self) -> Option<&dyn ControlPlane> {
         None
     }
 
@@ -102,7 +95,6 @@ impl Cluster for RemoteCluster {
             (Capability::ShapeNetwork, by_agents),
             (Capability::StopNode, self.backend.node_lifecycle().is_some()),
             (Capability::StopApi, self.backend.api_lifecycle().is_some()),
-            (Capability::StopControlPlane, self.backend.control_plane().is_some()),
             (Capability::NodeNetwork, self.backend.node_network().is_some()),
             (Capability::LoadPods, self.backend.pod_load().is_some()),
             (Capability::EnterPods, true),
@@ -132,7 +124,6 @@ impl Cluster for RemoteCluster {
             Capability::FillVolumes => Some("its volumes may share a disk with their node".to_owned()),
             Capability::DivertHosts => Some("its pods reach real hosts".to_owned()),
             Capability::StopApi => Some("this provider cannot stop and restart the API server".to_owned()),
-            Capability::StopControlPlane => Some(NO_CONTROL_PLANE.to_owned()),
             Capability::LoadPods => Some("this provider cannot simulate CPU load on pods".to_owned()),
             Capability::MeasureProcessors => Some("its nodes may run on other machines".to_owned()),
             Capability::EnforcePolicies
@@ -180,10 +171,6 @@ impl Cluster for RemoteCluster {
 
     fn api_lifecycle(&self) -> Result<&dyn ApiLifecycle, Error> {
         self.backend.api_lifecycle().ok_or_else(|| unsupported(Capability::StopApi))
-    }
-
-    fn control_plane(&self) -> Result<&dyn ControlPlane, Error> {
-        self.backend.control_plane().ok_or_else(|| unsupported(Capability::StopControlPlane))
     }
 
     fn node_network(&self) -> Result<&dyn NodeNetwork, Error> {

@@ -4,7 +4,7 @@ use super::accepted::AcceptedFailure;
 use super::migration::Migration;
 use super::model::{Contract, Overlay, Promise};
 use super::object::ObjectFields;
-use super::objective::{Consensus, ControlPlane, Failover, Pipeline, Serving};
+use super::objective::{Consensus, Failover, Pipeline, Serving};
 use super::policy::{Autoscaler, Budget, Ingress, Limits, Monitoring, Nodes, Quorum};
 use super::prerequisites::{Certificate, Claim, Secret};
 use super::records::Records;
@@ -195,11 +195,6 @@ impl<'a> Deployment<'a> {
     pub fn consensus(self, store: &str) -> Option<&'a Consensus> {
         let mut promised = self.contract.objectives.consensus.iter().filter(|it| self.is_promised(&it.promise));
         promised.find(|consensus| consensus.store.value == store)
-    }
-
-    /// The objective for the cluster's control plane, if this overlay has one.
-    pub fn control_plane(self) -> Option<&'a ControlPlane> {
-        self.contract.objectives.control_plane.as_ref().filter(|it| self.is_promised(&it.promise))
     }
 
     /// Whether a promise applies to this overlay: a store of the same name may promise less here than in others.

@@ -56,9 +56,6 @@ pub struct Pipeline {
     pub done_state: String,
     /// The longest time from acceptance to completion of a job, without faults.
     pub done_within: HumanDuration,
-    /// A stream of server-sent events that announces accepted jobs.
-    #[serde(default)]
-    pub events: Option<EventStream>,
     /// The id of the promise that checks of the pipeline count for.
     #[serde(default)]
     pub promise: Option<Ref>,
@@ -72,30 +69,6 @@ impl Pipeline {
     pub fn involves(&self, workload: &str) -> bool {
         self.workers.iter().chain([&self.workload]).any(|name| name.value == workload)
     }
-}
-
-/// A stream of server-sent events on each pod that accepts jobs. An event contains the id of its job.
-#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct EventStream {
-    /// The port of the pods that serves the stream, and also the path of the pipeline's `submit`.
-    pub port: u16,
-    /// The path of the stream.
-    pub path: String,
-    /// The streams that must get the event of a job.
-    pub reach: Reach,
-    /// The id of the promise that this entry is checked for.
-    pub promise: Ref,
-}
-
-/// The streams that must get the event of a job.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum Reach {
-    /// Those of the pod that accepted it.
-    OwnPod,
-    /// Those of all pods.
-    AllPods,
 }
 
 /// The limits that promises set to faults and to drains.
@@ -114,9 +87,6 @@ pub struct Objectives {
     /// Limits for the jobs of pipelines.
     #[serde(default)]
     pub jobs: Option<Jobs>,
-    /// Limits for the cluster's own control plane, which are tested on kind.
-    #[serde(default)]
-    pub control_plane: Option<ControlPlane>,
 }
 
 /// The requests that clients send to a Service, and the limits during disruptions. Without an entry, a Service with
@@ -420,21 +390,6 @@ pub struct Unavailability {
     /// unknown. Other unknown outcomes, from timeouts and server errors, are limited by `window`.
     #[serde(default, rename = "cutAtMost")]
     pub cut_at_most: Option<u64>,
-}
-
-/// How the cluster's own control plane survives the loss of its nodes, each of which has a member of its etcd.
-#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct ControlPlane {
-    /// The longest time in which the API accepts no write after the etcd leader was lost.
-    pub resumes_within: HumanDuration,
-    /// The time for the control plane to be complete and current again, from when its lost nodes may start.
-    pub whole_within: HumanDuration,
-    /// The id of the promise that this entry is checked for.
-    pub promise: Ref,
-    /// The id of the promise that the cluster can be restored from a snapshot of its etcd, within `wholeWithin`.
-    #[serde(default)]
-    pub restore_promise: Option<Ref>,
 }
 
 /// The limits for jobs under any single disruption.

@@ -211,9 +211,6 @@ impl NearestProgram {
 pub enum JobPart {
     /// Accepts jobs from clients.
     Accept(String),
-    /// Announces accepted jobs to the event streams of all pods. Its variable has the URL of a Redis; where that is not
-    /// set, only the streams of the accepting pod get the event.
-    Announce(String),
     /// Executes jobs.
     Do(String),
     /// Migrates the database, in containers that run to completion: Jobs and init containers.
@@ -229,7 +226,6 @@ impl JobPart {
     fn does(&self) -> &'static str {
         match self {
             Self::Accept(_) => "accepts jobs",
-            Self::Announce(_) => "announces them",
             Self::Do(_) => "does jobs",
             Self::Migrate(_) => "makes migrations of its own",
         }
@@ -243,8 +239,6 @@ impl JobPart {
 struct Parts {
     /// It accepts jobs from clients, and stores them in the PostgreSQL at this URL.
     accept: Option<String>,
-    /// It passes accepted jobs to the event streams of all pods, through the Redis at this URL. It needs `accept`.
-    announce: Option<String>,
     /// It executes the jobs in the PostgreSQL at this URL.
     r#do: Option<String>,
     /// Its Jobs and init containers migrate the PostgreSQL at this URL.
@@ -253,13 +247,8 @@ struct Parts {
 
 /// The parts of one image, by name: `{accept: DATABASE_URL, migrate: DATABASE_URL}`.
 fn parts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<JobPart>, D::Error> {
-    let Parts { accept, announce, r#do, migrate } = Parts::deserialize(deserializer)?;
-    let parts = [
-        accept.map(JobPart::Accept),
-        announce.map(JobPart::Announce),
-        r#do.map(JobPart::Do),
-        migrate.map(JobPart::Migrate),
-    ];
+    let Parts { accept, r#do, migrate } = Parts::deserialize(deserializer)?;
+    let parts = [accept.map(JobPart::Accept), r#do.map(JobPart::Do), migrate.map(JobPart::Migrate)];
     Ok(parts.into_iter().flatten().collect())
 }
 

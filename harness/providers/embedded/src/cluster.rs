@@ -221,10 +221,6 @@ impl Cluster for Running {
         &self.access
     }
 
-    fn missing_reason(&self, capability: Capability) -> Option<String> {
-        (capability == Capability::StopControlPlane).then(|| gauntlet_cluster::provider::NO_CONTROL_PLANE.to_owned())
-    }
-
     fn capabilities(&self) -> BTreeSet<Capability> {
         use Capability::{
             DelayTraffic, DrainNodes, EnforcePolicies, EnterPods, FillVolumes, HoldContainer, LoadPods, LoseUnsynced,

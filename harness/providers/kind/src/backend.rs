@@ -1,13 +1,12 @@
 //! The capabilities of a running kind cluster, implemented through Docker.
 
 use crate::api_servers::ApiServers;
-use crate::control_plane::StaticPods;
 use crate::pod_metrics::PodMetrics;
 use crate::{Kind, cluster_name, ingress, outage, shaping};
 use async_trait::async_trait;
 use gauntlet_cluster::access::Access;
 use gauntlet_cluster::provider::Provider;
-use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad};
+use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, NodeLifecycle, NodeNetwork, PodLoad};
 use gauntlet_cluster::remote::ClusterBackend;
 use gauntlet_cluster::traffic::{Counters, Effect};
 use gauntlet_core::{Capability, Error};
@@ -19,8 +18,6 @@ pub(crate) struct KindBackend {
     pub docker: PathBuf,
     pub api_servers: ApiServers,
     pub pod_metrics: PodMetrics,
-    /// `None` if the control plane does not survive the loss of a node.
-    pub control_plane: Option<StaticPods>,
 }
 
 #[async_trait]
@@ -44,10 +41,6 @@ impl ClusterBackend for KindBackend {
 
     fn api_lifecycle(&self) -> Option<&dyn ApiLifecycle> {
         Some(&self.api_servers)
-    }
-
-    fn control_plane(&self) -> Option<&dyn ControlPlane> {
-        self.control_plane.as_ref().map(|it| it as &dyn ControlPlane)
     }
 
     fn is_on_this_machine(&self) -> bool {

@@ -5,8 +5,7 @@
 //! - [`ingress`]: how an ingress controller is reached from this machine
 //! - [`programs`]: the required programs; [`command`]: running them
 //! - [`backend`]: capabilities of a running cluster; [`outage`]: stopping, freezing, disconnecting and restoring nodes;
-//!   [`shaping`]: shaping their traffic; [`api_servers`]: stopping the API; [`control_plane`]:
-//!   killing and restoring etcd
+//!   [`shaping`]: shaping their traffic; [`api_servers`]: stopping the API
 //! - [`pod_metrics`]: the usage of pods for autoscalers, measured or simulated
 //! - [`record`]: the state on disk that ensures a cluster's deletion; [`containers`]: its Docker containers;
 //!   [`creator`]: the processes that create it
@@ -16,7 +15,6 @@ mod api_servers;
 mod backend;
 mod command;
 mod containers;
-mod control_plane;
 mod creator;
 mod ingress;
 pub mod load;
@@ -34,7 +32,6 @@ use async_trait::async_trait;
 use backend::KindBackend;
 use command::Call;
 use containers::Container;
-use control_plane::StaticPods;
 use creator::Ending;
 use gauntlet_cluster::access::{Access, Readiness};
 use gauntlet_cluster::host;
@@ -42,7 +39,7 @@ use gauntlet_cluster::images;
 use gauntlet_cluster::node_agent::NodeAgents;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::progress::Logged;
-use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, ControlPlane};
+use gauntlet_cluster::provider::beyond_api::ApiLifecycle;
 use gauntlet_cluster::provider::{Cluster, ClusterSpec, Provider, run_of};
 use gauntlet_cluster::remote::{RemoteCluster, discovery, nodes};
 use gauntlet_cluster::view::View;
@@ -220,11 +217,10 @@ impl Kind {
         let list = api.list(&ListParams::default()).await.with_context(|| "cannot list the cluster's nodes")?;
         let nodes = nodes::choose_of_own(&list.items);
         let found = discovery::discover(&access, &nodes).await;
-        let with_etcd = list.items.iter().filter(|node| node.labels().contains_key(nodes::CONTROL_PLANE));
-        let record = Record::new(&self.state_dir, &id);
+        let control_plane = list.items.iter().filter(|node| node.labels().contains_key(nodes::CONTROL_PLANE));
         let docker = programs.docker.clone();
-        let api_servers = ApiServers { nodes: with_etcd.map(ResourceExt::name_any).collect(), docker: docker.clone() };
-        let control_plane = StaticPods::on(api_servers.nodes.clone(), &docker, &record);
+        let api_servers =
+            ApiServers { nodes: control_plane.map(ResourceExt::name_any).collect(), docker: docker.clone() };
         let pod_metrics = PodMetrics::start(&access, run_of(&id));
         Ok(RemoteCluster {
             id,
@@ -234,7 +230,7 @@ impl Kind {
             agent_image: self.agent.name().to_owned(),
             may_drain: true,
             agents,
-            backend: Box::new(KindBackend { by: self.clone(), docker, api_servers, pod_metrics, control_plane }),
+            backend: Box::new(KindBackend { by: self.clone(), docker, api_servers, pod_metrics }),
         })
     }
 
@@ -351,10 +347,6 @@ impl Provider for Kind {
         let nodes = found.into_iter().filter(Container::is_control_plane).map(|it| it.name).collect();
         let api_servers = ApiServers { nodes, docker: programs.docker.clone() };
         api_servers.start_api().await?;
-        let record = Record::new(&self.state_dir, id);
-        if let Some(control_plane) = StaticPods::on(api_servers.nodes, &programs.docker, &record) {
-            control_plane.restore().await?;
-        }
         let look = async || match access.readiness().await {
             Readiness::Ready => Ok(()),
             Readiness::Unready(why) | Readiness::Refused(why) | Readiness::Unreachable(why) => Err(why),

@@ -64,11 +64,6 @@ impl Record {
         self.folder.join("kubeconfig")
     }
 
-    /// Where a snapshot of the cluster's etcd is kept while it is copied to the nodes.
-    pub fn snapshot(&self) -> PathBuf {
-        self.folder.join("snapshot.db")
-    }
-
     /// Where the agent's image is built.
     pub fn build_context(&self) -> PathBuf {
         self.folder.join("image")

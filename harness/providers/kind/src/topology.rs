@@ -7,11 +7,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// The bundled configurations by name, as `kind/` has them.
-const BUNDLED: [(&str, &str); 2] = [
-    ("cluster", include_str!("../../../../kind/cluster.yaml")),
-    ("three-control-planes", include_str!("../../../../kind/three-control-planes.yaml")),
-];
+const BUNDLED: &str = include_str!("../../../../kind/cluster.yaml");
 
 const IMAGES: &str = include_str!("../../../../kind/images.yaml");
 
@@ -57,18 +53,17 @@ pub struct Topology {
 }
 
 impl Topology {
-    /// `config` is the name of a bundled configuration or a file.
+    /// Without a `file`, the configuration is the bundled one.
     ///
     /// # Errors
-    /// There is no such configuration or version, or the file is not a kind configuration.
-    pub fn choose(config: Option<&str>, image: NodeImage<'_>) -> Result<Self, Error> {
-        let name = config.unwrap_or(BUNDLED[0].0);
-        let bundled = BUNDLED.iter().find(|(bundled, _)| *bundled == name).map(|(_, text)| (*text).to_owned());
-        let scales = bundled.is_some();
-        let text = bundled.map_or_else(|| read(name), Ok)?;
-        let mut config = parse(name, &text)?;
+    /// There is no such file or version, or the file is not a kind configuration.
+    pub fn choose(file: Option<&str>, image: NodeImage<'_>) -> Result<Self, Error> {
+        let mut config = match file {
+            Some(file) => parse(file, &read(file)?)?,
+            None => parse("kind/cluster.yaml", BUNDLED)?,
+        };
         let oldest_kind = set_images(nodes(&mut config), image)?;
-        Ok(Self { config, scales, oldest_kind })
+        Ok(Self { config, scales: file.is_none(), oldest_kind })
     }
 
     /// The configuration of one cluster with that many workers, where its number of workers is not fixed; and how many
@@ -85,11 +80,8 @@ impl Topology {
 }
 
 fn read(file: &str) -> Result<String, Error> {
-    std::fs::read_to_string(file).map_err(|error| {
-        let invalid = Error::input(format!("cannot read the configuration of the cluster {file}: {error}"));
-        let known: Vec<&str> = BUNDLED.iter().map(|(name, _)| *name).collect();
-        invalid.hint(format!("name a file, or one of {}", known.join(", ")))
-    })
+    std::fs::read_to_string(file)
+        .map_err(|error| Error::input(format!("cannot read the configuration of the cluster {file}: {error}")))
 }
 
 fn parse(name: &str, text: &str) -> Result<Value, Error> {
@@ -195,17 +187,9 @@ mod tests {
     }
 
     #[test]
-    fn another_configuration_goes_with_any_version() {
-        let topology = Topology::choose(Some("three-control-planes"), NodeImage::Of("1.35")).unwrap();
-        let (config, _) = topology.cluster("g", 1);
-        assert_eq!(roles(&config), ["control-plane", "control-plane", "control-plane", "worker"]);
-        assert!(config["nodes"][2]["image"].as_str().unwrap().starts_with("kindest/node:v1.35."), "{config}");
-    }
-
-    #[test]
     fn one_worker_has_the_ports_of_an_ingress_controller_and_its_label() {
-        for (config, workers) in [(None, 1), (None, 3), (None, 5), (Some("three-control-planes"), 2)] {
-            let (config, _) = Topology::choose(config, NodeImage::Default).unwrap().cluster("g", workers);
+        for workers in [1, 3, 5] {
+            let (config, _) = Topology::choose(None, NodeImage::Default).unwrap().cluster("g", workers);
             let nodes = config["nodes"].as_array().unwrap();
             let with_ports: Vec<&Value> = nodes.iter().filter(|node| !node["extraPortMappings"].is_null()).collect();
             assert_eq!(with_ports.len(), 1, "{config}");
@@ -252,14 +236,9 @@ mod tests {
     }
 
     #[test]
-    fn unknown_names_are_invalid_input_and_list_the_choices() {
-        for (config, image, hint) in [
-            (None, NodeImage::Of("1.12"), "known versions are 1.30,"),
-            (Some("three-control-plane"), NodeImage::Default, "name a file, or one of cluster, three-control-planes"),
-        ] {
-            let invalid = Topology::choose(config, image).unwrap_err();
-            assert_eq!(invalid.exit_code(), gauntlet_core::ExitCode::BadInput);
-            assert!(invalid.hints.iter().any(|found| found.contains(hint)), "{:?}", invalid.hints);
-        }
+    fn an_unknown_version_is_invalid_input_and_lists_the_choices() {
+        let invalid = Topology::choose(None, NodeImage::Of("1.12")).unwrap_err();
+        assert_eq!(invalid.exit_code(), gauntlet_core::ExitCode::BadInput);
+        assert!(invalid.hints.iter().any(|hint| hint.contains("known versions are 1.30,")), "{:?}", invalid.hints);
     }
 }

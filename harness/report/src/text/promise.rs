@@ -69,6 +69,7 @@ fn reason_of(reason: &NotJudged<'_>) -> String {
     match reason {
         NotJudged::NoEntry => "no entry of the contract refers to it".to_owned(),
         NotJudged::OtherSystem { system } => format!("the system {system} judges it"),
+        NotJudged::NeedsProgram { program } => format!("it needs the real {program}, which does not run here"),
         NotJudged::NotSelected { scenarios } => format!("not selected: {}", names(scenarios)),
         NotJudged::Capabilities { scenarios, missing } => {
             let missing: Vec<String> = missing.iter().map(ToString::to_string).collect();
@@ -131,6 +132,7 @@ fn short(reason: &NotJudged<'_>) -> &'static str {
     match reason {
         NotJudged::NoEntry => "without an entry",
         NotJudged::OtherSystem { .. } => "judged by another system",
+        NotJudged::NeedsProgram { .. } => "in need of the real program",
         NotJudged::NotSelected { .. } => "not selected",
         NotJudged::Capabilities { .. } => "not supported by this cluster",
         NotJudged::Skipped { .. } => "skipped",

@@ -92,10 +92,10 @@ fn two_clusters_run_in_parallel_and_both_are_deleted() {
     machine.assert_nothing_is_left();
 }
 
-fn three_control_planes_are_requested_and_awaited() {
+fn all_nodes_are_requested_and_awaited() {
     let cluster = Elsewhere::start();
     let machine = Machine::new(&cluster.kubeconfig);
-    let arguments = ["--kind-config", "three-control-planes", "--kubernetes", "1.34", "--nodes", "3"];
+    let arguments = ["--kubernetes", "1.34", "--nodes", "5"];
     let ended = machine.run(&[&arguments[..], &["--ready-within", "3s"]].concat(), &[]);
     let there = cluster.names("nodes").len();
     assert!(ended.stdout.contains(&format!("{there} of 6 nodes have joined")), "{}", ended.stdout);
@@ -108,7 +108,7 @@ fn three_control_planes_are_requested_and_awaited() {
     let config = machine.last_config();
     let nodes = config["nodes"].as_array().expect("it has nodes");
     let roles: Vec<&str> = nodes.iter().filter_map(|node| node["role"].as_str()).collect();
-    assert_eq!(roles, ["control-plane", "control-plane", "control-plane", "worker", "worker", "worker"]);
+    assert_eq!(roles, ["control-plane", "worker", "worker", "worker", "worker", "worker"]);
     let is_asked_for = |node: &serde_json::Value| node["image"].as_str().is_some_and(|image| image.contains(":v1.34."));
     assert!(nodes.iter().all(is_asked_for), "{config}");
     machine.assert_nothing_is_left();
@@ -124,6 +124,6 @@ pub fn tests() -> Vec<live_test::Test> {
         #[busy]
         two_clusters_run_in_parallel_and_both_are_deleted,
         #[slow]
-        three_control_planes_are_requested_and_awaited,
+        all_nodes_are_requested_and_awaited,
     ]
 }

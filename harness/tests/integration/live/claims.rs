@@ -4,7 +4,7 @@ use crate::support::Place;
 use gauntlet_core::event::{Event, Record};
 use serde_json::json;
 
-/// A shop without a migration, an autoscaler or a certificate. Its policy closes one port,
+/// A shop without an autoscaler or a certificate. Its policy closes one port,
 /// and its rate limit exempts all clients.
 const SHOP: &str = "
 apiVersion: apps/v1
@@ -44,7 +44,6 @@ title: A shop
 document: none
 overlays: {production: {path: shop.yaml, default: true}}
 promises:
-  - {id: migrates, says: A Job migrates, reference: README, expectations: [kubernetes.completes-migrations]}
   - {id: scales, says: It scales, reference: README}
   - {id: tls, says: It has a certificate, reference: README}
   - {id: admin, says: It has a second Ingress, reference: README}
@@ -54,7 +53,6 @@ prerequisites:
   certificates: [{secret: tls, namespace: shop, authority: shop, commonName: shop.example, usage: [server]}]
 images:
   - {name: shop/web, runs: {listener: [8080, 9000]}}
-  - {name: shop/migrate, runs: {listener: []}, jobs: {migrate: DATABASE_URL}}
 workloads:
   - {name: web, kind: Deployment, namespace: shop, labels: {app: web}, ports: [{name: web, port: 8080}, {name: admin, port: 9000}]}
 autoscalers: [{workload: web, min: 1, max: 2, promise: scales}]
@@ -88,9 +86,8 @@ fn assert_has(found: &[String], expected: &[&str]) {
 
 fn a_promise_about_what_is_not_deployed_is_broken() {
     live_test::require_root();
-    let (code, found) = results("release.migration,autoscaler.load,ingress.routes");
+    let (code, found) = results("autoscaler.load,ingress.routes");
     let expected = [
-        "release.migration/migration-completes broken",
         "autoscaler.load/scales-out web broken",
         "ingress.routes/certificate-fits web broken",
         "ingress.routes/routes-answer admin broken",
@@ -109,13 +106,13 @@ fn a_promised_expectation_about_what_is_not_deployed_is_broken() {
       prerequisites: {namespaces: [shop]}, images: [{name: shop/web, runs: {listener: [8080]}}],
       workloads: [{name: web, kind: Deployment, namespace: shop, labels: {app: web}}],
       promises: [{id: all, says: It has all, reference: README,
-        expectations: [kubernetes.completes-migrations, kubernetes.autoscales, kubernetes.ingresses-lead-in]}]}";
+        expectations: [kubernetes.autoscales, kubernetes.ingresses-lead-in]}]}";
     let web = SHOP.split("---").find(|object| object.contains("kind: Deployment")).unwrap();
     std::fs::write(place.path("shop.yaml"), web).unwrap();
     std::fs::write(place.path("system.yaml"), contract).unwrap();
-    let only = "release.migration,autoscaler.load,ingress.routes";
+    let only = "autoscaler.load,ingress.routes";
     let ended = place.gauntlet(&["run", ".", "--nodes", "1", "--ideal", "--only", only]);
-    assert!(ended.stdout.contains("3 failed"), "{}{}", ended.stdout, ended.stderr);
+    assert!(ended.stdout.contains("2 failed"), "{}{}", ended.stdout, ended.stderr);
 }
 
 fn a_port_that_policies_close_is_not_reported_to_answer() {

@@ -20,7 +20,6 @@ use crate::clients::tool::ToolPod;
 use crate::schedule::{Calls, CallsAre, Fault, Pause, Step, Target};
 use crate::{autoscaler, mistake};
 use gauntlet_chaos::api_outage::ApiOutage;
-use gauntlet_chaos::control_plane::ControlPlaneOutage;
 use gauntlet_chaos::cordon::Cordon;
 use gauntlet_chaos::cron_job::StartCronJob;
 use gauntlet_chaos::full_volume::VolumesFull;
@@ -55,7 +54,7 @@ pub fn needs(fault: &Fault) -> Option<Capability> {
     match fault {
         Fault::Kill(_) | Fault::Stop(_) | Fault::Restart(_) | Fault::Reapply | Fault::Upgrade => None,
         Fault::StartCronJob(_) => Some(StartCronJob::NEEDS),
-        Fault::BadRelease(_) | Fault::InterruptMigrations | Fault::FailMigrations => None,
+        Fault::BadRelease(_) | Fault::FailMigrations => None,
         Fault::Hold(_) | Fault::HoldSidecar(_) => Some(HoldContainer::NEEDS),
         Fault::Pause(_) => Some(PauseProcess::NEEDS),
         Fault::LoseVolumeOf(_) => Some(LoseMemberVolume::NEEDS),
@@ -64,7 +63,6 @@ pub fn needs(fault: &Fault) -> Option<Capability> {
         Fault::StopNodeOf(_) | Fault::FreezeNodeOf(_) | Fault::IsolateNodeOf(_) => Some(NodeOutage::NEEDS),
         Fault::Mistake(_) | Fault::RenewCertificate(_) => None,
         Fault::CpuLoad(_) => Some(LoadPods::NEEDS),
-        Fault::ControlPlaneMemberOutage => Some(ControlPlaneOutage::NEEDS),
         Fault::NodeTraffic(_) => Some(ShapeNode::NEEDS),
         Fault::CordonNodeOf(_) | Fault::DrainNodeOf(_) => Some(Capability::DrainNodes),
         Fault::Calls(Calls { are: CallsAre::Delayed(_), .. }) => Some(Capability::DelayTraffic),
@@ -151,7 +149,6 @@ pub(super) async fn build(stage: &Stage<'_>, fault: &Fault, aim: &Aim) -> Result
         Fault::Calls(calls) => boxed([traffic::disturbed(ctx, calls)?]),
         Fault::DnsOutage => boxed([dns::unresolved(ctx).await?]),
         Fault::ApiOutage | Fault::ApiOutageAfterKill(_) => boxed([ApiOutage::new(aim.pods())]),
-        Fault::ControlPlaneMemberOutage => boxed([control_plane_member(ctx)?]),
         Fault::CpuLoad(_) => boxed(autoscaler::loads(ctx, &aim.workloads).await?),
         Fault::Mistake(cause) => boxed([own_mistake(ctx, cause).await?]),
         Fault::RenewCertificate(secret) => boxed(certificates::reissued(ctx, secret).await?),
@@ -159,7 +156,6 @@ pub(super) async fn build(stage: &Stage<'_>, fault: &Fault, aim: &Aim) -> Result
         Fault::Reapply => return Ok((boxed([releases::reapplied(ctx)]), Some(Work::Release))),
         Fault::Upgrade => return Ok((boxed([releases::upgrade(ctx).await?]), Some(Work::Upgrade))),
         Fault::BadRelease(release) => boxed(releases::failing(ctx, &aim.workloads, release.defect)),
-        Fault::InterruptMigrations => boxed(releases::interrupted_migrations(ctx)),
         Fault::FailMigrations => boxed(releases::failing_migrations(ctx)),
         Fault::StartCronJob(name) => return start_cron_job(ctx, name),
     };
@@ -174,16 +170,6 @@ async fn drain(ctx: &ScenarioContext, nodes: &[String]) -> Result<(Parts, Option
         nodes::check_drainable(ctx.access(), ctx.view(), node).await?;
     }
     Ok((boxed(nodes.iter().map(Cordon::new)), Some(Work::Evictions(nodes.to_vec()))))
-}
-
-/// Spares the node on which clients run.
-fn control_plane_member(ctx: &ScenarioContext) -> Result<ControlPlaneOutage, Error> {
-    let all = ctx.cluster().control_plane()?.nodes();
-    let node = all.iter().find(|node| Some(node.as_str()) != ctx.cluster().reserved_node()).filter(|_| all.len() >= 3);
-    let node = node.ok_or_else(|| {
-        Error::input("the control plane can spare no member").hint("use --kind-config three-control-planes")
-    })?;
-    Ok(ControlPlaneOutage::new(vec![node.clone()]))
 }
 
 /// Objects in other namespaces may belong to other users of the cluster.

@@ -1,7 +1,7 @@
 //! Releases as faults: the next one, the same one again, bad ones, and their database migrations.
 
 use crate::clients::{inferred, pods};
-use gauntlet_chaos::database_migration::{DatabaseMigration, FailingMigration, InterruptedMigration};
+use gauntlet_chaos::database_migration::{DatabaseMigration, FailingMigration};
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
 use gauntlet_chaos::upgrade::Upgrade;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -49,10 +49,6 @@ pub fn with_defect(ctx: &ScenarioContext, workloads: &[WorkloadRef], defect: Def
 pub(super) fn failing(ctx: &ScenarioContext, workloads: &[WorkloadRef], defect: Defect) -> Option<FailingRelease> {
     let releases = with_defect(ctx, workloads, defect);
     (!releases.is_empty()).then(|| FailingRelease::new(defect, releases))
-}
-
-pub fn interrupted_migrations(ctx: &ScenarioContext) -> Vec<InterruptedMigration> {
-    InterruptedMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx))
 }
 
 /// Those of Jobs, and of the Deployments that keep their old pods meanwhile.

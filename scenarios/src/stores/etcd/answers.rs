@@ -1,7 +1,5 @@
 //! Parses and evaluates the status that etcd members report about themselves and their leader. Pure.
 
-use gauntlet_cluster::EtcdMember;
-use gauntlet_core::Error;
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
@@ -41,19 +39,6 @@ impl EtcdStatus {
     /// The text is not a member status.
     pub fn parse(text: &str) -> Result<Self, String> {
         serde_json::from_str(text).map_err(|error| format!("cannot parse the member status: {error}"))
-    }
-
-    /// The status of the control plane's members. Their nodes take the place of pods.
-    pub fn from_nodes(answers: impl Iterator<Item = (String, Result<Option<EtcdMember>, Error>)>) -> Self {
-        let member = |(endpoint, answer): (String, Result<Option<EtcdMember>, Error>)| match answer {
-            Ok(Some(it)) => {
-                let [cluster, id, leader] = [it.cluster, it.id, it.leader].map(|id| id.to_string());
-                Member { endpoint, cluster, id, leader, revision: it.revision, error: None }
-            }
-            Ok(None) => Member { endpoint, error: Some("etcd does not run".to_owned()), ..Member::default() },
-            Err(error) => Member { endpoint, error: Some(error.message), ..Member::default() },
-        };
-        Self { members: answers.map(member).collect() }
     }
 
     /// The pod of the member that answers and that a majority follows.

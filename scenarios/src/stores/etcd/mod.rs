@@ -3,7 +3,7 @@
 //! - [`answers`]: the status that members report about themselves and their leader
 //! - `member_loss`: the scenario `etcd.member-loss`
 
-pub mod answers;
+mod answers;
 mod login;
 mod member_loss;
 mod needs;

@@ -24,7 +24,7 @@ prerequisites:
 
 images:
   - {name: shop/web, runs: {image: "shop/web-demo:1.4"}}
-  - {name: shop/api, runs: {listener: [8080]}, jobs: {accept: DATABASE_URL, announce: EVENTS_URL}}
+  - {name: shop/api, runs: {listener: [8080]}, jobs: {accept: DATABASE_URL}}
 
 workloads:
   - {name: web, kind: Deployment, namespace: shop, labels: {app: web}, replicas: 2, promise: availability}
@@ -167,9 +167,8 @@ experiments:
       - faults: [{hold-sidecar: {of: web, container: proxy}}]
       - faults: [{node-traffic: {of: db, is: {delayed: 200ms}}}]
       - faults: [{mistake: {kind: ConfigMap, name: settings, namespace: shop, data: {DATABASE_URL: null}, restarts: web}}]
-      - faults: [{control-plane-member-outage, for: 30s}]
       - faults: [{bad-release: {of: web, defect: image}}]
-      - faults: [{interrupt-migrations, id: a, for: 30s}, {fail-migrations, after: {ended: a}}]
+      - faults: [{fail-migrations, for: 30s}]
       - faults: [{api-outage, id: a, for: 30s}, {api-outage-after-kill: web, after: {ended: a}}]
     promise: availability
     overlays: [production]

@@ -144,11 +144,9 @@ fn mistakes_are_located_and_explained() {
     }
 }
 
-fn canaries_and_procedures_that_cannot_be_tested_are_refused() {
+fn procedures_that_cannot_be_tested_are_refused() {
     let kosmos = include_str!("../../../systems/kosmos/system.yaml");
     for (from, to, expected) in [
-        ("weights: [10, 30, 50, 100]", "weights: []", "`weights` needs percentages"),
-        ("weights: [10, 30, 50, 100]", "weights: [10, 101]", "`weights` needs percentages"),
         ("{node-1: each-node}", "{node-1: each-node, nodes: node}", "both `node` and `each-node`"),
         ("expect: drained", "expect: {reloaded: hermes}", "`each-node` is for procedures with"),
     ] {
@@ -158,11 +156,9 @@ fn canaries_and_procedures_that_cannot_be_tested_are_refused() {
     }
 }
 
-fn events_and_volumes_that_cannot_be_tested_are_refused() {
+fn stand_ins_and_volumes_that_cannot_be_tested_are_refused() {
     let volundr = include_str!("../../../systems/volundr/system.yaml");
     for (from, to, expected) in [
-        ("port: 8000, path: /api", "port: 8000, path: api", "the path of `events` does not begin with a slash"),
-        ("{migrate: DATABASE_URL}", "{announce: EVENTS_URL}", "`announce` is for images that `accept` jobs"),
         ("{standin: volundr-skuld}", "{standin: volundr-skuld}\n    jobs: {do: URL}", "may only `migrate`"),
         ("shared: true", "shared: true, boundToNode: true", "both `shared` by nodes and `boundToNode`"),
     ] {
@@ -219,8 +215,8 @@ pub fn tests() -> Vec<live_test::Test> {
         document_anchor_must_be_a_fragment_of_a_known_url,
         overlays_resolve_what_they_override_and_leave_out,
         mistakes_are_located_and_explained,
-        canaries_and_procedures_that_cannot_be_tested_are_refused,
-        events_and_volumes_that_cannot_be_tested_are_refused,
+        procedures_that_cannot_be_tested_are_refused,
+        stand_ins_and_volumes_that_cannot_be_tested_are_refused,
         dangling_reference_is_reported_with_its_position,
         every_mistake_is_reported_at_once,
         an_unknown_key_or_value_is_reported_with_all_that_are_allowed_there,

@@ -16,7 +16,7 @@ use live_test::Trial;
 const ONLY_LOOK: [&str; 4] = ["security.pods", "security.access", "volumes.promises", "procedures.printed"];
 
 /// Scenarios whose faults need no capability: they only delete or change deployed objects.
-const REPLACE_PODS: [&str; 4] = ["release.restart", "release.rollback", "release.migration", "pod.kill"];
+const REPLACE_PODS: [&str; 3] = ["release.restart", "release.rollback", "pod.kill"];
 
 /// Why a scenario has to be inconclusive.
 #[derive(Debug, Clone, Copy)]
@@ -46,7 +46,6 @@ impl ExpectedReason {
             | "store.power-loss"
             | "zone.loss" => "node-outage",
             "pod.kill" => "kill-pods",
-            "release.migration" => "interrupted-migration",
             "release.restart" => "rolling-restart",
             "release.rollback" => "failing-release",
             _ => panic!("add the kind of the first fault of {name} to {}", file!()),

@@ -216,10 +216,6 @@ fn images(validation: &mut Validation<'_>) {
             validation
                 .add(&image.name, "`jobs` is for images that run a listener; another stand-in may only `migrate`");
         }
-        let has = |is_it: fn(&JobPart) -> bool| image.jobs.iter().any(is_it);
-        if has(|part| matches!(part, JobPart::Announce(_))) && !has(|part| matches!(part, JobPart::Accept(_))) {
-            validation.add(&image.name, "`announce` is for images that `accept` jobs");
-        }
     }
 }
 
@@ -256,13 +252,6 @@ fn pipelines(validation: &mut Validation<'_>) {
         if pipeline.token.is_some() && (pipeline.key.is_some() || pipeline.key_header.is_some()) {
             validation
                 .add(&pipeline.name, "clients send either a token or a key: remove `token`, or `key` and `keyHeader`");
-        }
-        if pipeline.events.as_ref().is_some_and(|events| !events.path.starts_with('/')) {
-            validation.add(&pipeline.name, "the path of `events` does not begin with a slash");
-        }
-        if pipeline.events.is_some() && pipeline.key.is_some() {
-            validation
-                .add(&pipeline.name, "`events` can be tested with a `token` or without credentials, not with a `key`");
         }
         if !pipeline.final_states.contains(&pipeline.done_state) {
             let message = format!("doneState `{}` is not among finalStates", pipeline.done_state);

@@ -124,14 +124,12 @@ fn promises(validation: &mut Validation<'_>) {
         .chain(c.migrations.iter().map(|x| &x.promise))
         .chain(c.tokens.iter().map(|x| &x.promise))
         .chain(c.tokens.iter().filter_map(|x| x.identity.as_ref()).map(|x| &x.promise))
-        .chain(c.pipelines.iter().filter_map(|x| x.events.as_ref()).map(|x| &x.promise))
         .chain(c.network.iter().map(|x| &x.promise))
         .chain(c.nodes.iter().map(|x| &x.promise))
         .chain(c.endpoints.iter().filter_map(|x| x.rollouts.as_ref()).map(|x| &x.promise))
         .chain(c.objectives.failover.iter().map(|x| &x.promise))
         .chain(c.objectives.consensus.iter().map(|x| &x.promise))
         .chain(c.objectives.drain.iter().map(|x| &x.promise))
-        .chain(c.objectives.control_plane.iter().flat_map(|x| std::iter::once(&x.promise).chain(&x.restore_promise)))
         .chain(c.objectives.jobs.iter().map(|x| &x.promise));
     for reference in optional.chain(required) {
         validation.require_known("promise", reference, &known);

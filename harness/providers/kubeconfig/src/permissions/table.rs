@@ -101,7 +101,6 @@ pub fn for_capability(capability: Capability) -> BTreeSet<Need> {
         | Capability::FillVolumes
         | Capability::DivertHosts
         | Capability::StopApi
-        | Capability::StopControlPlane
         | Capability::NodeNetwork
         | Capability::EnforcePolicies
         | Capability::LoadPods

@@ -17,7 +17,6 @@
 //! the ConfigMap is mounted: they were chosen here.
 
 use anyhow::{Context, Result};
-use gauntlet_agent::event_stream::Events;
 use gauntlet_agent::jobs::{self, Jobs, Pace, Tables, Worker};
 use gauntlet_agent::{lifecycle, listener, settings};
 use std::io::ErrorKind;
@@ -43,7 +42,7 @@ const WORKFLOW_MS: u64 = 80;
 pub fn run_api() -> ExitCode {
     lifecycle::run_program(API, "info", async {
         let executions = executions()?;
-        let accepting = |path| jobs::api(path, executions.clone(), Events::default());
+        let accepting = |path| jobs::api(path, executions.clone());
         let router = listener::router().merge(accepting("/api/v1/executions")).merge(accepting("/webhooks"));
         let router = router.merge(jobs::metrics(QUEUE_DEPTH, executions));
         listener::serve_until(&lifecycle::shutdown_on_signal()?, &[8080], router).await.map(|()| ExitCode::SUCCESS)

@@ -15,7 +15,6 @@
 //! `POSTGRES_HOST` and `POSTGRES_PASSWORD` are required. The agents also have the variables of
 //! [`gauntlet_agent::jobs`].
 
-use gauntlet_agent::event_stream::Events;
 use gauntlet_agent::jobs::{self, Jobs, Pace, Tables, Worker};
 use gauntlet_agent::{lifecycle, listener};
 use std::process::ExitCode;
@@ -37,7 +36,7 @@ const PORTS: [u16; 1] = [8000];
 pub fn run_zeus() -> ExitCode {
     lifecycle::run_program(ZEUS, "info", async {
         let tasks = Jobs::new(DATABASE, TABLES)?;
-        let own = jobs::api("/api/v1/tasks", tasks.clone(), Events::default()).merge(jobs::metrics(PENDING, tasks));
+        let own = jobs::api("/api/v1/tasks", tasks.clone()).merge(jobs::metrics(PENDING, tasks));
         let router = listener::router().merge(own);
         listener::serve_until(&lifecycle::shutdown_on_signal()?, &PORTS, router).await.map(|()| ExitCode::SUCCESS)
     })

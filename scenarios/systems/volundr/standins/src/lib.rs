@@ -1,7 +1,7 @@
 //! Stand-ins for Volundr, whose images are not public. The checklist names three endpoints and no variables: the other
 //! paths and the spelling of settings were chosen here. No adapter is implemented.
 //!
-//! - `api`: `PROGRAM standin volundr-api` keeps sessions in PostgreSQL and streams their events
+//! - `api`: `PROGRAM standin volundr-api` keeps sessions in PostgreSQL
 //! - `skuld`: `PROGRAM standin volundr-skuld`, the broker of one session, keeps its messages on the session's volume
 
 mod api;

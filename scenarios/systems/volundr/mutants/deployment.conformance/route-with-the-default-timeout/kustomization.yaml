@@ -5,7 +5,7 @@ metadata:
   name: route-with-the-default-timeout
   annotations:
     gauntlet.test/breaks: events.instance
-    gauntlet.test/check: sse.streams/event-stream-stays
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -1,26 +1,20 @@
-//! Rolls out a release's database migrations and breaks them in the middle of a step. Stand-ins run the migrations,
-//! since there is no way to know when a real program is half done.
-//!
-//! - `interrupted`: the first run is killed, and a later one may complete them
-//! - `failing`: every run fails
+//! Rolls out a release's database migration that fails in the middle of a step, in every attempt. Stand-ins run the
+//! migration, since a real program cannot be made to fail halfway. Scenarios check that the old release goes on
+//! serving, and that it can be restored.
 
-mod failing;
-mod interrupted;
-
-pub use failing::{FailingMigration, MigrationBroken};
-pub use interrupted::{InterruptedMigration, MigrationCutShort};
-
-use crate::fault::FaultContext;
+use crate::disturbance::Disturbance;
+use crate::fault::{Fault, FaultContext};
 use crate::release::ReleaseGone;
+use async_trait::async_trait;
+use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::{Access, RUN_LABEL, error_message};
 use gauntlet_cluster::images::migrates;
 use gauntlet_cluster::jobs;
-use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::database_migration::{FAILS, PAUSE_MS, RELEASE};
-use gauntlet_core::{Error, Proof};
+use gauntlet_core::database_migration::{FAILED_HALFWAY, FAILS, RELEASE};
+use gauntlet_core::{Error, Proof, findings};
 use k8s_openapi::api::apps::v1::Deployment;
-use k8s_openapi::api::core::v1::{Container, Pod};
+use k8s_openapi::api::core::v1::{Container, ContainerState, ContainerStatus, Pod};
 use kube::ResourceExt;
 use kube::api::{Api, Patch, PatchParams};
 use serde::{Deserialize, Serialize};
@@ -28,8 +22,16 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Timeout for a migration to reach its midpoint: a pod has to start and connect to the database.
-const HALF_DONE_WITHIN: Duration = Duration::from_secs(120);
+findings! {
+    MigrationFailed { attempts: u32 } = "migration-failed"
+        => format!("failed attempts in the middle of a step: {attempts}");
+}
+
+/// The second attempt is the first that finds a half-migrated database.
+const ATTEMPTS: u32 = 2;
+
+/// Timeout for a migration to fail: a pod has to start and connect to the database.
+const FAILS_WITHIN: Duration = Duration::from_secs(120);
 
 /// Timeout for the migration pods to be deleted; a Deployment replaces its pods one at a time.
 const GONE_WITHIN: Duration = Duration::from_secs(300);
@@ -55,7 +57,7 @@ impl DatabaseMigration {
     }
 
     /// The name of the workload that runs the migration.
-    pub fn name(&self) -> &str {
+    fn name(&self) -> &str {
         match self {
             Self::Job { job: name, .. } | Self::InitContainer { deployment: name, .. } => name,
         }
@@ -80,27 +82,13 @@ impl DatabaseMigration {
         spec.init_containers.iter().flatten().chain(&spec.containers).find(of_release)
     }
 
-    /// The migration's result.
-    ///
-    /// # Errors
-    /// The migration has not finished; the error describes its current state.
-    pub fn end(&self, snapshot: &Snapshot) -> Result<End, String> {
+    /// Whether the migration has failed and is not retried. Only a Job gives up.
+    fn has_given_up(&self, snapshot: &Snapshot) -> bool {
         match self {
             Self::Job { namespace, job, .. } => {
-                let ended = jobs::ended(snapshot, namespace, job)?;
-                Ok(if ended.succeeded { End::Complete } else { End::GivenUp(ended.why) })
+                jobs::ended(snapshot, namespace, job).is_ok_and(|ended| !ended.succeeded)
             }
-            Self::InitContainer { namespace, deployment, .. } => {
-                let is_it =
-                    |it: &&Arc<Deployment>| it.name_any() == *deployment && it.namespace().as_ref() == Some(namespace);
-                let found = snapshot.deployments.iter().find(is_it).ok_or("it is not there")?;
-                let wanted = found.spec.as_ref().and_then(|spec| spec.replicas).unwrap_or(1);
-                let ready = snapshot.pods.iter().filter(|pod| self.container(pod).is_some() && is_ready(pod)).count();
-                match ready >= usize::try_from(wanted).unwrap_or(0) {
-                    true => Ok(End::Complete),
-                    false => Err(format!("{ready} of {wanted} pods have got past it")),
-                }
-            }
+            Self::InitContainer { .. } => false,
         }
     }
 
@@ -108,11 +96,11 @@ impl DatabaseMigration {
     ///
     /// # Errors
     /// An API request failed.
-    pub async fn remove(&self, access: &Access) -> Result<(), Error> {
+    async fn remove(&self, access: &Access) -> Result<(), Error> {
         match self {
             Self::Job { namespace, job, .. } => jobs::delete(access, namespace, job).await,
             Self::InitContainer { namespace, deployment, container, .. } => {
-                let env = [RELEASE, PAUSE_MS, FAILS].map(|name| json!({"name": name, "$patch": "delete"}));
+                let env = [RELEASE, FAILS].map(|name| json!({"name": name, "$patch": "delete"}));
                 match change(access, namespace, deployment, container, &env).await {
                     Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
                     removed => removed.map_err(|error| refused("revert the migration of", self, &error)),
@@ -135,14 +123,6 @@ impl DatabaseMigration {
     }
 }
 
-/// The result of a migration.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum End {
-    Complete,
-    /// Failed for this reason, with no further retries.
-    GivenUp(String),
-}
-
 /// Patches the environment variables of an init container.
 async fn change(
     access: &Access,
@@ -161,10 +141,8 @@ fn refused(doing: &str, migration: &DatabaseMigration, error: &kube::Error) -> E
     Error::harness(format!("cannot {doing} {}/{}: {}", migration.namespace(), migration.name(), error_message(error)))
 }
 
-/// A release of one workload that migrates a database.
-struct Release {
-    /// The name of the workload in the manifests, which is the same in every run.
-    workload: String,
+/// A release of one workload, whose database migration fails in every attempt.
+pub struct FailingMigration {
     migration: DatabaseMigration,
     /// The variables of the migrating container.
     variables: [Value; 2],
@@ -172,26 +150,30 @@ struct Release {
     job: Option<Value>,
 }
 
-impl Release {
-    /// One for each workload in `objects` that migrates a database, with `defect` as a further variable. `release` must
-    /// be new to the database, and is used in object names.
-    fn all(objects: &[Value], run: &str, release: &str, defect: &Value) -> Vec<Self> {
+impl FailingMigration {
+    /// One fault for each workload in `objects` that migrates a database. `release` must be new to the database, and is
+    /// used in object names.
+    pub fn all(objects: &[Value], run: &str, release: &str) -> Vec<Self> {
         let mut all = Vec::new();
         for object in objects {
             // They may share a database.
             let release = format!("{release}-{}", all.len() + 1);
-            all.extend(Self::from_object(object, run, release, defect));
+            all.extend(Self::from_object(object, run, release));
         }
         all
     }
 
-    fn from_object(object: &Value, run: &str, release: String, defect: &Value) -> Option<Self> {
+    pub fn migration(&self) -> &DatabaseMigration {
+        &self.migration
+    }
+
+    fn from_object(object: &Value, run: &str, release: String) -> Option<Self> {
         let text = |value: &Value| value.as_str().map(str::to_owned);
         let namespace = text(&object["metadata"]["namespace"])?;
         let workload = text(&object["metadata"]["name"])?;
         let spec = &object["spec"]["template"]["spec"];
         let migrator_in = |list: &str| spec[list].as_array()?.iter().position(migrates);
-        let variables = [json!({"name": RELEASE, "value": release}), defect.clone()];
+        let variables = [json!({"name": RELEASE, "value": release}), json!({"name": FAILS, "value": "yes"})];
         let (migration, job) = match object["kind"].as_str()? {
             "Job" => {
                 let job = job_of_release(object, migrator_in("containers")?, run, &release, &variables);
@@ -199,11 +181,11 @@ impl Release {
             }
             "Deployment" => {
                 let container = text(&spec["initContainers"][migrator_in("initContainers")?]["name"])?;
-                (DatabaseMigration::InitContainer { namespace, deployment: workload.clone(), container, release }, None)
+                (DatabaseMigration::InitContainer { namespace, deployment: workload, container, release }, None)
             }
             _ => return None,
         };
-        Some(Self { workload, migration, variables, job })
+        Some(Self { migration, variables, job })
     }
 
     async fn begin(&self, access: &Access) -> Result<(), Error> {
@@ -216,6 +198,83 @@ impl Release {
                 changed.map_err(|error| refused("migrate the database by", &self.migration, &error))
             }
         }
+    }
+}
+
+#[async_trait]
+impl Fault for FailingMigration {
+    fn disturbance(&self) -> Arc<dyn Disturbance> {
+        Arc::new(MigrationBroken { migration: self.migration().clone() })
+    }
+
+    async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
+        self.begin(fault_context.cluster.access()).await
+    }
+
+    async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
+        let has_failed = |snapshot: &Snapshot| failed_attempts(self.migration(), snapshot);
+        let progress = fault_context.progress.as_ref();
+        match fault_context.view.wait_for("the migration to fail", FAILS_WITHIN, progress, has_failed).await {
+            Ok(attempts) => Proof::Shown(MigrationFailed { attempts }.into()),
+            Err(late) => Proof::Missing(late.into()),
+        }
+    }
+
+    async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
+        self.migration().is_removed(fault_context).await
+    }
+}
+
+/// How often the migration has failed, once it has failed halfway and was retried or given up.
+fn failed_attempts(migration: &DatabaseMigration, snapshot: &Snapshot) -> Result<u32, String> {
+    let statuses = snapshot.pods.iter().filter_map(|pod| {
+        let name = &migration.container(pod)?.name;
+        let status = pod.status.as_ref()?;
+        let mut all = status.init_container_statuses.iter().chain(&status.container_statuses).flatten();
+        all.find(|status| status.name == *name)
+    });
+    let mut attempts = 0;
+    let mut is_halfway = false;
+    for status in statuses {
+        attempts += failures(status);
+        is_halfway |= [&status.state, &status.last_state].map(exit_code).contains(&Some(FAILED_HALFWAY.into()));
+    }
+    match is_halfway {
+        true if attempts >= ATTEMPTS || migration.has_given_up(snapshot) => Ok(attempts),
+        true => Err("it was not retried".to_owned()),
+        false => Err(format!("{attempts} attempts have ended, none of them halfway")),
+    }
+}
+
+/// How many runs of a container have failed. A restart is counted when it starts, not during its back-off.
+fn failures(status: &ContainerStatus) -> u32 {
+    let is_waiting = status.state.as_ref().is_some_and(|state| state.waiting.is_some());
+    let last = exit_code(if is_waiting { &status.last_state } else { &status.state });
+    u32::try_from(status.restart_count).unwrap_or(0) + u32::from(last.is_some_and(|code| code != 0))
+}
+
+fn exit_code(state: &Option<ContainerState>) -> Option<i32> {
+    Some(state.as_ref()?.terminated.as_ref()?.exit_code)
+}
+
+/// A release has migrations that fail in every attempt.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct MigrationBroken {
+    pub migration: DatabaseMigration,
+}
+
+#[async_trait]
+impl Disturbance for MigrationBroken {
+    fn name() -> &'static str {
+        "failing-migration"
+    }
+
+    fn description(&self) -> String {
+        format!("roll out a migration by {} that fails when half done", self.migration.name())
+    }
+
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        self.migration.remove(cluster.access()).await
     }
 }
 
@@ -267,7 +326,7 @@ mod tests {
             object("Deployment", json!({"containers": [serves]})),
         ];
         let defect = json!({"name": FAILS, "value": "yes"});
-        let found = Release::all(&objects, "run", "r", &defect);
+        let found = FailingMigration::all(&objects, "run", "r");
         let namespace = "shop".to_owned();
         let release = "r-1".to_owned();
         let job = DatabaseMigration::Job { namespace: namespace.clone(), job: "shop-r-1".to_owned(), release };
@@ -285,32 +344,30 @@ mod tests {
     }
 
     #[test]
-    fn a_deployment_is_migrated_once_all_of_its_pods_have_got_past_it() {
-        let deployment = json!({"metadata": {"name": "shop", "namespace": "shop"},
-            "spec": {"replicas": 2, "selector": {}, "template": {}}});
-        let pod = |release: &str, ready: &str| {
-            let init = json!([{"name": "migrate", "env": [{"name": RELEASE, "value": release}]}]);
-            let pod = json!({
-                "metadata": {"name": "p", "namespace": "shop"},
-                "spec": {"initContainers": init, "containers": []},
-                "status": {"conditions": [{"type": "Ready", "status": ready}]},
-            });
-            Arc::new(serde_json::from_value::<Pod>(pod).unwrap())
-        };
-        let text = str::to_owned;
-        let namespace = text("shop");
-        let deployment_name = text("shop");
-        let container = text("migrate");
-        let migration =
-            DatabaseMigration::InitContainer { namespace, deployment: deployment_name, container, release: text("2") };
-        for (pods, expected) in [
-            (vec![pod("2", "True"), pod("2", "True")], true),
-            (vec![pod("2", "True"), pod("2", "False")], false),
-            (vec![pod("1", "True"), pod("2", "True")], false),
+    fn a_migration_has_failed_once_it_ended_halfway_and_was_retried() {
+        let [namespace, deployment, container, release] = ["shop", "shop", "migrate", "2"].map(str::to_owned);
+        let migration = DatabaseMigration::InitContainer { namespace, deployment, container, release };
+        let ended = |code: u8| json!({"terminated": {"exitCode": code}});
+        let halfway = ended(FAILED_HALFWAY);
+        let waiting = json!({"waiting": {}});
+        let running = json!({"running": {}});
+        for (restarts, state, last, expected) in [
+            (0, &halfway, &json!({}), None),
+            (0, &waiting, &halfway, None),
+            (1, &running, &halfway, None),
+            (1, &halfway, &halfway, Some(2)),
+            (2, &waiting, &halfway, Some(3)),
+            // The database cannot be reached.
+            (2, &waiting, &ended(1), None),
         ] {
-            let deployments = vec![Arc::new(serde_json::from_value(deployment.clone()).unwrap())];
-            let snapshot = Snapshot { pods, deployments, ..Snapshot::default() };
-            assert_eq!(migration.end(&snapshot).is_ok(), expected);
+            let status = json!({"name": "migrate", "image": "", "imageID": "", "ready": false,
+                "restartCount": restarts, "state": state, "lastState": last});
+            let init = json!([{"name": "migrate", "env": [{"name": RELEASE, "value": "2"}]}]);
+            let pod = json!({"metadata": {"namespace": "shop"}, "spec": {"initContainers": init, "containers": []},
+                "status": {"initContainerStatuses": [status]}});
+            let snapshot =
+                Snapshot { pods: vec![Arc::new(serde_json::from_value(pod).unwrap())], ..Snapshot::default() };
+            assert_eq!(failed_attempts(&migration, &snapshot).ok(), expected, "{restarts} {state} {last}");
         }
     }
 }

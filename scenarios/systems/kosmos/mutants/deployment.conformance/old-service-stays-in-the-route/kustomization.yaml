@@ -5,10 +5,10 @@ metadata:
   name: old-service-stays-in-the-route
   annotations:
     gauntlet.test/breaks: canary
-    gauntlet.test/check: release.canary/canary-weights
-    gauntlet.test/overlay: canary-standin
+    gauntlet.test/check: deployment.conformance/fields
+    gauntlet.test/overlay: canary
 resources:
-  - ../../../deploy/canary-standin
+  - ../../../deploy/canary
 patches:
   - target: {kind: IngressRoute, name: kosmos-api}
     patch: |
