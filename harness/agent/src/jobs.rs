@@ -180,8 +180,7 @@ impl Jobs {
 
 /// `POST PATH` submits a job, whose id is that of [`id_of`]. `GET PATH/{id}` returns its status.
 pub fn api(path: &str, jobs: Jobs) -> Router {
-    let routes = Router::new().route(path, post(submit)).route(&format!("{path}/{{id}}"), get(show));
-    routes.with_state(jobs)
+    Router::new().route(path, post(submit)).route(&format!("{path}/{{id}}"), get(show)).with_state(jobs)
 }
 
 /// `GET /metrics` has the number of unclaimed jobs as a gauge, without a sample while the database does not answer.

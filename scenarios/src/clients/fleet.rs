@@ -17,10 +17,10 @@ use gauntlet_core::{CheckResult, Error, Situation};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::bus::now_us;
 use gauntlet_engine::histories::{self, ClientHistories};
-use gauntlet_histories::history::{Entry, History, OperationGroup};
+use gauntlet_histories::history::{History, OperationGroup};
 use k8s_openapi::api::core::v1::Service;
 use kube::api::Api;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -74,19 +74,6 @@ pub struct Histories {
 }
 
 impl Histories {
-    /// The history of a client that ran in this process. It is saved and reported like those of a fleet.
-    ///
-    /// # Errors
-    /// The entries are no history, or it cannot be saved.
-    pub fn from_entries(ctx: &ScenarioContext, client: &str, entries: Vec<Entry>) -> Result<Self, Error> {
-        let text: String = entries.iter().map(|entry| format!("{}\n", json!(entry))).collect();
-        let file = histories::write(&ctx.folder, client, &ctx.redactor.lines(&text))?;
-        let history = History::from_entries(entries).with_context(|| format!("the history of {client} is damaged"))?;
-        ctx.client_series(client, "fault", &history);
-        let by_client = [(client.to_owned(), (file, history))].into();
-        Ok(Self { stream: String::new(), load: Load::every_ms(0), is_broken: false, by_client })
-    }
-
     /// The history of the client of that store or pipeline.
     pub fn get(&self, name: &str) -> Option<&History> {
         self.by_client.get(name).map(|(_, history)| history)
