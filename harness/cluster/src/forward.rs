@@ -5,9 +5,9 @@ use crate::access::Access;
 use crate::access::retry::{self, Interrupted};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
-use http::{Request, header};
+use http::{HeaderMap, Request, header};
 use http_body_util::{BodyExt, Empty};
-use hyper::body::Bytes;
+use hyper::body::{Bytes, Incoming};
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use k8s_openapi::api::core::v1::Pod;
@@ -15,6 +15,7 @@ use kube::Api;
 use std::fmt;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, DuplexStream};
+use tokio::task::JoinSet;
 
 /// A port of a pod.
 #[derive(Debug, Clone, Copy)]
@@ -59,6 +60,53 @@ pub async fn status(
 ) -> Result<u16, Error> {
     let answer = get_with_retries(access, port, GetRequest { path, header, wants_body: false }, deadline).await?;
     Ok(answer.status)
+}
+
+/// A response whose body is still arriving. Dropping it closes the connection.
+pub struct Streamed {
+    pub status: u16,
+    pub headers: HeaderMap,
+    body: Incoming,
+    _connection: JoinSet<hyper::Result<()>>,
+}
+
+impl Streamed {
+    /// The next part of the body; `None` once it has ended or the connection has broken. Cancel safe.
+    pub async fn next(&mut self) -> Option<Bytes> {
+        Some(self.body.frame().await?.ok()?.into_data().unwrap_or_default())
+    }
+}
+
+/// Sends a request once, and returns as soon as the response's headers have arrived.
+///
+/// # Errors
+/// As [`get`], or the request is invalid.
+pub async fn send(
+    access: &Access,
+    port: Port<'_>,
+    request: http::request::Builder,
+    deadline: Duration,
+) -> Result<Streamed, Error> {
+    let path = request.uri_ref().map(ToString::to_string).unwrap_or_default();
+    let sending = async {
+        let request =
+            request.header(header::HOST, "localhost").body(Empty::new()).map_err(|error| error.to_string())?;
+        let (stream, refusal) = connect(access, port).await.map_err(Interrupted::why)?;
+        tokio::select! {
+            biased;
+            Some(why) = refusal => Err(why.trim().to_owned()),
+            answer = begin(stream, request) => answer.map_err(|error| error.to_string()),
+        }
+    };
+    within(deadline, sending).await.with_context(|| format!("cannot request {path} from {port}"))
+}
+
+async fn begin(stream: DuplexStream, request: Request<Empty<Bytes>>) -> hyper::Result<Streamed> {
+    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
+    let mut driver = JoinSet::new();
+    driver.spawn(connection);
+    let (head, body) = sender.send_request(request).await?.into_parts();
+    Ok(Streamed { status: head.status.as_u16(), headers: head.headers, body, _connection: driver })
 }
 
 async fn within<T>(deadline: Duration, sending: impl Future<Output = Result<T, String>>) -> Result<T, String> {

@@ -168,18 +168,24 @@ mod tests {
     #[test]
     fn members_have_caught_up_once_all_have_what_the_newest_had() {
         let status = |revisions: [Option<u64>; 3]| {
-            let member = |id, revision| EtcdMember { cluster: 9, id, leader: 1, revision };
-            let answers = (1..).zip(revisions).map(|(id, it)| (format!("node-{id}"), Ok(it.map(|it| member(id, it)))));
-            EtcdStatus::from_nodes(answers)
+            let member = |(id, revision): (u64, Option<u64>)| Member {
+                endpoint: format!("etcd-{id}"),
+                cluster: "c".to_owned(),
+                id: id.to_string(),
+                leader: "1".to_owned(),
+                revision: revision.unwrap_or_default(),
+                error: revision.is_none().then(|| "refused".to_owned()),
+            };
+            EtcdStatus { members: (1..).zip(revisions).map(member).collect() }
         };
         let catch_up = CatchUp::default();
         for (revisions, expected) in [
             ([Some(1), Some(1), Some(1)], Err("only one status sample so far")),
-            ([Some(5), Some(5), None], Err("node-3 does not answer: etcd does not run")),
-            ([Some(20), Some(20), Some(4)], Err("node-3 lack revisions up to 5")),
-            ([Some(31), Some(30), Some(19)], Err("node-3 lack revisions up to 20")),
+            ([Some(5), Some(5), None], Err("etcd-3 does not answer: refused")),
+            ([Some(20), Some(20), Some(4)], Err("etcd-3 lack revisions up to 5")),
+            ([Some(31), Some(30), Some(19)], Err("etcd-3 lack revisions up to 20")),
             // A member that advances and still falls behind.
-            ([Some(42), Some(41), Some(25)], Err("node-3 lack revisions up to 31")),
+            ([Some(42), Some(41), Some(25)], Err("etcd-3 lack revisions up to 31")),
             ([Some(53), Some(52), Some(51)], Ok(())),
         ] {
             assert_eq!(catch_up.check(&status(revisions), 3), expected.map_err(str::to_owned));
