@@ -10,7 +10,7 @@ use crate::images::AGENT_IMAGE;
 use crate::progress::Progress;
 use crate::traffic::{Activity, Diversion, OutsideHost};
 use async_trait::async_trait;
-use beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, PodLoad, Traffic, Volumes};
+use beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic, Volumes};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::coverage::ContainerFile;
 use gauntlet_core::startup::Delay;
@@ -333,12 +333,6 @@ pub trait Cluster: Send + Sync {
         Err(unsupported(Capability::StopApi))
     }
 
-    /// # Errors
-    /// Without [`Capability::StopControlPlane`].
-    fn control_plane(&self) -> Result<&dyn ControlPlane, Error> {
-        Err(unsupported(Capability::StopControlPlane))
-    }
-
     /// Waits until the cluster has exited or has been unresponsive for too long, and returns that as an error.
     /// `progress` is warned of unresponsiveness earlier. Never returns if neither can be detected.
     async fn ended(&self, _progress: &dyn Progress) -> Error {
@@ -375,10 +369,6 @@ pub struct Diagnostics {
     /// The cluster's packet forwarding rules; `None` if only its nodes know them.
     pub network_rules: Option<Result<String, Error>>,
 }
-
-/// Why a cluster lacks [`Capability::StopControlPlane`].
-pub const NO_CONTROL_PLANE: &str =
-    "it takes a cluster of the run with three control plane nodes: --cluster kind --kind-config three-control-planes";
 
 pub(crate) fn unsupported(capability: Capability) -> Error {
     Error::harness(format!("this cluster does not support `{capability}`"))

@@ -1,7 +1,5 @@
 //! Parses and evaluates the status that etcd members report about themselves and their leader. Pure.
 
-use gauntlet_cluster::EtcdMember;
-use gauntlet_core::Error;
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
@@ -41,19 +39,6 @@ impl EtcdStatus {
     /// The text is not a member status.
     pub fn parse(text: &str) -> Result<Self, String> {
         serde_json::from_str(text).map_err(|error| format!("cannot parse the member status: {error}"))
-    }
-
-    /// The status of the control plane's members. Their nodes take the place of pods.
-    pub fn from_nodes(answers: impl Iterator<Item = (String, Result<Option<EtcdMember>, Error>)>) -> Self {
-        let member = |(endpoint, answer): (String, Result<Option<EtcdMember>, Error>)| match answer {
-            Ok(Some(it)) => {
-                let [cluster, id, leader] = [it.cluster, it.id, it.leader].map(|id| id.to_string());
-                Member { endpoint, cluster, id, leader, revision: it.revision, error: None }
-            }
-            Ok(None) => Member { endpoint, error: Some("etcd does not run".to_owned()), ..Member::default() },
-            Err(error) => Member { endpoint, error: Some(error.message), ..Member::default() },
-        };
-        Self { members: answers.map(member).collect() }
     }
 
     /// The pod of the member that answers and that a majority follows.
@@ -183,18 +168,24 @@ mod tests {
     #[test]
     fn members_have_caught_up_once_all_have_what_the_newest_had() {
         let status = |revisions: [Option<u64>; 3]| {
-            let member = |id, revision| EtcdMember { cluster: 9, id, leader: 1, revision };
-            let answers = (1..).zip(revisions).map(|(id, it)| (format!("node-{id}"), Ok(it.map(|it| member(id, it)))));
-            EtcdStatus::from_nodes(answers)
+            let member = |(id, revision): (u64, Option<u64>)| Member {
+                endpoint: format!("etcd-{id}"),
+                cluster: "c".to_owned(),
+                id: id.to_string(),
+                leader: "1".to_owned(),
+                revision: revision.unwrap_or_default(),
+                error: revision.is_none().then(|| "refused".to_owned()),
+            };
+            EtcdStatus { members: (1..).zip(revisions).map(member).collect() }
         };
         let catch_up = CatchUp::default();
         for (revisions, expected) in [
             ([Some(1), Some(1), Some(1)], Err("only one status sample so far")),
-            ([Some(5), Some(5), None], Err("node-3 does not answer: etcd does not run")),
-            ([Some(20), Some(20), Some(4)], Err("node-3 lack revisions up to 5")),
-            ([Some(31), Some(30), Some(19)], Err("node-3 lack revisions up to 20")),
+            ([Some(5), Some(5), None], Err("etcd-3 does not answer: refused")),
+            ([Some(20), Some(20), Some(4)], Err("etcd-3 lack revisions up to 5")),
+            ([Some(31), Some(30), Some(19)], Err("etcd-3 lack revisions up to 20")),
             // A member that advances and still falls behind.
-            ([Some(42), Some(41), Some(25)], Err("node-3 lack revisions up to 31")),
+            ([Some(42), Some(41), Some(25)], Err("etcd-3 lack revisions up to 31")),
             ([Some(53), Some(52), Some(51)], Ok(())),
         ] {
             assert_eq!(catch_up.check(&status(revisions), 3), expected.map_err(str::to_owned));
