@@ -5,7 +5,6 @@ use crate::disturbance::Disturbance;
 use crate::journal::{Entry, Journal};
 use gauntlet_cluster::Cluster;
 use gauntlet_core::Error;
-use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -45,7 +44,7 @@ pub fn readable(journal: &Journal) -> Result<ReadableJournal, Error> {
     let mut damaged = Vec::new();
     for (index, entry) in journal.entries()?.into_iter().enumerate() {
         match entry {
-            Some(Entry::Begun { id, cluster, disturbance }) => match read(disturbance) {
+            Some(Entry::Begun { id, cluster, disturbance }) => match catalog::from_json(&disturbance) {
                 Some(disturbance) => {
                     open.insert(id, Open { id, cluster, disturbance });
                 }
@@ -81,10 +80,6 @@ pub async fn heal_listed(journal: &Journal, listed: &[Open], cluster: &dyn Clust
     errors
 }
 
-fn read(json: Value) -> Option<Arc<dyn Disturbance>> {
-    catalog::from_json(&json).or_else(|| from_earlier_form(json))
-}
-
 /// Quotes neither the line nor the parser's message, since they may contain passwords.
 fn damaged_line(path: &Path, number: usize) -> Error {
     let path = path.display();
@@ -93,46 +88,10 @@ fn damaged_line(path: &Path, number: usize) -> Error {
         .hint("then delete the line and run `gauntlet clean`")
 }
 
-/// Reads a traffic fault as earlier builds wrote it, so that their dead runs are still cleaned up.
-fn from_earlier_form(mut json: Value) -> Option<Arc<dyn Disturbance>> {
-    if let Some(fault) = json.pointer_mut("/fault").and_then(Value::as_object_mut) {
-        let both_ways = fault.remove("both-ways")?;
-        fault.insert("both_ways".to_owned(), both_ways);
-    }
-    for field in ["fault/effect", "fault/from", "fault/to"] {
-        if let Some(value) = json.pointer_mut(&format!("/{field}")) {
-            *value = with_kind(value)?;
-        }
-    }
-    catalog::from_json(&json)
-}
-
-/// Converts an effect or parties of the earlier form: `{"node": "a"}` becomes `{"kind": "node", "name": "a"}`.
-fn with_kind(earlier: &Value) -> Option<Value> {
-    let (kind, content) = match earlier {
-        Value::Array(parties) => return parties.iter().map(with_kind).collect::<Option<Vec<_>>>().map(Value::Array),
-        Value::String(kind) => return Some(json!({"kind": kind})),
-        other => other.as_object()?.iter().next()?,
-    };
-    match kind.as_str() {
-        "node" => Some(json!({"kind": kind, "name": content})),
-        "address" => Some(json!({"kind": kind, "address": content})),
-        _ => {
-            let fields = content.as_object()?.iter().map(|(name, value)| (name.replace('-', "_"), value.clone()));
-            let mut fields: Map<String, Value> = fields.collect();
-            fields.insert("kind".to_owned(), json!(kind));
-            Some(Value::Object(fields))
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::cordon::NodeCordoned;
-    use crate::disturbance::Listed;
-    use crate::traffic::TrafficDisturbed;
-    use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
     use std::fs::OpenOptions;
     use std::io::Write;
 
@@ -151,28 +110,6 @@ mod tests {
         let open = still_open(&Journal::open(&path).unwrap()).unwrap();
         let left: Vec<String> = open.iter().map(|open| open.disturbance.description()).collect();
         assert_eq!(left, ["cordon c", "cordon a"]);
-    }
-
-    #[test]
-    fn traffic_faults_of_earlier_builds_are_still_read() {
-        let fault = TrafficFault {
-            from: vec![Party::pod("a", "b"), Party::node("n")],
-            to: vec![Party::address("10.0.0.1")],
-            both_ways: true,
-            ports: vec![80],
-            effect: Effect::Cut,
-        };
-        let earlier = json!({"disturbance": "traffic", "id": "t", "fault": {
-            "from": [{"pod": {"namespace": "a", "name": "b"}}, {"node": "n"}],
-            "to": [{"address": "10.0.0.1"}], "both-ways": true, "ports": [80], "effect": "cut"}});
-        let expected = TrafficDisturbed { id: "t".into(), fault }.to_json().unwrap();
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("journal.jsonl");
-        let entry = json!({"entry": "begun", "id": 1, "cluster": "k", "disturbance": earlier});
-        std::fs::write(&path, format!("{entry}\n")).unwrap();
-        let open = still_open(&Journal::open(&path).unwrap()).unwrap();
-        let open: Vec<_> = open.into_iter().map(|it| (it.id, it.cluster, it.disturbance.to_json().unwrap())).collect();
-        assert_eq!(open, [(1, "k".to_owned(), expected)]);
     }
 
     #[test]

@@ -21,6 +21,5 @@ pub const REPLICAS_CURRENT_TIME: &str = "replicas-current-time";
 pub const REPLICATED_WRITES_LOST: &str = "replicated-writes-lost";
 pub const RESTORE_TIME_AFTER_DELETION: &str = "restore-time-after-deletion";
 pub const RESTORE_TIME_AFTER_VOLUME_LOSS: &str = "restore-time-after-volume-loss";
-pub const SLOWEST_REFUSAL: &str = "slowest-refusal";
 pub const STREAMS_REOPENED: &str = "streams-reopened";
 pub const UNSYNCED_WRITES_LOST: &str = "unsynced-writes-lost";

@@ -15,7 +15,6 @@ use crate::interval::FaultInterval;
 use crate::proof::Proof;
 use crate::search::{Found, Searched};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
 use std::fmt;
 
 /// The result of the control: the same load without the fault.
@@ -145,9 +144,6 @@ pub struct Observations {
     /// Metrics that belong to no check.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub metrics: Vec<Metric>,
-    /// Ids of expectations that apply but are disabled: their checks are not in `checks`.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub disabled: BTreeSet<String>,
     /// A required capability that the cluster turned out to lack at run time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lacking: Option<Capability>,
@@ -245,8 +241,6 @@ pub enum SkipReason {
     MissingCapabilities { provider: String, capabilities: Vec<MissingCapability> },
     /// The cluster turned out to lack the capability at run time.
     Unsuited { capability: Capability },
-    /// All expectations that the scenario would have judged are disabled.
-    Disabled { expectations: BTreeSet<String> },
     /// The run was set to stop at the first scenario that did not pass, and one did not.
     Stopped,
     /// The deployment did not start; the first scenario's result has the details.
@@ -316,9 +310,6 @@ impl Observations {
             && self.faults.is_empty()
         {
             return Verdict::Skipped { reason: SkipReason::NotApplicable { cause: cause.clone() } };
-        }
-        if self.checks.is_empty() && !self.disabled.is_empty() {
-            return Verdict::Skipped { reason: SkipReason::Disabled { expectations: self.disabled.clone() } };
         }
         let judged = || self.checks.iter().filter(|result| result.outcome != Outcome::NotJudged);
         let is_nothing_judged = judged().next().is_none();

@@ -24,14 +24,10 @@ impl ScenarioContext {
         Check::new(self.info.name, kind, self.contract.promise_of(promise))
     }
 
-    /// Records a result. Unconfirmed promises and accepted failures do not affect the verdict, and disabled
-    /// expectations are omitted. A stand-in's responses on an undeclared port are not judged, and a limit narrowly
-    /// exceeded on an overloaded machine, or while Service rules were late, is unknown.
+    /// Records a result. Unconfirmed promises and accepted failures do not affect the verdict. A stand-in's responses
+    /// on an undeclared port are not judged, and a limit narrowly exceeded on an overloaded machine, or while Service
+    /// rules were late, is unknown.
     pub fn record(&self, result: CheckResult) {
-        if self.disabled.contains(&result.check.promise) {
-            self.observe(|observations| observations.disabled.insert(result.check.promise));
-            return;
-        }
         let result = self.unless_operator_absent(result.strict(self.is_strict));
         let result = match self.answered_by_stand_in(&result) {
             Some(finding) => CheckResult { outcome: Outcome::NotJudged, finding, ..result },

@@ -27,8 +27,6 @@ findings! {
     pub OverlayNote { text: String } = "overlay-note" => text.clone();
     HooksNotApplied { objects: Vec<String> } = "hooks-not-applied"
         => format!("not tested, since a sync that succeeds does not apply them: {}", objects.join(", "));
-    ExpectationsDisabled { expectations: Vec<String> } = "expectations-disabled"
-        => format!("disabled, so not judged: {}", expectations.join(", "));
 }
 
 /// The system under test and the location of its manifests.
@@ -51,8 +49,6 @@ pub struct System {
     pub remarks: Vec<Finding>,
     /// Accepted failures, which do not affect verdicts.
     pub accepted: Arc<[Accepted]>,
-    /// Ids of the expectations that are disabled for this system.
-    pub disabled: Arc<BTreeSet<String>>,
     /// Whether warnings are failures.
     pub is_strict: bool,
     /// The names, or parts of names, by which the command line selects scenarios.
@@ -87,7 +83,6 @@ impl System {
         let remarks = text.into_iter().map(|text| Finding::from(OverlayNote { text })).collect();
         let left_out = vec![];
         let accepted = Arc::default();
-        let disabled = Arc::new(contract.disabled.iter().map(|id| id.value.clone()).collect());
         let contract = Arc::new(contract);
         let rendered = Arc::default();
         Self {
@@ -103,7 +98,6 @@ impl System {
             earlier_charts: vec![],
             remarks,
             accepted,
-            disabled,
             is_strict: false,
             selection: Vec::new(),
             suspended: BTreeSet::new(),
@@ -215,32 +209,19 @@ impl System {
     }
 
     /// Accepts the contract's accepted failures, plus the `given` ones.
-    /// A remark names the expectations that the contract disables.
     #[must_use]
     pub fn accepting(mut self, given: Vec<Accepted>) -> Self {
         let of_contract = self.deployment().map(Deployment::accepted).unwrap_or_default();
         self.accepted = of_contract.into_iter().chain(given).collect();
         let subjects = self.accepted.iter().filter_map(|accepted| accepted.subject.clone());
         Arc::make_mut(&mut self.contract).origin.accepted_findings = subjects.collect();
-        if !self.disabled.is_empty() {
-            let expectations = self.disabled.iter().cloned().collect();
-            self.remarks.push(Finding::from(ExpectationsDisabled { expectations }));
-        }
         self
     }
 
-    /// Builds observations from results: marks accepted failures and omits disabled expectations.
+    /// Builds observations from results: marks accepted failures.
     pub(crate) fn counted(&self, results: Vec<CheckResult>) -> Observations {
-        let is_disabled = |result: &CheckResult| self.disabled.contains(&result.check.promise);
-        let (disabled, judged): (Vec<CheckResult>, Vec<CheckResult>) = results.into_iter().partition(is_disabled);
-        Observations {
-            checks: judged
-                .into_iter()
-                .map(|result| accepted::counted(&self.accepted, result.strict(self.is_strict)))
-                .collect(),
-            disabled: disabled.into_iter().map(|result| result.check.promise).collect(),
-            ..Observations::default()
-        }
+        let counted = |result: CheckResult| accepted::counted(&self.accepted, result.strict(self.is_strict));
+        Observations { checks: results.into_iter().map(counted).collect(), ..Observations::default() }
     }
 
     /// Chooses what runs for each image: the image itself if the cluster pulls images, otherwise this machine's

@@ -657,7 +657,6 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         contract: shared.options.system.contract.clone(),
         overlay: shared.options.system.overlay.clone(),
         accepted: shared.options.system.accepted.clone(),
-        disabled: shared.options.system.disabled.clone(),
         is_strict: shared.options.system.is_strict,
         has_given_nodes: shared.options.workers.is_some(),
         workloads: release.workloads_of_scenarios(),

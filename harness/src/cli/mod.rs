@@ -292,9 +292,6 @@ pub struct AuditArgs {
     #[arg(long, value_name = "FILTER", value_delimiter = ',')]
     pub only: Vec<String>,
 
-    /// Leave out mutants of scenarios that inject faults or replace pods
-    #[arg(long)]
-    pub without_faults: bool,
     /// Run only shard I of N, for one of several jobs; `gauntlet merge` joins them
     #[arg(long, value_name = "I/N")]
     pub shard: Option<gauntlet_core::shard::Shard>,
@@ -307,16 +304,9 @@ pub struct AuditArgs {
     #[arg(long, value_parser = |text: &str| whole::<u16>(text, 1, 16), value_name = "N")]
     pub parallel: Option<u16>,
 
-    #[command(flatten)]
-    pub render: RenderArgs,
-
     /// Directory in which the runs create the folders of their reports
     #[arg(long, default_value = "reports", value_name = "DIR")]
     pub report: PathBuf,
-
-    /// Write the results to FILE as JUnit
-    #[arg(long, value_name = "FILE")]
-    pub junit: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]

@@ -17,7 +17,6 @@ use crate::console::print_line;
 use crate::deployment::revision;
 use crate::interrupt;
 use attempt::events_of;
-use gauntlet_cluster::render::is_kustomization;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Record;
@@ -46,8 +45,7 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     let deployment = found.contract.deployment(None);
     let effort = |name: &str| scenario(name).and_then(|scenario| effort(scenario, deployment));
     let mut mutants = systems::mutants(&found.folder)?;
-    let is_allowed = |name: &str| !arguments.without_faults || effort(name).is_some_and(|it| it < Effort::Faults);
-    mutants.retain(|mutant| is_chosen(&mutant.id(), &arguments.only) && is_allowed(&mutant.scenario));
+    mutants.retain(|mutant| is_chosen(&mutant.id(), &arguments.only));
     if mutants.is_empty() {
         return Err(Error::input(format!("{} has no such mutants", arguments.system)).hint(
             "a mutant is the overlay broken in one way: a kustomization in mutants/SCENARIO/NAME beside the contract",
@@ -55,7 +53,7 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     }
     // A scenario without a mutant can raise false alarms too.
     let mut scenarios = deployment.map(applicable).unwrap_or_default();
-    scenarios.retain(|name| is_chosen(name, &arguments.only) && is_allowed(name));
+    scenarios.retain(|name| is_chosen(name, &arguments.only));
     let tries = tries::tries(&found.contract, &mutants, &scenarios, arguments.healthy, effort);
     let inputs = arguments.shard.map(|_| inputs(arguments, &found, &tries)).transpose()?;
     let tries = match arguments.shard {
@@ -74,11 +72,6 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     let planned: usize = tries.iter().map(|one| one.scenarios.len()).sum();
     if all.len() < planned {
         print_line(format!("interrupted: {} of {planned} planned results are missing", planned - all.len()));
-    }
-    if let Some(path) = &arguments.junit {
-        let text = junit(&found.contract.name.value, &all).map_err(Error::harness)?;
-        std::fs::write(path, text)
-            .map_err(|error| Error::input(format!("cannot write {}: {error}", path.display())))?;
     }
     // There may be more shards than runs.
     let exit = if tries.is_empty() { ExitCode::Passed } else { exit_code(&all) };
@@ -200,11 +193,6 @@ fn command(arguments: &AuditArgs, found: &Found, one: &Try) -> Result<Command, E
         command.args(["--mutant", &mutant.id()]);
     }
     let deployment = found.contract.deployment(Some(&one.overlay));
-    // A run refuses the option if it renders no kustomization.
-    let is_kustomized = matches!(one.target, Target::Mutant { .. })
-        || deployment.is_some_and(|it| is_kustomization(&found.folder.join(&it.overlay.path.value)));
-    let restrictor = arguments.render.load_restrictor.iter().filter(|_| is_kustomized);
-    command.args(restrictor.flat_map(|value| ["--load-restrictor", value]));
     let mut before = one.scenarios.iter().filter_map(|name| overlay_of_release_before(scenario(name)?, deployment?));
     if let Some(overlay) = before.next() {
         command.args(["--from", overlay]);

@@ -33,7 +33,6 @@ impl Tally {
         self.searched.skipped_faults += round.size() - proven;
         let seen = &round.trial.observations;
         self.seen.faults.extend(seen.faults.iter().filter(|fault| fault.healed.is_shown()).cloned());
-        self.seen.disabled.extend(seen.disabled.iter().cloned());
         self.seen.coverage = coverage::merged(self.seen.coverage.iter().chain(&seen.coverage));
         self.seen.metrics = check::metrics(&[], &[self.seen.metrics.as_slice(), &seen.metrics].concat());
         let is_open = |it: &CheckResult| it.outcome == Outcome::Unknown && !coverage::is_untested(&it.check);

@@ -105,9 +105,6 @@ pub struct Contract {
     /// Limits on recovery time, unavailability and lost data.
     #[serde(default)]
     pub objectives: Objectives,
-    /// Ids of built-in expectations that do not apply to this system. `gauntlet list --expectations` lists them.
-    #[serde(default)]
-    pub disabled: Vec<Ref>,
     /// Known failures that do not affect the verdict.
     #[serde(default)]
     pub accepted: Vec<AcceptedFailure>,

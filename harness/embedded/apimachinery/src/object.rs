@@ -115,27 +115,6 @@ pub fn string_map(value: Option<&Value>) -> BTreeMap<String, String> {
     map.iter().filter_map(|(k, v)| Some((k.clone(), v.as_str()?.to_owned()))).collect()
 }
 
-pub fn finalizers(object: &Value) -> impl Iterator<Item = &str> {
-    list_at(object, "/metadata/finalizers").iter().filter_map(Value::as_str)
-}
-
-pub fn has_finalizer(object: &Value, finalizer: &str) -> bool {
-    finalizers(object).any(|f| f == finalizer)
-}
-
-/// The object without one of its finalizers.
-pub fn without_finalizer(object: &Value, finalizer: &str) -> Value {
-    let mut object = object.clone();
-    let meta = metadata_mut(&mut object);
-    if let Some(Value::Array(finalizers)) = meta.get_mut("finalizers") {
-        finalizers.retain(|f| f.as_str() != Some(finalizer));
-        if finalizers.is_empty() {
-            meta.remove("finalizers");
-        }
-    }
-    object
-}
-
 pub fn owner_references(object: &Value) -> &[Value] {
     list_at(object, "/metadata/ownerReferences")
 }

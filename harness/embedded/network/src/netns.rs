@@ -70,14 +70,6 @@ impl NetNs {
         &self.file
     }
 
-    /// Runs `work` inside the namespace and waits for it.
-    pub fn run_blocking<T: Send>(&self, work: impl FnOnce() -> Result<T> + Send) -> Result<T> {
-        on_thread(|| {
-            self.enter()?;
-            work()
-        })
-    }
-
     /// Runs `work`, which may block, inside the namespace.
     pub async fn run<T: Send + 'static>(&self, work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
         let (sender, receiver) = oneshot::channel();

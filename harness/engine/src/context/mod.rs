@@ -50,7 +50,7 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 use tokio::sync::OnceCell;
@@ -66,8 +66,6 @@ pub struct ScenarioContext {
     pub(crate) contract: Arc<Contract>,
     pub(crate) overlay: String,
     pub(crate) accepted: Arc<[Accepted]>,
-    /// Ids of expectations that are not judged.
-    pub(crate) disabled: Arc<BTreeSet<String>>,
     pub(crate) is_strict: bool,
     /// Whether the command line sets the number of nodes.
     pub has_given_nodes: bool,

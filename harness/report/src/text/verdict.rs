@@ -97,10 +97,6 @@ pub fn skipped(reason: &SkipReason) -> String {
             let missing = missing.collect::<Vec<String>>().join("; ");
             format!("clusters of the provider `{provider}` do not support {missing}")
         }
-        SkipReason::Disabled { expectations } => {
-            let names: Vec<&str> = expectations.iter().map(String::as_str).collect();
-            format!("all expectations that it judges are disabled: {}", names.join(", "))
-        }
         SkipReason::Unsuited { capability } => {
             format!("this cluster does not support `{capability}`, as an attempt to use it showed")
         }

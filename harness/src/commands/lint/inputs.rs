@@ -11,7 +11,6 @@ use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render::NotRendered;
 use gauntlet_core::Error;
 use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::expectation::{ACCEPTED, Expectation};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_engine::system::System;
 use std::collections::BTreeSet;
@@ -74,7 +73,7 @@ fn unread(input: &Rc<Input>, why: NotRendered, is_alone: bool) -> Result<Entry, 
     let mut outside = None;
     let why = match why.clone() {
         NotRendered::Unavailable(error) => NotRead::Unavailable(error),
-        NotRendered::OutsideFile { root, file } if input.is_enabled(ACCEPTED) => {
+        NotRendered::OutsideFile { root, file } => {
             outside = Some([root, file]);
             NotRead::Mistake(why.into())
         }
@@ -134,10 +133,6 @@ impl Input {
             notice(format!("reading {}, the default overlay of the contract", input.path.display()));
         }
         Ok(input)
-    }
-
-    pub fn is_enabled(&self, expectation: Expectation) -> bool {
-        self.system.as_ref().is_none_or(|system| !system.disabled.contains(expectation.id))
     }
 
     async fn applications(&self, no_install: bool, lines: &mut Lines) -> Result<Vec<Application>, NotRendered> {

@@ -64,7 +64,7 @@ fn has(entry: &Entry, mistake: &Mistake<'_>) -> bool {
     let id = twins::identity(mistake.manifest);
     let is_it =
         |own: &Manifest| if id.is_some() { twins::identity(own) == id } else { own.object == mistake.manifest.object };
-    entry.input.is_enabled(mistake.breaks) && entry.manifests().iter().any(is_it)
+    entry.manifests().iter().any(is_it)
 }
 
 /// The definitions that are known as they are applied. A controller takes over the objects that it is set up from.

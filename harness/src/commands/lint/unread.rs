@@ -30,7 +30,7 @@ pub fn record(entry: &Entry, lines: &mut Lines, report: &mut Report) {
     }
     match &application.content {
         Ok(_) => {}
-        Err(NotRead::Mistake(error)) if entry.input.is_enabled(ACCEPTED) => {
+        Err(NotRead::Mistake(error)) => {
             let message = error.message.replace(&format!("{}/", lines.here.display()), "");
             let (file, line) = named_line(&message).unwrap_or((file, line));
             let problem = match &entry.outside {

@@ -3,7 +3,6 @@
 use super::clusters::Cluster;
 use gauntlet_cluster::validation::Validator;
 use gauntlet_core::Error;
-use gauntlet_core::expectation::ACCEPTED;
 use gauntlet_core::manifests::pod_template::service_account;
 use gauntlet_core::manifests::{Manifest, list};
 use gauntlet_lint::Refusals;
@@ -24,7 +23,7 @@ pub async fn ask(server: Option<ControlPlane>, manifests: &[Manifest]) -> Refusa
 /// # Errors
 /// No API server could be asked.
 pub async fn ask_for_all(server: ControlPlane, clusters: &mut [Cluster<'_>]) -> Result<(), Error> {
-    let is_wanted = |cluster: &&mut Cluster<'_>| cluster.judged.iter().any(|entry| entry.input.is_enabled(ACCEPTED));
+    let is_wanted = |cluster: &&mut Cluster<'_>| !cluster.judged.is_empty();
     let mut clusters: Vec<&mut Cluster<'_>> = clusters.iter_mut().filter(is_wanted).collect();
     let states: Vec<State<'_>> = clusters.iter().map(|cluster| State::new(&cluster.manifests)).collect();
     for batch in batches(&states) {

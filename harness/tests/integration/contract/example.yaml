@@ -4,7 +4,6 @@ name: shop
 title: Web shop
 document: the operations guide
 documentUrl: https://shop.example.com/operations
-disabled: [kubernetes.rolls-back]
 
 overlays:
   production: {path: deploy/production, default: true, loadRestrictor: LoadRestrictionsNone}

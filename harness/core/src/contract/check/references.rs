@@ -135,12 +135,6 @@ fn promises(validation: &mut Validation<'_>) {
             validation.add(id, format!("another promise has the expectation `{}` already", id.value));
         }
     }
-    for id in &c.disabled {
-        validation.require_known("expectation", id, &expected);
-        if c.promise_of(id) != id.as_str() {
-            validation.add(id, format!("`{}` is promised by `{}`", id.value, c.promise_of(id)));
-        }
-    }
     let any: Vec<&str> = known.iter().copied().chain(expected).collect();
     for entry in &c.accepted {
         validation.require_known("promise or expectation", &entry.promise, &any);
