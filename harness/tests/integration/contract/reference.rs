@@ -10,10 +10,10 @@ use serde_json::{Value, json};
 use std::fmt::Write as _;
 
 /// The beginning of the page. Its YAML block is the smallest contract.
-const INTRODUCTION: &str = "scenarios/tests/e2e/contract/introduction.md";
+const INTRODUCTION: &str = "harness/tests/integration/contract/introduction.md";
 
 /// A contract with the keys that no bundled contract has.
-const EXAMPLE: &str = "scenarios/tests/e2e/contract/example.yaml";
+const EXAMPLE: &str = "harness/tests/integration/contract/example.yaml";
 
 /// The most characters of a value that is written on one line.
 const WIDTH: usize = 90;

@@ -1,6 +1,6 @@
 //! Generates the JSON schema of `system.yaml` from the contract's types, and tests that the published one is current.
 //!
-//! `GAUNTLET_BLESS=1 cargo test -p scenarios --test e2e contract::` regenerates it, and the reference page too.
+//! `GAUNTLET_BLESS=1 cargo test --workspace --test integration contract::` regenerates it, and the reference page too.
 
 use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::duration::HumanDuration;

@@ -128,20 +128,15 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         for dependency in own_dependencies(building) {
             assert!(allowed.contains(&dependency.as_str()), "{folder} must not depend on {dependency}");
         }
-        // A crate's test binary may act as the embedded cluster, the agent and the stand-ins, and may format findings
-        // as reports do.
+        // Unit tests may read the bundled systems and format findings as reports do. Benchmarks start clusters.
         for dependency in own_dependencies(testing) {
             let for_tests = [
                 "bundled-standins",
-                "gauntlet-agent",
                 "gauntlet-core",
                 "gauntlet-histories",
                 "gauntlet-provider-embedded",
-                "gauntlet-provider-kind",
-                "gauntlet-provider-kubeconfig",
                 "gauntlet-report",
                 "gauntlet-systems",
-                "test-servers",
             ];
             let is_allowed = allowed.contains(&dependency.as_str()) || for_tests.contains(&dependency.as_str());
             assert!(is_allowed, "{folder} must not depend on {dependency} in its tests");
