@@ -128,14 +128,13 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         for dependency in own_dependencies(building) {
             assert!(allowed.contains(&dependency.as_str()), "{folder} must not depend on {dependency}");
         }
-        // Unit tests may read the bundled systems and format findings as reports do. Benchmarks start clusters.
+        // Unit tests may read the bundled systems. Benchmarks start clusters.
         for dependency in own_dependencies(testing) {
             let for_tests = [
                 "bundled-standins",
                 "gauntlet-core",
                 "gauntlet-histories",
                 "gauntlet-provider-embedded",
-                "gauntlet-report",
                 "gauntlet-systems",
             ];
             let is_allowed = allowed.contains(&dependency.as_str()) || for_tests.contains(&dependency.as_str());
