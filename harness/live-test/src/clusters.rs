@@ -10,9 +10,9 @@ pub(crate) const SLOTS_PER_PROCESSOR: usize = 2;
 
 static SLOTS: LazyLock<Slots> = LazyLock::new(|| Slots::new(total()));
 
-/// How many slots this machine has.
+/// How many slots this machine has. One more than its clusters need lets a test compute while the others wait.
 pub fn total() -> usize {
-    SLOTS_PER_PROCESSOR * std::thread::available_parallelism().map_or(1, usize::from)
+    SLOTS_PER_PROCESSOR * std::thread::available_parallelism().map_or(1, usize::from) + 1
 }
 
 /// Blocks until `count` slots are free, or all of them if the machine has fewer. Callers are served in the order of

@@ -26,7 +26,7 @@ fn refused_contract(from: &str, to: &str, says: &[&str]) {
         assert!(text.contains(from), "the contract no longer contains {from:?}");
         text.replacen(from, to, 1)
     });
-    let ended = place.gauntlet(&["run", system.to_str().unwrap()]);
+    let ended = place.gauntlet(&["run", system.to_str().unwrap(), "--only", "deployment.conformance"]);
     assert_refused(&place, &ended, says);
 }
 
@@ -141,8 +141,8 @@ fn an_unknown_key_of_a_contract_is_located() {
 }
 
 fn a_contradictory_contract_is_refused() {
-    let says = ["requires 7 pods of `cordum-redis` available, but overlay `production` has 6"];
-    refused_contract("minAvailable: 4", "minAvailable: 7", &says);
+    let says = ["`cordum-nats` needs 7 ready pods, but overlay `production` has 3"];
+    refused_contract("    minReady: 2", "    minReady: 7", &says);
 }
 
 fn a_run_that_is_not_there_cannot_be_reported() {

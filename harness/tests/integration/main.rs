@@ -33,11 +33,11 @@ fn main() -> std::process::ExitCode {
     }
     let _ = rustls::crypto::ring::default_provider().install_default();
     live_test::run([
-        experiments::tests(),
         systems::tests(),
+        experiments::tests(),
+        live::tests(),
         faults::tests(),
         cleanup::tests(),
-        live::tests(),
         agent::tests(),
         report::tests(),
         kind::tests(),

@@ -23,8 +23,8 @@ fn after_a_loss(worker: &[(&str, &str)]) -> Report {
     let settings = [&[("DATABASE_URL", url.as_str()), ("DRAIN_MS", "0")][..], worker].concat();
     let env: Vec<(String, String)> = settings.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
     let start = |name: &str, args: &[&str]| Process::start(name, folder.path(), PROGRAM, &strings(args), &env);
-    let _api = start("api", &["listener", &port.to_string(), "--accepts-jobs", "DATABASE_URL"]);
-    let does_jobs = ["listener", "--does-jobs", "DATABASE_URL"];
+    let _api = start("api", &["agent", "listener", &port.to_string(), "--accepts-jobs", "DATABASE_URL"]);
+    let does_jobs = ["agent", "listener", "--does-jobs", "DATABASE_URL"];
     let _other = start("other", &does_jobs);
     let mut lost = start("lost", &does_jobs);
     let client =
@@ -74,7 +74,8 @@ fn deleted_tables_come_back_with_a_new_job_and_not_by_an_idle_worker() {
     let folder = tempfile::tempdir().unwrap();
     let port = free_port();
     let env = [("DATABASE_URL".to_owned(), format!("postgresql://postgres@127.0.0.1:{}/postgres", database.port))];
-    let both = ["listener", &port.to_string(), "--accepts-jobs", "DATABASE_URL", "--does-jobs", "DATABASE_URL"];
+    let both =
+        ["agent", "listener", &port.to_string(), "--accepts-jobs", "DATABASE_URL", "--does-jobs", "DATABASE_URL"];
     let _program = Process::start("program", folder.path(), PROGRAM, &strings(&both), &env);
     let do_jobs = |client: &str| {
         let settings =

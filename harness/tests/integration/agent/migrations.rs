@@ -11,7 +11,13 @@ fn migrate(name: &str, folder: &Path, database: &Server, settings: &[(&str, &str
     let url = format!("postgresql://postgres@127.0.0.1:{}/postgres", database.port);
     let all = [&[("DATABASE_URL", url.as_str()), (RELEASE, "second-1")][..], settings].concat();
     let env: Vec<(String, String)> = all.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
-    Process::start(name, folder, PROGRAM, &strings(&["listener", "--ends", "--migrates", "DATABASE_URL"]), &env)
+    Process::start(
+        name,
+        folder,
+        PROGRAM,
+        &strings(&["agent", "listener", "--ends", "--migrates", "DATABASE_URL"]),
+        &env,
+    )
 }
 
 fn another_run_completes_what_a_failed_one_has_begun() {

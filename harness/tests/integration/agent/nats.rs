@@ -131,7 +131,12 @@ fn messages_of_a_stream_that_is_gone_are_found_lost() {
     client.send_command("stop").unwrap();
     let mut remove = std::process::Command::new(super::PROGRAM);
     assert!(
-        remove.args(["nats", "stream", "rm", "GAUNTLET", "-f"]).args(servers.options()).status().unwrap().success()
+        remove
+            .args(["agent", "nats", "stream", "rm", "GAUNTLET", "-f"])
+            .args(servers.options())
+            .status()
+            .unwrap()
+            .success()
     );
     let report = nats::check(&client.verified_history(), "GAUNTLET", 100);
     assert!(report.published.lost >= 100, "{report:?}");

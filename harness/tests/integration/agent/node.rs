@@ -46,6 +46,7 @@ impl Node {
 
     fn start_agent(&mut self) {
         let args = strings(&[
+            "agent",
             "node",
             "serve",
             &format!("--run={}", self.run),
@@ -71,7 +72,7 @@ impl Node {
         let target = self.path("termination-log");
         std::fs::write(&target, "").unwrap();
         let script = format!(
-            "mount --bind {} {} && ip link set lo up && exec {PROGRAM} idle --listen 8080",
+            "mount --bind {} {} && ip link set lo up && exec {PROGRAM} agent idle --listen 8080",
             log.display(),
             target.display()
         );
@@ -96,7 +97,7 @@ impl Node {
     fn try_ask(&self, request: &Request) -> Result<Response, String> {
         let socket = format!("--socket={}", self.path("s").display());
         let request = serde_json::to_string(request).unwrap();
-        let output = Command::new(PROGRAM).args(["node", "ask", &request, &socket]).output().unwrap();
+        let output = Command::new(PROGRAM).args(["agent", "node", "ask", &request, &socket]).output().unwrap();
         if !output.status.success() {
             return Err(String::from_utf8_lossy(&output.stderr).into_owned());
         }

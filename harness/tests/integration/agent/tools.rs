@@ -9,9 +9,15 @@ use test_servers::nats::Nats;
 use test_servers::redis::Cluster;
 use test_servers::{Process, free_port, require, strings, wait_until};
 
+fn agent() -> Command {
+    let mut command = Command::new(PROGRAM);
+    command.arg("agent");
+    command
+}
+
 /// `agent nats ARGS…` as a backup script calls it.
 fn nats(servers: &Nats, args: &[&str]) -> Output {
-    Command::new(PROGRAM).arg("nats").args(servers.options()).args(args).output().unwrap()
+    agent().arg("nats").args(servers.options()).args(args).output().unwrap()
 }
 
 fn output_text(output: &Output) -> String {
@@ -110,9 +116,9 @@ fn a_request_is_answered_through_a_context() {
     let servers = Nats::single();
     let folder = tempfile::tempdir().unwrap();
     let env = vec![("XDG_CONFIG_HOME".to_owned(), folder.path().display().to_string())];
-    let nats = |args: &[String]| Command::new(PROGRAM).arg("nats").args(args).envs(env.clone()).output().unwrap();
+    let nats = |args: &[String]| agent().arg("nats").args(args).envs(env.clone()).output().unwrap();
     assert!(nats(&[strings(&["context", "add", "default"]), servers.options()].concat()).status.success());
-    let reply = strings(&["nats", "--context=default", "reply", "--echo", "echo"]);
+    let reply = strings(&["agent", "nats", "--context=default", "reply", "--echo", "echo"]);
     let _reply = Process::start("reply", folder.path(), PROGRAM, &reply, &env);
     wait_until("an answer", Duration::from_secs(10), || {
         let answer = output_text(&nats(&strings(&["--context=default", "request", "echo", "hi"])));
@@ -130,7 +136,7 @@ fn server_under_another_name_is_not_trusted() {
             *value = value.replace("localhost", "127.0.0.2");
         }
     }
-    let output = Command::new(PROGRAM).args(["store", "redis", "cluster-view"]).envs(env).output().unwrap();
+    let output = agent().args(["store", "redis", "cluster-view"]).envs(env).output().unwrap();
     let view: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(view["writable_slots"], 0, "{view:#}");
     let error = view["nodes"][0]["error"].as_str().unwrap();
@@ -144,7 +150,7 @@ fn usage_errors_and_failures_have_different_exit_codes() {
         (&["probe", "--help"][..], "--tcp", 0),
         (&["client", "redis", "--config", "/nowhere.json"][..], "/nowhere.json could not be read", 1),
     ] {
-        let output = Command::new(PROGRAM).args(args).output().unwrap();
+        let output = agent().args(args).output().unwrap();
         assert_eq!(output.status.code(), Some(code), "{args:?}");
         assert!(output_text(&output).contains(wanted), "{args:?}: {}", output_text(&output));
     }
@@ -159,7 +165,7 @@ fn client_survives_closed_stdout() {
         "client": "c", "history_dir": folder.path(), "control": format!("127.0.0.1:{port}"),
         "pause_ms": 1, "autostart": true,
     });
-    let child = Command::new(PROGRAM)
+    let child = agent()
         .args(["client", "redis"])
         .envs(redis.env())
         .env("GAUNTLET_CLIENT_CONFIG", config.to_string())
@@ -188,7 +194,7 @@ fn client_survives_closed_stdout() {
 fn http_works_where_there_are_no_certificate_authorities() {
     let folder = tempfile::tempdir().unwrap();
     let nowhere = folder.path().join("none");
-    let asked = Command::new(PROGRAM)
+    let asked = agent()
         .args(["control", "status", "--addr", &format!("127.0.0.1:{}", free_port())])
         .env("SSL_CERT_FILE", &nowhere)
         .env("SSL_CERT_DIR", &nowhere)
@@ -200,7 +206,7 @@ fn http_works_where_there_are_no_certificate_authorities() {
 fn listener_answers_http_and_grpc_health_on_every_port_until_term() {
     let folder = tempfile::tempdir().unwrap();
     let ports = [free_port(), free_port()];
-    let args = strings(&["listener", &ports[0].to_string(), &ports[1].to_string()]);
+    let args = strings(&["agent", "listener", &ports[0].to_string(), &ports[1].to_string()]);
     let env = [("DRAIN_MS".to_owned(), "0".to_owned())];
     let mut listener = Process::start("listener", folder.path(), PROGRAM, &args, &env);
     for port in ports {
@@ -215,7 +221,7 @@ fn listener_answers_http_and_grpc_health_on_every_port_until_term() {
 }
 
 fn listener_in_place_of_a_job_exits_immediately() {
-    let output = Command::new(PROGRAM).args(["listener", "80", "--ends"]).output().unwrap();
+    let output = agent().args(["listener", "80", "--ends"]).output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{}", output_text(&output));
 }
 

@@ -72,5 +72,8 @@ fn objects() -> Vec<Value> {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    vec![cluster_test(module_path!(), "files_are_repaired_although_an_abandoned_pod_holds_their_volume", abandoned)]
+    vec![
+        cluster_test(module_path!(), "files_are_repaired_although_an_abandoned_pod_holds_their_volume", abandoned)
+            .slow(),
+    ]
 }

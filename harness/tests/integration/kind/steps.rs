@@ -122,6 +122,7 @@ pub fn tests() -> Vec<live_test::Test> {
         node_and_agent_timeouts_are_reported_and_nothing_is_left,
         #[slow]
         deletion_falls_back_to_labels_and_reports_stuck_containers,
+        #[slow]
         image_load_failures_are_reported_and_nothing_is_left,
     ]
 }

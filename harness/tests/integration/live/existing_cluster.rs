@@ -6,8 +6,7 @@ use crate::support::elsewhere::{CLUSTER, Elsewhere};
 use live_test::ordinary_user::OrdinaryUser;
 use std::process::Command;
 
-fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up() {
-    let cluster = Elsewhere::start();
+fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up(cluster: &Elsewhere) {
     let kinds = cluster.names("crd");
     let namespaces = cluster.names("namespaces");
 
@@ -44,8 +43,7 @@ fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up() {
     assert_eq!(cluster.names("crd"), kinds, "the run left kinds");
 }
 
-fn without_an_image_for_the_agent_nothing_is_created() {
-    let cluster = Elsewhere::start();
+fn without_an_image_for_the_agent_nothing_is_created(cluster: &Elsewhere) {
     let namespaces = cluster.names("namespaces");
     let which = ["--cluster", "kubeconfig", "--context", CLUSTER, "--kubeconfig", &cluster.kubeconfig];
     let refused = cluster.place.gauntlet(&[&["run", "guestbook", "--yes"], &which[..]].concat());
@@ -67,8 +65,7 @@ fn a_backup_is_deployed_as_suspended() {
     assert_eq!(found, "true");
 }
 
-fn orphans_of_a_killed_run_are_found_by_label() {
-    let cluster = Elsewhere::start();
+fn orphans_of_a_killed_run_are_found_by_label(cluster: &Elsewhere) {
     let namespaces = cluster.names("namespaces");
     let (_, mut child) =
         support::run_until(cluster.gauntlet("run", &["guestbook", "--yes"]), "wait for the steady state");
@@ -85,8 +82,7 @@ fn orphans_of_a_killed_run_are_found_by_label() {
     assert_eq!((again.code, again.stdout.as_str()), (0, "nothing to clean\n"));
 }
 
-fn other_users_do_not_list_running_clusters_as_dead() {
-    let cluster = Elsewhere::start();
+fn other_users_do_not_list_running_clusters_as_dead(cluster: &Elsewhere) {
     let user = OrdinaryUser::with_home(&cluster.place.path("home")).expect("a home");
     let mut list = user.command(env!("CARGO_BIN_EXE_gauntlet").as_ref()).expect("a copy of the program");
     list.args(["cluster", "list"]).env("GAUNTLET_STATE_DIR", cluster.place.path("state"));
@@ -108,8 +104,7 @@ items:
       containers: [{name: tool, image: busybox, command: [sleep, infinity]}]
 ";
 
-fn kubectl_applies_lists_and_talks_to_containers_over_pipes_and_terminals() {
-    let cluster = Elsewhere::start();
+fn kubectl_applies_lists_and_talks_to_containers_over_pipes_and_terminals(cluster: &Elsewhere) {
     let applied = cluster.kubectl_reading(LIST, &["apply", "--filename", "-"]);
     assert_eq!(applied, "serviceaccount/tool created\npod/tool created\n");
     cluster.kubectl(&["wait", "--for=condition=Ready", "pod/tool", "--timeout=60s"]);
@@ -161,16 +156,23 @@ fn the_listed_permissions_suffice_and_a_missing_one_skips_only_its_scenarios() {
     assert!(ran.stderr.contains("not allowed"), "forbidden requests are not logged: {}", ran.stderr);
 }
 
+/// One cluster serves all of these in turn, since each leaves no namespace behind.
+fn runs_leave_an_existing_cluster_as_they_found_it() {
+    let cluster = Elsewhere::start();
+    a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up(&cluster);
+    without_an_image_for_the_agent_nothing_is_created(&cluster);
+    orphans_of_a_killed_run_are_found_by_label(&cluster);
+    super::procedures::commands_are_shown_first_and_keep_to_the_namespaces_of_the_run(&cluster);
+    other_users_do_not_list_running_clusters_as_dead(&cluster);
+    kubectl_applies_lists_and_talks_to_containers_over_pipes_and_terminals(&cluster);
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
-        a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up,
-        without_an_image_for_the_agent_nothing_is_created,
+        runs_leave_an_existing_cluster_as_they_found_it,
         #[slow]
         the_listed_permissions_suffice_and_a_missing_one_skips_only_its_scenarios,
         #[slow]
         a_backup_is_deployed_as_suspended,
-        orphans_of_a_killed_run_are_found_by_label,
-        other_users_do_not_list_running_clusters_as_dead,
-        kubectl_applies_lists_and_talks_to_containers_over_pipes_and_terminals,
     ]
 }

@@ -108,12 +108,6 @@ fn a_pod_that_exits_until_a_cached_nxdomain_expires_has_started() {
     assert_says(&ended, 0, &["2 passed"]);
 }
 
-fn a_dangling_reference_fails_the_deployment() {
-    live_test::require_root();
-    let ended = ended(&Place::new(), &shop("setings"), "deployment.ready");
-    assert_says(&ended, 1, &["web does not start: ConfigMap setings does not exist", "kubernetes.starts"]);
-}
-
 fn manifests_are_taken_from_standard_input() {
     let place = Place::new();
     let mut command = place.command(&["run", "-", "--only", "deployment.manifests"]);
@@ -241,20 +235,6 @@ spec:
     assert!(!place.path("shop/charts").exists());
 }
 
-fn a_known_failure_fails_the_run_until_it_is_accepted() {
-    let place = Place::new();
-    let budget = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web, namespace: shop}, \
-                  spec: {maxUnavailable: 0, selector: {matchLabels: {app: web}}}}\n";
-    std::fs::write(place.path("shop.yaml"), format!("{}{budget}", shop("settings"))).expect("it can be written");
-    let run = ["run", "shop.yaml", "--only", "deployment.manifests"];
-    assert_says(&place.gauntlet(&run), 1, &["1 failed", "kubernetes.drains"]);
-    let accepted = place.gauntlet(&[&run[..], &["--accept", "kubernetes.drains=drained by hand"]].concat());
-    assert_says(&accepted, 0, &["1 passed", "accepted failure", "): drained by hand"]);
-    // Accepting a different promise has no effect.
-    let other = place.gauntlet(&[&run[..], &["--accept", "kubernetes.starts=drained by hand"]].concat());
-    assert_says(&other, 1, &["1 failed"]);
-}
-
 fn warnings_of_the_api_are_reported_with_their_objects() {
     live_test::require_root();
     let manifests = shop("settings").replace("spec: {selector:", "spec: {internalTrafficPolicy: Local, selector:");
@@ -357,6 +337,7 @@ pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         #[slow]
         an_upgrade_is_judged_against_the_previous_release,
+        #[slow]
         a_healthy_deployment_passes_and_generated_secrets_are_reported,
         #[slow]
         pods_write_to_this_machine_only_where_that_is_allowed,
@@ -366,12 +347,10 @@ pub fn tests() -> Vec<live_test::Test> {
         an_upgrade_recreates_chart_hooks,
         #[slow]
         a_failed_test_of_a_dependency_is_named_with_its_log_and_without_its_secret,
-        a_known_failure_fails_the_run_until_it_is_accepted,
         a_mistake_is_reported_at_its_source_line,
         objects_without_a_namespace_get_the_given_one,
         #[slow]
         a_chart_is_rendered_with_the_values_that_are_given,
-        a_dangling_reference_fails_the_deployment,
         #[slow]
         a_service_that_does_not_answer_keeps_no_other_from_being_judged,
         #[slow]

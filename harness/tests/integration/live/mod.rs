@@ -26,13 +26,12 @@ mod setup_fails;
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::concat([
+        existing_cluster::tests(),
         ordinary_user::tests(),
         operators::tests(),
         argo_cd::tests(),
         repositories::tests(),
         init::tests(),
-        existing_cluster::tests(),
-        procedures::tests(),
         images::tests(),
         backups::tests(),
         claims::tests(),

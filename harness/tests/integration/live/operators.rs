@@ -183,6 +183,7 @@ pub fn tests() -> Vec<live_test::Test> {
         helm_installs_a_chart_whose_rule_and_webhooks_are_enforced,
         #[slow]
         a_release_is_qualified_on_each_version_in_one_report,
+        #[slow]
         a_resource_for_which_nothing_is_created_is_named_and_inconclusive,
         lint_judges_rules_of_definitions_unless_it_has_no_api_server,
     ]

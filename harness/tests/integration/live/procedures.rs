@@ -34,8 +34,7 @@ procedures: [{{says: Restart, commands: [{commands}], expect: {{rolled-out: [web
     cluster.run("run", &[&[".", "--allow-node-faults", "--only", "procedures.printed"], more].concat())
 }
 
-fn commands_are_shown_first_and_keep_to_the_namespaces_of_the_run() {
-    let cluster = Elsewhere::start();
+pub fn commands_are_shown_first_and_keep_to_the_namespaces_of_the_run(cluster: &Elsewhere) {
     cluster.kubectl_reading(FOREIGN, &["create", "--filename", "-"]);
     let own = "kubectl exec -n shop deploy/web -- true, kubectl rollout restart deploy/web -n shop";
     for (commands, more, code, says) in [
@@ -55,13 +54,9 @@ fn commands_are_shown_first_and_keep_to_the_namespaces_of_the_run() {
         ),
         (own, &["--yes"], 0, "1 passed"),
     ] {
-        let ended = run(&cluster, commands, more);
+        let ended = run(cluster, commands, more);
         let output = format!("{}{}", ended.stdout, ended.stderr);
         assert!(ended.code == code && output.contains(says), "{commands}: {}\n{output}", ended.code);
     }
     cluster.kubectl(&["--namespace", "default", "get", "configmap", "precious"]);
-}
-
-pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![commands_are_shown_first_and_keep_to_the_namespaces_of_the_run]
 }

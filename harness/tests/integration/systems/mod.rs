@@ -9,8 +9,8 @@ mod runs;
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::concat([
-        runs::tests(),
         manifests::tests(),
+        runs::tests(),
         redis_init::tests(),
         cordum_stubs::tests(),
         rendered::tests(),

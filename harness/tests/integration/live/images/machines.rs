@@ -129,6 +129,7 @@ pub fn tests() -> Vec<live_test::Test> {
         a_pod_mounts_the_nodes_devices_and_files_in_any_order,
         #[slow]
         a_runtime_that_starts_nothing_fails_the_self_test_of_a_run_and_of_doctor,
+        #[slow]
         a_container_that_the_runtime_cannot_create_is_inconclusive,
         #[slow]
         a_program_that_meets_the_machines_limit_of_open_files_is_inconclusive,
