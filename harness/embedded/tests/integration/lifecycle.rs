@@ -56,6 +56,7 @@ pub fn tests() -> Vec<Test> {
         cluster_test("nodes_that_stand_still_keep_nothing_alive", nodes_that_stand_still_keep_nothing_alive).slow(),
         cluster_test("a_dead_cluster_makes_room_for_its_successor", a_dead_cluster_makes_room_for_its_successor).slow(),
         cluster_test("a_detached_cluster_outlives_its_launcher", a_detached_cluster_outlives_its_launcher).slow(),
+        cluster_test("two_clusters_do_not_disturb_each_other", two_clusters_do_not_disturb_each_other).slow().busy(),
         cluster_test("one_of_two_racing_starts_wins", one_of_two_racing_starts_wins).slow(),
         cluster_test("a_running_cluster_is_not_cleaned", a_running_cluster_is_not_cleaned).slow(),
         cluster_test("a_full_disk_is_refused", a_full_disk_is_refused),
@@ -357,6 +358,16 @@ async fn a_detached_cluster_outlives_its_launcher() -> Outcome {
     stop(&sandbox.state_dir(), "a", DEADLINE).await?;
     // The supervisor exits just after it has removed the cluster's directory.
     eventually("everything is gone", || Host::look(&sandbox).same_as(&before)).await
+}
+
+async fn two_clusters_do_not_disturb_each_other() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let (a, b) = tokio::join!(launch(sandbox.config("a"), DEADLINE), launch(sandbox.config("b"), DEADLINE));
+    let a = a?;
+    let b = b?;
+    a.stop(DEADLINE).await?;
+    Client::new(b.admin_socket()).info().await?;
+    Ok(b.stop(DEADLINE).await?)
 }
 
 async fn one_of_two_racing_starts_wins() -> Outcome {

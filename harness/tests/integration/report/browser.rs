@@ -27,12 +27,6 @@ fn attributes(dom: &str, name: &str) -> Vec<String> {
     dom.split(&wanted).skip(1).filter_map(|rest| Some(rest.split_once('"')?.0.to_owned())).collect()
 }
 
-fn the_page_loads_without_console_output() {
-    let loaded = load("");
-    assert_eq!(loaded.console, Vec::<String>::new());
-    assert!(loaded.dom.contains("data-ready=\"yes\""), "the script did not finish");
-}
-
 fn an_error_on_the_console_would_be_seen() {
     let loaded = load("throw new Error('on purpose')");
     assert!(loaded.console.iter().any(|line| line.contains("on purpose")), "{:?}", loaded.console);
@@ -116,12 +110,14 @@ fn every_chart_has_labels() {
     assert!(counts.len() > 4 && counts.iter().all(|labels| *labels > 0), "labels on each chart: {counts:?}");
 }
 
-fn charts_draw_what_the_clients_recorded() {
+fn the_page_loads_without_errors_and_draws_what_the_clients_recorded() {
     let script = "const t = Gauntlet.timelines[0]; document.body.dataset.charts = JSON.stringify({
         drawn: t.charts.map((chart) => chart.data.slice(1).map((list) => list.reduce((sum, n) => sum + (n || 0), 0))),
         pods: document.querySelectorAll('.tracks rect.pod').length, faults: document.querySelectorAll('.tracks rect.fault').length,
         moments: document.querySelectorAll('.tracks .moment-line:not(.found)').length })";
     let loaded = load(script);
+    assert_eq!(loaded.console, Vec::<String>::new());
+    assert!(loaded.dom.contains("data-ready=\"yes\""), "the script did not finish");
     let seen = loaded.json("charts");
     let succeeded = |wanted: &str| {
         let series = records().into_iter().filter_map(move |record| match record.event {
@@ -226,7 +222,6 @@ fn the_page_fits_a_phone() {
 
 pub fn tests() -> Vec<live_test::Test> {
     let tests = live_test::tests![
-        the_page_loads_without_console_output,
         #[slow]
         an_error_on_the_console_would_be_seen,
         #[slow]
@@ -237,7 +232,7 @@ pub fn tests() -> Vec<live_test::Test> {
         metrics_on_the_page_equal_those_of_the_events,
         #[slow]
         every_chart_has_labels,
-        charts_draw_what_the_clients_recorded,
+        the_page_loads_without_errors_and_draws_what_the_clients_recorded,
         #[slow]
         keys_move_and_zoom_the_timeline,
         #[slow]
