@@ -18,6 +18,8 @@ check_kinds! {
 
 findings! {
     TagUnknown = "tag-unknown" => "an image is named by its digest alone, so the manifests do not show its tag";
+    NoPodsSelected { pdb: String } = "no-pods-selected"
+        => format!("the PDB {pdb} has the promised fields, but selects the pods of no workload in the manifests");
     DefaultsUnknown { fields: Vec<String>, error: String } = "defaults-unknown"
         => format!("no API server could be asked for the defaults of {}: {error}", fields.join(", "));
 }
@@ -33,7 +35,10 @@ pub fn check(context: &Context<'_>, all: &[Manifest], answers: &Answers) -> Vec<
         let holds = |assumed| compare_objects(context, promised, &stored, assumed).differences.is_empty();
         let compared = compare_objects(context, promised, &stored, Assumed::Nothing);
         Some(match answers {
-            _ if compared.differences.is_empty() => compared.result(&check),
+            _ if compared.differences.is_empty() => match pdb_without_pods(context, promised) {
+                Some(pdb) => check.not_judged(NoPodsSelected { pdb }),
+                None => compared.result(&check),
+            },
             _ if holds(Assumed::Tags) => check.not_judged(TagUnknown),
             Err(error) if holds(Assumed::Defaults) => {
                 let fields = compared.differences.into_iter().map(|it| it.property).collect();
@@ -43,6 +48,16 @@ pub fn check(context: &Context<'_>, all: &[Manifest], answers: &Answers) -> Vec<
         })
     });
     results.collect()
+}
+
+/// The name of a promised PDB that selects no workload. Its selector may be wrong, or an operator may create its pods.
+fn pdb_without_pods(context: &Context<'_>, promised: &ObjectFields) -> Option<String> {
+    let selects_nothing = |manifest: &&Manifest| {
+        let mut selected = context.manifests.selected(manifest.namespace(), &manifest.object["spec"]["selector"]);
+        manifest.kind() == "PodDisruptionBudget" && !promised.absent && selected.next().is_none()
+    };
+    let found = identity::objects(context.deployment, context.manifests, promised);
+    found.into_iter().find(selects_nothing).map(|pdb| pdb.name().to_owned())
 }
 
 pub fn depend_on_defaults(context: &Context<'_>) -> bool {

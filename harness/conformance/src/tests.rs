@@ -41,6 +41,28 @@ fn the_production_overlay_of_cordum_is_as_its_document_says() {
 }
 
 #[test]
+fn a_promised_pdb_that_selects_no_workload_is_not_judged() {
+    let text = "
+name: shop
+overlays: {production: {path: deploy}}
+promises: [{id: available, says: One pod is evicted at a time}]
+objects: [{kind: PodDisruptionBudget, name: web, has: {spec: {maxUnavailable: 1}}, promise: available}]
+";
+    let contract = Contract::parse("system.yaml", text).unwrap();
+    for (label, expected) in [("web", Outcome::Held), ("wbe", Outcome::NotJudged)] {
+        let objects = [
+            json!({"kind": "Deployment", "metadata": {"name": "web"},
+                "spec": {"template": {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": []}}}}),
+            json!({"kind": "PodDisruptionBudget", "metadata": {"name": "web"},
+                "spec": {"maxUnavailable": 1, "selector": {"matchLabels": {"app": label}}}}),
+        ];
+        let results = check("deployment.conformance", contract.deployment(None).unwrap(), &objects, &Ok(vec![]));
+        let outcomes: Vec<Outcome> = results.iter().map(|result| result.outcome).collect();
+        assert_eq!(outcomes, [expected], "{label}");
+    }
+}
+
+#[test]
 fn a_quota_is_compared_with_the_maximum_of_all_autoscalers_at_once() {
     let exceeded = |counted: &str, wanted: &str, allowed: &str| {
         format!(

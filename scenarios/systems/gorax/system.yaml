@@ -113,6 +113,7 @@ promises:
   - id: migrations
     says: A Job runs the migrations of the database
     reference: gorax.md, Maintenance, Database Migrations
+    enforcedBy: gorax/api
     overlays: [production, printed]
   - id: troubleshooting.image
     says: Pods whose image is not found are in ImagePullBackOff
