@@ -50,9 +50,10 @@ impl Test {
         Self { name: path.join("::"), body: Box::new(|| body().into_result()), is_slow: false, slots: 1 }
     }
 
-    /// Runs only with `--ignored` or `--include-ignored`.
+    /// Runs only with `--ignored` or `--include-ignored`, and takes at least the slots of a processor: beside more
+    /// clusters, a store might not recover within the time that its contract allows.
     pub fn slow(self) -> Self {
-        Self { is_slow: true, ..self }
+        Self { is_slow: true, slots: self.slots.max(clusters::SLOTS_PER_PROCESSOR), ..self }
     }
 
     /// Takes the slots of a whole processor: the test computes, measures time, or starts two clusters.

@@ -88,7 +88,7 @@ fn test_from_line(collection: &str, line: &str) -> Test {
     let test = Test::new(module_path!(), &format!("{collection}/{name} is {result} and its fix passes"), move || {
         defect.ends_as_recorded()
     });
-    if is_slow { test.slow().busy() } else { test }
+    if is_slow { test.slow() } else { test }
 }
 
 pub fn tests() -> Vec<Test> {

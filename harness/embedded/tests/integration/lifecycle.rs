@@ -56,7 +56,7 @@ pub fn tests() -> Vec<Test> {
         cluster_test("nodes_that_stand_still_keep_nothing_alive", nodes_that_stand_still_keep_nothing_alive).slow(),
         cluster_test("a_dead_cluster_makes_room_for_its_successor", a_dead_cluster_makes_room_for_its_successor).slow(),
         cluster_test("a_detached_cluster_outlives_its_launcher", a_detached_cluster_outlives_its_launcher).slow(),
-        cluster_test("two_clusters_do_not_disturb_each_other", two_clusters_do_not_disturb_each_other).slow().busy(),
+        cluster_test("two_clusters_do_not_disturb_each_other", two_clusters_do_not_disturb_each_other).slow(),
         cluster_test("one_of_two_racing_starts_wins", one_of_two_racing_starts_wins).slow(),
         cluster_test("a_running_cluster_is_not_cleaned", a_running_cluster_is_not_cleaned).slow(),
         cluster_test("a_full_disk_is_refused", a_full_disk_is_refused),
@@ -68,8 +68,7 @@ pub fn tests() -> Vec<Test> {
         .slow(),
         cluster_test("root_in_a_pod_is_unprivileged_on_the_host", root_in_a_pod_is_unprivileged_on_the_host).slow(),
         cluster_test("an_ordinary_user_has_clusters_that_own_nothing", an_ordinary_user_has_clusters_that_own_nothing)
-            .slow()
-            .busy(),
+            .slow(),
         cluster_test("a_wrong_configuration_is_refused", a_wrong_configuration_is_refused),
     ]
 }

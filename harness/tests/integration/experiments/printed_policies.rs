@@ -21,7 +21,7 @@ const BLOCKED_AS_PRINTED: [(&str, &[(&str, u16)]); 2] = [
 pub fn tests() -> Vec<Test> {
     Vec::from(BLOCKED_AS_PRINTED.map(|(system, blocked)| {
         let name = format!("{system}_breaks_as_its_findings_say");
-        Test::new(module_path!(), &name, move || blocks_only(system, blocked)).slow().busy()
+        Test::new(module_path!(), &name, move || blocks_only(system, blocked)).slow()
     }))
 }
 

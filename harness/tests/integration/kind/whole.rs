@@ -121,7 +121,6 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         a_retained_cluster_is_listed_and_deleted_by_name,
         #[slow]
-        #[busy]
         two_clusters_run_in_parallel_and_both_are_deleted,
         #[slow]
         all_nodes_are_requested_and_awaited,

@@ -174,5 +174,5 @@ pub fn tests() -> Vec<live_test::Test> {
         a_wide_matrix_does_not_widen_a_phone,
     ];
     // A browser keeps a processor busy.
-    tests.into_iter().map(|test| test.slow().busy()).collect()
+    tests.into_iter().map(live_test::Test::slow).collect()
 }

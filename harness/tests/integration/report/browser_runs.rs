@@ -142,5 +142,5 @@ pub fn tests() -> Vec<live_test::Test> {
         a_dark_scheme_is_dark_and_can_be_read,
     ];
     // A browser keeps a processor busy.
-    tests.into_iter().map(|test| test.slow().busy()).collect()
+    tests.into_iter().map(live_test::Test::slow).collect()
 }

@@ -39,7 +39,7 @@ fn passes(name: &str, system: &'static str, options: String) -> Test {
         assert_eq!(code, 0, "{stderr}{stdout}");
     });
     // Cordum's clients keep a processor busy. With fewer than two, its stores are slower than it promises.
-    if system == "cordum" { test.slow().alone() } else { test.slow().busy() }
+    if system == "cordum" { test.slow().alone() } else { test.slow() }
 }
 
 pub fn tests() -> Vec<Test> {

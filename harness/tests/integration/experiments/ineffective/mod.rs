@@ -78,5 +78,5 @@ pub fn tests() -> Vec<Test> {
         a_drain_without_a_node_is_inconclusive,
         the_matrix_is_skipped_where_policies_are_not_enforced
     ];
-    of_the_cluster.chain(of_pods).chain(others).map(|test| test.slow().busy()).collect()
+    of_the_cluster.chain(of_pods).chain(others).map(Test::slow).collect()
 }
