@@ -60,6 +60,11 @@ plan() {
     install) cluster='' ;;
     *) refuse "'command' is none of run, audit, merge and install" ;;
   esac
+  # Later steps upload and cache that folder, and would follow a link that a pull request has put there.
+  if [[ $INPUT_REPORT != /* ]] && { [ -n "$(git ls-files -- "$INPUT_REPORT" 2> /dev/null)" ] ||
+    [ "$(realpath -m -- "$INPUT_REPORT")" != "$(realpath -m --no-symlinks -- "$INPUT_REPORT")" ]; }; then
+    refuse "the repository has files or a link at $INPUT_REPORT; name another folder in 'report'"
+  fi
   words+=(--report "$INPUT_REPORT")
   if [ -n "$INPUT_SHARD" ]; then
     [[ -n $cluster && $INPUT_SHARD =~ ^[0-9]+/[0-9]+$ ]] || refuse "'shard' is for run and audit, and looks like 2/4"

@@ -1,18 +1,17 @@
 //! Renders an overlay of a contract, as a chart or as a kustomization, and checks that its keys apply to it.
 
-use crate::render::{self, Rendered, chart, check_inside, is_kustomization, shared_folder};
+use crate::render::{self, Rendered, chart, is_kustomization};
 use gauntlet_core::Error;
 use gauntlet_core::contract::model::{LoadRestrictor, Overlay};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::with_default_namespace;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// Renders an overlay of the contract in `folder`. Its pre-rendered copy is used if no renderer is installed. `given`
 /// and `settings` are the restrictor and the values of the command line.
 ///
 /// # Errors
-/// As [`render::render`] and [`chart::render`]; the overlay has a key that has no effect on it;
-/// or a file of values is not below the folder that has both the contract and the chart.
+/// As [`render::render`] and [`chart::render`]; or the overlay has a key that has no effect on it.
 pub async fn render(
     folder: &Path,
     overlay: &Overlay,
@@ -37,7 +36,7 @@ pub async fn render(
         return render::read(&copy);
     }
     let namespace = overlay.namespace.as_ref().map(|namespace| namespace.as_str());
-    Ok(chart::render(&path, &chart_settings(folder, overlay, settings)?, namespace).await?.into())
+    Ok(chart::render(&path, &chart_settings(folder, overlay, settings), namespace).await?.into())
 }
 
 /// Checks the keys of the overlay at `path`.
@@ -66,24 +65,9 @@ pub fn in_namespace(rendered: Rendered, overlay: &Overlay) -> Rendered {
 }
 
 /// The values of an overlay, followed by those that are `given` on the command line.
-///
-/// # Errors
-/// As [`values`].
-pub fn chart_settings(folder: &Path, overlay: &Overlay, given: &chart::Settings) -> Result<chart::Settings, Error> {
-    Ok(chart::Settings { values: [values(folder, overlay)?, given.values.clone()].concat(), ..given.clone() })
-}
-
-/// The files of values of an overlay of the contract in `folder`.
-///
-/// # Errors
-/// One is not below the folder that has both the contract and the chart: a chart can print any file of values.
-pub fn values(folder: &Path, overlay: &Overlay) -> Result<Vec<PathBuf>, Error> {
-    let checked = |file: &String| {
-        let root = shared_folder(folder, &folder.join(&overlay.path.value))?;
-        let file = folder.join(file);
-        check_inside(&root, &file).map(|()| file)
-    };
-    overlay.values.iter().map(checked).collect()
+pub fn chart_settings(folder: &Path, overlay: &Overlay, given: &chart::Settings) -> chart::Settings {
+    let own = overlay.values.iter().map(|file| folder.join(file));
+    chart::Settings { values: own.chain(given.values.clone()).collect(), ..given.clone() }
 }
 
 #[cfg(test)]
@@ -92,10 +76,10 @@ mod tests {
     use gauntlet_core::yaml;
 
     #[tokio::test]
-    async fn keys_of_an_overlay_that_have_no_effect_or_reach_outside_are_invalid_input() {
+    async fn keys_of_an_overlay_that_have_no_effect_are_invalid_input() {
         let place = tempfile::tempdir().unwrap();
         let folder = place.path().join("shop/gauntlet");
-        for file in ["shop/gauntlet/web.yaml", "shop/chart/Chart.yaml", "shop/live.yaml", "private.yaml"] {
+        for file in ["shop/gauntlet/web.yaml", "shop/chart/Chart.yaml"] {
             std::fs::create_dir_all(place.path().join(file).parent().unwrap()).unwrap();
             std::fs::write(place.path().join(file), "").unwrap();
         }
@@ -106,8 +90,5 @@ mod tests {
                 render(&folder, &given, LoadRestrictor::RootOnly, &chart::Settings::default()).await.unwrap_err();
             assert!(error.message.starts_with("`loadRestrictor` is for kustomizations"), "{error}");
         }
-        assert!(values(&folder, &parsed("{path: ../chart, values: [../live.yaml]}")).is_ok());
-        let error = values(&folder, &parsed("{path: ../chart, values: [../../private.yaml]}")).unwrap_err();
-        assert!(error.message.contains("private.yaml, outside of"), "{error}");
     }
 }

@@ -118,7 +118,7 @@ fn definitions(deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>, 
     let mut all = Vec::new();
     for file in &deployment.contract.prerequisites.crds {
         let path = folder.join(&file.path.value);
-        let text = crate::render::text_of(&path)?;
+        let text = gauntlet_confinement::text_of(&path)?;
         let name = path.display().to_string();
         all.extend(yaml::parse_all(&name, &text).map_err(|problem| Error::input(problem.to_string()))?);
     }

@@ -3,29 +3,24 @@
 //! - [`chart`]: Helm charts
 //! - `kustomize`: kustomizations; [`references`]: what they name; `helm_charts`: their charts, in a [`mirror`]
 //! - [`tools`]: other tools, which are not started
-//! - `downloads`: whether remote charts and bases may be fetched
-//! - `limits`: time, memory and environment of a renderer
-//! - `files`: files that the input names
+//! - `downloads`: the error for a chart or a base that cannot be fetched; `git`: how kustomize fetches bases
+//!
+//! The kernel confines every renderer: see [`gauntlet_confinement`].
 
 pub mod chart;
 mod downloads;
-mod files;
+mod git;
 mod helm_charts;
-mod kustomize;
-pub(crate) mod limits;
+pub(crate) mod kustomize;
 pub mod mirror;
 pub mod references;
 pub mod tools;
 
-pub use files::{check_inside, repository_root, text, text_of};
-pub(crate) use files::{check_links, shared_folder};
-pub use limits::Exceeded;
-
 use chart::Package;
+use gauntlet_confinement::{Confined, Exceeded, text_of};
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::manifests::{sops, sync};
 use gauntlet_core::{Error, yaml};
-use limits::LIMITS;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -43,7 +38,7 @@ pub const KUSTOMIZATIONS: [&str; 3] = ["kustomization.yaml", "kustomization.yml"
 const OF_MUTANT: &str = "gauntlet.test/load-restrictor";
 
 /// How a user turns the load restrictor off.
-pub const TO_READ_OUTSIDE: &str = "move the file, or allow this kustomization to read any file of this machine: \
+pub const TO_READ_OUTSIDE: &str = "move the file, or allow this kustomization to read any file of the repository: \
     --load-restrictor LoadRestrictionsNone, or `loadRestrictor: LoadRestrictionsNone` in the contract's overlay";
 
 /// What a user does about a renderer that has reached a limit.
@@ -188,7 +183,7 @@ pub async fn render_for(
     if !overlay.exists() {
         return Err(Error::input(format!("the overlay {} does not exist", overlay.display())).into());
     }
-    if !overlay.is_dir() {
+    if !gauntlet_confinement::resolve(overlay)?.is_dir() {
         return Ok(read(overlay)?);
     }
     match find_renderer().await {
@@ -260,7 +255,7 @@ async fn installed_renderer() -> Result<Renderer, String> {
         Some(version) => {
             Err(format!("kubectl {} is too old to render, and kustomize is not installed", format_version(version)))
         }
-        None => Err("neither kustomize nor kubectl is installed".to_owned()),
+        None => Err("neither kustomize nor kubectl is installed, or they do not run confined".to_owned()),
     }
 }
 
@@ -275,7 +270,11 @@ pub async fn find_helm() -> Result<String, String> {
 
 async fn installed_helm() -> Result<String, String> {
     let version = output("helm", &["version", "--short"]).await;
-    let version = version.as_deref().and_then(version_in).map(format_version).ok_or("helm is not installed")?;
+    let version = version
+        .as_deref()
+        .and_then(version_in)
+        .map(format_version)
+        .ok_or("helm is not installed, or does not run confined")?;
     match gauntlet_programs::releases::helm().is_met_by(&version) {
         true => Ok(version),
         false => Err(format!("helm {version} is too old")),
@@ -296,7 +295,7 @@ pub fn version_in(text: &str) -> Option<(u32, u32, u32)> {
 }
 
 async fn output(program: &str, arguments: &[&str]) -> Option<String> {
-    let output = LIMITS.run(program, arguments).await.ok()?.ok()?;
+    let output = Confined::new(program).ok()?.output(arguments).await.ok()?.ok()?;
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
@@ -329,6 +328,7 @@ mod tests {
     #[tokio::test]
     async fn a_document_that_is_no_object_is_named() {
         let file = tempfile::NamedTempFile::new().unwrap();
+        gauntlet_confinement::grants::allow_path(file.path());
         std::fs::write(file.path(), "apiVersion: v1\nkind: ConfigMap\n---\nfoo: 1\n").unwrap();
         let error = render(file.path(), None, LoadRestrictor::RootOnly).await.map_err(Error::from).unwrap_err();
         assert!(error.message.ends_with("document 2 is not a Kubernetes object"), "{error}");

@@ -128,7 +128,7 @@ impl Collector {
         const FOLDER: &str = "system";
         let folder = self.folder.join(FOLDER);
         let objects: Vec<Value> = objects.iter().map(|object| self.redactor.object(object.clone())).collect();
-        let contract = std::fs::read_to_string(self.system.folder.join("system.yaml")).unwrap_or_default();
+        let contract = gauntlet_confinement::text_of(&self.system.folder.join("system.yaml")).unwrap_or_default();
         let written = std::fs::create_dir_all(&folder).and_then(|()| {
             std::fs::write(folder.join("objects.json"), serde_json::to_string_pretty(&objects)?)?;
             std::fs::write(folder.join("system.yaml"), self.redactor.text(&contract))?;

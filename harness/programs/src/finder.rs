@@ -53,6 +53,11 @@ impl Default for Finder {
 }
 
 impl Finder {
+    /// Ignores the programs that are installed on the machine.
+    pub fn without_machine(self) -> Self {
+        Self { search_path: vec![], ..self }
+    }
+
     /// The release, which is fetched first if that is needed and `no_install` does not forbid it.
     ///
     /// # Errors
@@ -193,11 +198,6 @@ pub fn find(name: &str) -> Option<PathBuf> {
     let Some(release) = tools.iter().find(|release| release.programs.contains(&name)) else { return installed(name) };
     let folders = Finder::default().folders(release);
     folders.into_iter().map(|(folder, _)| folder.join(name)).find(|program| program.is_file())
-}
-
-/// A command for the program that [`find`] returns. It cannot be started if there is none.
-pub fn command(name: &str) -> tokio::process::Command {
-    tokio::process::Command::new(find(name).unwrap_or_else(|| name.into()))
 }
 
 #[cfg(test)]

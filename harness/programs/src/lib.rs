@@ -18,7 +18,7 @@ pub mod releases;
 pub mod source;
 pub mod version;
 
-pub use finder::{Finder, Found, command, find};
+pub use finder::{Finder, Found, find};
 pub use kubernetes::Kubernetes;
 pub use machine::search_path;
 pub use release::{NotFetched, Release, Source};

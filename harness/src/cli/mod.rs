@@ -3,11 +3,13 @@
 //! - [`run`]: arguments of `gauntlet run`; [`search`]: those of `gauntlet search`
 //! - [`charts`]: the options of Helm
 //! - [`clusters`]: provider selection and `gauntlet cluster`
+//! - `grants`: which paths of a command line its input may read
 //! - [`images`]: sources of images
 //! - [`runs`]: arguments of commands that read finished runs
 
 mod charts;
 mod clusters;
+mod grants;
 mod images;
 mod run;
 mod runs;
@@ -141,10 +143,10 @@ pub enum Command {
     Check(CheckArgs),
 }
 
-/// The option of every command that renders.
+/// The options of every command that renders.
 #[derive(Debug, Args)]
 pub struct RenderArgs {
-    /// Let kustomizations read any file of this machine, as with `kubectl kustomize`; the only value is
+    /// Let kustomizations read any file of the repository, as with `kubectl kustomize`; the only value is
     /// LoadRestrictionsNone (default: only files in or below their folder, as with `kubectl apply -k`)
     #[arg(
         long,
@@ -154,6 +156,14 @@ pub struct RenderArgs {
         hide_short_help = true
     )]
     pub load_restrictor: Option<String>,
+
+    /// File or directory that the input may read besides its own repository (can be repeated)
+    #[arg(long, value_name = "PATH", hide_short_help = true)]
+    pub allow_read: Vec<PathBuf>,
+
+    /// Fail if the kernel cannot confine kustomize and Helm to the repository (default: warn)
+    #[arg(long, hide_short_help = true)]
+    pub require_confinement: bool,
 }
 
 impl RenderArgs {

@@ -5,6 +5,7 @@ use crate::console::print_line;
 use crate::deployment::selection::controllers::is_declaration;
 use crate::deployment::{ensure_renderer, manifests};
 use gauntlet_cluster::chart::is_remote;
+use gauntlet_confinement::grants::check_output;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Contract, Error, ExitCode};
 use gauntlet_proposal::{LeftOut, SCHEMA_FILE, Source, propose};
@@ -131,6 +132,7 @@ fn proposed(arguments: &InitArgs) -> Result<PathBuf, Error> {
 
 /// Removes the key `unconfirmed` from a contract.
 fn accept(path: &Path) -> Result<ExitCode, Error> {
+    check_output(path)?;
     let text = std::fs::read_to_string(path)
         .map_err(|error| Error::input(format!("cannot read {}: {error}", path.display())))?;
     let (confirmed, count) = confirmed(&text);
@@ -175,6 +177,7 @@ fn stream(objects: &[Value]) -> String {
 
 /// Writes all files, or none if one exists already.
 fn write(files: &[(PathBuf, impl AsRef<[u8]>)]) -> Result<(), Error> {
+    files.iter().try_for_each(|(path, _)| check_output(path))?;
     if let Some((path, _)) = files.iter().find(|(path, _)| path.exists()) {
         return Err(Error::input(format!("{} exists already, and nothing was written", path.display()))
             .hint("name another folder with --into, or delete the file to propose it again"));

@@ -33,6 +33,7 @@ use std::path::{Path, PathBuf};
 /// # Errors
 /// The subcommand failed.
 pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
+    cli.command.grant()?;
     match cli.command {
         Command::Run(arguments) => run::run(*arguments, None, cli.verbose).await,
         Command::Search(arguments) => search::search(*arguments, cli.verbose).await,
@@ -81,6 +82,7 @@ fn folders_with(root: &Path, file: &str) -> Result<Vec<PathBuf>, Error> {
 
 /// Writes a report that has been rendered.
 fn write(path: &Path, rendered: Result<String, String>) -> Result<(), Error> {
+    gauntlet_confinement::grants::check_output(path)?;
     std::fs::write(path, rendered.map_err(Error::harness)?)
         .map_err(|error| Error::harness(format!("cannot write {}: {error}", path.display())))
 }

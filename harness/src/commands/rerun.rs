@@ -59,6 +59,8 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.options("--release-name", &arguments.chart.release_name);
     words.options("--api-versions", &arguments.chart.api_versions);
     words.options("--load-restrictor", &arguments.render.load_restrictor);
+    words.options("--allow-read", arguments.render.allow_read.iter().map(|path| path.display()));
+    words.flag("--require-confinement", arguments.render.require_confinement);
     words.options("--namespace", &arguments.namespace);
     words.options("--overlay", overlay);
     words.options("--schedule", arguments.schedule.as_deref().map(Path::display));

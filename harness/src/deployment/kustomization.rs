@@ -19,7 +19,7 @@ impl Kustomization {
     /// `None` if the folder has none that can be read.
     pub fn read(folder: &Path) -> Option<Self> {
         let file = kustomization_of(folder)?;
-        let text: Value = yaml::parse("kustomization", &std::fs::read_to_string(&file).ok()?).ok()?;
+        let text: Value = yaml::parse("kustomization", &gauntlet_confinement::text_of(&file).ok()?).ok()?;
         let list = |keys: &'static [&str]| keys.iter().flat_map(|key| text[*key].as_array().into_iter().flatten());
         let paths = |keys| list(keys).filter_map(Value::as_str).map(|path| plain(&folder.join(path))).collect();
         let patches = list(&["patches", "patchesStrategicMerge", "patchesJson6902"]);

@@ -4,6 +4,7 @@
 use gauntlet_cluster::chart::{self, Chart, Settings};
 use gauntlet_cluster::render::tools::Tool;
 use gauntlet_cluster::render::{self, KUSTOMIZATIONS, NotRendered, Rendered, Renderer, is_kustomization};
+use gauntlet_confinement::grants::Scratch;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifest;
@@ -53,7 +54,7 @@ pub const STANDARD_INPUT: &str = "-";
 /// # Errors
 /// The input is not a list of Kubernetes objects.
 pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Error> {
-    let text = render::text("standard input", std::io::stdin())?;
+    let text = gauntlet_confinement::text("standard input", std::io::stdin())?;
     let objects = render::parse("standard input", &text)?;
     let manifests = objects.into_iter().map(|object| Manifest { object, file: "standard input".to_owned() }).collect();
     let overlay = "stdin".to_owned();
@@ -81,9 +82,9 @@ pub async fn read(
         let shown = into.join(&chart.package.name);
         return Ok(from_chart(chart, &shown, into));
     }
-    let found = from.canonicalize().map_err(|error| {
-        Error::input(format!("cannot read {}: {error}", from.display()))
-            .hint("name a folder with a kustomization.yaml or with manifests, or one file of manifests")
+    let found = gauntlet_confinement::resolve(from).map_err(|error| match from.exists() {
+        true => error,
+        false => error.hint("name a folder with a kustomization.yaml or with manifests, or one file of manifests"),
     })?;
     if chart::is_chart(&found) {
         return Ok(from_chart(chart::render(&found, settings, namespace).await?, &found, into));
@@ -111,7 +112,6 @@ pub async fn read(
     let files = manifests_in(&found)?;
     let mut manifests = Vec::new();
     for path in &files {
-        render::check_inside(&found, path)?;
         manifests.extend(file(path, into)?);
     }
     let beside = Path::new("deploy").join(&name);
@@ -189,24 +189,20 @@ fn manifests_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
 /// Whether a file is a contract. A manifest may have the same name.
 pub fn is_contract(file: &Path) -> bool {
     let has_overlays = |text: String| yaml::parse::<Value>("", &text).is_ok_and(|it| it.get("overlays").is_some());
-    file.ends_with(gauntlet_systems::CONTRACT) && std::fs::read_to_string(file).is_ok_and(has_overlays)
+    file.ends_with(gauntlet_systems::CONTRACT) && gauntlet_confinement::text_of(file).is_ok_and(has_overlays)
 }
 
 /// Lists files recursively, without hidden ones. Symlinks to folders are not followed, since they may form cycles.
 pub(super) fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
-    let doing = || format!("cannot read {}", folder.display());
+    let is_hidden = |path: &Path| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'));
     let mut files = Vec::new();
-    for entry in std::fs::read_dir(folder).with_context(doing)? {
-        let entry = entry.with_context(doing)?;
-        if entry.file_name().to_string_lossy().starts_with('.') {
-            continue;
-        }
-        match entry.file_type().with_context(doing)?.is_dir() {
-            true => files.extend(files_in(&entry.path())?),
-            false => files.extend(Some(entry.path()).filter(|path| path.is_file())),
+    for path in gauntlet_confinement::entries(folder)?.into_iter().filter(|path| !is_hidden(path)) {
+        if path.is_file() {
+            files.push(path);
+        } else if path.is_dir() && !path.is_symlink() {
+            files.extend(files_in(&path)?);
         }
     }
-    files.sort();
     Ok(files)
 }
 
@@ -221,7 +217,7 @@ fn file(path: &Path, into: &Path) -> Result<Vec<Manifest>, Error> {
 
 /// Whether an unparsable file may be a Helm template.
 fn is_template(path: &Path) -> bool {
-    render::text_of(path).is_ok_and(|text| text.contains("{{"))
+    gauntlet_confinement::text_of(path).is_ok_and(|text| text.contains("{{"))
 }
 
 /// Renders a kustomization with the source file of each object.
@@ -231,9 +227,7 @@ async fn kustomization(
     restrictor: LoadRestrictor,
     api_versions: &[String],
 ) -> Result<(Vec<Manifest>, Renderer), NotRendered> {
-    let scratch = temporary();
-    let result = origins(&[folder.to_owned()], &[], &scratch, restrictor, api_versions).await;
-    let _ = std::fs::remove_dir_all(&scratch);
+    let result = origins(&[folder.to_owned()], &[], restrictor, api_versions).await;
     let shown = relative(folder, into);
     if let Err(NotRendered::Exceeded { limit, .. }) = result {
         return Err(NotRendered::Exceeded { overlay: folder.to_owned(), limit });
@@ -263,11 +257,8 @@ pub async fn without_patches(
     components: &[PathBuf],
     namespace: Option<&str>,
 ) -> Result<Vec<Manifest>, Error> {
-    let scratch = temporary();
     // The kustomization has rendered with its restrictor, and its files are outside of the scratch folder.
-    let result = origins(resources, components, &scratch, LoadRestrictor::Off, &[]).await;
-    let _ = std::fs::remove_dir_all(&scratch);
-    let (_, Rendered { objects, .. }) = result?;
+    let (_, Rendered { objects, .. }) = origins(resources, components, LoadRestrictor::Off, &[]).await?;
     let manifest = |mut object: Value| {
         taken_origin(&mut object);
         Manifest { object, file: String::new() }
@@ -275,21 +266,16 @@ pub async fn without_patches(
     Ok(with_default_namespace(objects.into_iter().map(manifest).collect(), namespace))
 }
 
-fn temporary() -> PathBuf {
-    std::env::temp_dir().join(format!("gauntlet-init-{}", uuid::Uuid::new_v4()))
-}
-
 /// Renders resources with origin annotations. Also returns the folder that the origins are relative to.
 async fn origins(
     resources: &[PathBuf],
     components: &[PathBuf],
-    scratch: &Path,
     restrictor: LoadRestrictor,
     api_versions: &[String],
 ) -> Result<(PathBuf, Rendered), NotRendered> {
+    let folder = Scratch::new()?;
+    let scratch = folder.path().to_owned();
     let doing = || format!("cannot use {}", scratch.display());
-    std::fs::create_dir_all(scratch).with_context(doing)?;
-    let scratch = scratch.canonicalize().with_context(doing)?;
     let [resources, components] =
         [resources, components].map(|paths| paths.iter().map(|path| relative(path, &scratch)).collect::<Vec<String>>());
     let text = json!({"resources": resources, "components": components, "buildMetadata": ["originAnnotations"]});
@@ -355,7 +341,7 @@ mod tests {
 
     #[test]
     fn manifests_of_a_folder_come_before_those_of_folders_in_it() {
-        let folder = tempfile::tempdir().unwrap();
+        let folder = Scratch::new().unwrap();
         let write = |name: &str| {
             let path = folder.path().join(name);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -409,7 +395,7 @@ mod tests {
         for (name, hint) in
             [("live/kustomization.yaml", "name one of them: "), ("web/Chart.yaml", "name the chart's folder: ")]
         {
-            let folder = tempfile::tempdir().unwrap();
+            let folder = Scratch::new().unwrap();
             let path = folder.path().join(name);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, "").unwrap();
@@ -420,17 +406,17 @@ mod tests {
 
     #[tokio::test]
     async fn a_folder_of_manifests_has_no_links_to_files_outside() {
-        let folder = tempfile::tempdir().unwrap();
+        let folder = Scratch::new().unwrap();
         let private = tempfile::NamedTempFile::new().unwrap();
         std::os::unix::fs::symlink(private.path(), folder.path().join("a.yaml")).unwrap();
         let read = read(folder.path(), folder.path(), &Settings::default(), None, LoadRestrictor::RootOnly).await;
         let error = Error::from(read.map(|_| ()).unwrap_err());
-        assert!(error.message.contains("a.yaml leads to"), "{error}");
+        assert!(error.message.contains("a.yaml: it leads outside"), "{error}");
     }
 
     #[test]
     fn a_template_is_to_be_rendered_first() {
-        let folder = tempfile::tempdir().unwrap();
+        let folder = Scratch::new().unwrap();
         for (text, hints) in [("metadata:\n  name: {{ .Release.Name }}\n", 1), ("metadata: [\n", 0)] {
             let path = folder.path().join("a.yaml");
             std::fs::write(&path, text).unwrap();

@@ -71,7 +71,8 @@ pub(super) async fn read(system: &System, path: &Path, settings: &Settings) -> R
 
 /// The values of the system's overlay and of the command line.
 pub(super) fn settings(system: &System) -> Result<Settings, Error> {
-    chart_settings(&system.folder, overlay(&system.contract, Some(&system.overlay))?.overlay, &system.chart_settings)
+    let overlay = overlay(&system.contract, Some(&system.overlay))?.overlay;
+    Ok(chart_settings(&system.folder, overlay, &system.chart_settings))
 }
 
 fn path(system: &System) -> Result<PathBuf, Error> {

@@ -1,15 +1,16 @@
 //! The files of a git revision in a temporary folder. The repository is only read: its index,
 //! work tree and references stay as they are, and none of its hooks runs.
 
+use gauntlet_confinement::grants::Scratch;
 use gauntlet_core::Error;
 use gauntlet_core::contents::Commit;
 use gauntlet_core::error::WithContext;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use tempfile::TempDir;
 
 /// Settings with which git would run the repository's programs, write to it, or leave out files.
-const SWITCHED_OFF: [&str; 5] = [
+const SWITCHED_OFF: [&str; 6] = [
+    "safe.bareRepository=explicit",
     "core.hooksPath=/dev/null",
     "core.fsmonitor=false",
     "core.splitIndex=false",
@@ -22,7 +23,7 @@ pub struct Checkout {
     revision: String,
     repository: PathBuf,
     files: PathBuf,
-    _scratch: TempDir,
+    _scratch: Scratch,
 }
 
 impl Checkout {
@@ -37,7 +38,7 @@ impl Checkout {
             Err(why) => return Ok(Err(why)),
         };
         let doing = || format!("--from: cannot check out {revision} of {}", repository.display());
-        let scratch = tempfile::tempdir().with_context(doing)?;
+        let scratch = Scratch::new()?;
         // A deployment may be named after the repository's folder.
         let files = scratch.path().join("files").join(repository.file_name().unwrap_or_default());
         std::fs::create_dir_all(&files).with_context(doing)?;
@@ -85,15 +86,17 @@ pub fn head(inside: &Path) -> Option<Commit> {
 
 /// The root of the repository, and the commit's id.
 fn resolve(revision: &str, inside: &Path) -> Result<(PathBuf, String), String> {
-    let outside = |why: String| format!("no git repository was found for {}: {why}", inside.display());
-    let found = inside.canonicalize().map_err(|error| outside(error.to_string()))?;
-    let folder = found.ancestors().find(|path| path.is_dir()).unwrap_or(&found);
-    let root = output(git(folder).args(["rev-parse", "--show-toplevel"])).map_err(outside)?;
+    // Left to itself, git would take a committed folder for a bare repository, and run the programs of its `config`.
+    let root = gauntlet_confinement::checkout_of(inside);
+    let root = root.ok_or_else(|| format!("no git repository was found for {}", inside.display()))?;
+    // This reports a repository that git refuses, such as that of another user.
+    output(git(&root).args(["rev-parse", "--git-dir"]))?;
     let commit =
-        output(git(folder).args(["rev-parse", "--verify", "--end-of-options", &format!("{revision}^{{commit}}")]));
-    let commit = commit
-        .map_err(|_| format!("the repository {root} has no such revision; a shallow clone must fetch it first"))?;
-    Ok((root.into(), commit))
+        output(git(&root).args(["rev-parse", "--verify", "--end-of-options", &format!("{revision}^{{commit}}")]));
+    let commit = commit.map_err(|_| {
+        format!("the repository {} has no such revision; a shallow clone must fetch it first", root.display())
+    })?;
+    Ok((root, commit))
 }
 
 fn git(folder: &Path) -> Command {

@@ -12,8 +12,10 @@ use std::path::Path;
 /// The file cannot be read, has a mistake, or has no experiment for the overlay.
 pub async fn contract_with(system: &System, path: &Path) -> Result<Contract, Error> {
     let file = path.display().to_string();
-    let text = std::fs::read_to_string(path)
-        .map_err(|error| Error::input(format!("cannot read the schedule {file}: {error}")))?;
+    let text = gauntlet_confinement::text(
+        &file,
+        gauntlet_confinement::open(path).map_err(|error| error.doing("--schedule"))?,
+    )?;
     let unusable = |problems| Error::input(format!("the schedule cannot be used:\n{problems}"));
     let contract = Contract::clone(&system.contract).with_entries::<Schedule>(&file, &text).map_err(unusable)?;
     // The contract's own names are checked already, so an unknown one is in this file.

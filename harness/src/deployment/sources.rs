@@ -3,7 +3,6 @@
 
 use super::kustomization::Kustomization;
 use super::manifests::{files_in, relative};
-use gauntlet_cluster::render;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::lines::Source;
 use std::collections::BTreeSet;
@@ -22,7 +21,7 @@ pub fn from_inputs(inputs: &[PathBuf], known: &[Manifest]) -> Vec<Source> {
             known.iter().filter(|it| it.file == file).map(|it| [it.kind(), it.name()].map(str::to_owned)).collect();
         // A path that climbs far is longer than the absolute one.
         let file = if file.len() <= path.as_os_str().len() { file } else { path.display().to_string() };
-        Some(Source { file, text: render::text_of(&path).ok()?, objects, has_patches })
+        Some(Source { file, text: gauntlet_confinement::text_of(&path).ok()?, objects, has_patches })
     };
     files.into_iter().filter_map(source).collect()
 }

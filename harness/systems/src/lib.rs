@@ -8,6 +8,7 @@ mod mutants;
 
 pub use mutants::{Mutant, mutant, mutants};
 
+use gauntlet_confinement::grants;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::{Contract, Error, suggest};
 use std::path::{Path, PathBuf};
@@ -64,16 +65,20 @@ fn names_in(folder: &Path) -> Vec<String> {
     names
 }
 
-/// Loads a system: a bundled one by its name, or the one whose contract lies in a folder.
+/// Loads a system that the caller has named: a bundled one, or the one whose contract lies in a folder.
+/// From then on its repository may be read.
 ///
 /// # Errors
 /// There is no such system, or its contract is invalid; the error lists every problem with its position.
 pub fn load(system: &str, sections: &[Section]) -> Result<Found, Error> {
     let bundled = folder();
     let Some(folder) = find(system, bundled.as_deref().ok()) else { return Err(unknown(system, &bundled?)) };
+    match bundled {
+        Ok(bundled) if folder.starts_with(&bundled) => grants::allow_path(&bundled),
+        _ => grants::allow_repository(&folder),
+    }
     let file = folder.join(CONTRACT);
-    let text = std::fs::read_to_string(&file)
-        .map_err(|error| Error::input(format!("cannot read {}: {error}", file.display())))?;
+    let text = gauntlet_confinement::text_of(&file)?;
     let mut contract = Contract::parse_with(&file.display().to_string(), &text, sections)
         .map_err(|problems| Error::input(format!("the contract cannot be used:\n{problems}")))?;
     if !contract.name.is_written()

@@ -55,8 +55,7 @@ impl Mutant {
         let folder = root.join(scenario).join(name);
         let is_chart = folder.join("Chart.yaml").is_file();
         let file = folder.join(if is_chart { "Chart.yaml" } else { "kustomization.yaml" });
-        let text = std::fs::read_to_string(&file)
-            .map_err(|error| Error::input(format!("cannot read {}: {error}", file.display())))?;
+        let text = gauntlet_confinement::text_of(&file)?;
         let parsed: Value =
             yaml::parse(&file.display().to_string(), &text).map_err(|problem| Error::input(problem.to_string()))?;
         let metadata = if is_chart { &parsed } else { &parsed["metadata"] };
@@ -95,10 +94,8 @@ pub fn mutant(folder: &Path, id: &str) -> Result<Mutant, Error> {
 /// Scenario and name of each mutant, sorted.
 fn names(root: &Path) -> Vec<(String, String)> {
     let list = |path: &Path| -> Vec<String> {
-        let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
-        let mut names: Vec<String> = entries.filter_map(|entry| entry.file_name().into_string().ok()).collect();
-        names.sort();
-        names
+        let entries = gauntlet_confinement::entries(path).unwrap_or_default();
+        entries.iter().filter_map(|entry| Some(entry.file_name()?.to_str()?.to_owned())).collect()
     };
     let scenario_mutants =
         |scenario: String| list(&root.join(&scenario)).into_iter().map(move |name| (scenario.clone(), name));
@@ -108,10 +105,11 @@ fn names(root: &Path) -> Vec<(String, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_confinement::grants::Scratch;
     use gauntlet_core::checks::kinds::STEADY_STATE;
 
-    fn system(mutants: &[(&str, &str)]) -> tempfile::TempDir {
-        let root = tempfile::tempdir().unwrap();
+    fn system(mutants: &[(&str, &str)]) -> Scratch {
+        let root = Scratch::new().unwrap();
         for (id, text) in mutants {
             let folder = root.path().join("mutants").join(id);
             std::fs::create_dir_all(&folder).unwrap();

@@ -25,7 +25,6 @@ fn repository(cluster: &str) -> Place {
         ("shop/web/kustomization.yaml", "{resources: [web.yaml], namePrefix: old-}"),
         ("shop/web/web.yaml", &web_that_needs("${zone:=none}")),
         ("shop/zone/zone.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: zone}, data: {zone: eu}}"),
-        ("shop/escape/kustomization.yaml", "Resources: [../../private/web.yaml]"),
         ("shop/chart/Chart.yaml", "{apiVersion: v2, name: web, version: 1.0.0}"),
         ("shop/chart/templates/web.yaml", &web_that_needs("{{ .Release.Name }}-{{ .Values.zone }}")),
     ])
@@ -67,7 +66,7 @@ fn an_application_has_its_options() {
 fn circles_end_and_paths_stay_inside() {
     lint(&flux("root", "path: cluster"), 0, "no mistakes");
     lint(&flux("a", "path: zone, dependsOn: [{name: a}]"), 1, "circle");
-    lint(&flux("a", "path: escape"), 1, "outside of the repository");
+    lint(&flux("a", "path: ../private"), 1, "outside of the repository");
     let spec = "source: {repoURL: 'https://example.com/a', path: chart}";
     let application = |name: &str| object("argoproj.io", "Application", name, spec);
     let place = repository(&application("a"));
@@ -75,9 +74,9 @@ fn circles_end_and_paths_stay_inside() {
     ends(&place, "lint shop/cluster --rules-only", 1, "circle");
 }
 
-fn a_patched_plugin_reads_no_file_outside() {
+fn a_file_is_found_whose_name_only_kustomize_can_tell() {
     let place = repository(&flux("a", "path: zone"));
-    let patch = format!("- {{op: add, path: /files, value: [{}]}}", place.path("private/web.yaml").display());
+    let patch = "- {op: add, path: /files, value: [../web/web.yaml]}";
     std::fs::create_dir(place.path("shop/zone/plugin")).unwrap();
     for (name, text) in [
         ("kustomization.yaml", "generators: [plugin]"),
@@ -89,7 +88,7 @@ fn a_patched_plugin_reads_no_file_outside() {
     ] {
         std::fs::write(place.path(&format!("shop/zone/{name}")), text).unwrap();
     }
-    ends(&place, "lint shop/cluster --rules-only", 3, "outside of its folder");
+    ends(&place, "lint shop/cluster --rules-only", 0, "no mistakes");
 }
 
 fn an_application_that_is_defined_twice_is_a_mistake_also_if_it_creates_its_namespace() {
@@ -109,7 +108,7 @@ pub fn tests() -> Vec<live_test::Test> {
         a_release_has_its_name_values_and_post_renderers,
         an_application_has_its_options,
         circles_end_and_paths_stay_inside,
-        a_patched_plugin_reads_no_file_outside,
+        a_file_is_found_whose_name_only_kustomize_can_tell,
         an_application_that_is_defined_twice_is_a_mistake_also_if_it_creates_its_namespace,
     ]
 }

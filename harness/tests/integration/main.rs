@@ -5,6 +5,7 @@ mod agent;
 mod agent_image;
 mod bad_input;
 mod cleanup;
+mod confinement;
 mod contract;
 mod defects;
 mod diff;
@@ -47,6 +48,7 @@ fn main() -> std::process::ExitCode {
         defects::tests(),
         manifests::tests(),
         lint::tests(),
+        confinement::tests(),
         renderers::tests(),
         gitops::tests(),
         diff::tests(),

@@ -10,7 +10,6 @@ fn with_chart(base: &str) -> Place {
     let guards = r#"{{ if not (.Capabilities.APIVersions.Has "a.example/v1") }}{{ fail "no API" }}{{ end }}
 {{ if ne .Release.Name "live" }}{{ fail "other name" }}{{ end }}"#;
     place(&[
-        ("private/shop/values.yaml", "{}"),
         ("shop/.git/HEAD", ""),
         ("shop/base/charts/shop/Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}"),
         ("shop/base/charts/shop/values.yaml", "{}"),
@@ -32,14 +31,9 @@ fn a_chart_sees_its_release_name_and_the_given_apis() {
     ends(&place, &format!("lint shop/live --rules-only {API}"), 0, "1 object, no mistakes");
 }
 
-fn a_chart_in_a_kustomization_neither_leaves_the_repository_nor_passes_options() {
-    for (base, says) in [
-        ("{helmGlobals: {chartHome: ../../private}, helmCharts: [{name: shop}]}", "outside of"),
-        ("helmCharts: [{name: shop, valuesFile: ../../private/shop/values.yaml}]", "outside of"),
-        ("helmCharts: [{name: shop, releaseName: --output-dir=out}]", "would be an option of Helm"),
-    ] {
-        ends(&with_chart(base), "lint shop/live --load-restrictor LoadRestrictionsNone", 2, says);
-    }
+fn a_chart_in_a_kustomization_passes_no_options_to_helm() {
+    let place = with_chart("helmCharts: [{name: shop, releaseName: --kubeconfig=evil}]");
+    ends(&place, "lint shop/live", 2, "would be an option of Helm");
 }
 
 fn a_remote_source_that_cannot_be_had_is_named_and_inconclusive() {
@@ -76,7 +70,7 @@ fn input_of_another_tool_is_refused_with_the_command_that_pipes_it_in() {
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         a_chart_sees_its_release_name_and_the_given_apis,
-        a_chart_in_a_kustomization_neither_leaves_the_repository_nor_passes_options,
+        a_chart_in_a_kustomization_passes_no_options_to_helm,
         a_remote_source_that_cannot_be_had_is_named_and_inconclusive,
         input_of_another_tool_is_refused_with_the_command_that_pipes_it_in,
     ]

@@ -82,6 +82,15 @@ fn the_action_refuses_invalid_inputs() {
     }
 }
 
+fn the_action_refuses_a_report_folder_that_the_repository_has_prepared() {
+    live_test::require_program("git");
+    for script in ["ln -s /etc out", "mkdir -p out/reports && ln -s /etc out/reports/a && git init -q && git add out"] {
+        let place = runner();
+        assert!(Command::new("sh").args(["-ec", script]).current_dir(place.folder.path()).status().unwrap().success());
+        assert_eq!(action_step(&place, "plan", &[("args", "app"), ("report", "out/reports")]).code, 2, "{script}");
+    }
+}
+
 fn the_history_of_the_action_drops_its_oldest_run() {
     let place = runner();
     let earlier = (0..30).map(|night| format!("gauntlet/history/{night}"));
@@ -101,6 +110,7 @@ pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         the_action_passes_its_arguments_unexpanded,
         the_action_refuses_invalid_inputs,
+        the_action_refuses_a_report_folder_that_the_repository_has_prepared,
         the_history_of_the_action_drops_its_oldest_run,
     ]
 }

@@ -3,18 +3,15 @@
 
 use super::cause::{Example, examples, loss_of, near_limit, seconds};
 use gauntlet_cluster::host::programs;
+use gauntlet_confinement::Confined;
 use gauntlet_core::contract::policy::Alert;
 use gauntlet_core::contract::series::Course;
-use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::list;
 use gauntlet_core::words::human_duration;
 use gauntlet_core::{Check, CheckResult, Error, Finding, findings};
 use serde_json::{Value, json};
-use std::path::Path;
-use std::process::{Output, Stdio};
-use std::time::Duration;
 
 findings! {
     UnknownCause = "unknown-cause"
@@ -32,9 +29,6 @@ findings! {
         format!("it does not fire although its cause has lasted for {after}, promised {promised}")
     };
 }
-
-/// Replaying a day takes a second.
-const REPLAYED_WITHIN: Duration = Duration::from_secs(60);
 
 /// Seconds between samples: frequent enough for short ranges such as `[1m]`.
 const SAMPLED_EVERY: u64 = 15;
@@ -59,33 +53,21 @@ pub async fn judge(check: &Check, alert: &Alert, rules: &Value, targets: Option<
     let Some(examples) = lost.or_else(|| examples(alert)) else {
         return Ok(check.unknown(UnknownCause));
     };
-    let Some(promtool) = programs::find("promtool") else {
+    if programs::find("promtool").is_none() {
         return Ok(check.unknown(NoPromtool));
-    };
-    let folder = tempfile::tempdir().with_context(|| "cannot create a folder for promtool")?;
+    }
     let times = Times::new(alert, rules);
     let near_limit = near_limit(alert).map(|example| test(alert, &times, &[example]));
     let tests: Vec<Value> = [test(alert, &times, &examples)].into_iter().chain(near_limit).collect();
     // JSON is valid YAML.
     let interval = format!("{}s", times.evaluated_every);
     let file = json!({"rule_files": ["rules.json"], "evaluation_interval": interval, "tests": tests});
-    for (name, content) in [("rules.json", rules), ("test.json", &file)] {
-        let path = folder.path().join(name);
-        std::fs::write(&path, content.to_string()).with_context(|| format!("cannot write {}", path.display()))?;
-    }
-    let output = replay(&promtool, folder.path()).await?;
+    let promtool = Confined::new("promtool")?;
+    promtool.write("rules.json", rules.to_string())?;
+    promtool.write("test.json", file.to_string())?;
+    let output = promtool.output(["test", "rules", "test.json"]).await?.with_context(|| "cannot run promtool")?;
     let text = [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).concat();
     Ok(result(check, alert, &times, output.status.success(), &text))
-}
-
-async fn replay(promtool: &Path, folder: &Path) -> Result<Output, Error> {
-    let mut command = tokio::process::Command::new(promtool);
-    command.args(["test", "rules", "test.json"]).current_dir(folder).stdin(Stdio::null()).kill_on_drop(true);
-    let ended = tokio::time::timeout(REPLAYED_WITHIN, command.output()).await;
-    let ended = ended.map_err(|_| {
-        Error::harness(format!("promtool did not exit within {}", HumanDuration(REPLAYED_WITHIN).in_words()))
-    })?;
-    ended.with_context(|| format!("cannot run {}", promtool.display()))
 }
 
 /// Points in the replay, in seconds from its start.
@@ -186,7 +168,7 @@ mod tests {
             name: "ShopDown".to_owned(),
             expression: expression.to_owned(),
             severity: "critical".to_owned(),
-            lasting: HumanDuration::from_secs(lasting),
+            lasting: gauntlet_core::duration::HumanDuration::from_secs(lasting),
             target: None,
             fires_when: vec![],
             silent_when: vec![],

@@ -19,6 +19,7 @@ use gauntlet_cluster::kubectl::{self, Ended, Kubectl};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{nodes, ownership};
+use gauntlet_confinement::grants::Scratch;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::finding::AsExpected;
@@ -31,7 +32,6 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use tempfile::TempDir;
 
 check_kinds! {
     COMMAND_WORKS = "command-works", "`{subject}` works as documented{during}",
@@ -253,7 +253,7 @@ impl<'a> Commands<'a> {
                 unbuilt = (!self.builds(pass, command, path).await?).then(|| path.to_owned());
                 folder = Some(self.manifests(procedure, path)?);
             }
-            let folder = folder.as_ref().map_or(self.ctx.contract_folder(), TempDir::path);
+            let folder = folder.as_ref().map_or(self.ctx.contract_folder(), Scratch::path);
             self.ctx.note(format!("kubectl {}", parsed.arguments.join(" ")));
             let ended = self.kubectl.run(&parsed, folder, procedure.within.0).await?;
             let check = self.check(pass, COMMAND_WORKS, command);
@@ -305,7 +305,7 @@ impl<'a> Commands<'a> {
     }
 
     /// Creates a folder that has the deployed manifests at the documented `path`.
-    fn manifests(&self, procedure: &Procedure, path: &str) -> Result<TempDir, Error> {
+    fn manifests(&self, procedure: &Procedure, path: &str) -> Result<Scratch, Error> {
         let objects = self.ctx.deployed_objects();
         let objects = match procedure.expect {
             Effect::RolledOut(_) => manifests::released(objects, &self.ctx.deployment().contract.images),

@@ -3,6 +3,7 @@
 
 use gauntlet_cluster::apply::label;
 use gauntlet_cluster::images::containers;
+use gauntlet_confinement::grants::Scratch;
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::image::without_tag;
@@ -10,7 +11,6 @@ use gauntlet_core::manifests::pod_template;
 use gauntlet_core::{Error, pattern};
 use serde_json::{Value, json};
 use std::path::{Component, Path};
-use tempfile::TempDir;
 
 /// The tag of a release that the system does not have yet.
 pub const NEW_TAG: &str = "next-release";
@@ -52,12 +52,12 @@ pub fn released(objects: &[Value], images: &[Image]) -> Vec<Value> {
 ///
 /// # Errors
 /// The path points outside the folder, or the files cannot be written.
-pub fn write(path: &str, objects: Vec<Value>, run: &str) -> Result<TempDir, Error> {
+pub fn write(path: &str, objects: Vec<Value>, run: &str) -> Result<Scratch, Error> {
     let doing = || format!("cannot write the manifests of {path}");
     if !Path::new(path).components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir)) {
         return Err(Error::input(format!("{}: it is not below the folder of the contract", doing())));
     }
-    let root = tempfile::tempdir().with_context(doing)?;
+    let root = Scratch::new()?;
     let folder = root.path().join(path);
     std::fs::create_dir_all(&folder).with_context(doing)?;
     let mut resources = Vec::new();

@@ -2,24 +2,18 @@
 //! This shows what the policy says, and not that a cluster enforces it.
 
 use gauntlet_cluster::host::programs;
+use gauntlet_confinement::Confined;
 use gauntlet_core::Error;
-use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::list;
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
-use std::path::PathBuf;
-use std::process::Stdio;
-use std::time::Duration;
 
 /// How a refusal begins.
 pub const DENIED: &str = "the Kyverno CLI denies the pod";
 
-const EVALUATED_WITHIN: Duration = Duration::from_secs(60);
-
 /// The CLI with a policy.
 pub struct Kyverno<'a> {
-    program: PathBuf,
     policy: &'a Value,
 }
 
@@ -27,7 +21,7 @@ impl<'a> Kyverno<'a> {
     /// `None` if the policy is not Kyverno's, or the CLI is not installed.
     pub fn for_policy(policy: &'a Value) -> Option<Self> {
         let is_its = policy["apiVersion"].as_str().is_some_and(|version| version.starts_with("kyverno.io/"));
-        Some(Self { program: programs::find("kyverno").filter(|_| is_its)?, policy })
+        (is_its && programs::find("kyverno").is_some()).then_some(Self { policy })
     }
 
     /// Why Kyverno would refuse the pod; `None` if it would admit it.
@@ -35,20 +29,12 @@ impl<'a> Kyverno<'a> {
     /// # Errors
     /// The CLI does not run, or prints no report.
     pub async fn refusal(&self, pod: &Pod) -> Result<Option<String>, Error> {
-        let folder = tempfile::tempdir().with_context(|| "cannot create a folder for kyverno")?;
-        for (name, content) in [("policy.yaml", self.policy), ("pod.yaml", &json!(pod))] {
-            let path = folder.path().join(name);
-            std::fs::write(&path, content.to_string()).with_context(|| format!("cannot write {}", path.display()))?;
-        }
-        let mut command = tokio::process::Command::new(&self.program);
+        let kyverno = Confined::new("kyverno")?;
+        kyverno.write("policy.yaml", self.policy.to_string())?;
+        kyverno.write("pod.yaml", json!(pod).to_string())?;
         // A rule that only audits refuses nothing: `--audit-warn` reports it as a warning.
-        command.args(["apply", "policy.yaml", "--resource", "pod.yaml", "--audit-warn"]);
-        command.args(["--policy-report", "--output-format", "json"]);
-        command.current_dir(folder.path()).stdin(Stdio::null()).kill_on_drop(true);
-        let ended = tokio::time::timeout(EVALUATED_WITHIN, command.output()).await.map_err(|_| {
-            Error::harness(format!("kyverno did not exit within {}", HumanDuration(EVALUATED_WITHIN).in_words()))
-        })?;
-        let output = ended.with_context(|| format!("cannot run {}", self.program.display()))?;
+        let arguments = "apply policy.yaml --resource pod.yaml --audit-warn --policy-report --output-format json";
+        let output = kyverno.output(arguments.split(' ')).await?.with_context(|| "cannot run kyverno")?;
         let text = [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).concat();
         refusal_in(&text, output.status.success())
     }

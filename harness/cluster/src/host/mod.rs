@@ -95,7 +95,8 @@ async fn try_to_fetch(release: &Release, otherwise: &str, no_install: bool) -> R
 /// Provides commands such as `nslookup` and `nc`, which scripts for the image use and Debian packages separately.
 const BUSYBOX: &str = "busybox-static";
 
-/// Ensures that a kustomize renderer is installed. Debian has none that is recent enough.
+/// Ensures that a kustomize renderer is installed. Debian has none that is recent enough, and a snap or the
+/// shim of a version manager does not run confined.
 ///
 /// # Errors
 /// None is installed, and none may or can be installed.
@@ -103,7 +104,7 @@ pub async fn ensure_renderer(no_install: bool) -> Result<(), Error> {
     if render::find_renderer().await.is_ok() {
         return Ok(());
     }
-    let found = Finder::default().ensure(&releases::kubectl(), no_install).await;
+    let found = Finder::default().without_machine().ensure(&releases::kubectl(), no_install).await;
     found.map(drop).map_err(|error| error.doing("cannot render kustomizations"))
 }
 
@@ -115,7 +116,7 @@ pub async fn ensure_helm(no_install: bool) -> Result<(), Error> {
     if render::find_helm().await.is_ok() {
         return Ok(());
     }
-    let found = Finder::default().ensure(&releases::helm(), no_install).await;
+    let found = Finder::default().without_machine().ensure(&releases::helm(), no_install).await;
     found.map(drop).map_err(|error| error.doing("cannot render charts"))
 }
 

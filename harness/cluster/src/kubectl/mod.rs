@@ -1,13 +1,15 @@
-//! Runs documented `kubectl` commands against a run's cluster, without a shell and without the user's credentials.
+//! Runs documented `kubectl` commands against a run's cluster, confined, without a shell and without the user's
+//! credentials.
 //!
 //! - `proxy`: the only way that a command has to the API
 //! - `scope`: which requests it passes on
 
-mod proxy;
+pub(crate) mod proxy;
 mod scope;
 
 use crate::access::Access;
-use crate::render::limits::LIMITS;
+use crate::render::kustomize;
+use gauntlet_confinement::Confined;
 use gauntlet_core::Error;
 use gauntlet_core::contract::command::Command;
 use gauntlet_core::error::WithContext;
@@ -17,14 +19,10 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
 use std::path::Path;
-use std::process::Stdio;
 use std::time::Duration;
 
 /// How many lines of output are reported.
 const LINES: usize = 3;
-
-/// The variables that `kubectl` inherits: what a version manager in its place needs to start it.
-const INHERITED: [&str; 2] = ["HOME", "PATH"];
 
 /// `kubectl` for one run.
 pub struct Kubectl<'a> {
@@ -47,21 +45,15 @@ impl Kubectl<'_> {
     /// Runs a command in a folder, and kills it after `within`.
     ///
     /// # Errors
-    /// `kubectl` is not installed. Invalid input: the command reaches outside of the run or of the folder.
+    /// `kubectl` is not installed. Invalid input: the command reaches outside of the run.
     pub async fn run(&self, command: &Command, folder: &Path, within: Duration) -> Result<Ended, Error> {
-        check_files(command, folder)?;
         let scope = Scope { namespaces: self.namespaces.clone(), nodes: command.nodes().to_vec() };
         let proxy = Proxy::bind(self.access, self.run, self.access.is_shared.then_some(scope)).await?;
-        let doing = || "cannot run kubectl";
-        let home = tempfile::tempdir().with_context(doing)?;
-        let mut kubeconfig = tempfile::NamedTempFile::new_in(&home).with_context(doing)?;
-        serde_json::to_writer(&mut kubeconfig, &proxy.kubeconfig().with_context(doing)?).with_context(doing)?;
-        let mut kubectl = program(folder, kubeconfig.path());
-        kubectl.args(&command.arguments).env("KUBECACHEDIR", home.path());
-        let ended = tokio::select! {
-            ended = ended(kubectl, within) => ended?,
-            error = proxy.serve() => return Err(error).with_context(|| "the proxy for kubectl has stopped"),
-        };
+        let confined = Confined::new("kubectl").map_err(|error| error.hint("install it, or leave out --no-install"))?;
+        let confined = proxy.admit(confined.with_repository())?;
+        let mut kubectl = confined.command()?;
+        kubectl.current_dir(folder).args(&command.arguments);
+        let ended = proxy.serving(ended(kubectl, within)).await?;
         let Some(request) = proxy.refused() else { return Ok(ended) };
         let command = command.arguments.join(" ");
         Err(Error::input(format!("`kubectl {command}` reaches outside of the run: {request} was not sent"))
@@ -74,45 +66,14 @@ impl Kubectl<'_> {
 /// # Errors
 /// No process could be started.
 pub async fn build(folder: &Path) -> Result<Ended, Error> {
-    let folder = Path::new(".").join(folder);
-    let built = LIMITS.run("kubectl", ["kustomize".as_ref(), folder.as_os_str()]).await;
-    Ok(match built.with_context(|| "cannot run kubectl")? {
+    let folder = std::path::absolute(folder).with_context(|| format!("cannot find {}", folder.display()))?;
+    let built = kustomize::confined("kubectl")?.output(["kustomize".as_ref(), folder.as_os_str()]).await?;
+    Ok(match built {
         Ok(output) => {
             Ended { exit_code: output.status.code(), output_tail: last_lines(&String::from_utf8_lossy(&output.stderr)) }
         }
         Err(exceeded) => Ended { exit_code: None, output_tail: exceeded.to_string() },
     })
-}
-
-/// Checks that no file that the command reads is a link out of the folder, or a folder with such a link.
-///
-/// # Errors
-/// Invalid input: it is.
-pub fn check_files(command: &Command, folder: &Path) -> Result<(), Error> {
-    let root = folder.canonicalize().with_context(|| format!("cannot read {}", folder.display()))?;
-    let mut open: Vec<_> = command.files().map(|file| folder.join(file)).collect();
-    let mut seen = BTreeSet::new();
-    while let Some(path) = open.pop() {
-        // `kubectl` reports what does not exist.
-        let Ok(real) = path.canonicalize() else { continue };
-        if !real.starts_with(&root) {
-            let command = command.arguments.join(" ");
-            let path = path.display();
-            return Err(Error::input(format!("`kubectl {command}` reads {path}, a link out of the contract's folder")));
-        }
-        if seen.insert(real) {
-            open.extend(path.read_dir().into_iter().flatten().flatten().map(|entry| entry.path()));
-        }
-    }
-    Ok(())
-}
-
-fn program(folder: &Path, kubeconfig: &Path) -> tokio::process::Command {
-    let mut command = gauntlet_programs::command("kubectl");
-    let inherited = INHERITED.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
-    // The aliases and defaults of the user's kuberc must not change any command.
-    command.current_dir(folder).env_clear().envs(inherited).env("KUBECONFIG", kubeconfig).env("KUBERC", "off");
-    command
 }
 
 async fn ended(mut command: tokio::process::Command, within: Duration) -> Result<Ended, Error> {
@@ -121,9 +82,7 @@ async fn ended(mut command: tokio::process::Command, within: Duration) -> Result
     let mut output = tempfile::tempfile().with_context(doing)?;
     let normal = output.try_clone().with_context(doing)?;
     let errors = output.try_clone().with_context(doing)?;
-    let child = command.stdin(Stdio::null()).stdout(normal).stderr(errors).kill_on_drop(true).spawn();
-    let mut child =
-        child.with_context(doing).map_err(|error| error.hint("install kubectl, or run it without --no-install"))?;
+    let mut child = command.stdout(normal).stderr(errors).spawn().with_context(doing)?;
     let exit_code = match tokio::time::timeout(within, child.wait()).await {
         Ok(status) => status.with_context(doing)?.code(),
         Err(_) => {
@@ -154,19 +113,6 @@ mod tests {
     fn last_lines_skips_empty_lines() {
         for (text, expected) in [("", ""), ("a\n", "a"), ("a\nb\n\n  c\nd\n", "b; c; d")] {
             assert_eq!(last_lines(text), expected);
-        }
-    }
-
-    #[test]
-    fn a_command_reads_no_link_out_of_its_folder() {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::create_dir(folder.path().join("deploy")).unwrap();
-        std::fs::write(folder.path().join("web.yaml"), "").unwrap();
-        std::os::unix::fs::symlink("web.yaml", folder.path().join("same.yaml")).unwrap();
-        std::os::unix::fs::symlink("/etc/passwd", folder.path().join("deploy/users.yaml")).unwrap();
-        for (file, is_allowed) in [("same.yaml", true), ("deploy/users.yaml", false), ("deploy", false)] {
-            let command = Command::parse(&format!("kubectl apply -f {file}")).unwrap();
-            assert_eq!(check_files(&command, folder.path()).is_ok(), is_allowed, "{file}");
         }
     }
 }

@@ -1,5 +1,5 @@
-//! A proxy on loopback between one `kubectl` and the API. It keeps the cluster's credentials:
-//! `kubectl` gets a token that is good for this proxy alone.
+//! A proxy on loopback between one `kubectl` or Helm and the API. It keeps the cluster's credentials:
+//! the program gets a token that is good for this proxy alone.
 
 use super::scope::{Decision, Scope};
 use crate::access::{Access, RUN_LABEL, error_message};
@@ -8,6 +8,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use gauntlet_confinement::Confined;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use http::{Request, Response, StatusCode, header};
@@ -26,10 +27,13 @@ use tokio_rustls::TlsAcceptor;
 
 const HOST: &str = "127.0.0.1";
 
+/// How the answer begins if the API gave none.
+pub const NOT_FORWARDED: &str = "the API cannot be reached";
+
 pub struct Proxy<'a> {
     access: &'a Access,
     run: &'a str,
-    /// `None` on a cluster of the run's own, where every request is allowed.
+    /// `None` allows every request: on a cluster of the run's own, and for Helm, whose objects are checked before.
     scope: Option<Scope>,
     listener: TcpListener,
     /// `kubectl` sends a token only over TLS.
@@ -42,8 +46,8 @@ pub struct Proxy<'a> {
 impl<'a> Proxy<'a> {
     /// # Errors
     /// There is no free port, or no certificate could be made.
-    pub async fn bind(access: &'a Access, run: &'a str, scope: Option<Scope>) -> Result<Self, Error> {
-        let doing = || "cannot start the proxy for kubectl";
+    pub(crate) async fn bind(access: &'a Access, run: &'a str, scope: Option<Scope>) -> Result<Self, Error> {
+        let doing = || "cannot start the proxy for the API";
         let pair = tls::self_signed(HOST)?;
         let public = CertificateDer::from_pem_slice(pair.as_bytes()).with_context(doing)?;
         let private = PrivateKeyDer::from_pem_slice(pair.as_bytes()).with_context(doing)?;
@@ -62,19 +66,24 @@ impl<'a> Proxy<'a> {
         })
     }
 
-    /// The kubeconfig for this proxy.
+    /// Gives a program the port of this proxy, and a kubeconfig for it.
     ///
     /// # Errors
-    /// Its port is not known.
-    pub fn kubeconfig(&self) -> std::io::Result<Value> {
-        let server = format!("https://{}", self.listener.local_addr()?);
+    /// The port is not known, or the kubeconfig cannot be written.
+    pub fn admit(&self, program: Confined) -> Result<Confined, Error> {
+        let address = self.listener.local_addr().with_context(|| "cannot find the port of the proxy for the API")?;
+        let kubeconfig = program.write("kubeconfig", self.kubeconfig(&format!("https://{address}")).to_string())?;
+        Ok(program.with_port(address.port()).with_variable("KUBECONFIG", kubeconfig))
+    }
+
+    fn kubeconfig(&self, server: &str) -> Value {
         let cluster = json!({"server": server, "certificate-authority-data": BASE64.encode(&self.certificate)});
-        Ok(json!({
+        json!({
             "apiVersion": "v1", "kind": "Config", "current-context": "run",
             "clusters": [{"name": "run", "cluster": cluster}],
             "users": [{"name": "run", "user": {"token": self.token}}],
             "contexts": [{"name": "run", "context": {"cluster": "run", "user": "run"}}],
-        }))
+        })
     }
 
     /// The method and path of the first request that was outside of the scope.
@@ -82,8 +91,18 @@ impl<'a> Proxy<'a> {
         self.refused.get().map(String::as_str)
     }
 
-    /// Serves until it is dropped, or returns why it cannot accept a connection.
-    pub async fn serve(&self) -> std::io::Error {
+    /// Serves for as long as some work takes.
+    ///
+    /// # Errors
+    /// The work fails, or no connection can be accepted.
+    pub async fn serving<T>(&self, work: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+        tokio::select! {
+            done = work => done,
+            error = self.serve() => Err(error).with_context(|| "the proxy for the API has stopped"),
+        }
+    }
+
+    async fn serve(&self) -> std::io::Error {
         let mut connections = FuturesUnordered::new();
         loop {
             tokio::select! {
@@ -118,7 +137,7 @@ impl<'a> Proxy<'a> {
         };
         Ok(answer.unwrap_or_else(|error| match error {
             kube::Error::Api(status) if status.code == 404 => failure(StatusCode::NOT_FOUND, &status.message),
-            error => failure(StatusCode::BAD_GATEWAY, &error_message(&error)),
+            error => failure(StatusCode::BAD_GATEWAY, &format!("{NOT_FORWARDED}: {}", error_message(&error))),
         }))
     }
 

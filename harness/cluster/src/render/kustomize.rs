@@ -1,11 +1,10 @@
 //! Runs kustomize, or the one in kubectl, and reduces its errors to their cause.
 
-use super::limits::LIMITS;
 use super::references::{References, is_address};
 use super::tools::Tool;
-use super::{NotRendered, Rendered, Renderer, downloads, helm_charts, parse};
+use super::{NotRendered, Rendered, Renderer, downloads, git, helm_charts, parse};
+use gauntlet_confinement::{Confined, denied_in, outside};
 use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, suggest};
 use std::ffi::OsStr;
 use std::path::Path;
@@ -23,12 +22,11 @@ pub(super) async fn build(
         _ => ["kubectl", "kustomize", &restrictor],
     };
     let references = References::from_folder(overlay);
-    check_downloads(&references)?;
     let plain = if references.has_charts() { None } else { Some(run(command, overlay).await?) };
     // Only kustomize knows whether a remote base has charts.
     let output = match plain.filter(|it| !String::from_utf8_lossy(&it.stderr).contains("must specify --enable-helm")) {
         Some(output) => output,
-        None => helm_charts::run(command, overlay, api_versions).await?,
+        None => helm_charts::run(confined(command[0])?, [command[1], command[2]], overlay, api_versions).await?,
     };
     if !output.status.success() {
         let command = command.join(" ") + if references.has_charts() { " --enable-helm" } else { "" };
@@ -38,20 +36,15 @@ pub(super) async fn build(
     Ok(Rendered { objects: parse(&overlay.display().to_string(), &text)?, by: renderer })
 }
 
-fn check_downloads(references: &References) -> Result<(), NotRendered> {
-    for chart in &references.charts {
-        if let Some(url) = &chart.fetched_from {
-            downloads::check_allowed(&format!("the chart {} of {url}", chart.name), url)?;
-        }
-    }
-    references.remote.iter().try_for_each(|address| downloads::check_allowed(address, address))
+/// Kustomize, or kubectl, which reads the repository and fetches remote bases.
+pub(crate) fn confined(program: &str) -> Result<Confined, Error> {
+    git::with_git(Confined::new(program)?.with_repository().with_downloads())
 }
 
 async fn run([program, verb, restrictor]: [&str; 3], overlay: &Path) -> Result<Output, NotRendered> {
     // A relative path could be taken for an option or a remote base.
-    let path = std::path::absolute(overlay).with_context(|| format!("cannot find {}", overlay.display()))?;
-    let ended = LIMITS.run(program, [OsStr::new(verb), OsStr::new(restrictor), path.as_os_str()]).await;
-    let ended = ended.with_context(|| format!("cannot run {program}"))?;
+    let path = gauntlet_confinement::resolve(overlay)?;
+    let ended = confined(program)?.output([OsStr::new(verb), OsStr::new(restrictor), path.as_os_str()]).await?;
     ended.map_err(|limit| NotRendered::Exceeded { overlay: overlay.to_owned(), limit })
 }
 
@@ -64,6 +57,9 @@ fn failure(overlay: &Path, command: &str, stderr: &str) -> NotRendered {
     }
     if let Some((address, why)) = unfetched(&message(stderr)) {
         return downloads::unavailable(address, why);
+    }
+    if let Some(path) = denied_in(&message(stderr)) {
+        return outside(path.display()).doing(format!("{} does not render", overlay.display())).into();
     }
     let (why, advice) = reason(stderr);
     let error = Error::input(format!("{} does not render: {why}", overlay.display()));
@@ -84,7 +80,7 @@ fn message(stderr: &str) -> String {
 const UNFETCHED: [(&str, &str); 11] = [
     ("dial tcp: lookup ", "its host cannot be found"),
     ("Could not resolve host", "its host cannot be found"),
-    ("proxyconnect", "downloads are turned off, or the proxy does not answer"),
+    ("proxyconnect", "the proxy does not answer"),
     ("connection refused", "the connection was refused"),
     ("i/o timeout", "the connection timed out"),
     ("timeout running", "git timed out"),

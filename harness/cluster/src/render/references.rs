@@ -1,6 +1,10 @@
 //! What a kustomization and its local bases name. What cannot be read is skipped, since kustomize reports it.
+//!
+//! This says which application a file belongs to, and what a [mirror](super::mirror) needs. It protects nothing, and
+//! kustomize may read more.
 
-use super::{kustomization_of, text_of};
+use super::kustomization_of;
+use gauntlet_confinement::text_of;
 use gauntlet_core::manifests::list;
 use gauntlet_core::yaml;
 use serde_json::Value;
@@ -26,8 +30,6 @@ const FILES: [&str; 12] = [
     "valuesFile",
     "additionalValuesFiles",
 ];
-/// The keys of a kustomization that passes its resources on unchanged.
-const PLAIN: [&str; 4] = ["apiVersion", "kind", "metadata", "resources"];
 /// The keys whose values are data of the user, whatever keys they have.
 const DATA: [&str; 7] =
     ["metadata", "labels", "commonLabels", "annotations", "commonAnnotations", "valuesInline", "fieldSpecs"];
@@ -37,21 +39,19 @@ const DATA: [&str; 7] =
 pub struct References {
     /// The files, and the folders of kustomizations, that exist.
     pub(super) paths: BTreeSet<PathBuf>,
-    /// The addresses of remote bases and files.
-    pub(super) remote: Vec<String>,
     pub(super) charts: Vec<ChartEntry>,
     visited: BTreeSet<PathBuf>,
-    is_open: bool,
 }
 
 /// An entry of `helmCharts`.
 #[derive(Debug)]
 pub(super) struct ChartEntry {
-    /// The folder of its kustomization.
-    pub root: PathBuf,
     pub name: String,
+    pub version: Option<String>,
     /// The repository from which kustomize would fetch it.
     pub fetched_from: Option<String>,
+    /// The folder that kustomize would unpack it in.
+    pub home: PathBuf,
     /// Its folder and its files of values, as far as they exist.
     pub paths: Vec<PathBuf>,
 }
@@ -88,40 +88,10 @@ impl References {
         !self.charts.is_empty()
     }
 
-    /// Whether kustomize may read further files, whose names only it can tell: as those in the configuration of a
-    /// plugin that is fetched or patched.
-    pub fn is_open(&self) -> bool {
-        self.is_open
-    }
-
-    /// The path that kustomize opens for an entry. It drops `NAME/..` from a relative one, whatever `NAME` is.
-    fn joined(&mut self, root: &Path, entry: &str) -> PathBuf {
-        if Path::new(entry).is_absolute() {
-            return entry.into();
-        }
-        let mut path = root.to_owned();
-        for component in Path::new(entry).components() {
-            match component {
-                // What climbs above `/` leads elsewhere from a copy.
-                Component::ParentDir => self.is_open |= !path.pop(),
-                Component::Normal(name) => path.push(name),
-                _ => {}
-            }
-        }
-        path
-    }
-
-    /// Kustomize may accept a file that cannot be parsed here.
-    fn documents(&mut self, file: &Path) -> Vec<Value> {
-        let documents = documents_in(file);
-        self.is_open |= documents.is_none();
-        documents.unwrap_or_default()
-    }
-
     fn visit(&mut self, folder: &Path) {
         let Some(root) = folder.canonicalize().ok().filter(|root| self.visited.insert(root.clone())) else { return };
         let Some(file) = kustomization_of(&root) else { return };
-        let documents = self.documents(&file);
+        let documents = documents_in(&file);
         self.paths.insert(file);
         documents.iter().for_each(|own| self.add_content(&root, own));
     }
@@ -134,23 +104,20 @@ impl References {
     }
 
     fn add_base(&mut self, root: &Path, entry: &str) {
-        let path = self.joined(root, entry);
+        let path = joined(root, entry);
         if path.exists() {
             self.visit(&path);
             self.paths.insert(path);
-        } else if is_address(entry) {
-            self.remote.push(entry.to_owned());
         }
     }
 
     /// The files of a plugin are relative to the kustomization that uses it.
     fn add_plugins(&mut self, root: &Path, entry: &str) {
-        let configurations = match self.joined(root, entry).canonicalize() {
-            Ok(path) if path.is_file() => self.documents(&path),
+        let configurations = match joined(root, entry).canonicalize() {
+            Ok(path) if path.is_file() => documents_in(&path),
             Ok(path) => self.configurations_in(&path),
             Err(_) => yaml::parse_all("plugin", entry).unwrap_or_default(),
         };
-        self.is_open |= !configurations.iter().any(Value::is_object);
         let is_built_in = |it: &&Value| it["apiVersion"].as_str().is_some_and(|version| version.ends_with("builtin"));
         for configuration in configurations.iter().filter(is_built_in) {
             self.add_files(root, configuration, false);
@@ -161,16 +128,11 @@ impl References {
     }
 
     /// The configurations of plugins in a kustomization, as they are written.
-    fn configurations_in(&mut self, folder: &Path) -> Vec<Value> {
-        let mut files: BTreeSet<PathBuf> = BTreeSet::new();
-        for own in kustomization_of(folder).and_then(|file| documents_in(&file)).unwrap_or_default() {
-            self.is_open |= own.as_object().is_none_or(|fields| fields.keys().any(|key| !is_among(key, &PLAIN)));
-            files.extend(entries(&own, &BASES).map(|entry| self.joined(folder, entry)));
-        }
-        let mut configurations: Vec<Value> = files.iter().flat_map(|file| self.documents(file)).collect();
-        let below = self.paths.iter().filter(|it| it.starts_with(folder) && !files.contains(*it));
-        configurations.extend(below.filter_map(|file| documents_in(file)).flatten());
-        configurations
+    fn configurations_in(&self, folder: &Path) -> Vec<Value> {
+        let own = kustomization_of(folder).map(|file| documents_in(&file)).unwrap_or_default();
+        let listed = own.iter().flat_map(|own| entries(own, &BASES)).map(|entry| joined(folder, entry));
+        let below = self.paths.iter().filter(|path| path.starts_with(folder)).cloned();
+        listed.chain(below).collect::<BTreeSet<PathBuf>>().iter().flat_map(|file| documents_in(file)).collect()
     }
 
     fn add_files(&mut self, root: &Path, value: &Value, is_file: bool) {
@@ -184,7 +146,7 @@ impl References {
             Value::String(text) if is_file => {
                 // A generator may name a file as `KEY=FILE`.
                 let names = [text.as_str()].into_iter().chain(text.split_once('=').map(|(_, file)| file));
-                let paths: Vec<PathBuf> = names.map(|name| self.joined(root, name)).collect();
+                let paths: Vec<PathBuf> = names.map(|name| joined(root, name)).collect();
                 self.paths.extend(paths.into_iter().filter(|path| path.is_file()));
             }
             _ => {}
@@ -193,14 +155,16 @@ impl References {
 
     fn add_chart(&mut self, root: &Path, globals: &Value, chart: &Value) {
         let name = chart["name"].as_str().unwrap_or_default();
-        let home = self.joined(root, globals["chartHome"].as_str().unwrap_or("charts"));
-        let of_version = chart["version"].as_str().map(|version| home.join(format!("{name}-{version}")).join(name));
+        let home = joined(root, globals["chartHome"].as_str().unwrap_or("charts"));
+        let version = chart["version"].as_str().map(str::to_owned);
+        let of_version =
+            version.as_ref().map_or_else(|| home.clone(), |version| home.join(format!("{name}-{version}")));
         let mut paths: Vec<PathBuf> =
-            of_version.into_iter().chain([home.join(name)]).filter(|it| it.is_dir()).collect();
+            [of_version.join(name), home.join(name)].into_iter().filter(|it| it.is_dir()).collect();
         let fetched_from = chart["repo"].as_str().filter(|_| paths.is_empty()).map(str::to_owned);
         let values = entries(chart, &["additionalValuesFiles"]).chain(chart["valuesFile"].as_str());
-        paths.extend(values.map(|file| self.joined(root, file)).filter(|file| file.exists()));
-        self.charts.push(ChartEntry { root: root.to_owned(), name: name.to_owned(), fetched_from, paths });
+        paths.extend(values.map(|file| joined(root, file)).filter(|file| file.exists()));
+        self.charts.push(ChartEntry { name: name.to_owned(), version, fetched_from, home: of_version, paths });
     }
 }
 
@@ -214,8 +178,24 @@ fn is_among(key: &str, keys: &[&str]) -> bool {
     keys.iter().any(|known| known.to_uppercase() == key.to_uppercase())
 }
 
-fn documents_in(file: &Path) -> Option<Vec<Value>> {
-    yaml::parse_all("kustomization", &text_of(file).ok()?).ok()
+fn documents_in(file: &Path) -> Vec<Value> {
+    text_of(file).ok().and_then(|text| yaml::parse_all("kustomization", &text).ok()).unwrap_or_default()
+}
+
+/// The path that kustomize opens for an entry. It drops `NAME/..` from a relative one, whatever `NAME` is.
+fn joined(root: &Path, entry: &str) -> PathBuf {
+    if Path::new(entry).is_absolute() {
+        return entry.into();
+    }
+    let mut path = root.to_owned();
+    for component in Path::new(entry).components() {
+        match component {
+            Component::ParentDir => drop(path.pop()),
+            Component::Normal(name) => path.push(name),
+            _ => {}
+        }
+    }
+    path
 }
 
 /// Whether kustomize takes the entry for something on a server.
@@ -228,11 +208,12 @@ pub(super) fn is_address(entry: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_confinement::grants::Scratch;
 
     #[test]
-    fn files_charts_and_addresses_are_found_at_any_depth_and_circles_end() {
-        let place = tempfile::tempdir().unwrap();
-        let root = place.path().canonicalize().unwrap();
+    fn files_and_charts_are_found_at_any_depth_and_circles_end() {
+        let place = Scratch::new().unwrap();
+        let root = place.path();
         let files = [
             ("base/a.conf", ""),
             ("base/kustomization.yaml", "resources: [../live, 'git@example.com:a/b', gone]\nhelmCharts: [{name: db}]"),
@@ -246,40 +227,30 @@ mod tests {
         }
         let references = References::from_folder(&root.join("live"));
         assert!(references.has_charts());
-        assert_eq!(references.remote, ["git@example.com:a/b"]);
         let paths = local_paths(&root.join("live"));
         assert_eq!(files.map(|(name, _)| paths.contains(&root.join(name))), [true, true, true, true, false]);
     }
 
     #[test]
-    fn a_file_that_kustomize_would_read_is_found_or_the_list_is_open() {
-        let place = tempfile::tempdir().unwrap();
-        let root = place.path().canonicalize().unwrap();
+    fn a_file_is_found_wherever_a_kustomization_or_a_plugin_names_it() {
+        let place = Scratch::new().unwrap();
+        let root = place.path();
         for (name, text) in [
             ("private", ""),
             ("live/plugin.yaml", "{apiVersion: /builtin, envs: [../private]}"),
             ("live/plain/kustomization.yaml", "resources: [../plugin.yaml]"),
-            ("live/nested/kustomization.yaml", "resources: [../plain]"),
-            ("live/patched/kustomization.yaml", "{resources: [../plugin.yaml], patches: []}"),
-            ("live/broken/kustomization.yaml", "["),
         ] {
             std::fs::create_dir_all(root.join(name).parent().unwrap()).unwrap();
             std::fs::write(root.join(name), text).unwrap();
         }
-        for (content, is_found, is_open) in [
-            ("resources: [absent/../../private]", true, false),
-            ("configMapGenerator: [{files: [key=absent/../../private]}]", true, false),
-            ("helmChartInflationGenerator: [{values: ../private}]", true, false),
-            ("generators: [plain]", true, false),
-            ("generators: [nested]", false, true),
-            ("generators: [patched]", true, true),
-            ("generators: ['https://example.com/plugin.yaml']", false, true),
-            ("resources: [broken]", false, true),
-            (&format!("resources: [{}a]", "../".repeat(50)), false, true),
+        for content in [
+            "resources: [absent/../../private]",
+            "configMapGenerator: [{files: [key=absent/../../private]}]",
+            "helmChartInflationGenerator: [{values: ../private}]",
+            "generators: [plain]",
         ] {
             let references = References::from_content(&root.join("live"), &yaml::parse("", content).unwrap());
-            assert_eq!(references.is_open(), is_open, "{content}");
-            assert_eq!(references.local_paths().contains(&root.join("private")), is_found, "{content}");
+            assert!(references.local_paths().contains(&root.join("private")), "{content}");
         }
     }
 }

@@ -73,7 +73,7 @@ impl Tool {
 
 /// The path itself, and then the entries of a folder that are not hidden.
 fn entries(path: &Path) -> Vec<PathBuf> {
-    let listed = std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
+    let listed = gauntlet_confinement::entries(path).into_iter().flatten();
     let mut entries: Vec<PathBuf> = listed.filter(|it| !name(it).starts_with('.')).chain([path.to_owned()]).collect();
     entries.sort();
     entries
@@ -107,7 +107,7 @@ mod tests {
             (&["dashboard.jsonnet", "web.yaml"], None),
             (&["skaffold-account.yaml"], None),
         ] {
-            let folder = tempfile::tempdir().unwrap();
+            let folder = gauntlet_confinement::grants::Scratch::new().unwrap();
             files.iter().for_each(|name| std::fs::write(folder.path().join(name), "").unwrap());
             assert_eq!(Tool::of(folder.path()), expected, "{files:?}");
         }

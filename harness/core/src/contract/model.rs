@@ -199,7 +199,7 @@ pub enum LoadRestrictor {
     #[default]
     #[serde(rename = "LoadRestrictionsRootOnly")]
     RootOnly,
-    /// Any file of the machine.
+    /// Any file of the repository.
     #[serde(rename = "LoadRestrictionsNone")]
     Off,
 }

@@ -1,5 +1,5 @@
 //! An API server with its etcd and nothing else, which says whether Kubernetes accepts objects. It needs no root and no
-//! namespaces, and listens on loopback for one administrator.
+//! namespaces, and listens on loopback for one administrator. A sandbox keeps it from other files and ports.
 //!
 //! This program, started again, owns both processes and their temporary folder, and removes them when its standard
 //! input ends. So nothing stays if the launcher is killed.
@@ -16,7 +16,7 @@ use tokio::process::{Child, Command};
 use tokio::sync::mpsc;
 
 use super::pki::{ADMINISTRATORS, Pki};
-use super::program::{Place, Program};
+use super::program::{Isolation, Place, Program};
 use super::{client, flags, start_api};
 use crate::config::Programs;
 use crate::error::{Doing, Error, Result};
@@ -84,7 +84,7 @@ async fn serve(etcd: &Path, api_server: &Path) -> Result<()> {
     let path = folder.path().join("kubeconfig");
     write_whole(&path, 0o600, &kubeconfig.to_string())?;
     let (deaths, mut died) = mpsc::unbounded_channel();
-    let place = Place { folder: folder.path().to_owned(), network: None, deaths };
+    let place = Place { folder: folder.path().to_owned(), isolation: Isolation::Sandbox { port: at.port() }, deaths };
     let etcd = Program::new("etcd", etcd, flags::etcd(), &place);
     let api_server = Program::new("kube-apiserver", api_server, flags::lone_api_server(at), &place);
     let run = async {

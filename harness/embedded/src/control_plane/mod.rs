@@ -1,7 +1,7 @@
 //! Kubernetes' own control plane: etcd, kube-apiserver, kube-controller-manager and kube-scheduler, as child processes
-//! in the cluster's network namespace.
+//! in the cluster's network namespace, which do not see the machine's files.
 //!
-//! - [`flags`]: their command lines; [`pki`]: their certificates; [`program`]: their processes
+//! - [`flags`]: their command lines; [`pki`]: their certificates; [`program`]: their processes; [`root`]: their files
 //! - [`port`]: the API server's port on this machine; [`outage`]: stopping them for a while
 //! - [`lone`]: an API server without a cluster
 
@@ -11,6 +11,7 @@ pub(crate) mod outage;
 pub(crate) mod pki;
 pub(crate) mod port;
 mod program;
+mod root;
 
 use std::net::{SocketAddr, SocketAddrV4};
 use std::os::unix::fs::DirBuilderExt;
@@ -28,7 +29,7 @@ use crate::config::Config;
 use crate::error::{Doing, Error, Result};
 use crate::state::write_whole;
 use pki::{ADMINISTRATORS, Pki};
-use program::{Place, Program};
+use program::{Isolation, Place, Program};
 
 /// Where the API server listens inside the cluster.
 pub(crate) const API: SocketAddr = SocketAddr::V4(SocketAddrV4::new(CONTROL_PLANE, 6443));
@@ -72,7 +73,7 @@ impl ControlPlane {
         }
         write_whole(&folder.join(POLICY_FILE), 0o600, POLICY)?;
         let (deaths, died) = mpsc::unbounded_channel();
-        let place = Place { folder: folder.clone(), network: Some(network), deaths };
+        let place = Place { folder: folder.clone(), isolation: Isolation::Namespaces(network), deaths };
         let program = |name, path, flags| Program::new(name, path, flags, &place);
         let controllers = flags::controller_manager(config.node_grace_seconds);
         let control_plane = Self {

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use embedded_network::netns::NetNs;
+use embedded_sandbox::{Network, Sandbox};
 use nix::sched::{CloneFlags, setns};
 use nix::sys::signal::Signal;
 use tokio::process::Command;
@@ -13,6 +14,7 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use super::flags::ETCD_VARIABLES;
+use super::root::{PROGRAM, Root};
 use crate::error::{Doing, Error, Result};
 use crate::state::{how_ended, last_words};
 
@@ -20,10 +22,18 @@ use crate::state::{how_ended, last_words};
 #[derive(Clone)]
 pub(super) struct Place {
     pub folder: PathBuf,
-    /// `None` for the network of this process.
-    pub network: Option<NetNs>,
+    pub isolation: Isolation,
     /// Takes the error of each program that ends by itself.
     pub deaths: mpsc::UnboundedSender<Error>,
+}
+
+/// What keeps the programs from the machine.
+#[derive(Clone)]
+pub(super) enum Isolation {
+    /// A [`Root`] of their own, and the cluster's network.
+    Namespaces(NetNs),
+    /// Without privileges: they can use only their folder, and connect only to the API server's port.
+    Sandbox { port: u16 },
 }
 
 pub(super) struct Program {
@@ -78,18 +88,41 @@ impl Program {
 
     #[allow(unsafe_code)]
     fn command(&self, log: File) -> std::io::Result<Command> {
-        let mut command = Command::new(&self.path);
+        let mut command = match &self.place.isolation {
+            Isolation::Namespaces(network) => self.in_namespaces(network.clone())?,
+            Isolation::Sandbox { port } => self.in_sandbox(*port)?,
+        };
         // No proxy and no setting of the user applies.
         command.env_clear().envs(ETCD_VARIABLES);
         command.arg0(self.name).args(&self.flags).current_dir(&self.place.folder).kill_on_drop(true);
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
-        let network = self.place.network.clone();
-        let prepare = move || {
-            nix::sys::prctl::set_pdeathsig(Signal::SIGKILL)?;
-            Ok(network.as_ref().map_or(Ok(()), |network| setns(network.file(), CloneFlags::CLONE_NEWNET))?)
+        // SAFETY: between fork and exec it makes one system call, and neither allocates nor locks.
+        unsafe { command.pre_exec(|| Ok(nix::sys::prctl::set_pdeathsig(Signal::SIGKILL)?)) };
+        Ok(command)
+    }
+
+    #[allow(unsafe_code)]
+    fn in_namespaces(&self, network: NetNs) -> std::io::Result<Command> {
+        let root = Root::new(&self.place.folder, &self.path)?;
+        let enter = move || {
+            setns(network.file(), CloneFlags::CLONE_NEWNET)?;
+            Ok(root.enter()?)
         };
-        // SAFETY: between fork and exec it makes two system calls, and neither allocates nor locks.
-        unsafe { command.pre_exec(prepare) };
+        let mut command = Command::new(PROGRAM);
+        // SAFETY: between fork and exec it only makes system calls, and neither allocates nor locks.
+        unsafe { command.pre_exec(enter) };
+        Ok(command)
+    }
+
+    fn in_sandbox(&self, port: u16) -> std::io::Result<Command> {
+        let sandbox = Sandbox {
+            executable: vec![self.path.clone()],
+            writable: vec![self.place.folder.clone()],
+            network: Network::Port(port),
+            ..Sandbox::default()
+        };
+        let mut command = Command::new(&self.path);
+        sandbox.confine(command.as_std_mut())?;
         Ok(command)
     }
 }

@@ -37,6 +37,10 @@ pub fn tests() -> Vec<Test> {
             "a_privileged_pod_reaches_nothing_of_the_machine",
             a_privileged_pod_reaches_nothing_of_the_machine,
         ),
+        cluster_test(
+            "a_released_volume_deletes_nothing_of_the_machine",
+            a_released_volume_deletes_nothing_of_the_machine,
+        ),
         cluster_test("scripts_for_busybox_run", scripts_for_busybox_run).slow(),
         cluster_test("sigterm_ends_a_cluster_in_order", sigterm_ends_a_cluster_in_order).slow(),
         cluster_test("the_end_of_the_launcher_ends_the_cluster", the_end_of_the_launcher_ends_the_cluster).slow(),
@@ -104,6 +108,31 @@ async fn launch_busy(sandbox: &Sandbox) -> Result<Handle, Failed> {
         return Err(format!("pods run, but nothing is seen of them: {idle:?}, then {busy:?}").into());
     }
     Ok(cluster)
+}
+
+async fn a_released_volume_deletes_nothing_of_the_machine() -> Outcome {
+    const VOLUMES: &str = "/api/v1/persistentvolumes";
+    // The controller manager removes such a directory only below /tmp.
+    let place = tempfile::tempdir_in("/tmp")?;
+    let canary = place.path().join("canary");
+    std::fs::create_dir(&canary)?;
+    std::fs::set_permissions(&place, std::os::unix::fs::PermissionsExt::from_mode(0o777))?;
+    let sandbox = Sandbox::new()?;
+    let cluster = launch(sandbox.config("a"), DEADLINE).await?;
+    let client = support::client::Client::new(cluster.kubeconfig()).await?;
+    let mut events = client.watch(VOLUMES).await?;
+    let spec = serde_json::json!({
+        "capacity": {"storage": "1Mi"},
+        "accessModes": ["ReadWriteOnce"],
+        "persistentVolumeReclaimPolicy": "Delete",
+        "hostPath": {"path": canary},
+        "claimRef": {"namespace": "default", "name": "gone", "uid": "00000000-0000-0000-0000-000000000001"},
+    });
+    client.post(VOLUMES, serde_json::json!({"metadata": {"name": "leftover"}, "spec": spec})).await?;
+    // The volume is deleted after its directory.
+    while tokio::time::timeout(DEADLINE, events.next()).await??["type"] != "DELETED" {}
+    cluster.stop(DEADLINE).await?;
+    if canary.exists() { Ok(()) } else { Err("the directory of the machine is gone".into()) }
 }
 
 async fn stopping_leaves_nothing() -> Outcome {

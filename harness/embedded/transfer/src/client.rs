@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use futures::Stream;
 use reqwest::header::{HeaderMap, HeaderValue, RANGE};
+use reqwest::redirect::{Action, Attempt, Policy};
 use reqwest::{Certificate, Proxy, RequestBuilder, Response, StatusCode};
 
 use crate::attempts;
@@ -35,6 +36,14 @@ pub struct Client {
     was_reached: Arc<AtomicBool>,
 }
 
+/// A manifest chooses its registry, which must not lead to the plain HTTP servers of this machine's network.
+fn follow_redirect(attempt: Attempt<'_>) -> Action {
+    if attempt.url().scheme() == "http" && attempt.previous().iter().any(|url| url.scheme() == "https") {
+        return attempt.error("it redirects from HTTPS to HTTP");
+    }
+    Policy::default().redirect(attempt)
+}
+
 impl Client {
     /// It trusts the system's certificate authorities, which it reads now, and `authorities`.
     ///
@@ -49,6 +58,7 @@ impl Client {
             reqwest::Client::builder()
                 .proxy(Proxy::custom(move |url| Some(proxies.for_url(url.as_str())?.to_string())))
                 .user_agent(concat!("gauntlet/", env!("CARGO_PKG_VERSION")))
+                .redirect(Policy::custom(follow_redirect))
                 .connect_timeout(CONNECTED_WITHIN)
                 .read_timeout(SILENT_AT_MOST)
         };

@@ -48,6 +48,7 @@ impl Source for Pypi {
 
 fn pip() -> Command {
     let mut command = Command::new("python3");
-    command.args(["-m", "pip"]).env("PIP_ROOT_USER_ACTION", "ignore");
+    // Python looks for modules in its working directory, which is the repository under test.
+    command.current_dir("/").args(["-m", "pip"]).env("PIP_ROOT_USER_ACTION", "ignore");
     command
 }

@@ -4,6 +4,7 @@ use crate::{READY_WITHIN, convert_error};
 use async_trait::async_trait;
 use gauntlet_cluster::validation::{self, Validator};
 use gauntlet_cluster::{Access, Kubernetes};
+use gauntlet_confinement::kernel;
 use gauntlet_core::Error;
 use gauntlet_core::admission::Answers;
 use gauntlet_embedded::{LoneApiServer, Programs};
@@ -38,6 +39,7 @@ impl ControlPlane {
 #[async_trait]
 impl Validator for ControlPlane {
     async fn answers(&self, objects: &[Value], version: Option<Kubernetes>) -> Answers {
+        kernel::warn_if_unconfined(kernel::ONE_PORT);
         let server = LoneApiServer::start(&self.programs(version).await?, READY_WITHIN).await.map_err(convert_error)?;
         let answers = async { validation::answers(&Access::from_kubeconfig(&server.kubeconfig).await?, objects).await };
         let answers = answers.await;

@@ -86,7 +86,7 @@ impl Nodes<'_> {
         let save = saving(local, self.programs.docker_version);
         let save = Call::new(&self.programs.docker, save, LOADED_WITHIN).with(["--output"]).with([self.scratch]);
         let load = async {
-            save.with([image]).run().await?;
+            save.with(["--", image]).run().await?;
             self.import_scratch().await
         };
         load.await.map_err(|cause| cause.doing(format!("cannot load {image}")))
@@ -150,7 +150,7 @@ pub struct Local {
 /// Looks an image up in the local engine.
 pub async fn local(docker: &Path, image: &str) -> Option<Local> {
     let format = "{{.Os}}/{{.Architecture}}{{with .Variant}}/{{.}}{{end}}";
-    let answer = Call::new(docker, ["image", "inspect", "--format", format, image], ANSWERS_WITHIN).run().await;
+    let answer = Call::new(docker, ["image", "inspect", "--format", format, "--", image], ANSWERS_WITHIN).run().await;
     answer.ok().map(|platform| Local { platform: platform.trim().to_owned() })
 }
 

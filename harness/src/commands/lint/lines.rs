@@ -1,7 +1,6 @@
 //! Finds the lines of objects in their files.
 
 use gauntlet_cluster::apply::name_of;
-use gauntlet_cluster::render;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::lines::line_of;
 use gauntlet_lint::Mistake;
@@ -37,7 +36,7 @@ impl Lines {
 
     /// The line with the object's name, or 1 if it cannot be found.
     pub fn line_number(&mut self, manifest: &Manifest) -> usize {
-        let read = || render::text_of(&self.here.join(&manifest.file)).unwrap_or_default();
+        let read = || gauntlet_confinement::text_of(&self.here.join(&manifest.file)).unwrap_or_default();
         let text = self.files.entry(manifest.file.clone()).or_insert_with(read);
         line_of(text, [manifest.kind(), manifest.name(), manifest.namespace()]).unwrap_or(1)
     }

@@ -101,10 +101,10 @@ impl Kustomization {
     fn claim(&self, mistake: &mut Located, renames: bool, here: &Path) {
         let (kind, name) = kind_and_name(&mistake.object);
         let in_file = |path: &PathBuf| {
-            let text = std::fs::read_to_string(path).ok()?;
+            let text = gauntlet_confinement::text_of(path).ok()?;
             line_of(&text, [kind, name, ""]).map(|line| (path.clone(), line))
         };
-        let text = std::fs::read_to_string(&self.file).unwrap_or_default();
+        let text = gauntlet_confinement::text_of(&self.file).unwrap_or_default();
         let inline = || inline_patch(&text, kind, |word| is_name(word, name, renames));
         let found = self.patches.iter().find_map(in_file).or_else(|| Some((self.file.clone(), inline()?)));
         let found = found.or_else(|| self.resources.iter().find_map(in_file));

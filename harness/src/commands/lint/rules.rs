@@ -104,7 +104,8 @@ fn values_of_chart(Entry { input, application, .. }: &Entry) -> Option<Value> {
     let folder = application.path.as_ref().filter(|path| path.is_dir() && application.declaration.is_none())?;
     let defaults = Some(folder.join("values.yaml")).filter(|file| file.exists());
     let files = defaults.iter().chain(&input.settings.values);
-    let read = files.map(|file| yaml::parse_all("values", &render::text_of(file).ok()?).ok().map(Value::from));
+    let read =
+        files.map(|file| yaml::parse_all("values", &gauntlet_confinement::text_of(file).ok()?).ok().map(Value::from));
     let set = input.settings.set.iter().flat_map(|set| set.split(',')).filter_map(|pair| pair.split_once('='));
     read.chain(set.map(|(key, value)| Some(json!({key: value})))).collect()
 }

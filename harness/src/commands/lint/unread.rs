@@ -71,7 +71,10 @@ fn place(Entry { application, outside, .. }: &Entry, lines: &mut Lines) -> (Stri
         return (file, 1, "manifests".to_owned());
     };
     let line = outside.as_ref().and_then(|[root, file]| {
-        render::text_of(&kustomization).ok()?.lines().position(|line| line.contains(&relative(file, root)))
+        gauntlet_confinement::text_of(&kustomization)
+            .ok()?
+            .lines()
+            .position(|line| line.contains(&relative(file, root)))
     });
     (relative(&kustomization, &lines.here), line.map_or(1, |line| line + 1), "Kustomization".to_owned())
 }
@@ -96,7 +99,11 @@ pub fn supplies(entry: &Entry) -> Vec<Unread> {
 fn written(folder: &Path) -> Vec<Value> {
     let mut files = references::local_paths(folder);
     if files.is_empty() {
-        files.extend(std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()));
+        files.extend(gauntlet_confinement::entries(folder).unwrap_or_default());
     }
-    files.iter().filter_map(|file| yaml::parse_all("", &render::text_of(file).ok()?).ok()).flatten().collect()
+    files
+        .iter()
+        .filter_map(|file| yaml::parse_all("", &gauntlet_confinement::text_of(file).ok()?).ok())
+        .flatten()
+        .collect()
 }

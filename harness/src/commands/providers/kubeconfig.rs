@@ -9,7 +9,7 @@ use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::chart::Package;
 use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::ownership;
-use gauntlet_cluster::{kubectl, render};
+use gauntlet_cluster::render;
 use gauntlet_core::Error;
 use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_engine::folder::RunRecord;
@@ -153,7 +153,6 @@ fn check_confined(procedure: &Procedure, namespaces: &BTreeSet<String>, system: 
     const CHOSEN: &str = "CHOSEN";
     for printed in procedure.printed() {
         let command = procedure.command(printed, |_| CHOSEN.to_owned()).map_err(Error::input)?;
-        kubectl::check_files(&command, &system.folder)?;
         // The command itself reports a file that is not a manifest.
         let objects =
             command.files().flat_map(|file| render::read(&system.folder.join(file))).flat_map(|it| it.objects);

@@ -56,7 +56,7 @@ impl Candidate {
     /// Whether it seems to have objects that deploy folders.
     pub fn declares(&self) -> bool {
         let is_own = |text: String| states(&text, "apiVersion", "kustomize.toolkit.fluxcd.io/") || is_of_argo(&text);
-        self.reads.iter().filter(|file| is_yaml(file)).any(|file| render::text_of(file).is_ok_and(is_own))
+        self.reads.iter().filter(|file| is_yaml(file)).any(|file| gauntlet_confinement::text_of(file).is_ok_and(is_own))
     }
 }
 
@@ -121,7 +121,7 @@ pub fn passed_over(top: &Path, candidates: &Candidates) -> Result<Vec<PathBuf>, 
     let files = files_below(top, is_searched)?;
     let folders: BTreeSet<&Path> = files.iter().flat_map(|file| file.ancestors().skip(1)).collect();
     let own = folders.into_iter().filter(|folder| folder.starts_with(top));
-    let entries = own.filter_map(|folder| std::fs::read_dir(folder).ok()).flatten().flatten().map(|it| it.path());
+    let entries = own.filter_map(|folder| gauntlet_confinement::entries(folder).ok()).flatten();
     let leads_out = |it: &Path| it.is_dir() && it.canonicalize().is_ok_and(|target| !target.starts_with(top));
     let rendered = || candidates.all.iter().filter(|it| matches!(it.form, Form::Chart | Form::Kustomization));
     let is_archive = |it: &Path| has_extension(it, &["tgz"]) && !rendered().any(|own| it.starts_with(&own.path));
@@ -150,7 +150,7 @@ pub fn of_controllers(top: &Path) -> Result<Vec<Manifest>, Error> {
         (text.contains(".fluxcd.io/") || is_of_argo(text)) && !states(text, "kind", "CustomResourceDefinition")
     };
     let files = files_below(top, is_searched)?.into_iter().filter(|file| is_yaml(file) && !file.is_symlink());
-    let texts = files.filter_map(|file| render::text_of(&file).ok()).filter(is_relevant);
+    let texts = files.filter_map(|file| gauntlet_confinement::text_of(&file).ok()).filter(is_relevant);
     let objects: Vec<Value> = texts.flat_map(|text| yaml::parse_all("", &text).unwrap_or_default()).collect();
     Ok(Manifest::rendered(&objects).into_iter().filter(is_of_controller).collect())
 }
@@ -189,7 +189,7 @@ pub fn local_subcharts(chart: &Path) -> BTreeSet<PathBuf> {
 
 /// None if the file cannot be read, which its renderer reports.
 fn documents_in(file: &Path) -> Vec<Value> {
-    render::text_of(file).ok().and_then(|text| yaml::parse_all("", &text).ok()).unwrap_or_default()
+    gauntlet_confinement::text_of(file).ok().and_then(|text| yaml::parse_all("", &text).ok()).unwrap_or_default()
 }
 
 /// The candidate of a folder that takes a program to render.
@@ -216,7 +216,9 @@ fn form_of_file(file: &Path, top: &Path, others: &[Candidate]) -> Option<Form> {
     let is_in = |folder: &Path| if folder == top { file.parent() == Some(top) } else { file.starts_with(folder) };
     let is_omitted = others.iter().any(|it| it.form == Form::Kustomization && is_in(&it.path));
     // The reader reports why a YAML file cannot be read.
-    let Ok(text) = render::text_of(file) else { return (!has_extension(file, &["json"])).then_some(Form::Files) };
+    let Ok(text) = gauntlet_confinement::text_of(file) else {
+        return (!has_extension(file, &["json"])).then_some(Form::Files);
+    };
     if !["metadata", "apiVersion"].iter().any(|key| states(&text, key, "")) || (is_omitted && !is_of_argo(&text)) {
         return None;
     }

@@ -1,6 +1,6 @@
 //! The repository on disk: where its top is, its remotes, and its files. Git is not started.
 
-use gauntlet_cluster::render;
+use gauntlet_confinement::grants::is_readable;
 use gauntlet_core::Error;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_gitops::checkout::outside;
@@ -25,7 +25,8 @@ impl Folder {
         let mentions = declaration::mentions(manifests, &objects);
         let start = input.ancestors().find(|it| it.is_dir()).unwrap_or(input);
         let rank = |it: &Self| (mentions.iter().filter(|mention| mention.fits(it)).count(), it.has_git());
-        let folders = possible_tops(start, here).into_iter().rev().map(|top| Self { top: top.to_owned() });
+        let tops = possible_tops(start, here).into_iter().filter(|top| is_readable(top));
+        let folders = tops.rev().map(|top| Self { top: top.to_owned() });
         folders.max_by_key(rank).unwrap_or_else(|| Self { top: start.to_owned() })
     }
 
@@ -35,7 +36,8 @@ impl Folder {
 
     /// What its remotes say. Without a readable configuration it has none.
     pub fn identity(&self) -> Identity {
-        let text = |file: &Path| render::text_of(file).unwrap_or_default();
+        // This is the only reader of `.git`, which is the caller's: no commit can have a path of that name.
+        let text = |file: &Path| std::fs::read_to_string(file).unwrap_or_default();
         // In a linked work tree and in a submodule, `.git` is a file that names the folder.
         let own = self.top.join(text(&self.top.join(".git")).trim().strip_prefix("gitdir: ").unwrap_or(".git"));
         let configuration = text(&own.join(text(&own.join("commondir")).trim()).join("config"));
@@ -49,10 +51,8 @@ impl Folder {
     /// # Errors
     /// It does not exist, or is outside.
     pub fn resolved(&self, path: &Path) -> Result<PathBuf, Error> {
-        let found = self.top.join(path).canonicalize().map_err(|error| unreadable(path, &error))?;
-        // The configuration in `.git` may have a token.
-        let is_inside = found.strip_prefix(&self.top).is_ok_and(|own| own.iter().all(|name| name != ".git"));
-        if is_inside { Ok(found) } else { Err(outside(path.display())) }
+        let found = gauntlet_confinement::resolve(&self.top.join(path))?;
+        if found.starts_with(&self.top) { Ok(found) } else { Err(outside(path.display())) }
     }
 }
 
@@ -72,7 +72,7 @@ impl Checkout for Folder {
     }
 
     fn text(&self, file: &Path) -> Result<String, Error> {
-        render::text_of(&self.resolved(file)?)
+        gauntlet_confinement::text_of(&self.resolved(file)?)
     }
 }
 
@@ -81,8 +81,7 @@ pub fn files_below(folder: &Path, is_entered: fn(&Path) -> bool) -> Result<Vec<P
     let mut files = Vec::new();
     let mut open = vec![folder.to_owned()];
     while let Some(folder) = open.pop() {
-        for entry in std::fs::read_dir(&folder).map_err(|error| unreadable(&folder, &error))? {
-            let path = entry.map_err(|error| unreadable(&folder, &error))?.path();
+        for path in gauntlet_confinement::entries(&folder)? {
             if path.is_file() {
                 files.push(path);
             } else if path.is_dir() && !path.is_symlink() && is_entered(&path) {
@@ -104,8 +103,4 @@ fn possible_tops<'a>(start: &'a Path, here: &Path) -> Vec<&'a Path> {
     let is_general = |it: &Path| it.parent().is_none() || general.iter().flatten().any(|own| own.starts_with(it));
     let levels = start.ancestors().position(|it| it == here).unwrap_or(LEVELS);
     start.ancestors().take(levels + 1).take_while(|it| *it == start || !is_general(it)).collect()
-}
-
-fn unreadable(path: &Path, error: &std::io::Error) -> Error {
-    Error::input(format!("cannot read {}: {error}", path.display()))
 }

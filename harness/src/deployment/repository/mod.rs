@@ -170,7 +170,7 @@ fn lineage(nodes: &[Node], index: usize) -> impl Iterator<Item = usize> {
 pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Repository>, Error> {
     let is_searched = |it: &Path| options.is_exhaustive && (it.join(".git").exists() || it == options.here);
     let is_tree = |it: &PathBuf| it.is_dir() && !is_chart(it) && (!candidates::is_for_kustomize(it) || is_searched(it));
-    let Some(folder) = input.canonicalize().ok().filter(is_tree) else { return Ok(None) };
+    let Some(folder) = gauntlet_confinement::resolve(input).ok().filter(is_tree) else { return Ok(None) };
     let candidates = Candidates::from_folder(&folder)?;
     if !candidates.are_repository(&folder, options.is_exhaustive) {
         return Ok(None);

@@ -34,7 +34,6 @@ impl Rendering<'_> {
     pub async fn overlay(self, candidate: &Candidate) -> Result<Content, NotRead> {
         let Options { here, namespace, restrictor, .. } = *self.options;
         let Candidate { path, form, reads } = candidate;
-        self.check_inside(reads)?;
         match form {
             Form::Template => Err(NotRead::unavailable("it is a template, and not valid YAML".to_owned())),
             Form::Other(tool) => Err(self.refusal(tool, path)),
@@ -76,10 +75,9 @@ impl Rendering<'_> {
 
     pub async fn source(self, source: &Source) -> Result<Content, NotRead> {
         let top = &self.checkout.top;
-        let reads = self.reads(source);
-        self.check_inside(&reads)?;
         match source {
             Source::Kustomization { folder, content, ignore } => {
+                let reads = self.reads(source);
                 let mut files = reads.iter().filter(|it| it.is_file()).filter_map(|it| it.strip_prefix(top).ok());
                 if let Some(file) = files.find(|file| ignore.excludes(file)) {
                     let error = Error::input(format!("it needs {}, which its source excludes", file.display()));
@@ -121,26 +119,16 @@ impl Rendering<'_> {
 
     /// Renders a copy of the folder, whose kustomization has this content.
     async fn kustomization(self, folder: &Path, content: &Value) -> Result<Content, NotRead> {
-        let mirror = Mirror::new()?;
-        let references = References::from_content(folder, content);
-        // Only files that are known are known to be in the repository.
-        let restrictor = if references.is_open() { LoadRestrictor::RootOnly } else { LoadRestrictor::Off };
-        mirror.add_references(references)?;
+        let mirror = Mirror::new(&References::from_content(folder, content))?;
         let copy = mirror.path(folder);
         let mut content = content.clone();
         content["buildMetadata"] = json!(["originAnnotations"]);
         let file = render::kustomization_of(&copy).unwrap_or_else(|| copy.join(KUSTOMIZATIONS[0]));
         std::fs::write(&file, content.to_string()).with_context(|| format!("cannot write {}", file.display()))?;
+        mirror.link_the_rest(&self.checkout.top)?;
         ensure_renderer(&copy, self.options.no_install).await.map_err(NotRead::Unavailable)?;
-        let rendered = render::render_for(&copy, None, restrictor, self.api_versions()).await;
-        let explained = |why| match why {
-            NotRendered::OutsideFile { file, .. } => NotRead::unavailable(format!(
-                "it reads {}, outside of its folder, and not all of its files are known to be in the repository",
-                file.display()
-            )),
-            why => not_read(why),
-        };
-        let Rendered { objects, by } = rendered.map_err(|why| without_prefix(explained(why), mirror.root()))?;
+        let rendered = render::render_for(&copy, None, LoadRestrictor::Off, self.api_versions()).await;
+        let Rendered { objects, by } = rendered.map_err(|why| without_prefix(not_read(why), mirror.root()))?;
         let manifest = |mut object: Value| {
             let file = self.shown(&folder.join(taken_origin(&mut object).unwrap_or_default()));
             Manifest { object, file }
@@ -197,10 +185,6 @@ impl Rendering<'_> {
 
     fn api_versions(&self) -> &[String] {
         &self.options.settings.api_versions
-    }
-
-    fn check_inside<'a>(self, paths: impl IntoIterator<Item = &'a PathBuf>) -> Result<(), Error> {
-        paths.into_iter().try_for_each(|path| self.checkout.resolved(path).map(drop))
     }
 
     fn refusal(self, tool: &Tool, path: &Path) -> NotRead {

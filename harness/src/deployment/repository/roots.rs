@@ -7,7 +7,7 @@ use super::following::Follower;
 use super::rendering::Rendering;
 use super::{Node, Options, Role, Unknown};
 use crate::deployment::manifests::relative;
-use gauntlet_cluster::render::repository_root;
+use gauntlet_confinement::repository_of;
 use gauntlet_core::Error;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_gitops::{Objects, declaration, environments};
@@ -23,7 +23,7 @@ const EXAMPLES: [&str; 8] = ["docs", "example", "examples", "samples", "test", "
 pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) -> Result<(Vec<Node>, bool), Error> {
     let is_base = |own: &Candidate| own.form != Form::Files && found.all.iter().any(|it| it.reads.contains(&own.path));
     let (mut declaring, others): (Vec<_>, Vec<_>) = found.all.iter().partition(|it| !is_base(it) && it.declares());
-    let boundary = Folder { top: repository_root(input) };
+    let boundary = Folder { top: repository_of(input).unwrap_or_else(|| input.to_owned()) };
     let mut written = candidates::of_controllers(input)?;
     for chart in declaring.iter().filter(|it| it.form == Form::Chart) {
         let content = Rendering { checkout: &boundary, options }.overlay(chart).await;

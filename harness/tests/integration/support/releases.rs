@@ -13,6 +13,11 @@ pub fn kubectl() -> PathBuf {
     fetch(&releases::kubectl())["kubectl"].clone()
 }
 
+/// Helm, in a version that Gauntlet accepts.
+pub fn helm() -> PathBuf {
+    fetch(&releases::helm())["helm"].clone()
+}
+
 /// The default version of Kubernetes, and etcd.
 pub fn control_plane() -> Found {
     let mut programs = fetch(&releases::kubernetes(Kubernetes::default()));

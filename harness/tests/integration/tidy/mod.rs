@@ -60,12 +60,15 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("harness/conformance", &["gauntlet-core", "gauntlet-lint"]),
         ("harness/proposal", &["gauntlet-core", "gauntlet-lint"]),
         ("harness/report", &["gauntlet-core", "gauntlet-histories", "gauntlet-lint"]),
-        ("harness/systems", &["gauntlet-core"]),
+        ("harness/systems", &["gauntlet-confinement", "gauntlet-core"]),
+        ("harness/embedded/sandbox", &[]),
+        ("harness/confinement", &["embedded-sandbox", "gauntlet-core", "gauntlet-programs"]),
         ("harness/programs", &["embedded-transfer", "gauntlet-core"]),
         (
             "harness/cluster",
             &[
                 "embedded-transfer",
+                "gauntlet-confinement",
                 "gauntlet-core",
                 "gauntlet-histories",
                 "gauntlet-programs",
@@ -77,7 +80,14 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("harness/providers/kubeconfig", &["gauntlet-core", "gauntlet-cluster"]),
         (
             "harness/providers/embedded",
-            &["gauntlet-core", "gauntlet-histories", "gauntlet-cluster", "gauntlet-embedded", "gauntlet-programs"],
+            &[
+                "gauntlet-confinement",
+                "gauntlet-core",
+                "gauntlet-histories",
+                "gauntlet-cluster",
+                "gauntlet-embedded",
+                "gauntlet-programs",
+            ],
         ),
         ("harness/chaos", &["gauntlet-core", "gauntlet-cluster"]),
         (
@@ -85,6 +95,7 @@ fn crates_depend_only_on_what_the_architecture_allows() {
             &[
                 "gauntlet-core",
                 "gauntlet-histories",
+                "gauntlet-confinement",
                 "gauntlet-conformance",
                 "gauntlet-proposal",
                 "gauntlet-cluster",
@@ -98,6 +109,7 @@ fn crates_depend_only_on_what_the_architecture_allows() {
                 "gauntlet-core",
                 "gauntlet-histories",
                 "gauntlet-lint",
+                "gauntlet-confinement",
                 "gauntlet-conformance",
                 "gauntlet-proposal",
                 "gauntlet-cluster",

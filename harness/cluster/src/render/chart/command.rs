@@ -1,16 +1,18 @@
 //! Runs Helm against a cluster, with this process as its post-renderer. From Helm 4 on, that sees hooks too.
+//!
+//! Helm renders the chart again, so it is confined, and reaches the API through a proxy that keeps the credentials.
 
 use super::admission::admitted;
 use super::capabilities::Placeholders;
-use super::{Package, hooks, message, post_renderers, scratch, write};
+use super::{Package, hooks, message, post_renderers};
 use crate::access::{Access, RUN_LABEL, without_long_values};
+use crate::kubectl::proxy::{NOT_FORWARDED, Proxy};
 use crate::{apply, render};
+use gauntlet_confinement::{Confined, TEXT_MIB};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
-use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use std::fmt;
-use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -23,8 +25,13 @@ const WITH_PIPES: &str = r#"exec "$0" "$@" 3<&0 4>&1 </dev/null >/dev/null"#;
 const RELAY: &str = r"cat >&4 && printf '\000' >&4 && cat <&3";
 
 /// Parts of Helm's errors that are about the cluster or the user's permissions, and say nothing about the chart.
-const NOT_OF_CHART: [&str; 4] =
-    ["cluster unreachable", "is forbidden: User \"", "is attempting to grant RBAC permissions", "etcdserver: "];
+const NOT_OF_CHART: [&str; 5] = [
+    "cluster unreachable",
+    NOT_FORWARDED,
+    "is forbidden: User \"",
+    "is attempting to grant RBAC permissions",
+    "etcdserver: ",
+];
 
 /// What Helm does with a release.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -77,9 +84,19 @@ impl Helm<'_> {
     }
 
     async fn execute(&self) -> Result<Ended, Error> {
-        let folder = scratch()?;
+        let proxy = Proxy::bind(self.access, self.run, None).await?;
+        let program = gauntlet_programs::find("helm").unwrap_or_default();
+        let shell = proxy.admit(Confined::new("sh")?.executing([program.clone()]).with_downloads())?;
+        let mut command = shell.command()?;
+        command.args(["-c", WITH_PIPES]).arg(program);
+        self.complete(&mut command, &shell)?;
+        proxy.serving(self.communicate(command)).await
+    }
+
+    async fn communicate(&self, mut command: Command) -> Result<Ended, Error> {
         let doing = || format!("cannot run helm {}", self.step);
-        let mut child = self.command(folder.path())?.spawn().with_context(doing)?;
+        let mut child =
+            command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().with_context(doing)?;
         let (from, to) = child.stdout.take().zip(child.stdin.take()).ok_or_else(|| Error::harness(doing()))?;
         let ended = async { child.wait_with_output().await.with_context(doing) };
         let (objects, output) = tokio::try_join!(self.post_render(from, to), ended)?;
@@ -93,17 +110,9 @@ impl Helm<'_> {
         }
     }
 
-    #[allow(unsafe_code)]
-    fn command(&self, folder: &Path) -> Result<Command, Error> {
-        let mut command = Command::new("/bin/sh");
-        command.args(["-c", WITH_PIPES]).arg(gauntlet_programs::find("helm").unwrap_or_else(|| "helm".into()));
-        // They could name another cluster, user or place for the release's record.
-        for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("HELM_")) {
-            command.env_remove(name);
-        }
-        command.env("HELM_PLUGINS", folder.join("plugins")).env("KUBECACHEDIR", folder.join("cache"));
-        command.arg(self.step.to_string()).arg("--kubeconfig").arg(&self.access.kubeconfig);
-        command.args(self.access.context.iter().map(|context| format!("--kube-context={context}")));
+    /// Adds Helm's arguments, and writes the files that they name.
+    fn complete(&self, command: &mut Command, helm: &Confined) -> Result<(), Error> {
+        command.env("HELM_PLUGINS", helm.folder().join("plugins")).arg(self.step.to_string());
         command.arg(format!("--timeout={}s", self.timeout.as_secs()));
         if matches!(self.step, Step::Install | Step::Upgrade) {
             let plugin = json!({
@@ -114,25 +123,22 @@ impl Helm<'_> {
                 "runtime": "subprocess",
                 "runtimeConfig": {"platformCommand": [{"command": "/bin/sh", "args": ["-c", RELAY]}]},
             });
-            write(&folder.join("plugins/gauntlet/plugin.yaml"), plugin.to_string().as_bytes())?;
+            helm.write("plugins/gauntlet/plugin.yaml", plugin.to_string())?;
             // Every release that Helm 3 has installed is patched on the client's side.
             command.args(["--post-renderer=gauntlet", "--skip-crds", "--server-side=false"]);
             command.args((self.step == Step::Upgrade).then_some("--reset-values"));
-            command.arg(format!("--labels={RUN_LABEL}={}", self.run)).args(self.chart.arguments(folder)?);
+            command.arg(format!("--labels={RUN_LABEL}={}", self.run)).args(self.chart.arguments(helm)?);
         } else {
             command.args(["--namespace", self.chart.namespace(), "--", &self.chart.name]);
         }
-        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
-        // SAFETY: between fork and exec it makes one system call, and neither allocates nor locks.
-        unsafe { command.pre_exec(|| Ok(nix::sys::prctl::set_pdeathsig(Signal::SIGKILL)?)) };
-        Ok(command)
+        Ok(())
     }
 
     /// Answers the plugin, if Helm starts it. Helm refuses an empty answer.
     async fn post_render(&self, from: ChildStdout, mut to: ChildStdin) -> Result<Vec<Value>, Error> {
         let mut text = Vec::new();
         let doing = || "cannot exchange manifests with helm";
-        let mut from = BufReader::new(from.take(render::limits::TEXT_MIB << 20));
+        let mut from = BufReader::new(from.take(TEXT_MIB << 20));
         from.read_until(0, &mut text).await.with_context(doing)?;
         match text.pop() {
             None => return Ok(vec![]),

@@ -1,6 +1,7 @@
 //! Helm charts. `helm template` shows what a chart has, for plans and for `lint`; on a cluster Helm renders it again.
 //!
-//! - `repository`, `archive`: from a chart's name to its content, with its dependencies
+//! - `archive`: from a chart's name to its content, with its dependencies
+//! - `remote`: charts of repositories; `credentials`: the caller's settings for those
 //! - [`command`]: Helm on a cluster; `admission`: what it may create there; `capabilities`: the APIs that it sees
 //! - [`hooks`]: when a hook exists; `post_renderers`: kustomizations of Helm's output
 
@@ -8,24 +9,25 @@ mod admission;
 mod archive;
 mod capabilities;
 pub mod command;
+mod credentials;
 pub mod hooks;
 mod post_renderers;
-mod repository;
+mod remote;
 
-pub use repository::is_remote;
+pub(super) use remote::Remote;
+pub use remote::is_remote;
 
-use crate::render::files::scratch;
-use crate::render::limits::LIMITS;
 use crate::render::{self, NotRendered, Rendered, Renderer};
+use gauntlet_confinement::{Confined, text_of};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::with_default_namespace;
 use gauntlet_core::{Error, yaml};
 use serde_json::Value;
 use std::ffi::OsString;
+use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::{fmt, fs};
 
 /// The file that makes a folder a chart.
 pub const CHART: &str = "Chart.yaml";
@@ -107,15 +109,14 @@ impl Package {
     /// # Errors
     /// Helm fails.
     pub async fn given_values(&self) -> Result<Value, Error> {
-        let folder = scratch()?;
+        let helm = Confined::new("helm")?;
         let mut arguments = ["install", "--dry-run=client", "--output=json"].map(OsString::from).to_vec();
-        arguments.extend(self.arguments(folder.path())?);
+        arguments.extend(self.arguments(&helm)?);
         // This command takes no `--api-versions`, which templates may need. So an empty chart replaces the archive.
-        let empty = folder.path().join("empty");
-        write(&empty.join(CHART), b"{apiVersion: v2, name: empty, version: 1.0.0}")?;
+        helm.write("empty/Chart.yaml", "{apiVersion: v2, name: empty, version: 1.0.0}")?;
         arguments.pop();
-        arguments.push(empty.into());
-        let release = helm(arguments).await?;
+        arguments.push("./empty".into());
+        let release = output(&helm, arguments).await?;
         Ok(serde_json::from_str::<Value>(&release).with_context(|| "cannot read the output of helm")?["config"].take())
     }
 
@@ -129,26 +130,25 @@ impl Package {
             .collect()
     }
 
-    /// The last arguments of a command that renders. The files that they name are written into `folder`.
-    fn arguments(&self, folder: &Path) -> Result<Vec<OsString>, Error> {
+    /// The last arguments of a command that renders. The files that they name are written into Helm's folder.
+    fn arguments(&self, helm: &Confined) -> Result<Vec<OsString>, Error> {
         let mut arguments: Vec<OsString> = vec!["--namespace".into(), self.namespace().into()];
         for (index, values) in self.values.iter().enumerate() {
-            let file = folder.join(format!("values-{}.yaml", index + 1));
-            write(&file, values.as_bytes())?;
+            let file = helm.write(&format!("values-{}.yaml", index + 1), values)?;
             arguments.extend(["--values".into(), file.into()]);
         }
         arguments.extend(self.options.iter().map(OsString::from));
-        let archive = folder.join("chart.tgz");
-        write(&archive, &self.archive)?;
+        let archive = helm.write("chart.tgz", &self.archive)?;
         // The chart chooses its name, which must not pass for an option.
         arguments.extend(["--".into(), self.name.as_str().into(), archive.into()]);
         Ok(arguments)
     }
 
     async fn output(&self, command: &[String]) -> Result<String, Error> {
-        let folder = scratch()?;
-        let arguments = command.iter().map(OsString::from).chain(self.arguments(folder.path())?).collect();
-        helm(arguments).await
+        // The schema of the values may refer to a URL.
+        let helm = Confined::new("helm")?.with_downloads();
+        let arguments = command.iter().map(OsString::from).chain(self.arguments(&helm)?).collect();
+        output(&helm, arguments).await
     }
 
     /// Records the objects of the documents, and leaves in those only the ones that are installed.
@@ -202,8 +202,7 @@ pub fn is_chart(path: &Path) -> bool {
 /// Renders a chart. The namespace defaults to `default`.
 ///
 /// # Errors
-/// Helm is not installed, the chart cannot be fetched or does not render, or a link leads out of it:
-/// Helm would follow it.
+/// Helm is not installed, the chart cannot be fetched or does not render, or a link leads out of the repository.
 pub async fn render(chart: &Path, settings: &Settings, namespace: Option<&str>) -> Result<Chart, NotRendered> {
     let shown = chart.display().to_string();
     let failed = |error: Error| error.doing(format!("{shown} does not render"));
@@ -233,35 +232,33 @@ pub async fn render(chart: &Path, settings: &Settings, namespace: Option<&str>) 
 
 async fn release_name(chart: &Path, archive: &[u8], settings: &Settings) -> Result<String, Error> {
     let written = || {
-        let text = render::text_of(&chart.join(CHART)).ok().filter(|_| settings.repository.is_none())?;
+        let text = text_of(&chart.join(CHART)).ok().filter(|_| settings.repository.is_none())?;
         yaml::parse::<Value>(CHART, &text).ok()?["name"].as_str().map(str::to_owned)
     };
     if let Some(name) = settings.release_name.clone().or_else(written) {
         return Ok(name);
     }
-    let folder = scratch()?;
-    let file = folder.path().join("chart.tgz");
-    write(&file, archive)?;
-    Ok(metadata(&file).await?["name"].as_str().unwrap_or("release").to_owned())
+    let helm = Confined::new("helm")?;
+    let file = helm.write("chart.tgz", archive)?;
+    Ok(metadata(&helm, &file).await?["name"].as_str().unwrap_or("release").to_owned())
 }
 
 /// The text of a file of values, which may be a pipe. It is checked here, since Helm would name its copy.
 fn values_in(file: &Path) -> Result<String, Error> {
     let name = file.display().to_string();
-    let file = fs::File::open(file).map_err(|error| Error::input(format!("cannot read {name}: {error}")))?;
-    let text = render::text(&name, file)?;
+    let text = gauntlet_confinement::text(&name, gauntlet_confinement::open(file)?)?;
     yaml::parse_all(&name, &text).map_err(|problem| Error::input(problem.to_string()))?;
     Ok(text)
 }
 
-async fn metadata(chart: &Path) -> Result<Value, Error> {
-    let text = helm(vec!["show".into(), "chart".into(), "--".into(), chart.into()]).await?;
+async fn metadata(helm: &Confined, chart: &Path) -> Result<Value, Error> {
+    let text = output(helm, vec!["show".into(), "chart".into(), "--".into(), chart.into()]).await?;
     yaml::parse(CHART, &text).map_err(|problem| Error::input(problem.to_string()))
 }
 
-/// Runs Helm without a cluster, within the limits of a renderer.
-async fn helm(arguments: Vec<OsString>) -> Result<String, Error> {
-    let ended = LIMITS.run("helm", arguments).await.with_context(|| "cannot run helm")?;
+/// What Helm prints for a command that needs no cluster.
+async fn output(helm: &Confined, arguments: Vec<OsString>) -> Result<String, Error> {
+    let ended = helm.output(arguments).await?;
     let output = ended.map_err(|limit| Error::input(limit.to_string()).hint(render::TO_NEED_LESS))?;
     match output.status.success() {
         true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
@@ -276,9 +273,10 @@ pub(super) fn message(stderr: &[u8]) -> String {
     error.replace("Use --debug flag to render out invalid YAML", "").trim().to_owned()
 }
 
-fn write(file: &Path, content: &[u8]) -> Result<(), Error> {
-    let written = file.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(file, content));
-    written.with_context(|| format!("cannot write {}", file.display()))
+/// The one file that Helm has written into a folder.
+fn only_file(folder: &Path) -> Result<Vec<u8>, Error> {
+    let read = || std::fs::read(std::fs::read_dir(folder)?.next().ok_or(std::io::ErrorKind::NotFound)??.path());
+    read().with_context(|| "cannot read the archive that helm has made")
 }
 
 /// The documents in the rendered text, where `# Source: CHART/FILE` precedes each file's output.
@@ -335,15 +333,6 @@ mod tests {
     #[test]
     fn the_name_of_a_chart_is_never_an_option_of_helm() {
         let chart = Package { name: "--post-renderer=sh".to_owned(), ..Package::default() };
-        assert_eq!(chart.arguments(scratch().unwrap().path()).unwrap()[2..4], ["--", "--post-renderer=sh"]);
-    }
-
-    #[tokio::test]
-    async fn a_chart_with_a_link_to_a_file_outside_is_refused() {
-        let chart = tempfile::tempdir().unwrap();
-        let private = tempfile::NamedTempFile::new().unwrap();
-        std::os::unix::fs::symlink(private.path(), chart.path().join("key")).unwrap();
-        let error = render(chart.path(), &Settings::default(), None).await.map_err(Error::from).unwrap_err();
-        assert!(error.message.contains("key leads to"), "{error}");
+        assert_eq!(chart.arguments(&Confined::new("sh").unwrap()).unwrap()[2..4], ["--", "--post-renderer=sh"]);
     }
 }

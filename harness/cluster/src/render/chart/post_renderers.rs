@@ -1,9 +1,11 @@
 //! Applies kustomizations to Helm's output, as Flux's `postRenderers` do. They see neither hooks nor `crds/`.
 
-use super::{Document, hooks, scratch, write};
+use super::{Document, hooks};
 use crate::render::{self, KUSTOMIZATIONS};
+use gauntlet_confinement::grants::Scratch;
 use gauntlet_core::Error;
 use gauntlet_core::contract::model::LoadRestrictor;
+use gauntlet_core::error::WithContext;
 use serde_json::{Value, json};
 
 /// The objects after each of these kustomizations, which are mappings without resources.
@@ -13,11 +15,14 @@ pub(super) async fn changed(objects: Vec<Value>, kustomizations: &[Value]) -> Re
     }
     let (hooks, mut objects): (Vec<Value>, Vec<Value>) = objects.into_iter().partition(hooks::is_hook);
     for mut kustomization in kustomizations.iter().cloned() {
-        let folder = scratch()?;
+        let folder = Scratch::new()?;
+        let write = |name: &str, text: String| {
+            std::fs::write(folder.path().join(name), text).with_context(|| format!("cannot write {name}"))
+        };
         let documents: Vec<String> = objects.iter().map(|object| format!("---\n{object}\n")).collect();
-        write(&folder.path().join("all.yaml"), documents.concat().as_bytes())?;
+        write("all.yaml", documents.concat())?;
         kustomization["resources"] = json!(["all.yaml"]);
-        write(&folder.path().join(KUSTOMIZATIONS[0]), kustomization.to_string().as_bytes())?;
+        write(KUSTOMIZATIONS[0], kustomization.to_string())?;
         let shown = folder.path().display().to_string();
         let failed = |error: Error| Error::input(error.message.replace(&shown, "its post-renderer"));
         let rendered = render::render(folder.path(), None, LoadRestrictor::RootOnly).await;

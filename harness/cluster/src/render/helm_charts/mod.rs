@@ -1,10 +1,10 @@
 //! Lets kustomize render `helmCharts`. It unpacks remote charts beside the kustomization, so it gets a copy of that,
 //! and it starts Helm through `helm.sh`.
 
-use super::files::scratch_in;
-use super::limits::LIMITS;
 use super::mirror::Mirror;
+use super::references::{ChartEntry, References};
 use super::{NotRendered, chart, downloads, find_helm};
+use gauntlet_confinement::Confined;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use std::ffi::OsString;
@@ -15,37 +15,47 @@ use std::process::Output;
 
 /// Runs a command of kustomize on the overlay, with Helm enabled. Its errors have the paths of the original.
 pub(super) async fn run(
-    [program, verb, restrictor]: [&str; 3],
+    kustomize: Confined,
+    [verb, restrictor]: [&str; 2],
     overlay: &Path,
     api_versions: &[String],
 ) -> Result<Output, NotRendered> {
     let failed = |error: Error| error.doing(format!("{} does not render", overlay.display()));
-    let doing = || format!("cannot run {program} with Helm");
     find_helm().await.map_err(|why| failed(Error::input(format!("it has helmCharts, and {why}"))))?;
-    let mirror = Mirror::new()?;
-    mirror.add_kustomization(overlay).map_err(failed)?;
-    let temporary = scratch_in(mirror.root())?;
-    let script = temporary.path().join("helm");
+    let references = References::from_folder(overlay);
+    let mirror = Mirror::new(&references).map_err(failed)?;
+    for entry in &references.charts {
+        fetch(entry, &mirror).await?;
+    }
+    let doing = || "cannot write the script that starts helm";
+    let folder = tempfile::tempdir().with_context(doing)?;
+    let script = folder.path().join("helm");
     fs::write(&script, include_str!("helm.sh")).with_context(doing)?;
     fs::set_permissions(&script, fs::Permissions::from_mode(0o700)).with_context(doing)?;
-    let copy = mirror.path(&overlay.canonicalize().with_context(doing)?);
+    let helm = gauntlet_programs::find("helm").unwrap_or_default();
+    let kustomize = kustomize
+        .writing(mirror.root())
+        .executing([script.clone(), helm.clone()])
+        .with_variable("GAUNTLET_HELM", helm)
+        .with_variable("GAUNTLET_API_VERSIONS", api_versions.join(","));
+    let copy = mirror.path(&gauntlet_confinement::resolve(overlay)?);
     let options = [verb, restrictor, "--enable-helm", "--helm-command"].map(OsString::from);
-    let variables: [(&str, OsString); 4] = [
-        // Remote bases are cloned there.
-        ("TMPDIR", temporary.path().into()),
-        ("GAUNTLET_MIRROR", mirror.root().into()),
-        ("GAUNTLET_HELM", gauntlet_programs::find("helm").unwrap_or_else(|| "helm".into()).into()),
-        ("GAUNTLET_API_VERSIONS", api_versions.join(",").into()),
-    ];
-    let arguments = options.into_iter().chain([script.into(), copy.into()]);
-    let ended = LIMITS.run_with(program, arguments, &variables).await.with_context(doing)?;
+    let ended = kustomize.output(options.into_iter().chain([script.into(), copy.into()])).await?;
     let output = ended.map_err(|limit| NotRendered::Exceeded { overlay: overlay.to_owned(), limit })?;
     let shown = |text: &[u8]| String::from_utf8_lossy(text).trim().replace(&mirror.root().display().to_string(), "");
-    let note = |name: &str| fs::read(temporary.path().join(name)).ok().map(|text| shown(&text));
+    let note = |name: &str| fs::read(kustomize.folder().join(name)).ok().map(|text| shown(&text));
     let error = note("refusal").or_else(|| note("error")).map(|text| chart::message(text.as_bytes()));
     match (error, note("unavailable")) {
         (Some(why), Some(chart)) => Err(downloads::unavailable(&format!("the chart `{chart}`"), &why)),
         (Some(why), None) => Err(failed(Error::input(why)).into()),
         (None, _) => Ok(Output { stderr: shown(&output.stderr).into_bytes(), ..output }),
     }
+}
+
+/// Unpacks a remote chart where kustomize looks for it. The Helm that kustomize starts has no credentials.
+async fn fetch(entry: &ChartEntry, mirror: &Mirror) -> Result<(), NotRendered> {
+    let home = mirror.path(&entry.home);
+    let Some(url) = entry.fetched_from.as_deref().filter(|_| !home.join(&entry.name).exists()) else { return Ok(()) };
+    let remote = chart::Remote { name: &entry.name, repository: Some(url), version: entry.version.as_deref() };
+    remote.unpack(&home, mirror.root()).await
 }

@@ -23,7 +23,9 @@ impl Challenge {
         Url::parse(url).ok().filter(|url| url.origin() == response.url().origin())?;
         let headers = response.headers().get_all(WWW_AUTHENTICATE).into_iter().filter_map(|it| it.to_str().ok());
         let headers: Vec<&str> = headers.collect();
-        let service = headers.iter().copied().find_map(token_service);
+        // Otherwise a registry could name a cloud's metadata service, and would be sent the token in its answer.
+        let is_as_secure = |service: &Url| service.scheme() == "https" || response.url().scheme() == "http";
+        let service = headers.iter().copied().find_map(token_service).filter(is_as_secure);
         (!headers.is_empty()).then(|| service.map_or(Self::Password, Self::Token))
     }
 }

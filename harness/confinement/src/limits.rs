@@ -1,8 +1,9 @@
-//! Runs a renderer within limits of time, memory and output: a few lines of input can ask for any amount of each.
+//! The limits of time, memory and output of a confined program: a few lines of input can ask for any amount of each.
 
-use super::downloads;
 use gauntlet_core::duration::HumanDuration;
-use std::ffi::{OsStr, OsString};
+use rustix::process::{
+    Pid, Resource, Rlimit, Signal, getrlimit, kill_process, set_parent_process_death_signal, setrlimit,
+};
 use std::process::{Output, Stdio};
 use std::time::Duration;
 use std::{fmt, io};
@@ -10,7 +11,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::process::Command;
 
 /// The size of the largest text of manifests.
-pub(crate) const TEXT_MIB: u64 = 64;
+pub const TEXT_MIB: u64 = 64;
 
 /// What one run of a renderer may use.
 #[derive(Debug, Clone, Copy)]
@@ -41,16 +42,6 @@ impl fmt::Display for Exceeded {
     }
 }
 
-const ENVIRONMENT: [(&str, &str); 4] = [
-    // Rendering needs no cluster.
-    ("KUBECONFIG", "/dev/null"),
-    // Remote bases come from servers, and not from repositories of this machine or from helper programs.
-    ("GIT_ALLOW_PROTOCOL", "https:http:ssh"),
-    ("GIT_TERMINAL_PROMPT", "0"),
-    // The stack of each thread counts as memory.
-    ("GOMAXPROCS", "4"),
-];
-
 /// What Go's runtime prints when it gets no more memory.
 const OUT_OF_MEMORY: [&str; 4] = [
     "fatal error: runtime: out of memory",
@@ -60,41 +51,42 @@ const OUT_OF_MEMORY: [&str; 4] = [
 ];
 
 impl Limits {
-    /// Runs a program to its end, or kills it at the first limit. A missing program ends with the code 127.
+    /// Limits a command's memory and the size of its files, and lets it end with this process.
+    #[allow(unsafe_code)]
+    pub(crate) fn impose(self, command: &mut Command) {
+        let limits = [
+            (Resource::Data, self.memory_mib << 20),
+            (Resource::Fsize, self.memory_mib << 20),
+            // It ends what the program has started, if that outlives this process.
+            (Resource::Cpu, 4 * self.time.as_secs().max(1)),
+        ];
+        let prepare = move || {
+            for (resource, limit) in limits {
+                let lower = getrlimit(resource).current.map_or(limit, |current| current.min(limit));
+                setrlimit(resource, Rlimit { current: Some(lower), maximum: Some(lower) })?;
+            }
+            Ok(set_parent_process_death_signal(Some(Signal::KILL))?)
+        };
+        // SAFETY: between fork and exec it only makes system calls, and neither allocates nor locks.
+        unsafe { command.pre_exec(prepare) };
+    }
+
+    /// Runs a command to its end, or kills it at the first limit.
     ///
     /// # Errors
     /// No process could be started, or its output cannot be read.
-    pub(crate) async fn run(
-        self,
-        program: &str,
-        arguments: impl IntoIterator<Item: AsRef<OsStr>>,
-    ) -> io::Result<Result<Output, Exceeded>> {
-        self.run_with(program, arguments, &[]).await
-    }
-
-    /// As [`Self::run`], with further variables.
-    pub(super) async fn run_with(
-        self,
-        program: &str,
-        arguments: impl IntoIterator<Item: AsRef<OsStr>>,
-        variables: &[(&str, OsString)],
-    ) -> io::Result<Result<Output, Exceeded>> {
-        // `ulimit` fails if a lower limit is in force. That of CPU time ends a renderer that outlives this process.
-        let kib = self.memory_mib << 10;
-        let cpu_seconds = 4 * self.time.as_secs().max(1);
-        let script = format!(r#"ulimit -d {kib} 2>/dev/null; ulimit -t {cpu_seconds} 2>/dev/null; exec "$0" "$@""#);
-        let mut command = Command::new("/bin/sh");
-        command.args(["-c", &script]).arg(gauntlet_programs::find(program).unwrap_or_else(|| program.into()));
-        command.args(arguments).kill_on_drop(true);
-        command.envs(ENVIRONMENT).envs(downloads::environment()).envs(variables.iter().cloned());
-        let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
+    pub(crate) async fn output(self, mut command: Command) -> io::Result<Result<Output, Exceeded>> {
+        let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
         let stdout = child.stdout.take();
         let stderr = child.stderr.take();
         let ended = async {
             let (stdout, stderr) = tokio::try_join!(self.read(stdout), self.read(stderr))?;
             io::Result::Ok(Output { status: child.wait().await?, stdout, stderr })
         };
-        Ok(match tokio::time::timeout(self.time, ended).await {
+        let ended = tokio::time::timeout(self.time, ended).await;
+        // A child that has ended has no id.
+        child.id().into_iter().for_each(kill_with_descendants);
+        Ok(match ended {
             Err(_) => Err(Exceeded::Time(self.time)),
             Ok(Err(error)) if error.kind() == io::ErrorKind::FileTooLarge => {
                 Err(Exceeded::Output { mib: self.output_mib })
@@ -112,6 +104,17 @@ impl Limits {
     }
 }
 
+/// Kustomize starts Helm and git. They stay in the terminal's process group, so that Ctrl-C reaches them.
+fn kill_with_descendants(id: u32) {
+    let threads = std::fs::read_dir(format!("/proc/{id}/task")).into_iter().flatten().flatten();
+    let children: String = threads.flat_map(|thread| std::fs::read_to_string(thread.path().join("children"))).collect();
+    children.split_whitespace().flat_map(str::parse).for_each(kill_with_descendants);
+    if let Some(process) = Pid::from_raw(id.cast_signed()) {
+        // It may have ended meanwhile.
+        let _ = kill_process(process, Signal::KILL);
+    }
+}
+
 fn is_out_of_memory(output: &Output) -> bool {
     let stderr = String::from_utf8_lossy(&output.stderr);
     !output.status.success() && OUT_OF_MEMORY.iter().any(|message| stderr.contains(message))
@@ -124,7 +127,9 @@ mod tests {
     const SMALL: Limits = Limits { memory_mib: 100, output_mib: 1, ..LIMITS };
 
     async fn ended(limits: Limits, script: &str) -> Result<String, Exceeded> {
-        let output = limits.run("sh", ["-c", script]).await.unwrap()?;
+        let mut command = Command::new("sh");
+        command.args(["-c", script]);
+        let output = limits.output(command).await.unwrap()?;
         Ok(String::from_utf8(output.stdout).unwrap())
     }
 
@@ -140,7 +145,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_renderer_has_limited_memory_and_no_kubeconfig() {
-        assert_eq!(ended(SMALL, "ulimit -d; echo $KUBECONFIG").await.unwrap(), "102400\n/dev/null\n");
+    async fn what_a_renderer_has_started_ends_with_it() {
+        let place = tempfile::tempdir().unwrap();
+        let lock = place.path().join("lock");
+        let script = format!("exec 3>{}; flock 3; sleep 600 & exec 3>&-; exec yes", lock.display());
+        assert!(ended(SMALL, &script).await.is_err());
+        let is_released = Command::new("flock").args(["--timeout", "60"]).arg(lock).arg("true").status().await;
+        assert!(is_released.unwrap().success());
     }
 }

@@ -1,0 +1,87 @@
+//! The caller's settings for chart repositories: what `helm repo add` and `helm registry login` have recorded.
+//!
+//! The locations are those of <https://helm.sh/docs/helm/helm/>.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use docker_credential::DockerCredential;
+use gauntlet_confinement::{Confined, downloads};
+use gauntlet_core::manifests::list;
+use gauntlet_core::{Error, yaml};
+use serde_json::{Value, json};
+use std::fs::File;
+use std::path::PathBuf;
+
+/// The keys of a repository that name files for TLS.
+const TLS_FILES: [&str; 3] = ["caFile", "certFile", "keyFile"];
+
+/// Helm with the network and the credentials to fetch from a URL. It must not be given anything to render.
+pub(super) fn helm_for(url: &str) -> Result<Confined, Error> {
+    let mut helm = Confined::new("helm")?.with_downloads();
+    if let Some(file) = repositories_file() {
+        let known = repositories();
+        let tls = list(&known, "repositories").flat_map(|known| TLS_FILES.map(|key| known[key].as_str()));
+        let files = tls.flatten().map(PathBuf::from).chain([file.clone()]);
+        helm = helm.reading(files).with_variable("HELM_REPOSITORY_CONFIG", file);
+    }
+    let registry = url.strip_prefix("oci://").and_then(|rest| rest.split('/').next());
+    if let Some(settings) = registry.filter(|_| downloads::are_allowed()).and_then(registry_settings) {
+        let file = helm.write("registry.json", settings.to_string())?;
+        helm = helm.with_variable("HELM_REGISTRY_CONFIG", file);
+    }
+    Ok(helm)
+}
+
+/// Lets Helm read the indexes that `helm repo update` has fetched.
+pub(super) fn with_indexes(helm: Confined) -> Confined {
+    let usual = || Some(helm_folder("HELM_CACHE_HOME", "XDG_CACHE_HOME", ".cache")?.join("repository"));
+    match path_in("HELM_REPOSITORY_CACHE").or_else(usual) {
+        Some(folder) => helm.reading([folder.clone()]).with_variable("HELM_REPOSITORY_CACHE", folder),
+        None => helm,
+    }
+}
+
+/// The URL that `helm repo add` has recorded under a name.
+pub(super) fn url_of(repository: &str) -> Option<String> {
+    list(&repositories(), "repositories").find(|known| known["name"] == repository)?["url"].as_str().map(str::to_owned)
+}
+
+/// Null if the file is missing or invalid. Helm reports the latter.
+fn repositories() -> Value {
+    let text = repositories_file().and_then(|file| std::fs::read_to_string(file).ok());
+    text.and_then(|text| yaml::parse("repositories.yaml", &text).ok()).unwrap_or_default()
+}
+
+fn repositories_file() -> Option<PathBuf> {
+    path_in("HELM_REPOSITORY_CONFIG").or_else(|| Some(settings_folder()?.join("repositories.yaml")))
+}
+
+/// A `config.json` with the credentials for one registry, from Helm's settings or else from Docker's.
+/// A credential helper is asked here, since it could not reach its keys from the sandbox.
+fn registry_settings(registry: &str) -> Option<Value> {
+    let is_docker_hub = ["docker.io", "registry-1.docker.io"].contains(&registry);
+    let server = if is_docker_hub { "https://index.docker.io/v1/" } else { registry };
+    let file = path_in("HELM_REGISTRY_CONFIG").or_else(|| Some(settings_folder()?.join("registry/config.json")));
+    let of_helm =
+        file.and_then(|file| docker_credential::get_credential_from_reader(File::open(file).ok()?, server).ok());
+    let entry = match of_helm.or_else(|| docker_credential::get_credential(server).ok())? {
+        DockerCredential::IdentityToken(token) => json!({"identitytoken": token}),
+        DockerCredential::UsernamePassword(user, password) => {
+            json!({"auth": BASE64.encode(format!("{user}:{password}"))})
+        }
+    };
+    Some(json!({"auths": {server: entry}}))
+}
+
+fn settings_folder() -> Option<PathBuf> {
+    helm_folder("HELM_CONFIG_HOME", "XDG_CONFIG_HOME", ".config")
+}
+
+fn helm_folder(own_variable: &str, general_variable: &str, below_home: &str) -> Option<PathBuf> {
+    let general = || path_in(general_variable).or_else(|| Some(path_in("HOME")?.join(below_home)));
+    path_in(own_variable).or_else(|| Some(general()?.join("helm")))
+}
+
+fn path_in(variable: &str) -> Option<PathBuf> {
+    std::path::absolute(std::env::var_os(variable)?).ok()
+}

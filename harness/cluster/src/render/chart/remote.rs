@@ -1,0 +1,98 @@
+//! Fetches charts from repositories. The Helm that does so has the caller's credentials, and cannot read the input.
+
+use super::credentials::{self, url_of};
+use super::{CHART, only_file, output};
+use crate::render::{NotRendered, downloads};
+use gauntlet_core::error::WithContext;
+use serde_json::json;
+use std::ffi::OsString;
+use std::path::Path;
+
+/// A chart of a repository.
+pub struct Remote<'a> {
+    /// Its name in the repository. Without one, a name that [`is_remote`].
+    pub name: &'a str,
+    /// A URL. For a dependency, also `@NAME` or `alias:NAME` after `helm repo add`.
+    pub repository: Option<&'a str>,
+    /// A version or a range; by default the latest.
+    pub version: Option<&'a str>,
+}
+
+impl Remote<'_> {
+    /// Its archive, as `helm pull` finds it.
+    pub(super) async fn pulled(&self) -> Result<Vec<u8>, NotRendered> {
+        let folder = tempfile::tempdir().with_context(|| "cannot create a temporary directory")?;
+        self.pull(vec!["--destination".into(), folder.path().into()], folder.path()).await?;
+        Ok(only_file(folder.path())?)
+    }
+
+    /// Unpacks it in a folder. Helm can write only below `writable`, whatever the folder and the chart are called.
+    pub async fn unpack(&self, folder: &Path, writable: &Path) -> Result<(), NotRendered> {
+        self.pull(vec!["--untar".into(), "--untardir".into(), folder.into()], writable).await
+    }
+
+    async fn pull(&self, mut arguments: Vec<OsString>, writable: &Path) -> Result<(), NotRendered> {
+        arguments.splice(..0, ["pull".into(), format!("--version={}", self.version.unwrap_or_default()).into()]);
+        let mut name = self.name.to_owned();
+        match self.repository.map(|url| (url.split("://").next().unwrap_or_default(), url)) {
+            Some(("oci", url)) => name = format!("{}/{name}", url.trim_end_matches('/')),
+            Some(("http" | "https", url)) => arguments.push(format!("--repo={url}").into()),
+            Some(_) => return Err(self.unavailable("that takes a plugin of Helm")),
+            None => {}
+        }
+        let helm = credentials::with_indexes(credentials::helm_for(&name)?).writing(writable);
+        arguments.extend(["--".into(), name.into()]);
+        output(&helm, arguments).await.map(drop).map_err(|error| self.unavailable(&error.message))
+    }
+
+    /// Its archive, as `helm dependency update` finds it for an otherwise empty chart.
+    pub(super) async fn as_dependency(&self) -> Result<Vec<u8>, NotRendered> {
+        let helm = credentials::helm_for(self.repository.unwrap_or_default())?;
+        let dependency = json!({"name": self.name, "repository": self.repository, "version": self.version});
+        let parent = json!({"apiVersion": "v2", "name": "parent", "version": "1.0.0", "dependencies": [dependency]});
+        helm.write(&format!("parent/{CHART}"), parent.to_string())?;
+        let updated = output(&helm, ["dependency", "update", "parent"].map(OsString::from).to_vec()).await;
+        updated.map_err(|error| {
+            // Helm reports a repository that does not answer as a file that its cache lacks.
+            let has_no_index = error.message.contains("no cached repository");
+            self.unavailable(if has_no_index { "the repository gives no index" } else { &error.message })
+        })?;
+        Ok(only_file(&helm.folder().join("parent/charts"))?)
+    }
+
+    fn unavailable(&self, why: &str) -> NotRendered {
+        let of_repository = self.repository.map(|url| format!(" of {url}")).unwrap_or_default();
+        downloads::unavailable(&format!("the chart {}{of_repository}", self.name), why)
+    }
+}
+
+/// Whether this is no file, and a name under which Helm fetches a chart: `REPOSITORY/CHART`,
+/// `oci://…` or an archive's URL.
+pub fn is_remote(name: &Path) -> bool {
+    !name.exists() && name.to_str().and_then(url_of_chart).is_some()
+}
+
+fn url_of_chart(name: &str) -> Option<String> {
+    match name.split_once("://") {
+        Some((scheme, rest)) => (scheme == "oci" || rest.contains(".tgz")).then(|| name.to_owned()),
+        None => url_of(name.split_once('/').filter(|(_, chart)| !chart.contains('/'))?.0),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_names_of_helm_are_fetched() {
+        for (name, expected) in [
+            ("oci://example.com/charts/shop", true),
+            ("https://example.com/shop-1.0.0.tgz", true),
+            ("https://example.com/all.yaml", false),
+            ("no-such-repository/shop", false),
+            ("shop", false),
+        ] {
+            assert_eq!(is_remote(Path::new(name)), expected, "{name}");
+        }
+    }
+}

@@ -1,0 +1,38 @@
+//! Lets kustomize fetch remote bases with git.
+//!
+//! Git shares the sandbox of kustomize, which can print any file that it can read. So git gets the caller's settings
+//! and credentials only if the caller has allowed to read them.
+
+use gauntlet_confinement::Confined;
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use std::path::Path;
+
+/// What git needs of the directory that it is installed in, such as `/usr/local`.
+const INSTALLED: [&str; 5] = ["bin/git", "lib", "libexec/git-core", "share/git-core", "ssl/cacert.pem"];
+
+/// The files of the home directory with git's settings and credentials for HTTPS. SSH finds `~/.ssh` by itself.
+const PERSONAL: [&str; 3] = [".gitconfig", ".git-credentials", ".netrc"];
+
+/// Kustomize with git, if that is installed.
+pub(super) fn with_git(kustomize: Confined) -> Result<Confined, Error> {
+    let Some(git) = gauntlet_programs::find("git").and_then(|git| git.canonicalize().ok()) else {
+        return Ok(kustomize);
+    };
+    for name in PERSONAL {
+        let allowed = std::env::home_dir().and_then(|home| gauntlet_confinement::resolve(&home.join(name)).ok());
+        let linked = allowed.map(|file| std::os::unix::fs::symlink(file, kustomize.folder().join(name)));
+        linked.transpose().with_context(|| format!("cannot give git {name}"))?;
+    }
+    let folder = git.parent().unwrap_or(Path::new("/"));
+    let prefix = folder.parent().unwrap_or(folder);
+    Ok(kustomize
+        .executing(INSTALLED.map(|path| prefix.join(path)))
+        .reading(["/dev/urandom".into()])
+        .with_variable("PATH", format!("{}:/usr/bin:/bin", folder.display()))
+        // Remote bases come from servers, and not from repositories of this machine or from helper programs.
+        .with_variable("GIT_ALLOW_PROTOCOL", "https:http:ssh")
+        .with_variable("GIT_CONFIG_NOSYSTEM", "1")
+        .with_variable("GIT_ATTR_NOSYSTEM", "1")
+        .with_variable("GIT_TERMINAL_PROMPT", "0"))
+}

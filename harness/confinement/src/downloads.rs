@@ -1,0 +1,40 @@
+//! Whether the caller lets renderers fetch charts and bases, and what a program needs for that.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+
+pub use gauntlet_programs::source::upstream::VARIABLE;
+
+/// What resolves names and verifies servers, on the usual distributions. None of it is secret.
+const FILES: [&str; 10] = [
+    "/etc/resolv.conf",
+    "/etc/hosts",
+    "/etc/nsswitch.conf",
+    "/etc/ssl/certs",
+    "/etc/ssl/cert.pem",
+    "/etc/pki/tls/certs",
+    "/etc/pki/ca-trust",
+    "/etc/ca-certificates",
+    "/usr/share/ca-certificates",
+    "/usr/local/share/ca-certificates",
+];
+
+/// The variables that name further certificate authorities.
+const AUTHORITIES: [&str; 3] = ["SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINFO"];
+
+const PROXIES: [&str; 6] = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy"];
+
+/// False if the caller has set [`VARIABLE`] to `never`.
+pub fn are_allowed() -> bool {
+    std::env::var_os(VARIABLE).is_none_or(|value| value != "never")
+}
+
+pub(crate) fn files() -> Vec<PathBuf> {
+    let named = AUTHORITIES.into_iter().filter_map(std::env::var_os);
+    let named = named.flat_map(|paths| std::env::split_paths(&paths).collect::<Vec<PathBuf>>());
+    FILES.into_iter().map(PathBuf::from).chain(named).collect()
+}
+
+pub(crate) fn variables() -> impl Iterator<Item = (&'static str, OsString)> {
+    AUTHORITIES.into_iter().chain(PROXIES).filter_map(|name| Some((name, std::env::var_os(name)?)))
+}

@@ -1,0 +1,233 @@
+//! The paths that this process may read as input, and may let a renderer read.
+//!
+//! Only what the caller has named is granted, and temporary directories that Gauntlet has filled.
+//! **Never pass a path from a repository to a function that allows it.** No grant includes a `.git` below it.
+
+use crate::repository::{GIT, owner_of_link, repository_of, top_above};
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use rustix::fs::{Mode, OFlags};
+use std::collections::BTreeSet;
+use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::{fs, io};
+use tempfile::TempDir;
+
+static GRANTS: Mutex<Vec<Arc<Grant>>> = Mutex::new(Vec::new());
+
+struct Grant {
+    /// With links resolved.
+    path: PathBuf,
+    /// Each `.git` below it. They are looked for once, since a repository can be large.
+    hidden: OnceLock<BTreeSet<PathBuf>>,
+}
+
+fn grants() -> MutexGuard<'static, Vec<Arc<Grant>>> {
+    GRANTS.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn grant(path: PathBuf) {
+    let mut grants = grants();
+    if grants.iter().all(|known| known.path != path) {
+        grants.push(Arc::new(Grant { path, hidden: OnceLock::new() }));
+    }
+}
+
+/// Allows [the repository](repository_of) of a deployment that the caller has named.
+/// A path that does not exist is reported when it is read.
+pub fn allow_repository(named: &Path) {
+    repository_of(named).into_iter().for_each(grant);
+}
+
+/// Allows the repository around the working directory, if there is one, for manifests from standard input.
+pub fn allow_working_directory() {
+    std::env::current_dir().ok().and_then(|here| top_above(&here)).into_iter().for_each(grant);
+}
+
+/// Allows one file, pipe or directory that the caller has named, such as a values file.
+/// Through a link of a repository, it allows only what that repository has.
+pub fn allow_path(named: &Path) {
+    let Ok(target) = Target::new(named) else { return };
+    if owner_of_link(named).is_none_or(|owner| is_beneath(&target.path, &owner)) {
+        grant(target.path);
+    }
+}
+
+/// Checks a path that the caller has named for output.
+///
+/// # Errors
+/// A link of a repository on the way to it leads out of that repository, into `.git`, or nowhere.
+pub fn check_output(named: &Path) -> Result<(), Error> {
+    let Some(owner) = owner_of_link(named) else { return Ok(()) };
+    let existing = named.ancestors().find(|path| path.symlink_metadata().is_ok());
+    if existing.and_then(|path| path.canonicalize().ok()).is_some_and(|target| is_beneath(&target, &owner)) {
+        return Ok(());
+    }
+    Err(Error::input(format!("cannot write {}: a link leads from there out of the repository", named.display()))
+        .hint("remove the link, or name its target"))
+}
+
+/// Whether a path, whose links are resolved, may be read.
+pub fn is_readable(resolved: &Path) -> bool {
+    grants().iter().any(|grant| is_beneath(resolved, &grant.path))
+}
+
+fn is_beneath(path: &Path, top: &Path) -> bool {
+    path.strip_prefix(top).is_ok_and(|below| below.iter().all(|name| !name.eq_ignore_ascii_case(GIT)))
+}
+
+/// What the kernel has found at a path. It is held, so that no later change of a link matters.
+pub(crate) struct Target {
+    handle: OwnedFd,
+    /// With links resolved. That of a pipe is not absolute.
+    pub path: PathBuf,
+}
+
+impl Target {
+    pub fn new(path: &Path) -> io::Result<Self> {
+        let handle = rustix::fs::open(path, OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?;
+        let path = fs::read_link(format!("/proc/self/fd/{}", handle.as_raw_fd()))?;
+        Ok(Self { handle, path })
+    }
+
+    /// The path by which exactly this file is opened.
+    pub fn handle(&self) -> PathBuf {
+        format!("/proc/self/fd/{}", self.handle.as_raw_fd()).into()
+    }
+}
+
+/// The granted paths, and the same as whole trees without a `.git`: Landlock cannot deny a part of what it allows.
+pub(crate) fn paths_and_trees() -> (Vec<PathBuf>, Vec<PathBuf>) {
+    let all: Vec<Arc<Grant>> = grants().iter().filter(|grant| grant.path.is_absolute()).cloned().collect();
+    let trees = all.iter().flat_map(|grant| trees(&grant.path, grant.hidden.get_or_init(|| hidden_in(&grant.path))));
+    // A rule for a link would allow its target.
+    let trees = trees.filter(|path| !path.is_symlink()).collect();
+    (all.iter().map(|grant| grant.path.clone()).collect(), trees)
+}
+
+/// The largest files, links and directories that together are all of a directory except its `.git` directories.
+pub fn trees_without_git(folder: &Path) -> Vec<PathBuf> {
+    trees(folder, &hidden_in(folder))
+}
+
+fn trees(path: &Path, hidden: &BTreeSet<PathBuf>) -> Vec<PathBuf> {
+    if hidden.contains(path) {
+        return vec![];
+    }
+    if !hidden.iter().any(|git| git.starts_with(path)) {
+        return vec![path.to_owned()];
+    }
+    listed(path).flat_map(|entry| trees(&entry.path(), hidden)).collect()
+}
+
+fn hidden_in(top: &Path) -> BTreeSet<PathBuf> {
+    let mut hidden = BTreeSet::new();
+    let mut open = vec![top.to_owned()];
+    while let Some(folder) = open.pop() {
+        for entry in listed(&folder) {
+            if entry.file_name().eq_ignore_ascii_case(GIT) {
+                hidden.insert(entry.path());
+            } else if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                open.push(entry.path());
+            }
+        }
+    }
+    hidden
+}
+
+/// A file has no entries, and the renderer reports a directory that this user cannot read.
+fn listed(folder: &Path) -> impl Iterator<Item = fs::DirEntry> {
+    fs::read_dir(folder).into_iter().flatten().flatten()
+}
+
+/// A temporary directory that is input, like a repository, until it is dropped.
+pub struct Scratch {
+    path: PathBuf,
+    _folder: TempDir,
+}
+
+impl Scratch {
+    /// # Errors
+    /// No temporary directory can be created.
+    pub fn new() -> Result<Self, Error> {
+        let (folder, path) = private_folder()?;
+        grant(path.clone());
+        Ok(Self { path, _folder: folder })
+    }
+
+    /// With links resolved.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+}
+
+impl Drop for Scratch {
+    fn drop(&mut self) {
+        grants().retain(|grant| !grant.path.starts_with(&self.path));
+    }
+}
+
+/// A temporary directory that only this user can read, and its path with links resolved.
+pub(crate) fn private_folder() -> Result<(TempDir, PathBuf), Error> {
+    let doing = || format!("cannot create a directory in {}", std::env::temp_dir().display());
+    let private = fs::Permissions::from_mode(0o700);
+    let folder = tempfile::Builder::new().prefix("gauntlet-").permissions(private).tempdir().with_context(doing)?;
+    let path = folder.path().canonicalize().with_context(doing)?;
+    Ok((folder, path))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::os::unix::fs::symlink;
+
+    /// The checkout `shop`, which has a second one in it and links, and `private` beside it.
+    fn place() -> (TempDir, PathBuf) {
+        let (place, root) = private_folder().unwrap();
+        for file in ["shop/.git/config", "shop/web/web.yaml", "shop/tools/.git/config", "shop/tools/a", "private"] {
+            fs::create_dir_all(root.join(file).parent().unwrap()).unwrap();
+            fs::write(root.join(file), "").unwrap();
+        }
+        for (link, target) in [("inner", "web"), ("outer", "../private"), ("git", ".git"), ("dangling", "../new")] {
+            symlink(target, root.join("shop").join(link)).unwrap();
+        }
+        (place, root)
+    }
+
+    #[test]
+    fn a_renderer_gets_no_git_directory_and_no_target_of_a_link() {
+        let (_place, root) = place();
+        allow_repository(&root.join("shop/web"));
+        let (_, trees) = paths_and_trees();
+        let own: BTreeSet<&Path> = trees.iter().filter_map(|tree| tree.strip_prefix(&root).ok()).collect();
+        assert_eq!(own, ["shop/tools/a", "shop/web"].map(Path::new).into());
+    }
+
+    #[test]
+    fn a_named_link_of_a_repository_allows_nothing_outside() {
+        let (_place, root) = place();
+        allow_path(&root.join("shop/outer"));
+        allow_repository(&root.join("shop/outer"));
+        assert!(!is_readable(&root.join("private")));
+        allow_path(&root.join("private"));
+        assert!(is_readable(&root.join("private")));
+    }
+
+    #[test]
+    fn output_follows_no_link_out_of_a_repository() {
+        let (_place, root) = place();
+        for (named, expected) in [
+            ("shop/new/junit.xml", true),
+            ("shop/inner/junit.xml", true),
+            ("private", true),
+            ("shop/outer", false),
+            ("shop/git/config", false),
+            ("shop/dangling", false),
+            ("shop/dangling/run", false),
+        ] {
+            assert_eq!(check_output(&root.join(named)).is_ok(), expected, "{named}");
+        }
+    }
+}

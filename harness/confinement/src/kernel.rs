@@ -1,0 +1,29 @@
+//! What happens on a kernel that cannot confine a program: one warning, or an error if the caller asks for that.
+
+pub use embedded_sandbox::Network;
+
+use embedded_sandbox::lacking;
+use gauntlet_core::Error;
+use gauntlet_programs::notice::notice;
+use std::sync::Once;
+
+/// The network of a program that may reach only an API server. Which port that has makes no difference here.
+pub const ONE_PORT: Network = Network::Port(0);
+
+/// Checks that the kernel can confine every program that Gauntlet starts for its input.
+///
+/// # Errors
+/// Invalid input: it cannot.
+pub fn require() -> Result<(), Error> {
+    let Some(lack) = lacking(ONE_PORT) else { return Ok(()) };
+    Err(Error::input(format!("--require-confinement: this kernel {lack}"))
+        .hint("use Linux 6.7 or later with Landlock enabled, or leave the option out for input that you trust"))
+}
+
+/// Prints one line, the first time that the kernel cannot confine a program with this network.
+pub fn warn_if_unconfined(network: Network) {
+    static WARNED: Once = Once::new();
+    if let Some(lack) = lacking(network) {
+        WARNED.call_once(|| notice(format!("warning: this kernel {lack}; --require-confinement makes that an error")));
+    }
+}

@@ -1,0 +1,152 @@
+//! Starts a program that interprets input, such as kustomize or Helm, confined by the kernel.
+
+use crate::limits::{Exceeded, LIMITS};
+use crate::{downloads, grants, kernel};
+use embedded_sandbox::{Network, Sandbox};
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use std::ffi::{OsStr, OsString};
+use std::path::{Path, PathBuf};
+use std::process::{Output, Stdio};
+use tempfile::TempDir;
+use tokio::process::Command;
+
+/// The shell and its commands, which Helm's post-renderer and the wrappers of some distributions need.
+const COMMANDS: [&str; 2] = ["/usr/bin", "/bin"];
+
+const ENVIRONMENT: [(&str, &str); 3] = [
+    // Whoever needs a cluster names a kubeconfig.
+    ("KUBECONFIG", "/dev/null"),
+    ("KUBERC", "off"),
+    // The stack of each thread counts as memory.
+    ("GOMAXPROCS", "4"),
+];
+
+/// A program with what it may use. At first that is only its own [`folder`](Self::folder): it has no network, no file
+/// of the repository and no variable of the caller. It can never execute a file that it or the repository has written.
+pub struct Confined {
+    name: String,
+    program: PathBuf,
+    sandbox: Sandbox,
+    variables: Vec<(&'static str, OsString)>,
+    folder: PathBuf,
+    _folder: TempDir,
+}
+
+impl Confined {
+    /// # Errors
+    /// No program of that name is installed, or no temporary directory can be created.
+    pub fn new(name: &str) -> Result<Self, Error> {
+        let program = gauntlet_programs::find(name).and_then(|path| std::path::absolute(path).ok());
+        let program = program.ok_or_else(|| Error::harness(format!("cannot run {name}: it is not installed")))?;
+        let (temporary, folder) = grants::private_folder()?;
+        let executable = COMMANDS.into_iter().map(PathBuf::from).chain([program.clone()]).collect();
+        let sandbox = Sandbox { executable, writable: vec![folder.clone()], ..Sandbox::default() };
+        Ok(Self { name: name.to_owned(), program, sandbox, variables: vec![], folder, _folder: temporary })
+    }
+
+    /// Its home, working and temporary directory, which is deleted when this is dropped.
+    pub fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    /// Writes a file into its folder, and returns the file's path.
+    ///
+    /// # Errors
+    /// The file cannot be written.
+    pub fn write(&self, name: &str, content: impl AsRef<[u8]>) -> Result<PathBuf, Error> {
+        let file = self.folder.join(name);
+        let doing = || format!("cannot write {}", file.display());
+        std::fs::create_dir_all(file.parent().unwrap_or(&self.folder)).with_context(doing)?;
+        std::fs::write(&file, content).with_context(doing)?;
+        Ok(file)
+    }
+
+    /// Lets it read all that is [granted](grants) now.
+    pub fn with_repository(mut self) -> Self {
+        let (paths, trees) = grants::paths_and_trees();
+        self.sandbox.listable.extend(paths.into_iter().filter(|path| path.is_dir()));
+        self.reading(trees)
+    }
+
+    /// Lets it use the network, with the caller's proxies, if downloads [are allowed](downloads::are_allowed).
+    pub fn with_downloads(mut self) -> Self {
+        if !downloads::are_allowed() {
+            return self;
+        }
+        self.sandbox.network = Network::Any;
+        self.variables.extend(downloads::variables());
+        self.reading(downloads::files())
+    }
+
+    /// Lets it connect to one TCP port.
+    pub fn with_port(mut self, port: u16) -> Self {
+        if self.sandbox.network != Network::Any {
+            self.sandbox.network = Network::Port(port);
+        }
+        self
+    }
+
+    pub fn with_variable(mut self, name: &'static str, value: impl Into<OsString>) -> Self {
+        self.variables.push((name, value.into()));
+        self
+    }
+
+    /// Lets it read further paths. No repository may have chosen them; the same holds for the next two methods.
+    pub fn reading(mut self, paths: impl IntoIterator<Item = PathBuf>) -> Self {
+        self.sandbox.readable.extend(paths);
+        self
+    }
+
+    pub fn writing(mut self, folder: &Path) -> Self {
+        self.sandbox.writable.push(folder.to_owned());
+        self
+    }
+
+    pub fn executing(mut self, paths: impl IntoIterator<Item = PathBuf>) -> Self {
+        self.sandbox.executable.extend(paths);
+        self
+    }
+
+    /// The command, with limited memory. It is killed when it is dropped, and when this process dies.
+    ///
+    /// # Errors
+    /// The kernel refuses a rule.
+    pub fn command(&self) -> Result<Command, Error> {
+        kernel::warn_if_unconfined(self.sandbox.network);
+        let mut command = Command::new(&self.program);
+        command.current_dir(&self.folder).stdin(Stdio::null()).kill_on_drop(true);
+        command.env_clear().env("PATH", COMMANDS.join(":")).env("HOME", &self.folder).env("TMPDIR", &self.folder);
+        command.envs(ENVIRONMENT).envs(self.variables.iter().cloned());
+        LIMITS.impose(&mut command);
+        self.sandbox.confine(command.as_std_mut()).with_context(|| format!("cannot confine {}", self.name))?;
+        Ok(command)
+    }
+
+    /// Runs it to its end, or kills it at the first limit of time, memory or output.
+    ///
+    /// # Errors
+    /// It could not be started, or its output cannot be read.
+    pub async fn output(
+        &self,
+        arguments: impl IntoIterator<Item: AsRef<OsStr>>,
+    ) -> Result<Result<Output, Exceeded>, Error> {
+        let mut command = self.command()?;
+        command.args(arguments);
+        LIMITS.output(command).await.with_context(|| format!("cannot run {}", self.name))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_program_has_no_variable_of_the_caller_and_limited_memory() {
+        let shell = Confined::new("sh").unwrap();
+        let output = shell.output(["-c", "ulimit -d; env | cut -d= -f1 | grep -v '^_\\|SHLVL' | sort"]).await;
+        let text = String::from_utf8(output.unwrap().unwrap().stdout).unwrap();
+        let expected = ["1572864", "GOMAXPROCS", "HOME", "KUBECONFIG", "KUBERC", "PATH", "PWD", "TMPDIR"];
+        assert_eq!(text.lines().collect::<Vec<&str>>(), expected);
+    }
+}

@@ -1,0 +1,163 @@
+//! Opens input. The kernel resolves a path with all of its links, and only what it arrives at is judged.
+
+use crate::grants::{Target, is_readable};
+use crate::limits::TEXT_MIB;
+use gauntlet_core::Error;
+use std::fmt::Display;
+use std::fs::File;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+fn unreadable(name: impl Display, why: impl Display) -> Error {
+    Error::input(format!("cannot read {name}: {why}"))
+}
+
+/// The error for a path that is not [granted](crate::grants).
+pub fn outside(name: impl Display) -> Error {
+    unreadable(name, "it leads outside of the repository, or into .git")
+        .hint("without .git, run Gauntlet at the top of the repository; --allow-read PATH allows a further path")
+}
+
+fn granted(path: &Path) -> Result<Target, Error> {
+    let target = Target::new(path).map_err(|error| unreadable(path.display(), error))?;
+    if is_readable(&target.path) { Ok(target) } else { Err(outside(path.display())) }
+}
+
+/// The absolute path, with links resolved.
+///
+/// # Errors
+/// It does not exist, or is [`outside`].
+pub fn resolve(path: &Path) -> Result<PathBuf, Error> {
+    granted(path).map(|target| target.path)
+}
+
+/// Opens a file or a pipe for reading.
+///
+/// # Errors
+/// As [`resolve`]; or this user may not read it.
+pub fn open(path: &Path) -> Result<File, Error> {
+    File::open(granted(path)?.handle()).map_err(|error| unreadable(path.display(), error))
+}
+
+/// The paths in a directory, sorted.
+///
+/// # Errors
+/// As [`open`].
+pub fn entries(folder: &Path) -> Result<Vec<PathBuf>, Error> {
+    let listed = std::fs::read_dir(granted(folder)?.handle());
+    let paths = listed.and_then(|listed| listed.map(|entry| Ok(folder.join(entry?.file_name()))).collect());
+    let mut paths: Vec<PathBuf> = paths.map_err(|error| unreadable(folder.display(), error))?;
+    paths.sort();
+    Ok(paths)
+}
+
+/// The content of a regular file.
+///
+/// # Errors
+/// As [`open`]; or it is a device or a pipe, or too large.
+pub fn bytes_of(path: &Path) -> Result<Vec<u8>, Error> {
+    if !resolve(path)?.is_file() {
+        return Err(unreadable(path.display(), "it is not a regular file"));
+    }
+    bytes(&path.display().to_string(), open(path)?)
+}
+
+/// The text of a regular file.
+///
+/// # Errors
+/// As [`bytes_of`] and [`text`].
+pub fn text_of(path: &Path) -> Result<String, Error> {
+    text(&path.display().to_string(), &bytes_of(path)?[..])
+}
+
+/// Reads manifests as `kubectl` does: UTF-8, or UTF-16 after a byte order mark. `name` is what messages call them.
+///
+/// # Errors
+/// They cannot be read, are too large, or have another encoding.
+pub fn text(name: &str, source: impl Read) -> Result<String, Error> {
+    decoded(bytes(name, source)?).ok_or_else(|| unreadable(name, "it is not UTF-8 text").hint("save it as UTF-8"))
+}
+
+fn bytes(name: &str, source: impl Read) -> Result<Vec<u8>, Error> {
+    let mut bytes = Vec::new();
+    let most = TEXT_MIB << 20;
+    source.take(most + 1).read_to_end(&mut bytes).map_err(|error| unreadable(name, error))?;
+    if bytes.len() as u64 > most {
+        return Err(unreadable(name, format!("it is too large: more than {TEXT_MIB} MiB")));
+    }
+    Ok(bytes)
+}
+
+fn decoded(bytes: Vec<u8>) -> Option<String> {
+    let unit: fn([u8; 2]) -> u16 = match bytes[..] {
+        [0xff, 0xfe, ..] => u16::from_le_bytes,
+        [0xfe, 0xff, ..] => u16::from_be_bytes,
+        _ => return String::from_utf8(bytes).ok(),
+    };
+    let units: Option<Vec<u16>> = bytes.chunks(2).skip(1).map(|pair| pair.try_into().ok().map(unit)).collect();
+    String::from_utf16(&units?).ok()
+}
+
+/// The path in a renderer's error that the kernel has denied it. This only explains the error, and protects nothing.
+pub fn denied_in(message: &str) -> Option<&Path> {
+    // Kustomize reports a base that it may not read as one without a kustomization.
+    let is_denial = ["permission denied", "unable to find one of"].iter().any(|part| message.contains(part));
+    let words = message.split([' ', '\n', '\'', '"', ':']).filter(|word| is_denial && word.starts_with('/'));
+    words.map(Path::new).rfind(|path| Target::new(path).is_ok_and(|target| !is_readable(&target.path)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::grants::{Scratch, allow_path};
+    use std::os::fd::AsRawFd;
+    use std::os::unix::fs::symlink;
+
+    #[test]
+    fn a_link_is_followed_only_to_what_is_granted() {
+        let repository = Scratch::new().unwrap();
+        let private = tempfile::NamedTempFile::new().unwrap();
+        let top = repository.path();
+        std::fs::create_dir(top.join(".git")).unwrap();
+        for file in ["web.yaml", ".git/config"] {
+            std::fs::write(top.join(file), "").unwrap();
+        }
+        for (target, expected) in [
+            (Path::new("web.yaml"), true),
+            (&top.join("web.yaml"), true),
+            (Path::new(".git/config"), false),
+            (private.path(), false),
+            (Path::new("/proc/self/environ"), false),
+        ] {
+            symlink(target, top.join("link")).unwrap();
+            assert_eq!(text_of(&top.join("link")).is_ok(), expected, "{}", target.display());
+            std::fs::remove_file(top.join("link")).unwrap();
+        }
+        assert!(entries(&top.join("..")).is_err());
+    }
+
+    #[test]
+    fn a_pipe_is_opened_once_the_caller_has_named_it_but_is_no_file() {
+        let (reader, _writer) = std::io::pipe().unwrap();
+        let path = PathBuf::from(format!("/dev/fd/{}", reader.as_raw_fd()));
+        assert!(open(&path).is_err());
+        allow_path(&path);
+        assert!(open(&path).is_ok());
+        assert!(text_of(&path).unwrap_err().message.ends_with("not a regular file"));
+    }
+
+    #[test]
+    fn utf16_is_read_after_its_mark() {
+        for bytes in [&b"\xff\xfea\0:\0"[..], b"\xfe\xff\0a\0:", b"a:"] {
+            assert_eq!(text("f", bytes).unwrap(), "a:");
+        }
+        for bytes in [&b"caf\xe9"[..], b"\xff\xfea"] {
+            assert_eq!(text("f", bytes).unwrap_err().message, "cannot read f: it is not UTF-8 text");
+        }
+    }
+
+    #[test]
+    fn endless_input_is_refused() {
+        assert!(text("f", std::io::repeat(b'a')).unwrap_err().message.contains("too large"));
+    }
+}

@@ -1,0 +1,91 @@
+//! Finds the repository that a path of the command line belongs to.
+
+use std::path::{Path, PathBuf};
+
+/// The name of git's directory. A checkout in CI keeps its token there.
+pub(crate) const GIT: &str = ".git";
+
+/// The top of the repository that has a path, with links resolved. `None` if the path does not exist.
+///
+/// It is the git checkout that has the path. Without one it is the working directory if that has the path, and else
+/// the path's own directory. The home directory and the temporary directory count only if they are named themselves.
+///
+/// A link inside of a repository is the repository's, even if the caller names it: a pull request can replace
+/// `deploy` by a link to anywhere. So the repository of such a link counts, and not that of its target.
+pub fn repository_of(named: &Path) -> Option<PathBuf> {
+    if let Some(owner) = owner_of_link(named) {
+        return Some(owner);
+    }
+    let path = named.canonicalize().ok()?;
+    let beside = || path.parent().filter(|folder| path.is_file() && !is_general(folder)).map(Path::to_owned);
+    top_above(&path).or_else(beside).or(Some(path))
+}
+
+/// The repository that has the first link of a repository on the way to a path.
+pub(crate) fn owner_of_link(named: &Path) -> Option<PathBuf> {
+    let mut reached = PathBuf::new();
+    for component in std::path::absolute(named).ok()?.components() {
+        let next = reached.join(component);
+        if next.is_symlink()
+            && let Some(top) = top_above(&reached)
+        {
+            return Some(top);
+        }
+        reached = next.canonicalize().ok()?;
+    }
+    None
+}
+
+/// The checkout or the working directory that has a path, whose links are resolved.
+pub(crate) fn top_above(path: &Path) -> Option<PathBuf> {
+    let checkout = checkout_of(path).filter(|top| !general_folders().contains(top));
+    let here = || std::env::current_dir().ok().filter(|here| path.starts_with(here) && !is_general(here));
+    checkout.or_else(here)
+}
+
+/// The nearest directory at or above a path that has a `.git`.
+pub fn checkout_of(path: &Path) -> Option<PathBuf> {
+    path.canonicalize().ok()?.ancestors().find(|folder| folder.join(GIT).exists()).map(Path::to_owned)
+}
+
+/// Whether a directory is, or has, one with files of all kinds.
+fn is_general(folder: &Path) -> bool {
+    general_folders().iter().any(|general| general.starts_with(folder))
+}
+
+fn general_folders() -> Vec<PathBuf> {
+    let folders = std::env::home_dir().into_iter().chain([std::env::temp_dir(), "/tmp".into(), "/".into()]);
+    folders.filter_map(|folder| folder.canonicalize().ok()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::os::unix::fs::symlink;
+
+    #[test]
+    fn a_path_belongs_to_its_checkout_and_a_link_to_the_checkout_that_has_the_link() {
+        let place = tempfile::tempdir().unwrap();
+        let root = place.path().canonicalize().unwrap();
+        for folder in ["shop/.git", "shop/deploy/live", "other/.git", "other/deploy", "plain/deploy"] {
+            std::fs::create_dir_all(root.join(folder)).unwrap();
+        }
+        symlink("../other", root.join("shop/planted")).unwrap();
+        symlink("shop", root.join("shortcut")).unwrap();
+        for (named, expected) in [
+            ("shop/deploy/live", "shop"),
+            ("shop/../other/deploy", "other"),
+            ("shop/planted/deploy", "shop"),
+            ("shortcut/deploy", "shop"),
+            ("plain/deploy", "plain/deploy"),
+        ] {
+            assert_eq!(repository_of(&root.join(named)), Some(root.join(expected)), "{named}");
+        }
+    }
+
+    #[test]
+    fn a_file_in_the_temporary_directory_has_no_neighbours() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        assert_eq!(repository_of(file.path()), file.path().canonicalize().ok());
+    }
+}

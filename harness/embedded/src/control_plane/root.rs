@@ -1,0 +1,84 @@
+//! The root directory of a program of the control plane, in a mount namespace of its own.
+//!
+//! These programs act on paths that the deployment has written: the controller manager removes the directory of a
+//! released `hostPath` PersistentVolume. So they see only the control plane's folder, and read-only their own program
+//! and the machine's libraries.
+
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+
+use embedded_sandbox::LIBRARIES;
+use nix::mount::{MntFlags, MsFlags, mount, umount2};
+use nix::sched::{CloneFlags, unshare};
+use nix::sys::statvfs::statvfs;
+use nix::unistd::{chdir, pivot_root};
+
+/// Where the program is in its root.
+pub(super) const PROGRAM: &str = "/program";
+
+/// Where the control plane's folder is, which is the working directory.
+const FOLDER: &str = "/control-plane";
+
+pub(super) struct Root {
+    directory: PathBuf,
+    binds: Vec<Bind>,
+}
+
+struct Bind {
+    source: PathBuf,
+    target: PathBuf,
+    /// The flags that make it read-only; `None` if it is writable.
+    read_only: Option<MsFlags>,
+}
+
+impl Root {
+    /// Creates the mount points in the control plane's folder. Its programs share them.
+    pub fn new(folder: &Path, program: &Path) -> io::Result<Self> {
+        let directory = folder.join("root");
+        let libraries = LIBRARIES.into_iter().map(|path| (Path::new(path), path)).filter(|(path, _)| path.exists());
+        let mut binds = Vec::new();
+        for (source, inside) in [(folder, FOLDER), (program, PROGRAM)].into_iter().chain(libraries) {
+            let target = directory.join(inside.trim_start_matches('/'));
+            create_like(source, &target)?;
+            let read_only = (inside != FOLDER).then(|| read_only_flags(source)).transpose()?;
+            binds.push(Bind { source: source.to_owned(), target, read_only });
+        }
+        Ok(Self { directory, binds })
+    }
+
+    /// Makes it the root of this process, and drops all other mounts. It only makes system calls.
+    pub fn enter(&self) -> nix::Result<()> {
+        let none = None::<&str>;
+        let bind = MsFlags::MS_BIND | MsFlags::MS_REC;
+        unshare(CloneFlags::CLONE_NEWNS)?;
+        mount(none, "/", none, MsFlags::MS_PRIVATE | MsFlags::MS_REC, none)?;
+        // Only a mount can become the root.
+        mount(Some(&self.directory), &self.directory, none, bind, none)?;
+        for Bind { source, target, read_only } in &self.binds {
+            mount(Some(source), target, none, bind, none)?;
+            read_only.map(|flags| mount(none, target, none, flags, none)).transpose()?;
+        }
+        // This way needs no directory for the old root, see pivot_root(2).
+        chdir(&self.directory)?;
+        pivot_root(".", ".")?;
+        umount2(".", MntFlags::MNT_DETACH)?;
+        chdir(FOLDER)
+    }
+}
+
+fn create_like(source: &Path, target: &Path) -> io::Result<()> {
+    if source.metadata()?.is_dir() {
+        return fs::create_dir_all(target);
+    }
+    fs::create_dir_all(target.parent().unwrap_or(target))?;
+    File::options().create(true).append(true).open(target).map(drop)
+}
+
+/// In a user namespace, a mount must keep the restrictions of its source.
+fn read_only_flags(source: &Path) -> io::Result<MsFlags> {
+    let restrictions = MsFlags::MS_NOSUID | MsFlags::MS_NODEV | MsFlags::MS_NOEXEC;
+    // statvfs(3) has the same bits for these.
+    let kept = MsFlags::from_bits_truncate(statvfs(source)?.flags().bits()) & restrictions;
+    Ok(kept | MsFlags::MS_BIND | MsFlags::MS_REMOUNT | MsFlags::MS_RDONLY)
+}

@@ -1,0 +1,65 @@
+//! Turns the paths of a command line into what its input may read. The folder of a contract is granted when it is loaded.
+
+use super::{ChartArgs, Command, InitArgs, LintArgs, RenderArgs, RunArgs};
+use gauntlet_confinement::grants::{allow_path, allow_repository, allow_working_directory, check_output};
+use gauntlet_confinement::kernel;
+use gauntlet_core::Error;
+use std::path::Path;
+
+impl Command {
+    /// Grants what the caller has named as input, and checks the paths for output.
+    ///
+    /// # Errors
+    /// A link of the repository redirects output, a path of `--allow-read` is missing, or the kernel cannot confine
+    /// although that is required.
+    pub fn grant(&self) -> Result<(), Error> {
+        match self {
+            Self::Run(arguments) => arguments.grant(),
+            Self::Search(arguments) => arguments.run.grant(),
+            Self::Lint(arguments) => arguments.grant(),
+            Self::Init(arguments) => arguments.grant(),
+            Self::Audit(arguments) => check_output(&arguments.report),
+            Self::Merge(arguments) => check_output(&arguments.report),
+            _ => Ok(()),
+        }
+    }
+}
+
+impl RunArgs {
+    fn grant(&self) -> Result<(), Error> {
+        // A system has its own repository, whatever the working directory has under its name.
+        let inputs = self.deployments.iter().filter(|named| !gauntlet_systems::is_known(named));
+        inputs.chain(&self.from).map(Path::new).for_each(allow_input);
+        self.schedule.iter().for_each(|file| allow_path(file));
+        self.summary.iter().chain([&self.report]).try_for_each(|path| check_output(path))?;
+        grant_options(&self.chart, &self.render)
+    }
+}
+
+impl LintArgs {
+    fn grant(&self) -> Result<(), Error> {
+        self.manifests.iter().map(Path::new).for_each(allow_input);
+        self.junit.iter().try_for_each(|path| check_output(path))?;
+        grant_options(&self.chart, &self.render)
+    }
+}
+
+impl InitArgs {
+    fn grant(&self) -> Result<(), Error> {
+        self.manifests.iter().for_each(|path| allow_input(path));
+        grant_options(&self.chart, &self.render)
+    }
+}
+
+fn allow_input(named: &Path) {
+    if named == Path::new("-") { allow_working_directory() } else { allow_repository(named) }
+}
+
+fn grant_options(chart: &ChartArgs, render: &RenderArgs) -> Result<(), Error> {
+    chart.values.iter().for_each(|file| allow_path(file));
+    for path in &render.allow_read {
+        allow_path(path);
+        gauntlet_confinement::resolve(path).map_err(|error| Error::input(error.message).doing("--allow-read"))?;
+    }
+    if render.require_confinement { kernel::require() } else { Ok(()) }
+}

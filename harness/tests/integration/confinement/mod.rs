@@ -1,0 +1,86 @@
+//! Hostile repositories get nothing from outside, and ordinary ones keep working.
+//!
+//! - `files`: what is read, written and executed; `network`: what is fetched
+
+mod files;
+mod network;
+
+use crate::manifests::place;
+use crate::support::{Place, ended};
+use nix::libc;
+use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
+use std::process::Command;
+
+/// The content of every file that must not be read. It is a valid name of an object.
+const CANARY: &str = "canary-7f3a";
+
+/// A pod that needs a missing ConfigMap, whose name `lint` prints.
+fn pod(name: &str) -> String {
+    let container = format!("{{name: web, image: 'shop/web:1', envFrom: [{{configMapRef: {{name: {name}}}}}]}}");
+    format!("{{apiVersion: v1, kind: Pod, metadata: {{name: web}}, spec: {{containers: [{container}]}}}}")
+}
+
+/// The checkout `shop` with canaries in its `.git` and in `outside`, which is beside it.
+struct Checkout(Place);
+
+impl Checkout {
+    /// `OUTSIDE` in a text stands for that directory. A text that begins with `-> ` makes a link.
+    fn new(files: &[(&str, &str)]) -> Self {
+        let place = place(&[
+            ("shop/.git/config", CANARY),
+            ("outside/file", CANARY),
+            ("outside/values.yaml", &format!("name: {CANARY}")),
+            ("outside/base/pod.yaml", &pod(CANARY)),
+            ("outside/base/kustomization.yaml", "resources: [pod.yaml]"),
+            ("outside/chart/Chart.yaml", "{apiVersion: v2, name: private, version: 1.0.0}"),
+            ("outside/chart/values.yaml", "{}"),
+            ("outside/chart/templates/pod.yaml", &pod(CANARY)),
+        ]);
+        for (name, text) in files {
+            let path = place.path("shop").join(name);
+            let text = text.replace("OUTSIDE", &place.path("outside").to_string_lossy());
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            match text.strip_prefix("-> ") {
+                Some(target) => std::os::unix::fs::symlink(target, path).unwrap(),
+                None => std::fs::write(path, text).unwrap(),
+            }
+        }
+        Self(place)
+    }
+
+    /// A command at its top, with a canary in the environment.
+    fn command(&self, line: &str) -> Command {
+        let mut command = self.0.command(&line.split(' ').collect::<Vec<&str>>());
+        command.current_dir(self.0.path("shop")).env("SECRET", CANARY);
+        command
+    }
+
+    fn output(&self, line: &str) -> String {
+        output_of(&mut self.command(line))
+    }
+
+    /// As [`Self::output`], on a kernel that seems to have no Landlock.
+    fn output_without_landlock(&self, line: &str) -> String {
+        let rules = [(libc::SYS_landlock_create_ruleset, vec![])].into();
+        let missing = SeccompAction::Errno(libc::ENOSYS as u32);
+        let filter =
+            SeccompFilter::new(rules, SeccompAction::Allow, missing, std::env::consts::ARCH.try_into().unwrap());
+        let filter = BpfProgram::try_from(filter.unwrap()).unwrap();
+        // The filter holds for one thread and its children.
+        let filtered = || {
+            seccompiler::apply_filter(&filter).unwrap();
+            self.output(line)
+        };
+        std::thread::scope(|scope| scope.spawn(filtered).join().unwrap())
+    }
+}
+
+/// All that a command prints, and its exit code.
+fn output_of(command: &mut Command) -> String {
+    let ended = ended(command.output().unwrap());
+    format!("{}{}exit code {}", ended.stdout, ended.stderr, ended.code)
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::concat([files::tests(), network::tests()])
+}
