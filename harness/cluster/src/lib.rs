@@ -15,7 +15,7 @@
 //! - [`notice`]: messages for the user outside of a run's events
 //! - [`timeline`]: run events derived from pods and Event objects
 //! - [`namespaces`]: creating missing namespaces
-//! - [`kubectl`]: running documented `kubectl` commands
+//! - [`kubectl`]: running documented `kubectl` commands; `api_proxy`: their way to the API, and that of Helm
 //! - [`exec`]: commands in pods, and their logs; [`forward`]: HTTP requests through port forwarding
 //! - [`mutual_tls`]: testing which client certificates a port accepts; [`presented`]: the certificates that it presents
 //! - [`s3`]: reading the objects of an S3 server in a pod
@@ -32,6 +32,7 @@
 
 pub mod access;
 pub mod agent_pod;
+mod api_proxy;
 pub mod apply;
 pub mod apply_order;
 pub mod claims;

@@ -43,7 +43,8 @@ pub fn allow_repository(named: &Path) {
 
 /// Allows the repository around the working directory, if there is one, for manifests from standard input.
 pub fn allow_working_directory() {
-    std::env::current_dir().ok().and_then(|here| top_above(&here)).into_iter().for_each(grant);
+    let around = || top_above(&std::env::current_dir().ok()?);
+    owner_of_link(Path::new(".")).or_else(around).into_iter().for_each(grant);
 }
 
 /// Allows one file, pipe or directory that the caller has named, such as a values file.
@@ -61,6 +62,7 @@ pub fn allow_path(named: &Path) {
 /// A link of a repository on the way to it leads out of that repository, into `.git`, or nowhere.
 pub fn check_output(named: &Path) -> Result<(), Error> {
     let Some(owner) = owner_of_link(named) else { return Ok(()) };
+    let named = &Path::new(".").join(named);
     let existing = named.ancestors().find(|path| path.symlink_metadata().is_ok());
     if existing.and_then(|path| path.canonicalize().ok()).is_some_and(|target| is_beneath(&target, &owner)) {
         return Ok(());
@@ -122,12 +124,14 @@ fn trees(path: &Path, hidden: &BTreeSet<PathBuf>) -> Vec<PathBuf> {
     listed(path).flat_map(|entry| trees(&entry.path(), hidden)).collect()
 }
 
+/// The temporary directory is hidden too, if it is in the repository: it has the files of other programs.
 fn hidden_in(top: &Path) -> BTreeSet<PathBuf> {
+    let temporary = std::env::temp_dir().canonicalize().ok();
     let mut hidden = BTreeSet::new();
     let mut open = vec![top.to_owned()];
     while let Some(folder) = open.pop() {
         for entry in listed(&folder) {
-            if entry.file_name().eq_ignore_ascii_case(GIT) {
+            if entry.file_name().eq_ignore_ascii_case(GIT) || Some(entry.path()) == temporary {
                 hidden.insert(entry.path());
             } else if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 open.push(entry.path());

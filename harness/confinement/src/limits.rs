@@ -77,10 +77,11 @@ impl Limits {
     /// No process could be started, or its output cannot be read.
     pub(crate) async fn output(self, mut command: Command) -> io::Result<Result<Output, Exceeded>> {
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
-        let stdout = child.stdout.take();
-        let stderr = child.stderr.take();
+        // The pipes stay open until it is killed: if it ended by itself, its children could not be found.
+        let mut stdout = child.stdout.take();
+        let mut stderr = child.stderr.take();
         let ended = async {
-            let (stdout, stderr) = tokio::try_join!(self.read(stdout), self.read(stderr))?;
+            let (stdout, stderr) = tokio::try_join!(self.read(stdout.as_mut()), self.read(stderr.as_mut()))?;
             io::Result::Ok(Output { status: child.wait().await?, stdout, stderr })
         };
         let ended = tokio::time::timeout(self.time, ended).await;

@@ -1,7 +1,7 @@
 //! Starts a program that interprets input, such as kustomize or Helm, confined by the kernel.
 
 use crate::limits::{Exceeded, LIMITS};
-use crate::{downloads, grants, kernel};
+use crate::{downloads, grants, kernel, reader};
 use embedded_sandbox::{Network, Sandbox};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -23,13 +23,17 @@ const ENVIRONMENT: [(&str, &str); 3] = [
 ];
 
 /// A program with what it may use. At first that is only its own [`folder`](Self::folder): it has no network, no file
-/// of the repository and no variable of the caller. It can never execute a file that it or the repository has written.
+/// of the repository and no variable of the caller.
+///
+/// Input can choose what a program writes, and where in its folder. So its [`home`](Self::home), where programs look
+/// for settings that name commands, is read-only, and what it has written is opened with [`read`](Self::read).
 pub struct Confined {
     name: String,
     program: PathBuf,
     sandbox: Sandbox,
     variables: Vec<(&'static str, OsString)>,
     folder: PathBuf,
+    home: PathBuf,
     _folder: TempDir,
 }
 
@@ -39,15 +43,34 @@ impl Confined {
     pub fn new(name: &str) -> Result<Self, Error> {
         let program = gauntlet_programs::find(name).and_then(|path| std::path::absolute(path).ok());
         let program = program.ok_or_else(|| Error::harness(format!("cannot run {name}: it is not installed")))?;
-        let (temporary, folder) = grants::private_folder()?;
+        let (temporary, top) = grants::private_folder()?;
+        let folder = top.join("work");
+        let home = top.join("home");
+        for own in [&folder, &home] {
+            std::fs::create_dir(own).with_context(|| format!("cannot create {}", own.display()))?;
+        }
         let executable = COMMANDS.into_iter().map(PathBuf::from).chain([program.clone()]).collect();
-        let sandbox = Sandbox { executable, writable: vec![folder.clone()], ..Sandbox::default() };
-        Ok(Self { name: name.to_owned(), program, sandbox, variables: vec![], folder, _folder: temporary })
+        let sandbox =
+            Sandbox { executable, readable: vec![home.clone()], writable: vec![folder.clone()], ..Sandbox::default() };
+        Ok(Self { name: name.to_owned(), program, sandbox, variables: vec![], folder, home, _folder: temporary })
     }
 
-    /// Its home, working and temporary directory, which is deleted when this is dropped.
+    /// Its working and temporary directory, which is deleted when this is dropped.
     pub fn folder(&self) -> &Path {
         &self.folder
+    }
+
+    /// Its home directory, which it cannot change.
+    pub fn home(&self) -> &Path {
+        &self.home
+    }
+
+    /// The content of a file that it has written.
+    ///
+    /// # Errors
+    /// The file is missing or too large, or is a link out of its folder.
+    pub fn read(&self, file: &Path) -> Result<Vec<u8>, Error> {
+        reader::bytes_beneath(&self.folder, &self.folder.join(file))
     }
 
     /// Writes a file into its folder, and returns the file's path.
@@ -116,7 +139,8 @@ impl Confined {
         kernel::warn_if_unconfined(self.sandbox.network);
         let mut command = Command::new(&self.program);
         command.current_dir(&self.folder).stdin(Stdio::null()).kill_on_drop(true);
-        command.env_clear().env("PATH", COMMANDS.join(":")).env("HOME", &self.folder).env("TMPDIR", &self.folder);
+        command.env_clear().env("PATH", COMMANDS.join(":")).env("HOME", &self.home).env("TMPDIR", &self.folder);
+        command.envs(["XDG_CACHE_HOME", "KUBECACHEDIR"].map(|name| (name, self.folder.join("cache"))));
         command.envs(ENVIRONMENT).envs(self.variables.iter().cloned());
         LIMITS.impose(&mut command);
         self.sandbox.confine(command.as_std_mut()).with_context(|| format!("cannot confine {}", self.name))?;
@@ -146,7 +170,16 @@ mod tests {
         let shell = Confined::new("sh").unwrap();
         let output = shell.output(["-c", "ulimit -d; env | cut -d= -f1 | grep -v '^_\\|SHLVL' | sort"]).await;
         let text = String::from_utf8(output.unwrap().unwrap().stdout).unwrap();
-        let expected = ["1572864", "GOMAXPROCS", "HOME", "KUBECONFIG", "KUBERC", "PATH", "PWD", "TMPDIR"];
-        assert_eq!(text.lines().collect::<Vec<&str>>(), expected);
+        let expected = "1572864 GOMAXPROCS HOME KUBECACHEDIR KUBECONFIG KUBERC PATH PWD TMPDIR XDG_CACHE_HOME";
+        assert_eq!(text.trim().replace('\n', " "), expected);
+    }
+
+    #[tokio::test]
+    async fn a_program_changes_neither_its_settings_nor_what_gauntlet_reads() {
+        let shell = Confined::new("sh").unwrap();
+        let script = "echo a >own; ln -s /proc/self/environ planted; echo a >$HOME/.gitconfig";
+        assert!(!shell.output(["-c", script]).await.unwrap().unwrap().status.success());
+        assert_eq!(shell.read(Path::new("own")).unwrap(), b"a\n");
+        assert!(shell.folder().join("planted").exists() && shell.read(Path::new("planted")).is_err());
     }
 }

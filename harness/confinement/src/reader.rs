@@ -14,8 +14,9 @@ fn unreadable(name: impl Display, why: impl Display) -> Error {
 
 /// The error for a path that is not [granted](crate::grants).
 pub fn outside(name: impl Display) -> Error {
-    unreadable(name, "it leads outside of the repository, or into .git")
-        .hint("without .git, run Gauntlet at the top of the repository; --allow-read PATH allows a further path")
+    unreadable(name, "it leads outside of the repository, or into .git").hint(
+        "if you trust the input, allow its real path with --allow-read; without .git, the working directory is the top",
+    )
 }
 
 fn granted(path: &Path) -> Result<Target, Error> {
@@ -56,10 +57,20 @@ pub fn entries(folder: &Path) -> Result<Vec<PathBuf>, Error> {
 /// # Errors
 /// As [`open`]; or it is a device or a pipe, or too large.
 pub fn bytes_of(path: &Path) -> Result<Vec<u8>, Error> {
-    if !resolve(path)?.is_file() {
+    content(path, &granted(path)?)
+}
+
+/// As [`bytes_of`], for a file below `top`, whatever is granted.
+pub(crate) fn bytes_beneath(top: &Path, path: &Path) -> Result<Vec<u8>, Error> {
+    let target = Target::new(path).map_err(|error| unreadable(path.display(), error))?;
+    if target.path.starts_with(top) { content(path, &target) } else { Err(outside(path.display())) }
+}
+
+fn content(path: &Path, target: &Target) -> Result<Vec<u8>, Error> {
+    if !target.handle().is_file() {
         return Err(unreadable(path.display(), "it is not a regular file"));
     }
-    bytes(&path.display().to_string(), open(path)?)
+    bytes(&path.display().to_string(), File::open(target.handle()).map_err(|error| unreadable(path.display(), error))?)
 }
 
 /// The text of a regular file.

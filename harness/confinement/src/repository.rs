@@ -24,7 +24,7 @@ pub fn repository_of(named: &Path) -> Option<PathBuf> {
 /// The repository that has the first link of a repository on the way to a path.
 pub(crate) fn owner_of_link(named: &Path) -> Option<PathBuf> {
     let mut reached = PathBuf::new();
-    for component in std::path::absolute(named).ok()?.components() {
+    for component in logical_directory()?.join(named).components() {
         let next = reached.join(component);
         if next.is_symlink()
             && let Some(top) = top_above(&reached)
@@ -36,9 +36,17 @@ pub(crate) fn owner_of_link(named: &Path) -> Option<PathBuf> {
     None
 }
 
+/// The working directory by the path on which the shell has entered it, which may lead through links.
+fn logical_directory() -> Option<PathBuf> {
+    let real = std::env::current_dir().ok()?;
+    let is_same =
+        |entered: &PathBuf| entered.is_absolute() && entered.canonicalize().is_ok_and(|target| target == real);
+    std::env::var_os("PWD").map(PathBuf::from).filter(is_same).or(Some(real))
+}
+
 /// The checkout or the working directory that has a path, whose links are resolved.
 pub(crate) fn top_above(path: &Path) -> Option<PathBuf> {
-    let checkout = checkout_of(path).filter(|top| !general_folders().contains(top));
+    let checkout = checkout_of(path).map(with_superprojects).filter(|top| !general_folders().contains(top));
     let here = || std::env::current_dir().ok().filter(|here| path.starts_with(here) && !is_general(here));
     checkout.or_else(here)
 }
@@ -46,6 +54,12 @@ pub(crate) fn top_above(path: &Path) -> Option<PathBuf> {
 /// The nearest directory at or above a path that has a `.git`.
 pub fn checkout_of(path: &Path) -> Option<PathBuf> {
     path.canonicalize().ok()?.ancestors().find(|folder| folder.join(GIT).exists()).map(Path::to_owned)
+}
+
+/// A submodule is a part of the checkout above it, whose commit has chosen it.
+fn with_superprojects(checkout: PathBuf) -> PathBuf {
+    let is_submodule = std::fs::read_to_string(checkout.join(GIT)).is_ok_and(|text| text.contains("/modules/"));
+    checkout.parent().filter(|_| is_submodule).and_then(checkout_of).map_or(checkout, with_superprojects)
 }
 
 /// Whether a directory is, or has, one with files of all kinds.
@@ -67,15 +81,17 @@ mod tests {
     fn a_path_belongs_to_its_checkout_and_a_link_to_the_checkout_that_has_the_link() {
         let place = tempfile::tempdir().unwrap();
         let root = place.path().canonicalize().unwrap();
-        for folder in ["shop/.git", "shop/deploy/live", "other/.git", "other/deploy", "plain/deploy"] {
+        for folder in ["shop/.git", "shop/deploy/live", "other/.git", "other/deploy", "plain/deploy", "shop/sub"] {
             std::fs::create_dir_all(root.join(folder)).unwrap();
         }
+        std::fs::write(root.join("shop/sub/.git"), "gitdir: ../.git/modules/sub").unwrap();
         symlink("../other", root.join("shop/planted")).unwrap();
         symlink("shop", root.join("shortcut")).unwrap();
         for (named, expected) in [
             ("shop/deploy/live", "shop"),
             ("shop/../other/deploy", "other"),
             ("shop/planted/deploy", "shop"),
+            ("shop/sub", "shop"),
             ("shortcut/deploy", "shop"),
             ("plain/deploy", "plain/deploy"),
         ] {

@@ -40,7 +40,7 @@ fn collect(folder: &Path, within: &str, files: &mut BTreeMap<String, String>) ->
                 collect(&path, &format!("{relative}/"), files)?;
             }
         } else if kind.is_symlink() && !gauntlet_confinement::resolve(&path).is_ok_and(|target| target.is_file()) {
-            // A link to a folder, to nothing or out of the repository: the relevant content is in the rendered manifests.
+            // A link to a folder, to nothing or out of the repository: the rendered manifests have what matters.
             let target = std::fs::read_link(&path).with_context(|| format!("cannot read {}", path.display()))?;
             files.insert(relative, digest::hash_bytes(target.to_string_lossy().as_bytes()));
         } else if path.is_file() {

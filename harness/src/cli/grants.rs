@@ -1,4 +1,5 @@
-//! Turns the paths of a command line into what its input may read. The folder of a contract is granted when it is loaded.
+//! Turns the paths of a command line into what its input may read.
+//! The folder of a contract is granted when it is loaded.
 
 use super::{ChartArgs, Command, InitArgs, LintArgs, RenderArgs, RunArgs};
 use gauntlet_confinement::grants::{allow_path, allow_repository, allow_working_directory, check_output};
@@ -47,12 +48,18 @@ impl LintArgs {
 impl InitArgs {
     fn grant(&self) -> Result<(), Error> {
         self.manifests.iter().for_each(|path| allow_input(path));
+        check_output(&self.into)?;
         grant_options(&self.chart, &self.render)
     }
 }
 
 fn allow_input(named: &Path) {
-    if named == Path::new("-") { allow_working_directory() } else { allow_repository(named) }
+    match named.canonicalize() {
+        _ if named == Path::new("-") => allow_working_directory(),
+        Ok(_) => allow_repository(named),
+        // A pipe has no path.
+        Err(_) => allow_path(named),
+    }
 }
 
 fn grant_options(chart: &ChartArgs, render: &RenderArgs) -> Result<(), Error> {

@@ -42,7 +42,9 @@ fn command(path: &Path, options: &str) -> String {
 }
 
 fn arguments(command: &str) -> RunArgs {
-    match Cli::try_parse_from(shlex::split(command).unwrap()).unwrap().command {
+    let command = Cli::try_parse_from(shlex::split(command).unwrap()).unwrap().command;
+    command.grant().unwrap();
+    match command {
         Command::Run(arguments) => *arguments,
         other => panic!("{other:?}"),
     }

@@ -95,8 +95,9 @@ async fn try_to_fetch(release: &Release, otherwise: &str, no_install: bool) -> R
 /// Provides commands such as `nslookup` and `nc`, which scripts for the image use and Debian packages separately.
 const BUSYBOX: &str = "busybox-static";
 
-/// Ensures that a kustomize renderer is installed. Debian has none that is recent enough, and a snap or the
-/// shim of a version manager does not run confined.
+const WRAPPERS: &str = "a snap, or the shim of a version manager, does not count: it does not run confined";
+
+/// Ensures that a kustomize renderer is installed. Debian has none that is recent enough.
 ///
 /// # Errors
 /// None is installed, and none may or can be installed.
@@ -105,7 +106,7 @@ pub async fn ensure_renderer(no_install: bool) -> Result<(), Error> {
         return Ok(());
     }
     let found = Finder::default().without_machine().ensure(&releases::kubectl(), no_install).await;
-    found.map(drop).map_err(|error| error.doing("cannot render kustomizations"))
+    found.map(drop).map_err(|error| error.doing("cannot render kustomizations").hint(WRAPPERS))
 }
 
 /// Ensures that Helm is installed.
@@ -117,7 +118,7 @@ pub async fn ensure_helm(no_install: bool) -> Result<(), Error> {
         return Ok(());
     }
     let found = Finder::default().without_machine().ensure(&releases::helm(), no_install).await;
-    found.map(drop).map_err(|error| error.doing("cannot render charts"))
+    found.map(drop).map_err(|error| error.doing("cannot render charts").hint(WRAPPERS))
 }
 
 /// Like [`ensure`], for a given list of programs.

@@ -21,7 +21,7 @@ pub(super) fn with_git(kustomize: Confined) -> Result<Confined, Error> {
     };
     for name in PERSONAL {
         let allowed = std::env::home_dir().and_then(|home| gauntlet_confinement::resolve(&home.join(name)).ok());
-        let linked = allowed.map(|file| std::os::unix::fs::symlink(file, kustomize.folder().join(name)));
+        let linked = allowed.map(|file| std::os::unix::fs::symlink(file, kustomize.home().join(name)));
         linked.transpose().with_context(|| format!("cannot give git {name}"))?;
     }
     let folder = git.parent().unwrap_or(Path::new("/"));

@@ -87,7 +87,7 @@ const UNFETCHED: [(&str, &str); 11] = [
     ("no 'git' program", "git is not installed"),
     ("couldn't find remote ref", "its repository has no such revision"),
     ("status code", "its server answers with an error"),
-    ("git fetch", "`git fetch` fails"),
+    ("git fetch", "`git fetch` fails; git has your credentials only if --allow-read names them"),
     ("Get \"", "the request fails"),
 ];
 

@@ -1,5 +1,5 @@
-//! Has the kernel confine a program and all that it starts: [Landlock](https://docs.kernel.org/userspace-api/landlock.html)
-//! for files and TCP ports, and seccomp for other sockets. Neither needs root or a user namespace.
+//! Has the kernel confine a program and all that it starts: Landlock for files and TCP ports, and seccomp for other
+//! sockets. Neither needs root or a user namespace. See <https://docs.kernel.org/userspace-api/landlock.html>.
 //!
 //! A confined program can still ask whether a path exists, and for its size, owner and times.
 

@@ -1,6 +1,7 @@
 //! Repositories of plain manifests and Argo CD's objects, which take no renderer.
 
 use super::*;
+use gauntlet_confinement::grants::allow_repository;
 use std::fs;
 
 const WEB: &str = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec: {template: {spec: {}}}\n";
@@ -25,6 +26,7 @@ async fn discovered(files: &[(&str, &str)]) -> Vec<Application> {
         fs::write(here.join(name), text).unwrap();
     }
     std::os::unix::fs::symlink("..", here.join("link")).unwrap();
+    allow_repository(here);
     let settings = &Settings::default();
     let options = Options {
         here,
@@ -127,6 +129,7 @@ fn archives_and_links_that_lead_out_are_named_as_passed_over() {
     }
     std::os::unix::fs::symlink("..", top.join("outside")).unwrap();
     std::os::unix::fs::symlink("chart", top.join("inside")).unwrap();
+    allow_repository(&top);
     let found = super::candidates::passed_over(&top, &super::Candidates::from_folder(&top).unwrap()).unwrap();
     assert_eq!(found, [top.join("outside"), top.join("packed/web-1.tgz")]);
 }

@@ -1,6 +1,6 @@
 //! What a repository can have Gauntlet and its renderers read, write and execute.
 
-use super::{CANARY, Checkout, pod};
+use super::{CANARY, Checkout, output_of, pod};
 use std::process::Command;
 
 const LINT: &str = "lint . --rules-only";
@@ -137,6 +137,7 @@ fn output_is_not_written_through_a_link_of_the_repository() {
     for (link, target, command) in [
         ("junit.xml", "-> OUTSIDE/new", "lint web.yaml --rules-only --junit junit.xml"),
         ("reports", "-> OUTSIDE", "run web.yaml --only deployment.manifests"),
+        ("gauntlet", "-> OUTSIDE", "init web.yaml"),
         ("gauntlet/system.yaml", "-> OUTSIDE/new", "init web.yaml"),
     ] {
         let checkout = Checkout::new(&[("web.yaml", crate::manifests::WEB), (link, target)]);
@@ -144,6 +145,13 @@ fn output_is_not_written_through_a_link_of_the_repository() {
         assert!(output.contains("out of the repository") && output.ends_with("exit code 2"), "{output}");
         assert!(!checkout.0.path("outside/new").exists());
     }
+}
+
+fn a_working_directory_that_is_a_link_of_the_repository_is_not_read() {
+    let checkout = Checkout::new(&[("deploy", "-> OUTSIDE/base")]);
+    let entered = checkout.0.path("shop/deploy");
+    let output = output_of(checkout.command(LINT).current_dir(&entered).env("PWD", &entered));
+    assert!(!output.contains(CANARY) && output.contains(OUTSIDE), "{output}");
 }
 
 fn git_takes_no_committed_folder_for_a_repository() {
@@ -171,6 +179,7 @@ pub fn tests() -> Vec<live_test::Test> {
         an_ordinary_repository_keeps_its_bases_links_dependencies_and_values,
         a_kernel_without_landlock_is_one_warning_or_an_error,
         output_is_not_written_through_a_link_of_the_repository,
+        a_working_directory_that_is_a_link_of_the_repository_is_not_read,
         git_takes_no_committed_folder_for_a_repository,
     ]
 }

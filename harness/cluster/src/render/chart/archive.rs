@@ -91,7 +91,7 @@ fn link(chart: &Path, folder: &Path) -> Result<(), Error> {
 async fn package(helm: &Confined, chart: &Path) -> Result<Vec<u8>, Error> {
     let linked = helm.folder().join(LINKED);
     let arguments: Vec<OsString> = vec!["package".into(), "--destination=archive".into(), linked.clone().into()];
-    let Err(error) = output(helm, arguments).await else { return only_file(&helm.folder().join("archive")) };
+    let Err(error) = output(helm, arguments).await else { return only_file(helm, "archive") };
     let message = error.message.replace(&*linked.to_string_lossy(), &chart.to_string_lossy());
     match denied_in(&message) {
         Some(path) => Err(outside(path.display())),

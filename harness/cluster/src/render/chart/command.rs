@@ -6,7 +6,7 @@ use super::admission::admitted;
 use super::capabilities::Placeholders;
 use super::{Package, hooks, message, post_renderers};
 use crate::access::{Access, RUN_LABEL, without_long_values};
-use crate::kubectl::proxy::{NOT_FORWARDED, Proxy};
+use crate::api_proxy::{NOT_FORWARDED, Proxy};
 use crate::{apply, render};
 use gauntlet_confinement::{Confined, TEXT_MIB};
 use gauntlet_core::Error;

@@ -270,13 +270,15 @@ async fn output(helm: &Confined, arguments: Vec<OsString>) -> Result<String, Err
 pub(super) fn message(stderr: &[u8]) -> String {
     let text = format!("\n{}", String::from_utf8_lossy(stderr));
     let error = text.split_once("\nError: ").map_or(text.as_str(), |(_, error)| error);
+    // Without an error it has crashed, and the stack of each thread follows.
+    let error = error.split_once("\nfatal error: ").and_then(|(_, rest)| rest.lines().next()).unwrap_or(error);
     error.replace("Use --debug flag to render out invalid YAML", "").trim().to_owned()
 }
 
-/// The one file that Helm has written into a folder.
-fn only_file(folder: &Path) -> Result<Vec<u8>, Error> {
-    let read = || std::fs::read(std::fs::read_dir(folder)?.next().ok_or(std::io::ErrorKind::NotFound)??.path());
-    read().with_context(|| "cannot read the archive that helm has made")
+/// The one file that Helm has written into a folder below its own.
+fn only_file(helm: &Confined, folder: &str) -> Result<Vec<u8>, Error> {
+    let first = || std::fs::read_dir(helm.folder().join(folder))?.next().ok_or(std::io::ErrorKind::NotFound)?;
+    helm.read(&first().with_context(|| "cannot find the archive that helm has made")?.path())
 }
 
 /// The documents in the rendered text, where `# Source: CHART/FILE` precedes each file's output.

@@ -3,6 +3,7 @@
 use super::credentials::{self, url_of};
 use super::{CHART, only_file, output};
 use crate::render::{NotRendered, downloads};
+use gauntlet_confinement::Confined;
 use gauntlet_core::error::WithContext;
 use serde_json::json;
 use std::ffi::OsString;
@@ -21,17 +22,16 @@ pub struct Remote<'a> {
 impl Remote<'_> {
     /// Its archive, as `helm pull` finds it.
     pub(super) async fn pulled(&self) -> Result<Vec<u8>, NotRendered> {
-        let folder = tempfile::tempdir().with_context(|| "cannot create a temporary directory")?;
-        self.pull(vec!["--destination".into(), folder.path().into()], folder.path()).await?;
-        Ok(only_file(folder.path())?)
+        let helm = self.pull(vec!["--destination=archive".into()], None).await?;
+        Ok(only_file(&helm, "archive")?)
     }
 
     /// Unpacks it in a folder. Helm can write only below `writable`, whatever the folder and the chart are called.
     pub async fn unpack(&self, folder: &Path, writable: &Path) -> Result<(), NotRendered> {
-        self.pull(vec!["--untar".into(), "--untardir".into(), folder.into()], writable).await
+        self.pull(vec!["--untar".into(), "--untardir".into(), folder.into()], Some(writable)).await.map(drop)
     }
 
-    async fn pull(&self, mut arguments: Vec<OsString>, writable: &Path) -> Result<(), NotRendered> {
+    async fn pull(&self, mut arguments: Vec<OsString>, writable: Option<&Path>) -> Result<Confined, NotRendered> {
         arguments.splice(..0, ["pull".into(), format!("--version={}", self.version.unwrap_or_default()).into()]);
         let mut name = self.name.to_owned();
         match self.repository.map(|url| (url.split("://").next().unwrap_or_default(), url)) {
@@ -40,9 +40,12 @@ impl Remote<'_> {
             Some(_) => return Err(self.unavailable("that takes a plugin of Helm")),
             None => {}
         }
-        let helm = credentials::with_indexes(credentials::helm_for(&name)?).writing(writable);
+        let helm = credentials::with_indexes(credentials::helm_for(&name)?);
+        let helm = writable.into_iter().fold(helm, Confined::writing);
+        std::fs::create_dir(helm.folder().join("archive")).with_context(|| "cannot create a temporary directory")?;
         arguments.extend(["--".into(), name.into()]);
-        output(&helm, arguments).await.map(drop).map_err(|error| self.unavailable(&error.message))
+        output(&helm, arguments).await.map_err(|error| self.unavailable(&error.message))?;
+        Ok(helm)
     }
 
     /// Its archive, as `helm dependency update` finds it for an otherwise empty chart.
@@ -57,7 +60,7 @@ impl Remote<'_> {
             let has_no_index = error.message.contains("no cached repository");
             self.unavailable(if has_no_index { "the repository gives no index" } else { &error.message })
         })?;
-        Ok(only_file(&helm.folder().join("parent/charts"))?)
+        Ok(only_file(&helm, "parent/charts")?)
     }
 
     fn unavailable(&self, why: &str) -> NotRendered {

@@ -28,8 +28,7 @@ pub(super) async fn run(
         fetch(entry, &mirror).await?;
     }
     let doing = || "cannot write the script that starts helm";
-    let folder = tempfile::tempdir().with_context(doing)?;
-    let script = folder.path().join("helm");
+    let script = kustomize.home().join("helm");
     fs::write(&script, include_str!("helm.sh")).with_context(doing)?;
     fs::set_permissions(&script, fs::Permissions::from_mode(0o700)).with_context(doing)?;
     let helm = gauntlet_programs::find("helm").unwrap_or_default();
@@ -43,7 +42,7 @@ pub(super) async fn run(
     let ended = kustomize.output(options.into_iter().chain([script.into(), copy.into()])).await?;
     let output = ended.map_err(|limit| NotRendered::Exceeded { overlay: overlay.to_owned(), limit })?;
     let shown = |text: &[u8]| String::from_utf8_lossy(text).trim().replace(&mirror.root().display().to_string(), "");
-    let note = |name: &str| fs::read(kustomize.folder().join(name)).ok().map(|text| shown(&text));
+    let note = |name: &str| kustomize.read(Path::new(name)).ok().map(|text| shown(&text));
     let error = note("refusal").or_else(|| note("error")).map(|text| chart::message(text.as_bytes()));
     match (error, note("unavailable")) {
         (Some(why), Some(chart)) => Err(downloads::unavailable(&format!("the chart `{chart}`"), &why)),

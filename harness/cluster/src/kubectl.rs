@@ -1,20 +1,13 @@
 //! Runs documented `kubectl` commands against a run's cluster, confined, without a shell and without the user's
 //! credentials.
-//!
-//! - `proxy`: the only way that a command has to the API
-//! - `scope`: which requests it passes on
-
-pub(crate) mod proxy;
-mod scope;
 
 use crate::access::Access;
+use crate::api_proxy::{Proxy, Scope};
 use crate::render::kustomize;
 use gauntlet_confinement::Confined;
 use gauntlet_core::Error;
 use gauntlet_core::contract::command::Command;
 use gauntlet_core::error::WithContext;
-use proxy::Proxy;
-use scope::Scope;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};

@@ -1,7 +1,10 @@
 //! A proxy on loopback between one `kubectl` or Helm and the API. It keeps the cluster's credentials:
-//! the program gets a token that is good for this proxy alone.
+//! the program gets a token that is good for this proxy alone. `scope` says which requests it passes on.
 
-use super::scope::{Decision, Scope};
+mod scope;
+
+pub use scope::Scope;
+
 use crate::access::{Access, RUN_LABEL, error_message};
 use crate::tls;
 use base64::Engine as _;
@@ -20,6 +23,7 @@ use hyper_util::rt::TokioIo;
 use kube::client::Body;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use scope::Decision;
 use serde_json::{Value, json};
 use std::sync::{Arc, OnceLock};
 use tokio::net::{TcpListener, TcpStream};
@@ -46,7 +50,7 @@ pub struct Proxy<'a> {
 impl<'a> Proxy<'a> {
     /// # Errors
     /// There is no free port, or no certificate could be made.
-    pub(crate) async fn bind(access: &'a Access, run: &'a str, scope: Option<Scope>) -> Result<Self, Error> {
+    pub async fn bind(access: &'a Access, run: &'a str, scope: Option<Scope>) -> Result<Self, Error> {
         let doing = || "cannot start the proxy for the API";
         let pair = tls::self_signed(HOST)?;
         let public = CertificateDer::from_pem_slice(pair.as_bytes()).with_context(doing)?;
