@@ -14,7 +14,7 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use super::flags::ETCD_VARIABLES;
-use super::root::{PROGRAM, Root};
+use super::root::Root;
 use crate::error::{Doing, Error, Result};
 use crate::state::{how_ended, last_words};
 
@@ -103,12 +103,12 @@ impl Program {
 
     #[allow(unsafe_code)]
     fn in_namespaces(&self, network: NetNs) -> std::io::Result<Command> {
-        let root = Root::new(&self.place.folder, &self.path)?;
+        let root = Root::new(&self.place.folder, self.name, &self.path)?;
+        let mut command = Command::new(&root.program);
         let enter = move || {
             setns(network.file(), CloneFlags::CLONE_NEWNET)?;
             Ok(root.enter()?)
         };
-        let mut command = Command::new(PROGRAM);
         // SAFETY: between fork and exec it only makes system calls, and neither allocates nor locks.
         unsafe { command.pre_exec(enter) };
         Ok(command)

@@ -14,15 +14,14 @@ use nix::sched::{CloneFlags, unshare};
 use nix::sys::statvfs::statvfs;
 use nix::unistd::{chdir, pivot_root};
 
-/// Where the program is in its root.
-pub(super) const PROGRAM: &str = "/program";
-
 /// Where the control plane's folder is, which is the working directory.
 const FOLDER: &str = "/control-plane";
 
 pub(super) struct Root {
     directory: PathBuf,
     binds: Vec<Bind>,
+    /// Where the program is in it.
+    pub program: String,
 }
 
 struct Bind {
@@ -34,17 +33,18 @@ struct Bind {
 
 impl Root {
     /// Creates the mount points in the control plane's folder. Its programs share them.
-    pub fn new(folder: &Path, program: &Path) -> io::Result<Self> {
+    pub fn new(folder: &Path, name: &str, source: &Path) -> io::Result<Self> {
         let directory = folder.join("root");
+        let program = format!("/bin/{name}");
         let libraries = LIBRARIES.into_iter().map(|path| (Path::new(path), path)).filter(|(path, _)| path.exists());
         let mut binds = Vec::new();
-        for (source, inside) in [(folder, FOLDER), (program, PROGRAM)].into_iter().chain(libraries) {
+        for (source, inside) in [(folder, FOLDER), (source, &program)].into_iter().chain(libraries) {
             let target = directory.join(inside.trim_start_matches('/'));
             create_like(source, &target)?;
             let read_only = (inside != FOLDER).then(|| read_only_flags(source)).transpose()?;
             binds.push(Bind { source: source.to_owned(), target, read_only });
         }
-        Ok(Self { directory, binds })
+        Ok(Self { directory, binds, program })
     }
 
     /// Makes it the root of this process, and drops all other mounts. It only makes system calls.
