@@ -9,12 +9,14 @@ use gauntlet_cluster::images::{has_stand_in, listens_on};
 use gauntlet_cluster::startup::{Search, WorkloadRef, workloads};
 use gauntlet_cluster::{Provider, jobs, tokens};
 use gauntlet_core::Error;
+use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::{Deployment, objective};
 use gauntlet_core::manifests::custom;
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
 use gauntlet_core::manifests::entrance;
 use gauntlet_core::manifests::sync;
 use gauntlet_core::manifests::undeclared::{UndeclaredPort, undeclared_ports};
+use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::supply::Supplies;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -224,7 +226,15 @@ fn endpoints(system: &System, objects: &[Value]) -> Arc<[Endpoint]> {
     let is_real =
         |container: &Value| !has_stand_in(container["image"].as_str().unwrap_or_default(), &system.contract.images);
     endpoints.extend(entrance::endpoints(objects, &endpoints, is_real));
-    endpoints.into()
+    let manifests = Manifest::rendered(objects);
+    let manifests = Manifests::new(&manifests);
+    let stores: Vec<&Store> = system.deployment().into_iter().flat_map(|deployment| deployment.stores()).collect();
+    let is_of_store = |endpoint: &Endpoint| {
+        let mut members =
+            manifests.workloads.iter().filter(|workload| stores.iter().any(|store| store.involves(workload.name)));
+        members.any(|workload| manifests.services(workload).any(|service| service.name() == endpoint.service))
+    };
+    endpoint::without_peer_discovery(endpoints, objects, is_of_store).into()
 }
 
 /// These workloads, of which all Jobs but the `awaited` ones count as up while they run.

@@ -32,8 +32,7 @@ pub async fn check(system: &System, urls: &[String]) -> Result<(), Error> {
         let known = endpoints(&system.render().await?.objects);
         let service = entry.service().unwrap_or_default();
         if !known.iter().any(|endpoint| endpoint.service == service) {
-            let error =
-                Error::input(format!("--get {url}: the manifests have no Service {service} with an address and pods"));
+            let error = Error::input(format!("--get {url}: the manifests have no Service {service} with pods"));
             return Err(suggest::sentence(service, known.iter().map(|it| it.service.as_str()))
                 .into_iter()
                 .fold(error, Error::hint));

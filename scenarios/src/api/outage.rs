@@ -4,7 +4,7 @@
 use crate::clients::StatedLimits;
 use crate::clients::{Load, checks};
 use crate::experiment::victims::name_of;
-use crate::experiment::{Clients, Experiment, Observer, Record, Stage, Terms};
+use crate::experiment::{Experiment, Observer, Record, Stage, Terms};
 use crate::schedule::{Fault, Step, Target};
 use async_trait::async_trait;
 use gauntlet_chaos::api_outage::ApiOutage;
@@ -67,7 +67,7 @@ impl ApiServerOutage {
             None => Fault::ApiOutage,
         };
         let experiment = Experiment::new(expectation::REPLACES.id, API_AWAY, [Step::new([fault]).lasting(AWAY_FOR)]);
-        experiment.with_clients(Clients::All(Load::LIGHT)).run(ctx, &mut ApiAway { lost_pod_of }).await
+        experiment.with_load(Load::LIGHT).run(ctx, &mut ApiAway { lost_pod_of }).await
     }
 }
 
@@ -97,9 +97,7 @@ impl Observer for ApiAway {
     }
 
     fn add_checks(&self, ctx: &ScenarioContext, record: &Record) {
-        if let Some(histories) = &record.of_writers {
-            checks::jobs_done(ctx, histories, &API_AWAY, INTERRUPTED_JOBS_PERCENT);
-        }
+        checks::jobs_done(ctx, &record.histories, &API_AWAY, INTERRUPTED_JOBS_PERCENT);
     }
 }
 

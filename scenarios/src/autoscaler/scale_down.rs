@@ -4,7 +4,8 @@
 
 use super::replicas::ReplicaHistory;
 use super::target::{NoCpuAutoscaler, Target, has_autoscaler, merged, record_absent, targets, timed_out};
-use crate::clients::start_probes;
+use crate::clients::Load;
+use crate::experiment::Stage;
 use futures::future::try_join_all;
 use gauntlet_chaos::load::{LoadPods, Scaled};
 use gauntlet_cluster::poll::TimedOut;
@@ -18,7 +19,6 @@ use gauntlet_core::words::seconds;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, check_kinds, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use serde_json::Value;
-use std::sync::OnceLock;
 use std::time::Duration;
 
 /// Autoscalers removed pods that were not needed any more.
@@ -100,13 +100,12 @@ impl AutoscalerScaleDown {
             ctx.without_fault();
             return Ok(());
         }
-        let others = OnceLock::new();
-        let Some((ctx, control, mut fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
+        let Some(mut stage) = Stage::start(ctx, Load::LIGHT).await? else { return Ok(()) };
         let faults = cases.iter().map(Case::fault).collect();
         let observe = try_join_all(cases.iter().map(|case| case.watch(ctx)));
-        fleet.enter(SCALED_DOWN);
-        let observed = ctx.with_faults(faults, &control, observe).await?;
-        fleet.finish_after_recovery(observed.is_some()).await.map(drop)
+        stage.fleet.enter(SCALED_DOWN);
+        let observed = ctx.with_faults(faults, &stage.control, observe).await;
+        stage.finish(observed.map(|observed| observed.is_some())).await.map(drop)
     }
 }
 

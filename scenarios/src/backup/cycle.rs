@@ -8,7 +8,7 @@ use super::settling::settled;
 use super::take::{self, BACKUP_JOB, BackupFiles, Target};
 use super::wipe::Wipe;
 use crate::clients::checks::SERVED_AFTER_FAULT;
-use crate::clients::{ClientsStalled, Fleet, Load, checks, now_us};
+use crate::clients::{Client, ClientsStalled, Fleet, Load, checks, now_us};
 use gauntlet_chaos::Fault;
 use gauntlet_chaos::volumes::LoseVolumes;
 use gauntlet_cluster::jobs::Ended;
@@ -118,7 +118,9 @@ impl BackupCycle<'_> {
         let filled = dataset.fill(self.number).await?;
         ctx.note(format!("test dataset: {filled}"));
         let records = RecordsBefore::write(ctx, &format!("records-{}", self.number)).await?;
-        let fleet = Fleet::start(ctx, &format!("load-{}", self.number), Load::every_ms(50)).await?;
+        let fleet =
+            Fleet::writing(ctx, &format!("load-{}", self.number), Load::USUAL, Client::for_data(ctx.deployment()))
+                .await?;
         if !fleet.progress(MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await? {
             return Err(Error::harness("the clients make no progress before the backup"));
         }
@@ -276,7 +278,9 @@ impl BackupCycle<'_> {
     async fn check_served(&self) -> Result<bool, Error> {
         let ctx = self.ctx;
         let check = self.check(SERVED_AFTER_FAULT);
-        let mut fleet = Fleet::start(ctx, &format!("after-{}", self.number), Load::every_ms(50)).await?;
+        let mut fleet =
+            Fleet::writing(ctx, &format!("after-{}", self.number), Load::USUAL, Client::for_data(ctx.deployment()))
+                .await?;
         fleet.enter(self.loss.situation());
         let served = fleet.await_progress(|_| true, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await?;
         ctx.record(match &served {

@@ -24,7 +24,7 @@ impl<'a> RecordsBefore<'a> {
         if clients.is_empty() {
             return Ok(Self(None));
         }
-        let mut fleet = Fleet::start_clients(ctx, part, Load::LIGHT, clients).await?;
+        let mut fleet = Fleet::writing(ctx, part, Load::LIGHT, clients).await?;
         fleet.enter(RESTORED);
         fleet
             .await_progress(|_| true, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN)

@@ -8,7 +8,7 @@ use super::programs::ServerPrograms;
 use super::records::RecordsBefore;
 use super::settling::settled;
 use super::wipe::Wipe;
-use crate::clients::{Fleet, Load, checks};
+use crate::clients::{Client, Fleet, Load, checks};
 use crate::driver::Members;
 use crate::driver::test_data::DumpPrograms;
 use gauntlet_core::contract::store::Store;
@@ -80,7 +80,8 @@ impl DatabaseTrial<'_> {
 
     /// Runs the clients without a fault. They finish before the backup, so that the compared data does not change.
     async fn control(&self) -> Result<Control, Error> {
-        let fleet = Fleet::start(self.ctx, "control", Load::every_ms(20)).await?;
+        let fleet =
+            Fleet::writing(self.ctx, "control", Load::every_ms(20), Client::for_data(self.ctx.deployment())).await?;
         if !fleet.progress(MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await? {
             return Err(Error::harness("the clients make no progress before the backup"));
         }

@@ -8,10 +8,11 @@ mod section;
 mod servers;
 
 use crate::clients::Load;
+use crate::clients::SERVED;
 use crate::clients::StatedLimits;
 use crate::clients::checks::SHORTEST_LIMIT;
+use crate::experiment::Stage;
 use crate::experiment::faults::certificates::File;
-use crate::experiment::{Clients, Stage};
 use futures::future::join_all;
 use gauntlet_chaos::renewal::RenewCertificate;
 use gauntlet_cluster::host::programs::Tool;
@@ -29,7 +30,6 @@ use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use section::Renewal;
 use servers::Server;
-use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 const RENEWED: Situation =
@@ -99,11 +99,10 @@ async fn run(ctx: &ScenarioContext, procedure: Option<&Renewal>) -> Result<(), E
         return Ok(());
     }
     let promise = procedure.map_or(RENEWS_CERTIFICATES.id, |it| it.promise.as_str());
-    let narrowed = OnceLock::new();
-    let Some(mut stage) = Stage::start(ctx, &narrowed, Clients::All(Load::LIGHT)).await? else { return Ok(()) };
+    let Some(mut stage) = Stage::start(ctx, Load::LIGHT).await? else { return Ok(()) };
     let mut renewing = Renewing { servers, procedure, promise, renewed: vec![] };
     let faults = renewing.faults(ctx)?;
-    stage.enter(&RENEWED, &renewing.limits(stage.ctx));
+    stage.fleet.enter_with(RENEWED, renewing.limits(ctx));
     let observed = stage.ctx.with_faults(faults, &stage.control, renewing.observe(&stage)).await;
     stage.finish(observed.map(|observed| observed.is_some_and(|it| it.seen))).await.map(drop)
 }
@@ -197,7 +196,7 @@ impl Renewing<'_> {
         }
         let served: Vec<_> = self.servers.iter().map(|server| self.served(ctx, server, &check, began)).collect();
         join_all(served).await.into_iter().for_each(|result| ctx.record(result));
-        stage.await_service().await.map(|()| true)
+        stage.fleet.await_services(SERVED).await.map(|()| true)
     }
 
     /// Unless the procedure restarts it, a single pod has to keep serving too.

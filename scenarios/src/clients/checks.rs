@@ -1,6 +1,6 @@
 //! The control, and the checks of histories that scenarios add to those of the judge.
 
-use super::client::{Client, Load, SERVICES};
+use super::client::{Client, PAUSE_OF_REQUESTS_MS, SERVICES};
 use super::fleet::Histories;
 use super::now_us;
 use crate::driver;
@@ -135,8 +135,8 @@ pub fn served(ctx: &ScenarioContext, histories: &Histories, check: Check, served
         excused: vec![],
         limit_us: micros(served.limit),
         metric: served.metric.map(str::to_owned),
-        pods: if histories.load.looks_up { ctx.pod_addresses() } else { vec![] },
-        depends_on: if is_pipeline && histories.load.looks_up { stores.collect() } else { vec![] },
+        pods: ctx.pod_addresses(),
+        depends_on: if is_pipeline { stores.collect() } else { vec![] },
     };
     histories.check(ctx, CheckInput::Unavailability(input));
 }
@@ -146,7 +146,9 @@ pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
 
 /// Evaluates the control: whether the same clients, without a fault, saw nothing that could be blamed on one.
 pub fn control(ctx: &ScenarioContext, histories: &Histories) -> Control {
-    let clients = Client::for_load(ctx.deployment(), &ctx.endpoints, histories.load);
+    let mut clients =
+        [Client::for_data(ctx.deployment()), Client::pinned(ctx.deployment()), vec![Client::Services]].concat();
+    clients.retain(|client| histories.get(client.name()).is_some());
     if clients.is_empty() {
         return Proof::Shown(NoClients.into()).into();
     }
@@ -298,7 +300,7 @@ pub fn why_late(attempts: Vec<&Attempt>, endpoint: &Endpoint) -> Option<Finding>
 /// it was starved of CPU, and so were the servers.
 fn slowness(begun_us: &[u64], failed_us: impl Iterator<Item = u64>, endpoint: &Endpoint) -> Option<Finding> {
     // Two workers share the requests. Without responses, too many are in flight to exceed the default rate.
-    let usual_us = Load::SERVICES.pause_ms * 1000 / 2;
+    let usual_us = PAUSE_OF_REQUESTS_MS * 1000 / 2;
     let asked_us = endpoint.requests_per_second.and_then(|rate| 1_000_000_u64.checked_div(rate.into()));
     let intended_us = asked_us.unwrap_or(usual_us).max(usual_us);
     let last_us = *begun_us.iter().max()?;

@@ -3,6 +3,7 @@
 use crate::driver;
 use gauntlet_core::Seed;
 use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::DurableConsumer;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::contract::records::Records;
@@ -21,15 +22,15 @@ pub enum Client<'a> {
     Jobs(&'a Pipeline),
     Records(&'a Records),
     /// One client that sends requests to every Service.
-    Services(&'a [Endpoint]),
+    Services,
 }
 
 /// The name of the Services client.
 pub const SERVICES: &str = "services";
 
 impl<'a> Client<'a> {
-    /// A client for everything in the deployment that clients use.
-    pub fn all(deployment: Deployment<'a>) -> Vec<Self> {
+    /// The clients that write: to each store, and through the application's own API.
+    pub fn for_data(deployment: Deployment<'a>) -> Vec<Self> {
         let stores = deployment.stores().map(Self::Store);
         stores.chain(Self::for_application(deployment)).collect()
     }
@@ -37,17 +38,6 @@ impl<'a> Client<'a> {
     /// The clients that use the application's own API.
     pub fn for_application(deployment: Deployment<'a>) -> Vec<Self> {
         deployment.pipelines().map(Self::Jobs).chain(deployment.records().map(Self::Records)).collect()
-    }
-
-    /// The clients of a load.
-    pub fn for_load(deployment: Deployment<'a>, endpoints: &'a [Endpoint], load: Load) -> Vec<Self> {
-        match load {
-            Load { services: true, .. } if endpoints.is_empty() => vec![],
-            Load { services: true, .. } => vec![Self::Services(endpoints)],
-            Load { pinned: true, .. } => [Self::all(deployment), Self::pinned(deployment)].concat(),
-            Load { without_stores: true, .. } => Self::for_application(deployment),
-            _ => Self::all(deployment),
-        }
     }
 
     /// A client for each endpoint of each store of messages.
@@ -63,7 +53,7 @@ impl<'a> Client<'a> {
             Self::Pinned(_, endpoint) => endpoint.split(['.', ':']).next().unwrap_or(endpoint),
             Self::Jobs(pipeline) => &pipeline.name.value,
             Self::Records(records) => &records.name.value,
-            Self::Services(_) => SERVICES,
+            Self::Services => SERVICES,
         }
     }
 
@@ -71,8 +61,14 @@ impl<'a> Client<'a> {
     pub fn store(&self) -> Option<&'a Store> {
         match self {
             Self::Store(store) | Self::Pinned(store, _) => Some(store),
-            Self::Jobs(_) | Self::Records(_) | Self::Services(_) => None,
+            Self::Jobs(_) | Self::Records(_) | Self::Services => None,
         }
+    }
+
+    /// The consumer with which it also reads what it publishes, if its store has a cluster that keeps one.
+    pub fn consumer(&self, deployment: Deployment<'_>) -> Option<DurableConsumer> {
+        let Self::Store(store) = self else { return None };
+        driver::for_store(store).consumer(deployment, store)
     }
 
     /// The operations of its history.
@@ -81,7 +77,7 @@ impl<'a> Client<'a> {
             Self::Store(store) | Self::Pinned(store, _) => driver::for_store(store).model(),
             Self::Jobs(_) => Model::Jobs,
             Self::Records(_) => Model::Records,
-            Self::Services(_) => Model::Requests,
+            Self::Services => Model::Requests,
         }
     }
 
@@ -91,7 +87,7 @@ impl<'a> Client<'a> {
             Self::Store(store) | Self::Pinned(store, _) => driver::for_store(store).protocol(),
             Self::Jobs(_) => "pipeline",
             Self::Records(_) => "records",
-            Self::Services(_) => "services",
+            Self::Services => "services",
         }
     }
 
@@ -100,7 +96,7 @@ impl<'a> Client<'a> {
         match self {
             Self::Store(store) | Self::Pinned(store, _) => Some(&store.workload.value),
             Self::Jobs(pipeline) => Some(&pipeline.workload.value),
-            Self::Records(_) | Self::Services(_) => None,
+            Self::Records(_) | Self::Services => None,
         }
     }
 }
@@ -115,6 +111,8 @@ pub struct Session {
     pub seed: Seed,
     /// How long an accepted job may take to finish, if the contract sets a limit.
     pub settled_within: Option<HumanDuration>,
+    /// What the client of the Services requests.
+    pub endpoints: Vec<Endpoint>,
     /// Service addresses by endpoint name, and by the hosts of records. DNS is not part of a deployment,
     /// so clients do not depend on it.
     pub addresses: BTreeMap<String, String>,
@@ -122,61 +120,39 @@ pub struct Session {
     pub tokens: BTreeMap<String, (String, String)>,
 }
 
-/// The load that a fleet's clients generate.
+/// How fast and how patient a fleet's clients are.
 #[derive(Debug, Clone, Copy)]
 pub struct Load {
-    /// Milliseconds between two operations of one worker.
+    /// Milliseconds between two operations of one worker of a client that writes.
     pub pause_ms: u64,
-    /// Whether a durable consumer also reads from the stream.
-    pub consume: bool,
-    /// Whether each endpoint of a store of messages also gets a pinned client.
-    pub pinned: bool,
-    /// Whether the load consists only of requests to Services.
-    pub services: bool,
-    /// Whether store clients look up the members in DNS while they are not served.
-    pub looks_up: bool,
-    /// Whether requests to an endpoint end once it stops answering.
-    pub until_failure: bool,
-    /// Whether stores get no clients of their own.
-    pub without_stores: bool,
-    /// Whether requests to Services and for records wait [`PATIENCE`] for a response,
-    /// so that those that never end are found.
-    pub is_patient: bool,
+    /// How long requests to Services and for records wait for a response, in place of their usual timeouts.
+    pub timeout: Option<Duration>,
 }
 
-/// Longer than the timeouts that programs commonly have, of up to 30 s.
-pub const PATIENCE: Duration = Duration::from_secs(35);
+/// Ten requests a second per worker, two workers per Service: enough to detect a 1% failure rate.
+pub const PAUSE_OF_REQUESTS_MS: u64 = 100;
 
 impl Load {
     /// Reads, writes and jobs, an operation of each worker every so many milliseconds.
     pub const fn every_ms(pause_ms: u64) -> Self {
-        Self {
-            pause_ms,
-            consume: false,
-            pinned: false,
-            services: false,
-            looks_up: false,
-            until_failure: false,
-            without_stores: false,
-            is_patient: false,
-        }
+        Self { pause_ms, timeout: None }
     }
+
+    pub const USUAL: Self = Self::every_ms(50);
 
     /// Five operations a second per worker, for faults that last minutes.
     pub const LIGHT: Self = Self::every_ms(200);
-
-    /// Ten requests a second per worker, two workers per Service: enough to detect a 1% failure rate.
-    pub const SERVICES: Self = Self { services: true, ..Self::every_ms(100) };
 }
 
 impl Session {
-    /// Without addresses and tokens.
+    /// Without endpoints, addresses and tokens.
     pub fn new(fleet: &str, load: Load, seed: Seed) -> Self {
         Self {
             fleet: fleet.to_owned(),
             load,
             seed,
             settled_within: None,
+            endpoints: vec![],
             addresses: BTreeMap::new(),
             tokens: BTreeMap::new(),
         }
@@ -224,7 +200,7 @@ impl<'a> Client<'a> {
         let (tls, key) = match self {
             Self::Store(store) | Self::Pinned(store, _) => (store.client_tls.as_ref(), store.password.as_ref()),
             Self::Jobs(pipeline) => (None, pipeline.key.as_ref()),
-            Self::Records(_) | Self::Services(_) => (None, None),
+            Self::Records(_) | Self::Services => (None, None),
         };
         let names = tls.map(|tls| &tls.value).into_iter().chain(key.map(|key| &key.secret.value));
         names.map(|name| self.secret(deployment, name)).collect()
@@ -239,7 +215,7 @@ mod tests {
     fn every_store_and_pipeline_of_the_overlay_gets_a_client() {
         let contract = crate::systems::load("cordum").unwrap().contract;
         let names = |overlay| -> Vec<String> {
-            Client::all(contract.deployment(overlay).unwrap()).iter().map(|c| c.name().to_owned()).collect()
+            Client::for_data(contract.deployment(overlay).unwrap()).iter().map(|c| c.name().to_owned()).collect()
         };
         assert_eq!(names(None), ["redis", "nats", "jobs"]);
         assert_eq!(names(Some("base")), ["redis", "nats", "jobs"]);

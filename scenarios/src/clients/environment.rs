@@ -1,7 +1,7 @@
 //! A client's configuration: the variables of its pod, and the settings of a session.
 //! Secrets of the system are passed by reference only.
 
-use super::client::{Client, Load, PATIENCE, Session};
+use super::client::{Client, Load, PAUSE_OF_REQUESTS_MS, Session};
 use crate::driver::{self, client::Connection};
 use gauntlet_core::Seed;
 use gauntlet_core::contract::Deployment;
@@ -38,7 +38,7 @@ pub fn environment(deployment: Deployment<'_>, client: &Client<'_>) -> Vec<Value
     match client {
         Client::Store(store) | Client::Pinned(store, _) => {
             let any = Session::new("", Load::LIGHT, Seed(0));
-            let spec = driver::for_store(store).client(&connection(client, store, &any));
+            let spec = driver::for_store(store).client(&connection(deployment, client, store, &any));
             variables.extend(spec.variables.into_iter().map(|(name, text)| value(name, text)));
             if let Some((variable, password)) = spec.password.zip(store.password.as_ref()) {
                 variables.push(from_secret(variable, &password.secret.value, &password.key.value));
@@ -50,39 +50,45 @@ pub fn environment(deployment: Deployment<'_>, client: &Client<'_>) -> Vec<Value
                 variables.push(from_secret("API_KEY", &key.secret.value, &key.key.value));
             }
         }
-        Client::Records(_) | Client::Services(_) => {}
+        Client::Records(_) | Client::Services => {}
     }
     variables
 }
 
-fn connection<'a>(client: &Client<'a>, store: &'a Store, session: &'a Session) -> Connection<'a> {
-    let (endpoints, consumes) = match client {
-        Client::Pinned(_, endpoint) => (vec![*endpoint], false),
-        _ => (store.endpoints.iter().map(|endpoint| endpoint.as_str()).collect(), session.load.consume),
+fn connection<'a>(
+    deployment: Deployment<'_>,
+    client: &Client<'a>,
+    store: &'a Store,
+    session: &'a Session,
+) -> Connection<'a> {
+    let endpoints = match client {
+        Client::Pinned(_, endpoint) => vec![*endpoint],
+        _ => store.endpoints.iter().map(|endpoint| endpoint.as_str()).collect(),
     };
+    let consumes = client.consumer(deployment).is_some();
     let fleet = &session.fleet;
     let name = session.name(client);
     Connection { store, endpoints, session: name, fleet, identifier: session.stream(), consumes, seed: session.seed }
 }
 
 /// The configuration of one session of a client.
-pub fn settings(client: &Client<'_>, session: &Session) -> Value {
+pub fn settings(deployment: Deployment<'_>, client: &Client<'_>, session: &Session) -> Value {
     let mut settings = json!({
         "client": session.name(client),
         "history_dir": format!("/history/{}", session.fleet),
         "stream": false,
         "pause_ms": session.load.pause_ms,
     });
-    let of_store = |store| driver::for_store(store).client(&connection(client, store, session)).settings;
+    let of_store = |store| driver::for_store(store).client(&connection(deployment, client, store, session)).settings;
     if let Some(own) = client.store().and_then(of_store) {
         settings["store"] = own;
     }
-    let waits_ms = |usual: Duration| json!(if session.load.is_patient { PATIENCE } else { usual }.as_millis() as u64);
+    let waits_ms = |usual: Duration| json!(session.load.timeout.unwrap_or(usual).as_millis() as u64);
     match client {
-        Client::Store(store) if session.load.looks_up => {
+        Client::Store(store) => {
             settings["names"] = store.endpoints.iter().filter_map(|endpoint| endpoint.split(':').next()).collect();
         }
-        Client::Store(_) | Client::Pinned(..) => {}
+        Client::Pinned(..) => {}
         Client::Jobs(pipeline) => {
             let Pipeline { submit, status, final_states, key, key_header, .. } = pipeline;
             settings["pipeline"] = json!({"submit": submit, "status": status, "final_states": final_states});
@@ -101,7 +107,7 @@ pub fn settings(client: &Client<'_>, session: &Session) -> Value {
             settings["op_timeout_ms"] = waits_ms(RECORDS_WAIT);
             settings["verify_timeout_ms"] = json!(RECORDS_VERIFIED_WITHIN.as_millis() as u64);
         }
-        Client::Services(endpoints) => {
+        Client::Services => {
             let service = |endpoint: &Endpoint| {
                 let address = session.addresses.get(&endpoint.name);
                 // Two workers share the requests.
@@ -113,13 +119,14 @@ pub fn settings(client: &Client<'_>, session: &Session) -> Value {
                     "expect": endpoint.expect,
                     "fails_on_server_errors": endpoint.is_from_contract,
                     "pause_ms": pause_ms,
-                    "until_failure": session.load.until_failure,
+                    "until_failure": endpoint.ends_at_failure,
                     "certificate": endpoint.certificate,
                     "header": endpoint.token.as_ref().and_then(|name| session.tokens.get(name)),
                 })
             };
             settings["op_timeout_ms"] = waits_ms(CLIENTS_WAIT.0);
-            settings["services"] = endpoints.iter().map(service).collect();
+            settings["pause_ms"] = json!(PAUSE_OF_REQUESTS_MS);
+            settings["services"] = session.endpoints.iter().map(service).collect();
         }
     }
     settings
@@ -177,7 +184,7 @@ mod tests {
             let deployment = contract.deployment(None).unwrap();
             let pipeline = deployment.pipelines().next().unwrap();
             let client = Client::Jobs(pipeline);
-            let settings = settings(&client, &session);
+            let settings = settings(deployment, &client, &session);
             let configured = &settings["pipeline"];
             assert_eq!(configured["status"], json!(pipeline.status), "{system}");
             assert_eq!(configured["final_states"], json!(pipeline.final_states), "{system}");
@@ -196,16 +203,17 @@ mod tests {
         assert_eq!(names, ["cordum-nats-0", "cordum-nats-1", "cordum-nats-2"]);
         let url = json!({"name": "NATS_URL", "value": "tls://cordum-nats-1.cordum-nats.cordum.svc:4222"});
         assert!(environment(deployment, &pinned[1]).contains(&url));
-        let session = Session::new("fault", Load { consume: true, pinned: true, ..Load::LIGHT }, Seed(1));
-        assert_eq!(settings(&pinned[1], &session)["store"].get("consumer"), Some(&Value::Null));
+        let session = Session::new("fault", Load::LIGHT, Seed(1));
+        assert_eq!(settings(deployment, &pinned[1], &session)["store"].get("consumer"), Some(&Value::Null));
     }
 
     #[test]
     fn the_seed_decides_which_server_a_client_knows_first() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let nats = Client::all(contract.deployment(None).unwrap())[1];
+        let deployment = contract.deployment(None).unwrap();
+        let nats = Client::for_data(deployment)[1];
         let session = |seed| Session::new("fault", Load::LIGHT, Seed(seed));
-        let first = |seed| settings(&nats, &session(seed))["store"]["order"][0].to_string();
+        let first = |seed| settings(deployment, &nats, &session(seed))["store"]["order"][0].to_string();
         assert_eq!(first(7), first(7));
         assert_eq!((0..20).map(first).collect::<std::collections::BTreeSet<String>>().len(), 3);
     }

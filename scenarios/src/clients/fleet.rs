@@ -1,6 +1,6 @@
 //! Starts, monitors and stops a fleet: one session in each of several clients. Their pods outlive it.
 
-use super::client::{Client, Load, Session};
+use super::client::{Client, Load, SERVICES, Session};
 use super::period::{Period, StatedLimits};
 use super::tool::ToolPod;
 use super::{admission, environment, pods, record_hosts};
@@ -14,6 +14,7 @@ use gauntlet_core::checks::{CheckInput, Checked};
 use gauntlet_core::contract::tokens::AUTHORIZATION;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::{CheckResult, Error, Situation};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::bus::now_us;
@@ -32,6 +33,12 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(200);
 /// Timeout of `verify`, which drains consumers and reads everything back. After a partition of NATS, that takes over
 /// three minutes on a busy machine.
 const VERIFIED_WITHIN: Duration = Duration::from_secs(400);
+
+/// Responses from each Service that show that it is available. More would dilute the share of failed requests.
+pub const SERVED: u64 = 50;
+
+/// Enough for programs that listen 15 s after their pods are ready, even at five requests a second.
+pub const SERVED_WITHIN: Duration = Duration::from_secs(30);
 
 const STATUS_WITHIN: Duration = Duration::from_secs(10);
 
@@ -67,8 +74,6 @@ pub(super) struct Survey {
 /// The recorded histories of a fleet's clients.
 pub struct Histories {
     pub stream: String,
-    /// The load that the clients generated.
-    pub load: Load,
     /// Whether the judge has found a broken check in them.
     pub is_broken: bool,
     by_client: ClientHistories,
@@ -94,46 +99,29 @@ impl Histories {
 }
 
 impl<'a> Fleet<'a> {
-    /// Starts a client for everything that the deployment offers, and waits until each has reached its target. Fleets
-    /// on the same cluster have different names, so that none reads another's data.
+    /// Starts the client that requests these endpoints, unless there is none. Fleets on the same cluster have different
+    /// names, so that none reads another's data.
     ///
     /// # Errors
-    /// A client did not start or could not reach its target.
-    pub async fn start(ctx: &'a ScenarioContext, part: &str, load: Load) -> Result<Self, Error> {
-        Self::start_clients(ctx, part, load, Client::for_load(ctx.deployment(), &ctx.endpoints, load)).await
-    }
-
-    /// Like [`Fleet::start`], with only these clients.
-    ///
-    /// # Errors
-    /// As [`Fleet::start`].
-    pub async fn start_clients(
+    /// The client did not start.
+    pub async fn requesting(
         ctx: &'a ScenarioContext,
         part: &str,
         load: Load,
-        clients: Vec<Client<'a>>,
+        endpoints: Vec<Endpoint>,
     ) -> Result<Self, Error> {
-        let mut addresses = if load.services { addresses(ctx).await? } else { BTreeMap::new() };
-        let mut asked = if load.services { ctx.endpoints.to_vec() } else { vec![] };
-        for client in &clients {
-            let Client::Records(records) = client else { continue };
-            let hosts = record_hosts::hosts(ctx, records).await?;
-            addresses.extend(hosts.iter().filter_map(|host| Some((host.name.clone(), host.address.clone()?))));
-            asked.extend(hosts);
-        }
-        admission::admit(ctx, &clients, asked).await?;
-        let starts: Vec<_> = clients.iter().map(|client| ToolPod::find_or_start(ctx, client)).collect();
-        let pods = try_join_all(starts).await?;
+        let clients = Vec::from_iter((!endpoints.is_empty()).then_some(Client::Services));
         let session = Session {
             settled_within: ctx.deployment().contract.objectives.jobs.as_ref().map(|jobs| jobs.settled_within),
-            addresses,
+            addresses: addresses(ctx, &endpoints).await?,
+            endpoints,
             tokens: valid_tokens(ctx).await?,
             ..Session::new(&format!("{}-{part}", ctx.slug()), load, ctx.seed)
         };
-        let fleet = Self {
+        let mut fleet = Self {
             ctx,
-            pods: clients.iter().map(Client::name).zip(pods).collect(),
-            clients,
+            pods: BTreeMap::new(),
+            clients: vec![],
             session,
             part: part.to_owned(),
             started_us: now_us(),
@@ -143,8 +131,54 @@ impl<'a> Fleet<'a> {
             periods: vec![],
             recovered: None,
         };
-        fleet.send_to_all("start").await?;
-        Ok(fleet)
+        fleet.add(clients).await.map(|()| fleet)
+    }
+
+    /// Starts these clients that write, without requests to Services. An experiment has [all](super::start_all).
+    ///
+    /// # Errors
+    /// As [`Fleet::add`].
+    pub async fn writing(
+        ctx: &'a ScenarioContext,
+        part: &str,
+        load: Load,
+        clients: Vec<Client<'a>>,
+    ) -> Result<Self, Error> {
+        let mut fleet = Self::requesting(ctx, part, load, vec![]).await?;
+        fleet.add(clients).await.map(|()| fleet)
+    }
+
+    /// Starts further clients, and waits until each has reached its target.
+    ///
+    /// # Errors
+    /// A client did not start or could not reach its target.
+    pub(super) async fn add(&mut self, clients: Vec<Client<'a>>) -> Result<(), Error> {
+        let ctx = self.ctx;
+        let mut asked = Vec::new();
+        for client in &clients {
+            match client {
+                Client::Services => asked.extend_from_slice(self.endpoints()),
+                Client::Records(records) => {
+                    let hosts = record_hosts::hosts(ctx, records).await?;
+                    let addresses = hosts.iter().filter_map(|host| Some((host.name.clone(), host.address.clone()?)));
+                    self.session.addresses.extend(addresses);
+                    asked.extend(hosts);
+                }
+                Client::Store(_) | Client::Pinned(..) | Client::Jobs(_) => {}
+            }
+        }
+        admission::admit(ctx, &clients, asked).await?;
+        let starts: Vec<_> = clients.iter().map(|client| ToolPod::find_or_start(ctx, client)).collect();
+        self.pods.extend(clients.iter().map(Client::name).zip(try_join_all(starts).await?));
+        self.started_us = now_us();
+        try_join_all(clients.iter().map(async |client| self.order(client, "start").await)).await?;
+        self.clients.extend(clients);
+        Ok(())
+    }
+
+    /// The endpoints that it requests.
+    pub fn endpoints(&self) -> &[Endpoint] {
+        &self.session.endpoints
     }
 
     fn place(&self, name: &str) -> Result<ContainerRef<'_>, String> {
@@ -163,7 +197,7 @@ impl<'a> Fleet<'a> {
         let access = self.ctx.access();
         match word {
             "start" => {
-                let settings = environment::settings(client, &self.session).to_string();
+                let settings = environment::settings(self.ctx.deployment(), client, &self.session).to_string();
                 exec::exec_with_line(access, place, &command("open"), &settings, within).await
             }
             "status" | "history" | "peers" => exec::exec_read_only(access, place, &command(word), within).await,
@@ -286,16 +320,24 @@ impl<'a> Fleet<'a> {
         self.progress_of(|_| true, more, deadline).await
     }
 
-    /// Waits until every client is served again or the deadline passes. A timeout is reported as a suspected failure;
-    /// the histories show which client was not served.
+    /// Waits until every Service has answered `more` requests. The histories show which has not.
     ///
     /// # Errors
     /// A client does not answer.
-    pub async fn await_service(&self, more: u64, deadline: Duration) -> Result<(), Error> {
-        self.await_service_of(|_| true, more, deadline).await
+    pub async fn await_services(&self, more: u64) -> Result<(), Error> {
+        self.await_service_of(|name| name == SERVICES, more, SERVED_WITHIN).await
     }
 
-    /// Like [`Fleet::await_service`], for the clients whose names match `wanted`.
+    /// Waits until every client that writes is served again. The histories show which is not.
+    ///
+    /// # Errors
+    /// A client does not answer.
+    pub async fn await_writers(&self, more: u64, deadline: Duration) -> Result<(), Error> {
+        self.await_service_of(|name| name != SERVICES, more, deadline).await
+    }
+
+    /// Waits until the clients whose names match `wanted` are served again, or the deadline passes. A timeout is
+    /// reported as a suspected failure.
     ///
     /// # Errors
     /// A client does not answer.
@@ -381,7 +423,7 @@ impl<'a> Fleet<'a> {
             self.ctx.client_series(client.name(), &self.part, &history);
             by_client.insert(client.name().to_owned(), (file, history));
         }
-        Ok(Histories { stream: self.session.stream(), load: self.session.load, is_broken: false, by_client })
+        Ok(Histories { stream: self.session.stream(), is_broken: false, by_client })
     }
 
     /// Like [`Fleet::finish`], for clients that write nothing and whose last requests are meant to fail:
@@ -405,7 +447,7 @@ impl<'a> Fleet<'a> {
             let name = format!("{}-{part}", self.session.name(client));
             by_client.insert(client.name().to_owned(), self.history(client, &name).await?);
         }
-        Ok(Histories { stream: self.session.stream(), load: self.session.load, is_broken: false, by_client })
+        Ok(Histories { stream: self.session.stream(), is_broken: false, by_client })
     }
 
     /// Fetches a client's history and returns it with its file name. The client's file is authoritative; a copy that
@@ -455,10 +497,10 @@ async fn valid_tokens(ctx: &ScenarioContext) -> Result<BTreeMap<String, (String,
 }
 
 /// The address of each Service endpoint, by name: DNS is not part of a deployment. Endpoints that need DNS are omitted.
-async fn addresses(ctx: &ScenarioContext) -> Result<BTreeMap<String, String>, Error> {
+async fn addresses(ctx: &ScenarioContext, endpoints: &[Endpoint]) -> Result<BTreeMap<String, String>, Error> {
     let mut addresses = BTreeMap::new();
-    for endpoint in ctx.endpoints.iter() {
-        if endpoint.address.is_some() || endpoint.is_outside() {
+    for endpoint in endpoints {
+        if endpoint.address.is_some() || endpoint.is_outside() || endpoint.is_headless {
             addresses.extend(endpoint.address.clone().map(|address| (endpoint.name.clone(), address)));
             continue;
         }

@@ -59,7 +59,7 @@ pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, image: &str, node: O
     }
     container["resources"] =
         json!({"requests": {"cpu": "50m", "memory": "32Mi"}, "limits": {"cpu": "500m", "memory": "256Mi"}});
-    if let Client::Services(_) | Client::Records(_) = client {
+    if let Client::Services | Client::Records(_) = client {
         // No CPU limit: this client sends at a steady rate, and throttling would distort its measurements.
         container["resources"] = json!({"requests": {"cpu": "100m", "memory": "32Mi"}, "limits": {"memory": "256Mi"}});
     }
@@ -147,7 +147,7 @@ mod tests {
     #[test]
     fn a_client_is_started_again_only_if_its_objects_have_changed() {
         let namespace =
-            |password: &str| add_namespace("run", &Client::Services(&[]), &mut vec![login(json!({"KEY": password}))]);
+            |password: &str| add_namespace("run", &Client::Services, &mut vec![login(json!({"KEY": password}))]);
         assert_eq!(namespace("old"), namespace("old"));
         assert_ne!(namespace("old"), namespace("new"));
     }
@@ -156,7 +156,7 @@ mod tests {
     fn client_gets_secrets_by_reference_and_runs_on_the_reserved_node() {
         let contract = contract();
         let deployment = contract.deployment(None).unwrap();
-        let redis = Client::all(deployment)[0];
+        let redis = Client::for_data(deployment)[0];
         let pod = pod(deployment, &redis, "agent", Some("quiet"));
         let variables = pod["spec"]["containers"][0]["env"].as_array().unwrap();
         let password = variables.iter().find(|v| v["name"] == "REDIS_PASSWORD").unwrap();
@@ -196,7 +196,7 @@ mod tests {
     fn policies_are_made_only_where_access_is_restricted_already() {
         let contract = contract();
         let deployment = contract.deployment(None).unwrap();
-        let names: Vec<String> = policies(deployment, &Client::all(deployment))
+        let names: Vec<String> = policies(deployment, &Client::for_data(deployment))
             .iter()
             .filter_map(|policy| policy["metadata"]["name"].as_str().map(str::to_owned))
             .collect();

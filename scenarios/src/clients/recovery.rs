@@ -2,15 +2,17 @@
 //! have come back read-only, and an application may never reconnect to it.
 
 use super::checks::{FAILED_WITHOUT_FAULT_PERCENT, promise_to_answer};
-use super::judgement::promise_to_recover;
+use super::judgement::{is_of_store, promise_to_recover};
 use super::sampler::{SAMPLE, Sampler, tallies};
 use super::{Client, Fleet, Histories, Load};
 use futures::future::join_all;
 use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::FOLLOWS_STORE_WITHIN;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::duration::micros;
 use gauntlet_core::finding::{AsExpected, TimedOut};
+use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, check_kinds, expectation};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_histories::checkers::jobs::last_not_done;
@@ -36,6 +38,9 @@ const FAILED_OPERATIONS_PERCENT: u64 = 50;
 
 /// The least time that a client gets to recover, counted from the steady state.
 const SHORTEST_WAIT: Duration = Duration::from_secs(60);
+
+/// How long an outage of an application is watched beyond its excuse: longer than every default limit.
+const BEYOND_EXCUSE: Duration = Duration::from_secs(15);
 
 /// The pause before the second sample of jobs. It doubles each time, since every sample needs a pod.
 const FIRST_PAUSE: Duration = Duration::from_secs(5);
@@ -84,19 +89,36 @@ impl<'a> Fleet<'a> {
         Ok(recovered.len() == self.clients.len() && is_redundant)
     }
 
+    /// Waits until the application is served, or has failed for longer than the judge excuses. Call it once a store
+    /// serves without a member, and before that returns: its return would hide that the application depends on it.
+    pub async fn await_application(&self) {
+        let of_stores = self.endpoints().iter().filter(|endpoint| is_of_store(self.ctx, endpoint));
+        let ignored: Vec<OperationGroup> =
+            of_stores.map(|endpoint| OperationGroup::Service(endpoint.name.clone())).collect();
+        let clients = self.clients.iter().filter(|client| client.store().is_none());
+        let waits: Vec<_> = clients
+            .map(|client| self.await_recovery(*client, FOLLOWS_STORE_WITHIN + BEYOND_EXCUSE, &ignored))
+            .collect();
+        if join_all(waits).await.iter().any(Option::is_some) {
+            self.ctx.suspect("the application is not served, although its store is".to_owned());
+        }
+    }
+
     /// Checks that every client is served, and returns those that are.
     ///
     /// # Errors
     /// A history could not be fetched.
     async fn check_recovery(&self) -> Result<Vec<Client<'a>>, Error> {
-        let waits: Vec<_> = self.clients.iter().map(|client| self.await_recovery(*client)).collect();
+        let within = |client| time_to_recover(self.ctx.deployment(), client);
+        let waits: Vec<_> =
+            self.clients.iter().map(|client| self.await_recovery(*client, within(*client), &[])).collect();
         let timeouts = join_all(waits).await;
         let is_any_behind = timeouts.iter().any(|it| matches!(it, Some((_, Stalled::Behind(_)))));
         let so_far = if is_any_behind { Some(self.so_far("recovery").await?) } else { None };
         let mut recovered = Vec::new();
         for (client, timeout) in self.clients.iter().zip(&timeouts) {
             let history = so_far.as_ref().and_then(|histories| histories.get(client.name()));
-            for (check, group) in checks_of(self.ctx, *client) {
+            for (check, group) in checks_of(self.ctx, *client, self.endpoints()) {
                 let check = Check { situation: self.periods.last().map(|it| it.situation.clone()), ..check };
                 self.ctx.record(judge(&check, group.as_ref(), timeout.as_ref(), history));
             }
@@ -105,8 +127,13 @@ impl<'a> Fleet<'a> {
         Ok(recovered)
     }
 
-    /// Returns the time waited and the last state if the client does not recover.
-    async fn await_recovery(&self, client: Client<'a>) -> Option<(Duration, Stalled)> {
+    /// Returns the time waited and the last state if the client does not recover, apart from the `ignored` groups.
+    async fn await_recovery(
+        &self,
+        client: Client<'a>,
+        within: Duration,
+        ignored: &[OperationGroup],
+    ) -> Option<(Duration, Stalled)> {
         let name = client.name();
         let may_fail_percent = |group: &OperationGroup| match client.store() {
             Some(_) => FAILED_OPERATIONS_PERCENT,
@@ -118,9 +145,11 @@ impl<'a> Fleet<'a> {
         let look = async || {
             let status = self.status(name).await.map_err(Stalled::NoStatus)?;
             let mut samplers = samplers.lock().unwrap_or_else(PoisonError::into_inner);
-            update(&mut samplers, &status, began.elapsed(), may_fail_percent)
+            match update(&mut samplers, &status, began.elapsed(), may_fail_percent) {
+                Err(Stalled::Behind(groups)) if groups.iter().all(|group| ignored.contains(group)) => Ok(()),
+                updated => updated,
+            }
         };
-        let within = time_to_recover(self.ctx.deployment(), client);
         let waited = self.ctx.poll_until(&format!("the client of {name} to recover"), within, look).await;
         waited.err().map(|late| (late.after, late.last_seen))
     }
@@ -175,11 +204,15 @@ fn update(
 }
 
 /// The checks of a client, each with the group of operations that it covers; `None` stands for all.
-fn checks_of(ctx: &ScenarioContext, client: Client<'_>) -> Vec<(Check, Option<OperationGroup>)> {
-    let Client::Services(endpoints) = client else {
+fn checks_of(
+    ctx: &ScenarioContext,
+    client: Client<'_>,
+    endpoints: &[Endpoint],
+) -> Vec<(Check, Option<OperationGroup>)> {
+    if !matches!(client, Client::Services) {
         let promise = promise_to_recover(ctx.deployment(), client);
         return vec![(ctx.check(CLIENT_RECOVERS, &promise).about(Subject::client(client.name())), None)];
-    };
+    }
     let checks = endpoints.iter().map(|endpoint| {
         let check = ctx.check(SERVICE_RECOVERS, promise_to_answer(ctx, endpoint));
         (check.about(Subject::client(&endpoint.name)), Some(OperationGroup::Service(endpoint.name.clone())))
@@ -229,7 +262,7 @@ async fn check_new_jobs(
         samples += 1;
         let part = format!("{part}-s{samples}");
         let clients = vec![Client::Jobs(pipeline)];
-        let fleet = Fleet::start_clients(ctx, &part, Load::every_ms(50), clients).await?;
+        let fleet = Fleet::writing(ctx, &part, Load::USUAL, clients).await?;
         let is_complete = fleet.progress(SAMPLE, SHORTEST_WAIT).await?;
         let histories = fleet.finish().await?;
         if is_complete {

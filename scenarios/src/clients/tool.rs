@@ -42,7 +42,7 @@ impl<'a> ToolPod<'a> {
     /// The pod does not start.
     pub async fn without_login(ctx: &'a ScenarioContext, store: &Store) -> Result<Self, Error> {
         admission::admit(ctx, &[Client::Store(store)], vec![]).await?;
-        Self::find_or_start(ctx, &Client::Services(&[])).await
+        Self::find_or_start(ctx, &Client::Services).await
     }
 
     /// The pod of a client with the Secrets that the system has now.

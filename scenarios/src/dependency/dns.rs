@@ -140,7 +140,7 @@ impl Observer for DnsAway {
         Ok(true)
     }
 
-    async fn healed(&mut self, _: &Stage<'_>, _: usize, _: Times) -> Result<bool, Error> {
+    async fn healed(&mut self, _: &mut Stage<'_>, _: usize, _: Times) -> Result<bool, Error> {
         self.healed = Some(Instant::now());
         Ok(true)
     }

@@ -6,7 +6,7 @@ use super::restarts::{self, History};
 use crate::calls::edges::{Dependency, named};
 use crate::calls::{self, NoDependencies};
 use crate::clients::Load;
-use crate::experiment::{Clients, Experiment, Observer, Stage, Terms, Times};
+use crate::experiment::{Experiment, Observer, Stage, Terms, Times};
 use crate::schedule::{CallsAre, Step};
 use async_trait::async_trait;
 use gauntlet_chaos::traffic::DisturbTraffic;
@@ -17,7 +17,6 @@ use gauntlet_core::expectation::OUTLASTS_DEPENDENCIES;
 use gauntlet_core::words::{list, seconds};
 use gauntlet_core::{Error, Finding, Info, Outcome, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
-use std::sync::OnceLock;
 use std::time::Duration;
 
 check_kinds! {
@@ -84,9 +83,7 @@ async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.inapplicable(NoDependencies);
         return Ok(());
     }
-    let narrowed = OnceLock::new();
-    let clients = Clients::All(Load { without_stores: true, ..Load::LIGHT });
-    let Some(stage) = Stage::start(ctx, &narrowed, clients).await? else { return Ok(()) };
+    let Some(stage) = Stage::start(ctx, Load::LIGHT).await? else { return Ok(()) };
     let groups = calls::groups(stage.ctx).await?;
     let is_short = !ctx.is_selected && calls::promises(ctx.deployment(), OUTLASTS_DEPENDENCIES).is_empty();
     if is_short && !groups.is_empty() {
@@ -197,7 +194,7 @@ impl Observer for Outages {
 
     /// TCP doubles its pauses, so a stalled connection may resume as long after the outage as that has lasted.
     /// What the caller does with the late answers has to be seen, and nothing shows when the last of them has come.
-    async fn healed(&mut self, _: &Stage<'_>, step: usize, _: Times) -> Result<bool, Error> {
+    async fn healed(&mut self, _: &mut Stage<'_>, step: usize, _: Times) -> Result<bool, Error> {
         if matches!(self.steps[step].are, CallsAre::Unanswered) {
             tokio::time::sleep(self.steps[step].length().min(RESUME_WITHIN)).await;
         }

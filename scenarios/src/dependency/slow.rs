@@ -5,9 +5,9 @@ use super::faults::disturbing;
 use super::responses::{Sample, samples};
 use crate::calls;
 use crate::calls::edges::{Dependency, named};
-use crate::clients::client::PATIENCE;
+use crate::clients::client::SERVICES;
 use crate::clients::{Load, now_us};
-use crate::experiment::{Clients, Experiment, Observer, Stage, Terms, Times};
+use crate::experiment::{Experiment, Observer, Stage, Terms, Times};
 use crate::schedule::CallsAre;
 use async_trait::async_trait;
 use gauntlet_chaos::traffic::DisturbTraffic;
@@ -20,8 +20,11 @@ use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::OperationGroup;
 use std::collections::BTreeMap;
-use std::sync::OnceLock;
 use std::time::{Duration, Instant};
+
+/// How long requests wait for a response, so that those that never end are found. It is longer than the timeouts that
+/// programs commonly have, of up to 30 s.
+const PATIENCE: Duration = Duration::from_secs(35);
 
 check_kinds! {
     REQUESTS_END = "requests-end", "every request to {subject} ends{during}",
@@ -79,9 +82,7 @@ impl Scenario for DependencySlow {
 }
 
 async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
-    let narrowed = OnceLock::new();
-    let clients = Clients::All(Load { without_stores: true, is_patient: true, ..Load::LIGHT });
-    let Some(stage) = Stage::start(ctx, &narrowed, clients).await? else { return Ok(()) };
+    let Some(stage) = Stage::start(ctx, Load { timeout: Some(PATIENCE), ..Load::LIGHT }).await? else { return Ok(()) };
     let mut observer = Delays::default();
     let mut steps = Vec::new();
     for group in calls::groups(stage.ctx).await? {
@@ -109,9 +110,11 @@ type Samples = BTreeMap<OperationGroup, Sample>;
 
 /// The samples of requests to Services and for records that began in the window.
 async fn sampled(stage: &Stage<'_>, window: TimeWindow) -> Result<Samples, Error> {
-    let mut histories = stage.peek().await?;
-    // Their clients wait for each response, and not for long.
-    histories.retain(|name, _| stage.ctx.deployment().pipelines().all(|pipeline| pipeline.name.value != *name));
+    let mut histories = stage.fleet.peek().await?;
+    // The other clients wait for each response, and not for long.
+    histories.retain(|name, _| {
+        *name == SERVICES || stage.ctx.deployment().records().any(|records| records.name.value == *name)
+    });
     Ok(samples(histories.values(), window, now_us()))
 }
 
@@ -164,7 +167,7 @@ impl Observer for Delays {
         Ok(true)
     }
 
-    async fn healed(&mut self, _: &Stage<'_>, _: usize, times: Times) -> Result<bool, Error> {
+    async fn healed(&mut self, _: &mut Stage<'_>, _: usize, times: Times) -> Result<bool, Error> {
         self.times = times;
         Ok(true)
     }

@@ -8,7 +8,7 @@ use crate::clients::{Load, now_us};
 use crate::driver::survey::may_appear;
 use crate::experiment::faults::volumes;
 use crate::experiment::victims::name_of;
-use crate::experiment::{Clients, Experiment, Observer, Stage, Terms};
+use crate::experiment::{Experiment, Observer, Stage, Terms};
 use crate::schedule::{Fault, Step, Target};
 use async_trait::async_trait;
 use gauntlet_chaos::full_volume::VolumesFull;
@@ -86,7 +86,7 @@ async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
     let fill = |workload: &WorkloadRef| Fault::FillVolumesOf(Target::All(name_of(ctx, workload)).into());
     let steps: Vec<Step> = workloads.iter().map(|it| Step::new([fill(it)])).collect();
     let experiment = Experiment::new(OUTLASTS_FULL_VOLUME.id, situation(&workloads[0]), steps);
-    experiment.with_clients(Clients::All(Load::every_ms(20))).run(ctx, &mut Full { workloads }).await
+    experiment.with_load(Load::every_ms(20)).run(ctx, &mut Full { workloads }).await
 }
 
 fn is_store(ctx: &ScenarioContext, workload: &WorkloadRef) -> bool {
@@ -117,7 +117,7 @@ impl Observer for Full {
         // The clients of other stores say nothing of this one.
         let is_other = |name: &str| ctx.deployment().store(name).is_some_and(|store| !store.runs_in(&workload.name));
         let failures = async || {
-            let histories = stage.peek().await?;
+            let histories = stage.fleet.peek().await?;
             Ok::<_, Error>(Failures::from_histories(
                 histories.iter().filter(|(name, _)| !is_other(name)).map(|(_, it)| it),
                 since_us,

@@ -7,9 +7,10 @@ use super::floor::{self, QUORUM_KEPT};
 use super::member_down::{self, MEMBER_DOWN, MemberDown, NoMemberWasDown};
 use super::nodes::NODES_DRAINED;
 use super::watch::Watcher;
-use crate::clients::{Fleet, Histories, Load, StatedLimits, now_us, start_load};
+use crate::clients::{Fleet, Histories, Load, StatedLimits, now_us};
 use crate::driver::{quorum, survey};
 use crate::eviction::{DRAIN_COMPLETES, EMPTY_WITHIN, budgets, empty_node};
+use crate::experiment::Stage;
 use crate::lasting_pods::has_lasting_pods;
 use futures::FutureExt;
 use gauntlet_chaos::cordon::Cordon;
@@ -81,7 +82,7 @@ impl Scenario for DrainQuorum {
 }
 
 async fn run(ctx: &ScenarioContext, objective: Option<&Drain>) -> Result<(), Error> {
-    let (control, mut fleet) = start_load(ctx, Load { looks_up: true, ..Load::every_ms(50) }).await?;
+    let Some(Stage { mut fleet, control, .. }) = Stage::start(ctx, Load::USUAL).await? else { return Ok(()) };
     let watcher = Watcher::new(floor::find(ctx, &fleet).await?);
     let drains = Drains { ctx, objective, control, watcher };
     let mut planned = TimeWindow { from_us: now_us(), to_us: now_us() };

@@ -2,6 +2,7 @@
 
 use super::stage::Stage;
 use super::victims;
+use crate::clients::SERVED;
 use crate::schedule::Action;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -40,7 +41,7 @@ pub(super) async fn take(
             if !ctx.check_rollout(steady, steady_within).await {
                 return Ok(false);
             }
-            stage.await_service().await?;
+            stage.fleet.await_services(SERVED).await?;
         }
     }
     Ok(true)

@@ -16,8 +16,9 @@ mod step;
 pub mod victims;
 
 pub use observer::{Observer, Record, Terms, Times};
-pub use stage::{Clients, SERVED, SERVED_WITHIN, Stage};
+pub use stage::Stage;
 
+use crate::clients::{Load, SERVED_WITHIN};
 use crate::schedule::{self, Step};
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -25,7 +26,6 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::{Error, Situation, findings};
 use gauntlet_engine::ScenarioContext;
-use std::sync::OnceLock;
 use step::{Played, StepRun};
 
 findings! {
@@ -36,7 +36,7 @@ findings! {
 /// A schedule, with its load and the words of its results.
 pub struct Experiment {
     steps: Vec<Step>,
-    clients: Clients,
+    load: Load,
     /// The id of the promise that the system recovers.
     promise: String,
     situation: Situation,
@@ -48,7 +48,7 @@ impl Experiment {
     pub fn new(promise: &str, situation: Situation, steps: impl IntoIterator<Item = Step>) -> Self {
         Self {
             steps: steps.into_iter().collect(),
-            clients: Clients::USUAL,
+            load: Load::USUAL,
             promise: promise.to_owned(),
             situation,
             is_at_start: false,
@@ -56,8 +56,8 @@ impl Experiment {
     }
 
     #[must_use]
-    pub fn with_clients(self, clients: Clients) -> Self {
-        Self { clients, ..self }
+    pub fn with_load(self, load: Load) -> Self {
+        Self { load, ..self }
     }
 
     /// Says whether it aims at the start, so that its replay does too.
@@ -73,8 +73,7 @@ impl Experiment {
     /// Clients or faults could not be handled. The engine heals what is left.
     pub fn run<'a>(self, ctx: &'a ScenarioContext, observer: &'a mut dyn Observer) -> BoxFuture<'a, Result<(), Error>> {
         let run = async move {
-            let narrowed = OnceLock::new();
-            let Some(stage) = Stage::start(ctx, &narrowed, self.clients).await? else { return Ok(()) };
+            let Some(stage) = Stage::start(ctx, self.load).await? else { return Ok(()) };
             self.run_on(stage, observer).await.map(drop)
         };
         run.boxed()
@@ -89,9 +88,9 @@ impl Experiment {
         let mut taken = Vec::new();
         let recovery = self.take_steps(&mut stage, observer, &mut taken).boxed().await;
         let has_recovered = matches!(recovery, Ok(true));
-        let (histories, of_writers) = stage.finish(recovery).boxed().await?;
+        let histories = stage.finish(recovery).boxed().await?;
         let (steps, injections_us) = taken.into_iter().map(|played| (played.times, played.injections_us)).unzip();
-        let record = Record { histories, of_writers, steps, injections_us, has_recovered };
+        let record = Record { histories, steps, injections_us, has_recovered };
         if !record.steps.is_empty() {
             ctx.phase(Phase::Judge);
             observer.add_checks(ctx, &record);
@@ -114,9 +113,10 @@ impl Experiment {
             }
             // A drain in an earlier step would have evicted it.
             let witness = faults::start_witness(stage.ctx, step).await?;
-            stage.enter(&terms.situation, &terms.limits);
+            stage.fleet.enter_with(terms.situation.clone(), terms.limits.clone());
             if !taken.is_empty() {
-                stage.separate_steps().await?;
+                // An outage counts from the last success, which would be in the step before.
+                stage.fleet.progress(1, SERVED_WITHIN).await?;
             }
             let step = &terms.reduced.take().unwrap_or_else(|| step.clone());
             let run = StepRun { step, number, promise: &self.promise, terms };

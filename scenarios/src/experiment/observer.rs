@@ -24,7 +24,7 @@ pub trait Observer: Send {
     }
 
     /// Runs once the faults are healed. Returns as [`Self::during`].
-    async fn healed(&mut self, _stage: &Stage<'_>, _step: usize, _times: Times) -> Result<bool, Error> {
+    async fn healed(&mut self, _stage: &mut Stage<'_>, _step: usize, _times: Times) -> Result<bool, Error> {
         Ok(true)
     }
 
@@ -91,10 +91,7 @@ pub struct Times {
 
 /// What happened in an experiment.
 pub struct Record {
-    /// Those of [`Stage::fleet`].
     pub histories: Histories,
-    /// Those of [`Stage::writers`].
-    pub of_writers: Option<Histories>,
     /// The steps that were taken.
     pub steps: Vec<Times>,
     /// For each of them, when each injection began, by the index of the fault. In microseconds since 1970.

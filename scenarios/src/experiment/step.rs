@@ -118,7 +118,7 @@ impl StepRun<'_> {
             && played.may_recover
             && played.halt != Some(Halt::Failed)
             && (self.has_ended_steady() || ctx.check_steady_state(&self.check(ctx), self.recovers_within(ctx)).await)
-            && stage.have_clients_recovered().await?;
+            && stage.fleet.has_recovered().await?;
         let is_fit = observer.after(stage, self.number, has_recovered).await?;
         if is_fit && let Some(Halt::NeverDue(index)) = played.halt {
             let place = format!("fault {} of step {}", index + 1, self.number + 1);

@@ -115,7 +115,7 @@ pub(super) async fn primaries(stage: &Stage<'_>, workload: &WorkloadRef) -> Resu
             leadership.primaries(Members::new(ctx, store).map_err(|error| error.message)?).await.concat()
         }
         None => {
-            let fleet = stage.writers.as_ref().unwrap_or(&stage.fleet);
+            let fleet = &stage.fleet;
             Vec::from_iter(driver.leader(&fleet.query_client(&store.name, "peers").await?, &fleet.stream()))
         }
     };

@@ -11,7 +11,7 @@ use super::prometheus::{Prometheus, Settings, Side, monitor_targets};
 use super::relabelings::{self, Changes, LeftOut};
 use super::targets::{Live, rules, targets, unimplemented_settings, without_monitor, without_waiting};
 use crate::clients::component_pod::PodIdentity;
-use crate::clients::{Load, start_load};
+use crate::clients::{Client, Fleet, Load, SERVED, SERVED_WITHIN};
 use crate::unimplemented;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_cluster::ready;
@@ -97,15 +97,15 @@ impl MonitoringScrape {
             }
         };
         // Many metrics appear with the first event that they count.
-        let fleet = if monitoring.metrics.is_empty() { None } else { Some(start_load(ctx, Load::LIGHT).await?.1) };
+        let writers = if monitoring.metrics.is_empty() { vec![] } else { Client::for_data(ctx.deployment()) };
+        let fleet = Fleet::writing(ctx, "events", Load::LIGHT, writers).await?;
+        fleet.await_writers(SERVED, SERVED_WITHIN).await?;
         ctx.phase(Phase::Observe);
         judge.targets(&prometheus, &rejected).await;
         judge.metrics(&prometheus).await;
         let active = judge.silent_alerts(&prometheus).await?;
         judge.firing_alerts(&prometheus, &active).await;
-        if let Some(fleet) = fleet {
-            fleet.finish().await?;
-        }
+        fleet.finish().await?;
         let seen = judge.labelled_targets(&prometheus).await?;
         prometheus.remove().await?;
         judge.replay_alerts(&rules, seen.as_ref()).await

@@ -48,9 +48,11 @@ impl AfterNotice {
     /// Keeps the load running for a while, if there is a Service to which the check applies.
     pub async fn observe(ctx: &ScenarioContext, fleet: &Fleet<'_>, nodes: &[String]) -> Self {
         let from_us = now_us() + LEARNT_AFTER_US;
-        let mut endpoints = spread(&ctx.endpoints, ctx.deployed_objects(), &ctx.view().snapshot(), nodes);
+        let mut endpoints = spread(fleet.endpoints(), ctx.deployed_objects(), &ctx.view().snapshot(), nodes);
+        // DNS may still name the lost pods.
+        endpoints.retain(|endpoint| !endpoint.is_headless);
         if !endpoints.is_empty()
-            && let Err(error) = fleet.progress(ANSWERS, ANSWERS_WITHIN).await
+            && let Err(error) = fleet.progress_of(|name| name == SERVICES, ANSWERS, ANSWERS_WITHIN).await
         {
             ctx.note(format!("whether clients are still sent to lost pods is not checked: {error}"));
             endpoints.clear();

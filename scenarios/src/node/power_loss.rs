@@ -6,10 +6,10 @@
 //! one that does.
 
 use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
-use crate::clients::{Client, Histories, Load, now_us};
+use crate::clients::{Client, Histories, now_us};
 use crate::driver;
 use crate::experiment::victims::name_in;
-use crate::experiment::{Clients, Experiment, Observer, Record, Stage, Terms, Times};
+use crate::experiment::{Experiment, Observer, Record, Stage, Terms, Times};
 use crate::schedule::{Fault, Step, Target};
 use crate::volumes::own::OwnVolumes;
 use async_trait::async_trait;
@@ -241,7 +241,7 @@ impl Observer for Trial<'_> {
         tokio::join!(written, tokio::time::sleep(writing)).0.map(|_| true)
     }
 
-    async fn healed(&mut self, _: &Stage<'_>, _: usize, times: Times) -> Result<bool, Error> {
+    async fn healed(&mut self, _: &mut Stage<'_>, _: usize, times: Times) -> Result<bool, Error> {
         let cut = self.cut(self.cuts.last().copied()).await?;
         self.ctx.note(format!("a disk lost the unsynced writes of the last {} ms", cut.lost_us / 1000));
         self.cuts.push(cut.before(times.injected_us));
@@ -276,8 +276,7 @@ impl Trial<'_> {
             self.stores.iter().flat_map(|it| it.store.workloads().map(|name| name_in(ctx, &it.claim.0, name)));
         let members: BTreeSet<String> = members.collect();
         let cut = Step::new([Fault::StopNodeOf(members.into_iter().map(Target::All).collect())]);
-        let clients = Clients::OfData(Load { looks_up: true, ..Load::every_ms(50) });
-        Experiment::new(expectation::REPLACES.id, POWER_CUT, vec![cut; CUTS]).with_clients(clients).run(ctx, self).await
+        Experiment::new(expectation::REPLACES.id, POWER_CUT, vec![cut; CUTS]).run(ctx, self).await
     }
 
     fn is_store(&self, client: &str) -> bool {

@@ -11,7 +11,8 @@ mod groups;
 mod manifests;
 pub mod section;
 
-use crate::clients::{Fleet, Load, start_probes, start_writers};
+use crate::clients::{Load, SERVED};
+use crate::experiment::Stage;
 use crate::procedures::section::Procedure;
 use follow::Commands;
 use gauntlet_cluster::host::programs::Tool;
@@ -21,8 +22,6 @@ use gauntlet_core::contract::section::Section;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Capability, Error, Finding, Info, Situation, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
-use std::sync::OnceLock;
-use std::time::Duration;
 
 /// Commands of the document were run.
 const PROCEDURES_FOLLOWED: Situation =
@@ -31,11 +30,6 @@ const PROCEDURES_FOLLOWED: Situation =
 findings! {
     NoProceduresPromised = "no-procedures-promised" => "the contract lists no `procedures`";
 }
-
-/// Responses from each Service that show that it is available afterwards.
-const SERVED: u64 = 50;
-
-const SERVED_WITHIN: Duration = Duration::from_secs(30);
 
 pub struct ProceduresPrinted;
 
@@ -74,25 +68,21 @@ impl Scenario for ProceduresPrinted {
 
 impl ProceduresPrinted {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        let others = OnceLock::new();
-        let Some((ctx, control, fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
-        let (control, writers) = start_writers(ctx, &others, control, Load::LIGHT).await?;
-        let mut fleets: Vec<Fleet<'_>> = std::iter::once(fleet).chain(writers).collect();
-        fleets.iter_mut().for_each(|fleet| fleet.enter(PROCEDURES_FOLLOWED));
+        let Some(Stage { mut fleet, control, .. }) = Stage::start(ctx, Load::LIGHT).await? else { return Ok(()) };
+        fleet.enter(PROCEDURES_FOLLOWED);
+        let mut running = Some(fleet);
         let check = ctx.check(STEADY_STATE, expectation::RESTARTS.id).when(PROCEDURES_FOLLOWED);
         // Healing undoes the procedures, so all clients must recover and end before it.
         let observe = async {
             let is_steady = ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
+            let Some(fleet) = running.take() else { return Ok(()) };
             if is_steady {
-                fleets[0].await_service(SERVED, SERVED_WITHIN).await?;
+                fleet.await_services(SERVED).await?;
             }
-            for fleet in std::mem::take(&mut fleets) {
-                fleet.finish_after_recovery(is_steady).await?;
-            }
-            Ok(())
+            fleet.finish_after_recovery(is_steady).await.map(drop)
         };
         ctx.with_fault(Commands::new(ctx).await?, &control, observe).await?;
-        for fleet in fleets {
+        if let Some(fleet) = running {
             fleet.finish().await?;
         }
         Ok(())

@@ -3,8 +3,8 @@
 
 use super::moved_data::MovedData;
 use super::upgrade::{OldPods, SERVED_BY_RELEASE, answered_by};
-use crate::clients::{Client, Fleet, Load, start_probes};
-use crate::experiment::{SERVED, SERVED_WITHIN};
+use crate::clients::{Load, SERVED};
+use crate::experiment::Stage;
 use crate::steps::{Procedure, StepFailed};
 use async_trait::async_trait;
 use gauntlet_chaos::fault::FaultContext;
@@ -76,25 +76,20 @@ impl ReleaseMigrate {
             return Ok(());
         };
         ctx.prepare_release(&release).await?;
-        let others = OnceLock::new();
-        let Some((ctx, control, mut services)) = start_probes(ctx, &others).await? else { return Ok(()) };
-        let pipelines = Client::for_application(ctx.deployment());
-        let mut jobs = Fleet::start_clients(ctx, "jobs", Load::every_ms(100), pipelines).await?;
-        if !jobs.progress(MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await? {
-            return Err(Error::harness("the clients make no progress before the migration"));
-        }
+        let Some(Stage { mut fleet, control, .. }) = Stage::start(ctx, Load::every_ms(100)).await? else {
+            return Ok(());
+        };
         let data = MovedData::fill(&before, ctx.deployment()).await?;
         let check = |name| ctx.check(name, migration.promise.as_str()).when(Situation::Upgraded);
         let steps = Steps::new(ctx, migration, &release);
         let ended = steps.ended.clone();
-        services.enter(Situation::Upgraded);
-        jobs.enter(Situation::Upgraded);
+        fleet.enter(Situation::Upgraded);
         let observe = async {
             let is_steady =
                 matches!(ended.get(), Some(Ok(()))) && ctx.check_release(&release, &check(STEADY_STATE)).await?;
             if is_steady {
-                services.await_service(SERVED, SERVED_WITHIN).await?;
-                jobs.await_service(MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await?;
+                fleet.await_services(SERVED).await?;
+                fleet.await_writers(MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await?;
                 data.check(ctx, &check(DATA_MIGRATED)).await?;
             }
             Ok(is_steady)
@@ -107,8 +102,7 @@ impl ReleaseMigrate {
             });
         }
         let is_steady = observed.as_ref().is_some_and(|it| it.seen);
-        services.finish_after_recovery(is_steady).await?;
-        jobs.finish_after_recovery(is_steady).await?;
+        fleet.finish_after_recovery(is_steady).await?;
         if observed.is_some() {
             ctx.record(served_by_release(ctx, before.deployment(), &release, &check(SERVED_BY_RELEASE)));
         }

@@ -2,12 +2,14 @@
 //! Running clients keep the credentials from before, which may work when the new ones do not.
 
 use crate::backup::dataset::TestDataset;
+use crate::clients::{Fleet, SERVED_WITHIN};
 use crate::driver::{self, Members};
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::words::list;
 use gauntlet_core::{Check, Error, Subject, check_kinds, findings};
+use gauntlet_core::{Finding, Situation, expectation};
 use gauntlet_engine::ScenarioContext;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,6 +21,8 @@ check_kinds! {
 }
 
 findings! {
+    OldClientsRefused { changed: Vec<String> } = "old-clients-refused"
+        => format!("{} changed and only new clients are served, so earlier writes cannot be read back", list(changed));
     AccessLost { changed: Vec<String>, message: String } = "access-lost" => match changed.is_empty() {
         true => message.clone(),
         false => format!("{} changed, and {message}", list(changed)),
@@ -27,6 +31,8 @@ findings! {
 
 /// How long a store whose pods are ready may take to serve a client.
 const SERVES_WITHIN: Duration = Duration::from_secs(60);
+
+const RECONNECTS_WITHIN: Duration = Duration::from_secs(10);
 
 /// Whether the test dataset stays apart from the system's data. Test messages would go into the system's own streams.
 pub(super) fn has_own_dataset(store: &Store) -> bool {
@@ -42,6 +48,32 @@ pub(super) async fn connect<'a>(
     let look = async || if has_own_dataset(store) { client.dump().await.map(drop) } else { client.takes_data().await };
     let served = ctx.poll_until(&format!("{} to serve a new client", store.name.value), SERVES_WITHIN, look).await;
     Ok(served.map(|()| client).map_err(|late| late.last_seen))
+}
+
+/// Running clients keep their credentials, which a store may rightly refuse once Secrets have `changed`.
+/// Removes the client of each store that no longer serves it, and does serve a new one. Returns those stores, and why.
+pub(super) async fn dismiss_refused(
+    ctx: &ScenarioContext,
+    fleet: &mut Fleet<'_>,
+    situation: Situation,
+    changed: &[String],
+) -> Result<Vec<(Subject, Finding)>, Error> {
+    let mut dismissed = Vec::new();
+    let stores: Vec<&Store> = ctx.deployment().stores().filter(|_| !changed.is_empty()).collect();
+    for store in stores {
+        let name = store.name.as_str();
+        if fleet.progress_of(|client| client == name, 1, SERVED_WITHIN).await? || connect(ctx, store).await?.is_err() {
+            continue;
+        }
+        // A store that was only starting serves the old client too by now.
+        if !fleet.progress_of(|client| client == name, 1, RECONNECTS_WITHIN).await? {
+            let check = ctx.check(DATA_KEPT, expectation::KEEPS_DATA.id).when(situation.clone());
+            let why = check.about(Subject::store(name)).not_judged(OldClientsRefused { changed: changed.to_vec() });
+            dismissed.push((Subject::store(name), why.finding.clone()));
+            fleet.dismiss(name, why).await?;
+        }
+    }
+    Ok(dismissed)
 }
 
 /// Checks that a store that served clients before a release serves a new one, and returns that.

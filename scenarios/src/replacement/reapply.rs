@@ -3,10 +3,10 @@
 
 use super::configuration::Configuration;
 use super::moved_data::check_dataset;
-use super::new_client::{ACCESS_KEPT, DATA_KEPT, check_access, connect, has_own_dataset};
+use super::new_client::{ACCESS_KEPT, DATA_KEPT, check_access, connect, dismiss_refused, has_own_dataset};
 use super::restart::{restart_of, rolls};
 use crate::driver;
-use crate::experiment::{Clients, Experiment, Observer, Stage, Terms};
+use crate::experiment::{Experiment, Observer, Stage, Terms, Times};
 use crate::schedule::{Fault, Step};
 use async_trait::async_trait;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -70,8 +70,7 @@ async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
     let restart = (!restarted.is_empty()).then(|| restart_of(ctx, &restarted));
     let steps: Vec<Step> = [Fault::Reapply].into_iter().chain(restart).map(|fault| Step::new([fault])).collect();
     let mut observer = Reapplication { before, stores, last_step: steps.len() - 1, changed: vec![] };
-    // A running writer would keep its password, which a store may rightly refuse afterwards.
-    Experiment::new(REAPPLIES.id, REAPPLIED, steps).with_clients(Clients::OfServices).run(ctx, &mut observer).await
+    Experiment::new(REAPPLIES.id, REAPPLIED, steps).run(ctx, &mut observer).await
 }
 
 /// The stores that serve a client, each with the data that was written to it. A cache gets none.
@@ -93,9 +92,6 @@ async fn fill(ctx: &ScenarioContext) -> Result<Vec<(&Store, Option<Snapshot>)>, 
                 ctx.record(check.unknown(NoAccessBefore { message }));
             }
         }
-    }
-    if stores.iter().all(|(_, data)| data.is_none()) {
-        ctx.note("no client writes to a store, so this does not test whether data is kept");
     }
     Ok(stores)
 }
@@ -158,6 +154,12 @@ impl Observer for Reapplication<'_> {
         let ctx = stage.ctx;
         let check = check(ctx, STEADY_STATE).when(Situation::Restarted);
         Ok(step == APPLY || ctx.check_release(ctx.deployed_release(), &check).await?)
+    }
+
+    /// The data of a store whose client is dismissed is still compared with what [`fill`] wrote.
+    async fn healed(&mut self, stage: &mut Stage<'_>, _: usize, _: Times) -> Result<bool, Error> {
+        let changed = self.before.changed_secrets(&Configuration::read(stage.ctx).await?);
+        dismiss_refused(stage.ctx, &mut stage.fleet, REAPPLIED, &changed).await.map(|_| true)
     }
 
     async fn after(&mut self, stage: &Stage<'_>, step: usize, has_recovered: bool) -> Result<bool, Error> {

@@ -3,10 +3,10 @@
 //! must stay ready.
 
 use super::keeping_quorums;
+use crate::clients::SERVED;
 use crate::experiment::faults::releases::{self, deployment_of, keeps_old_pods};
 use crate::experiment::victims::name_of;
 use crate::experiment::{Experiment, Observer, Stage, Terms};
-use crate::experiment::{SERVED, SERVED_WITHIN};
 use crate::schedule::{BadRelease, Fault, Step, Target, Targets};
 use async_trait::async_trait;
 use gauntlet_chaos::release::{Defect, Release};
@@ -112,7 +112,7 @@ impl Observer for BadReleases {
 
     async fn during(&mut self, stage: &Stage<'_>, _: usize) -> Result<bool, Error> {
         // The release fails at once: with fewer answers, one failed request would be more than a percent.
-        stage.fleet.await_service(2 * SERVED, SERVED_WITHIN).await?;
+        stage.fleet.await_services(2 * SERVED).await?;
         roll_back(stage.ctx, &self.changed).await.map(|()| true)
     }
 }

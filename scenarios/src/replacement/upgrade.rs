@@ -3,11 +3,11 @@
 
 use super::changes::changed_fields;
 use super::configuration::Configuration;
-use super::new_client::{ACCESS_KEPT, DATA_KEPT, check_access};
+use super::new_client::{ACCESS_KEPT, check_access, dismiss_refused};
 use super::{immutable, stale};
-use crate::clients::{Client, Fleet, Load, start_probes, start_writers};
+use crate::clients::{Fleet, Load, SERVED};
+use crate::experiment::Stage;
 use crate::experiment::faults::releases;
-use crate::experiment::{SERVED, SERVED_WITHIN};
 use gauntlet_cluster::apply::{self, Refusal, name_of};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::{WorkloadRef, workloads};
@@ -20,14 +20,13 @@ use gauntlet_core::manifests::selector::service_selects;
 use gauntlet_core::manifests::sync;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::words::list;
-use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
+use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, check_kinds, expectation, findings};
 use gauntlet_engine::release::Release;
 use gauntlet_engine::startup::NotAccepted;
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use kube::ResourceExt;
 use serde_json::Value;
 use std::collections::BTreeMap;
-use std::sync::OnceLock;
 
 check_kinds! {
     pub SERVED_BY_RELEASE = "served-by-release", "no pod of the previous release still answers";
@@ -35,8 +34,6 @@ check_kinds! {
 }
 
 findings! {
-    OldClientsRefused { changed: Vec<String> } = "old-clients-refused"
-        => format!("{} changed and only new clients are served, so earlier writes cannot be read back", list(changed));
     pub OldPods { services: BTreeMap<String, Vec<String>> } = "old-pods" => {
         let answered = services.iter().map(|(service, workloads)| format!("{service} by {}", list(workloads)));
         let answered: Vec<String> = answered.collect();
@@ -71,32 +68,26 @@ impl ReleaseUpgrade {
         if !is_accepted(ctx, &release).await? {
             return Ok(());
         }
-        let others = OnceLock::new();
-        let Some((ctx, control, mut fleet)) = start_probes(ctx, &others).await? else { return Ok(()) };
-        let new_store = new_store(ctx.deployment(), &ctx.workloads);
-        if let Some(name) = &new_store {
-            ctx.note(format!("no load on stores: the previous release has no {name}"));
-        }
-        let load = Load { without_stores: new_store.is_some(), ..Load::every_ms(50) };
-        let (control, mut writers) = start_writers(ctx, &others, control, load).await?;
+        let Some(Stage { mut fleet, control, .. }) = Stage::start(ctx, Load::USUAL).await? else { return Ok(()) };
         let upgrade = releases::next(ctx)?;
         let upgrade = if changes_anything(before, &release.objects) { upgrade.even_if_unchanged() } else { upgrade };
         let configuration = Configuration::read(ctx).await?;
         let snapshot = ctx.view().snapshot();
-        std::iter::once(&mut fleet).chain(&mut writers).for_each(|fleet| fleet.enter(Situation::Upgraded));
+        fleet.enter(Situation::Upgraded);
         let observe = async {
             let is_up = ctx.check_release(&release, &check(ctx, STEADY_STATE)).await?;
             if is_up {
-                fleet.await_service(SERVED, SERVED_WITHIN).await?;
+                fleet.await_services(SERVED).await?;
             }
             Ok(is_up)
         };
         let observed = ctx.with_fault(upgrade, &control, observe).await?;
         let is_up = observed.as_ref().is_some_and(|it| it.seen);
-        fleet.finish_after_recovery(is_up).await?;
-        if let Some(writers) = writers.take_if(|_| !is_up) {
-            writers.finish().await?;
+        let now = Configuration::read(ctx).await?;
+        if is_up {
+            check_stores(ctx, &mut fleet, &configuration.changed_secrets(&now)).await?;
         }
+        fleet.finish_after_recovery(is_up).await?;
         if observed.is_none() {
             return Ok(());
         }
@@ -105,17 +96,13 @@ impl ReleaseUpgrade {
             return check_immutable_fields(ctx, &release).await;
         }
         ctx.record(check(ctx, MANIFESTS_ACCEPTED).held(AsExpected));
-        let now = Configuration::read(ctx).await?;
         let pods = ctx.view().snapshot();
         let kept: Vec<&WorkloadRef> =
             release.workloads.iter().filter(|it| stale::has_old_pod(it, &snapshot, &pods)).collect();
         for result in stale::judge(&check(ctx, SETTINGS_IN_EFFECT), &kept, &configuration, &now) {
             ctx.record(result);
         }
-        match writers {
-            Some(writers) => check_stores(ctx, writers, configuration.changed_secrets(&now)).await,
-            None => Ok(()),
-        }
+        Ok(())
     }
 }
 
@@ -138,20 +125,16 @@ fn check_old_pods(ctx: &ScenarioContext, release: &Release) {
     });
 }
 
-/// Judges the writers. They keep their passwords, so new clients try the Secrets that have `changed`.
-async fn check_stores(ctx: &ScenarioContext, mut writers: Fleet<'_>, changed: Vec<String>) -> Result<(), Error> {
+/// Running clients keep their credentials, so new clients try the Secrets that have `changed`.
+async fn check_stores(ctx: &ScenarioContext, fleet: &mut Fleet<'_>, changed: &[String]) -> Result<(), Error> {
     let stores: Vec<_> = ctx.deployment().stores().filter(|_| !changed.is_empty()).collect();
     for store in stores {
-        let name = store.name.as_str();
-        let has_access = check_access(ctx, &check(ctx, ACCESS_KEPT), store, &changed).await?.is_some();
-        if has_access && !writers.progress_of(|client| client == name, 1, SERVED_WITHIN).await? {
-            let check = ctx.check(DATA_KEPT, expectation::KEEPS_DATA.id).when(Situation::Upgraded);
-            let why = check.about(Subject::store(name)).not_judged(OldClientsRefused { changed: changed.clone() });
-            ctx.cannot_test(Subject::store(name), why.finding.clone());
-            writers.dismiss(name, why).await?;
-        }
+        check_access(ctx, &check(ctx, ACCESS_KEPT), store, changed).await?;
     }
-    writers.finish_after_recovery(true).await.map(drop)
+    for (store, why) in dismiss_refused(ctx, fleet, Situation::Upgraded, changed).await? {
+        ctx.cannot_test(store, why);
+    }
+    Ok(())
 }
 
 /// Names the immutable fields that keep a release from being rolled out. Helm only repeats the API's message.
@@ -187,21 +170,6 @@ async fn is_accepted(ctx: &ScenarioContext, release: &Release) -> Result<bool, E
     ctx.without_fault();
     ctx.record(check(ctx, MANIFESTS_ACCEPTED).broken(NotAccepted { messages }));
     Ok(false)
-}
-
-/// A workload behind a store or pipeline of the contract that the previous release lacks. The contract describes the
-/// new release.
-fn new_store<'a>(deployment: Deployment<'a>, before: &[WorkloadRef]) -> Option<&'a str> {
-    let is_there = |name: &str| {
-        deployment.workload(name).is_none_or(|workload| {
-            let kind = workload.kind.as_str();
-            let namespace = workload.namespace.as_str();
-            before
-                .iter()
-                .any(|it| (it.kind.as_str(), it.namespace.as_str(), it.name.as_str()) == (kind, namespace, name))
-        })
-    };
-    Client::all(deployment).iter().filter_map(Client::workload).find(|name| !is_there(name))
 }
 
 /// The workloads of `old` whose pods still answer Services of these objects, by Service.
@@ -244,21 +212,6 @@ mod tests {
             [(job("migrate", "shop:1"), false), (job("migrate", "shop:2"), true), (job("other", "shop:1"), true)]
         {
             assert_eq!(changes_anything(&before, std::slice::from_ref(&after)), expected, "{after}");
-        }
-    }
-
-    #[test]
-    fn a_store_that_comes_with_the_release_has_no_clients_before_it() {
-        let contract = crate::systems::load("gorax").unwrap().contract;
-        let deployment = contract.deployment(None).unwrap();
-        let api = WorkloadRef::new("Deployment", "gorax-prod", "prod-gorax-api");
-        let database = WorkloadRef::new("StatefulSet", "gorax-prod", "postgres");
-        for (before, expected) in [
-            (vec![api.clone()], Some("postgres")),
-            (vec![database.clone()], Some("prod-gorax-api")),
-            (vec![api, database], None),
-        ] {
-            assert_eq!(new_store(deployment, &before), expected);
         }
     }
 

@@ -27,8 +27,9 @@ mod wording;
 
 pub use settings::Settings;
 
+use crate::clients::Load;
 use crate::experiment::victims::name_of;
-use crate::experiment::{Clients, Experiment, Observer, Record, Stage, Terms};
+use crate::experiment::{Experiment, Observer, Record, Stage, Terms};
 use crate::lasting_pods::has_lasting_pods;
 use crate::schedule::Step;
 use async_trait::async_trait;
@@ -96,9 +97,8 @@ impl Search {
         if ctx.deployment().stores().next().is_some() {
             ctx.remark(EarlierWritesNotRead);
         }
-        let narrowed = OnceLock::new();
         // Some calls exist only under load.
-        let Some(stage) = Box::pin(Stage::start(ctx, &narrowed, Clients::USUAL)).await? else { return Ok(()) };
+        let Some(stage) = Stage::start(ctx, Load::USUAL).await? else { return Ok(()) };
         let task = self.state().task.clone();
         let (steps, until) = match task {
             Some(Task::Replay(_, replay)) => (replay.steps, Duration::MAX),

@@ -5,7 +5,7 @@ use crate::clients::{Histories, Load, now_us};
 use crate::driver::Members;
 use crate::driver::checks::PRIMARY_REJOINS;
 use crate::experiment::victims::name_of_store;
-use crate::experiment::{Clients, Experiment, Observer, Record, Stage, Terms, Times};
+use crate::experiment::{Experiment, Observer, Record, Stage, Terms, Times};
 use crate::schedule::{Fault, Step, Target};
 use async_trait::async_trait;
 use gauntlet_core::finding::AsExpected;
@@ -85,11 +85,14 @@ impl<R: Roles> Observer for Takeover<'_, R> {
 
     async fn during(&mut self, stage: &Stage<'_>, _: usize) -> Result<bool, Error> {
         self.has_successor = self.failover.roles.check_takeover(stage, &self.failover.check, self.began_us).await?;
+        if self.has_successor {
+            stage.fleet.await_application().await;
+        }
         Ok(true)
     }
 
     /// Without a new primary there is none to replicate from.
-    async fn healed(&mut self, stage: &Stage<'_>, _: usize, _: Times) -> Result<bool, Error> {
+    async fn healed(&mut self, stage: &mut Stage<'_>, _: usize, _: Times) -> Result<bool, Error> {
         Ok(!self.has_successor || self.failover.check_rejoins(stage.ctx).await)
     }
 
@@ -111,7 +114,7 @@ impl<R: Roles> Failover<'_, R> {
         let fault = if self.loss == Loss::Node { Fault::StopNodeOf(primary) } else { Fault::Hold(primary) };
         let step = Step::new([fault]).recovering_within(self.rejoins_within);
         let experiment = Experiment::new(&self.check.promise, self.loss.situation(self.primary), [step]);
-        let experiment = experiment.with_clients(Clients::OfData(self.load));
+        let experiment = experiment.with_load(self.load);
         experiment.run(ctx, &mut Takeover { failover: self, began_us: 0, has_successor: false }).await
     }
 

@@ -1,13 +1,12 @@
 //! `store.partition`: a primary is cut off from its peers and not from its clients; then a primary is frozen and
 //! resumes. The store must return to one primary, and lose no more than its settings allow.
 
-use crate::clients::Load;
 use crate::driver::checks::{NoFailover, ONE_PRIMARY, Primaries};
 use crate::driver::leadership::{self, Leadership, check_one_primary};
 use crate::driver::survey::may_be_replicated;
 use crate::driver::{Members, replication};
 use crate::experiment::victims::name_of_store;
-use crate::experiment::{Clients, Experiment, Observer, Stage, Terms, Times};
+use crate::experiment::{Experiment, Observer, Stage, Terms, Times};
 use crate::schedule::{Fault, Step, Target};
 use async_trait::async_trait;
 use futures::future::BoxFuture;
@@ -81,7 +80,7 @@ async fn run(members: Members<'_>, leadership: &dyn Leadership) -> Result<(), Er
     let primary = || Target::Primary(name_of_store(members)).into();
     let steps = [Fault::CutFromPeers(primary()), Fault::FreezeNodeOf(primary())].map(|fault| Step::new([fault]));
     let experiment = Experiment::new(HAS_ONE_PRIMARY.id, observer.hit(FROZEN), steps);
-    experiment.with_clients(Clients::OfData(Load::every_ms(50))).run(members.ctx, &mut observer).await
+    experiment.run(members.ctx, &mut observer).await
 }
 
 struct Partition<'a> {
@@ -179,7 +178,7 @@ impl Observer for Partition<'_> {
         Ok(true)
     }
 
-    async fn healed(&mut self, _: &Stage<'_>, step: usize, _: Times) -> Result<bool, Error> {
+    async fn healed(&mut self, _: &mut Stage<'_>, step: usize, _: Times) -> Result<bool, Error> {
         Ok(self.find_primaries(self.hit(step)).await)
     }
 }

@@ -6,7 +6,7 @@ use crate::clients::now_us;
 use crate::driver::checks::NoStore;
 use crate::driver::{self, Members};
 use crate::experiment::victims::name_of_store;
-use crate::experiment::{Clients, Experiment, Observer, Record, Stage};
+use crate::experiment::{Experiment, Observer, Record, Stage};
 use crate::schedule::{Action, Fault, Step, Target};
 use async_trait::async_trait;
 use gauntlet_core::contract::Deployment;
@@ -44,8 +44,8 @@ impl Scenario for Restart {
 async fn run(ctx: &ScenarioContext, store: &Store, within: Duration) -> Result<(), Error> {
     let kill = Fault::Kill(Target::All(name_of_store(Members::new(ctx, store)?)).into());
     let step = Step::new([kill]).meanwhile(Action::AwaitSteady);
-    let clients = Clients::OfData(Load { looks_up: true, ..Load::every_ms(20) });
-    let experiment = Experiment::new(driver::durability(store), Situation::PodsKilled, [step]).with_clients(clients);
+    let experiment =
+        Experiment::new(driver::durability(store), Situation::PodsKilled, [step]).with_load(Load::every_ms(20));
     experiment.run(ctx, &mut PodsLost { store, within, served_us: None }).await
 }
 

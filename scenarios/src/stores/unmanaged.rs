@@ -2,10 +2,9 @@
 //! its replicas must follow it again.
 
 use super::replicas::{self, Position, Replicated, Standing};
-use crate::clients::Load;
 use crate::driver;
 use crate::experiment::victims::name_of_store;
-use crate::experiment::{Clients, Experiment, Observer, Stage, Times};
+use crate::experiment::{Experiment, Observer, Stage, Times};
 use crate::schedule::{Fault, Step, Target};
 use async_trait::async_trait;
 use gauntlet_core::finding::AsExpected;
@@ -45,7 +44,7 @@ pub async fn run(servers: &dyn Replicated) -> Result<(), Error> {
     let situation = Situation::PodDown(primary);
     let experiment = Experiment::new(&check.promise, situation.clone(), [Step::new([fault])]);
     let mut observer = Return { servers, old, written, check: check.when(situation) };
-    experiment.with_clients(Clients::OfData(Load::every_ms(50))).run(members.ctx, &mut observer).await
+    experiment.run(members.ctx, &mut observer).await
 }
 
 fn has_claim(pod: &Pod) -> bool {
@@ -81,7 +80,7 @@ impl Return<'_> {
 #[async_trait]
 impl Observer for Return<'_> {
     /// Replicas of an empty primary may never be ready again, so this does not wait for the steady state.
-    async fn healed(&mut self, stage: &Stage<'_>, _: usize, _: Times) -> Result<bool, Error> {
+    async fn healed(&mut self, stage: &mut Stage<'_>, _: usize, _: Times) -> Result<bool, Error> {
         let ctx = stage.ctx;
         let within = ctx.deployment().contract.steady_state.within.0;
         let found = ctx.poll_until("the primary to return", within, || self.look()).await;

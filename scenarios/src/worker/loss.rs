@@ -1,7 +1,7 @@
 //! `worker.loss`: the workers that process clients' jobs are killed under load, several times. No job may be lost,
 //! finish twice or be rerun needlessly, and the history must show that a run was interrupted and repeated.
 
-use crate::clients::{Fleet, Load, start_load};
+use crate::clients::Load;
 use crate::experiment::victims::name_in;
 use crate::experiment::{Experiment, Observer, Stage, Terms};
 use crate::schedule::{Fault, Step, Target};
@@ -70,12 +70,12 @@ impl WorkerLoss {
         let client = pipeline.name.value.as_str();
         let promise = promise(deployment, pipeline);
         let check = ctx.check(INTERRUPTED_RUNS_REPEATED, promise).about(Subject::client(client));
-        let load = Load::every_ms(20);
-        let (control, mut fleet) = start_load(ctx, load).await?;
         let experiment = Experiment::new(expectation::REPLACES.id, WORKERS_KILLED, vec![kill(ctx, pipeline); LOSSES]);
         let mut interrupted = InterruptedJobs::default();
         for series in 1..=SERIES {
-            let stage = Stage { ctx, fleet, writers: None, control: control.clone() };
+            let Some(stage) = Stage::start_series(ctx, series, Load::every_ms(20), vec![]).await? else {
+                return Ok(());
+            };
             let record = experiment.run_on(stage, &mut Submissions(client)).await?;
             // Without these, the result is already inconclusive.
             let Some(history) = record.histories.get(client).filter(|_| !record.steps.is_empty()) else {
@@ -91,11 +91,6 @@ impl WorkerLoss {
                 break;
             }
             ctx.note("no run was interrupted and repeated so far: the workers are killed again");
-            fleet = Fleet::start(ctx, &format!("fault-{}", series + 1), load).await?;
-            fleet
-                .await_service_of(|name| name == client, MIN_SUCCESSES, deployment.contract.steady_state.within.0)
-                .await?;
-            fleet.survey().await?;
         }
         ctx.record(check.with_outcome(interrupted.outcome(), JobsInterrupted { jobs: interrupted }));
         Ok(())

@@ -19,6 +19,10 @@ pub struct Endpoint {
     pub url: String,
     /// The address of the host, if it is not a Service and cannot be resolved through DNS alone.
     pub address: Option<String>,
+    /// Whether its Service has no address, so that clients find its pods through DNS.
+    pub is_headless: bool,
+    /// Whether requests to it end at the first failure: it is the address of a pod, which another pod may get.
+    pub ends_at_failure: bool,
     /// The controller of the deployment through which it is reached, if any.
     pub entrance: Option<Entrance>,
     /// The certificate required if the URL uses TLS.
@@ -108,7 +112,7 @@ pub fn headless(objects: &[Value]) -> Vec<Members> {
     };
     let serving = manifests.workloads.iter().filter(|workload| workload.is_serving());
     let found = serving.flat_map(|workload| {
-        let services = manifests.services(workload).filter(|service| service.object["spec"]["clusterIP"] == "None");
+        let services = manifests.services(workload).filter(|service| is_headless(service));
         services.filter_map(|service| to_endpoints(workload, service)).collect::<Vec<Members>>()
     });
     found.collect()
@@ -118,7 +122,7 @@ pub fn headless(objects: &[Value]) -> Vec<Members> {
 /// too few requests to stand out from noise.
 pub fn members(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Members> {
     let mut found: Vec<Members> = Vec::new();
-    for endpoint in endpoints.iter().filter(|endpoint| !endpoint.is_outside()) {
+    for endpoint in endpoints.iter().filter(|endpoint| !endpoint.is_outside() && !endpoint.is_headless) {
         let is_its = |object: &&Value| {
             let metadata = &object["metadata"];
             object["kind"] == "Service"
@@ -140,14 +144,15 @@ pub fn members(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Members> {
     found
 }
 
-/// One endpoint for each Service with long-running pods, on the probed port or else the first. [`headless`] Services
-/// are omitted: they have no address.
+/// One endpoint for each Service with long-running pods, on the probed port or else the first. Headless Services
+/// come last.
 pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
     let mut taken = BTreeSet::new();
-    let with_address = manifests.by_kind("Service").filter(|service| service.object["spec"]["clusterIP"] != "None");
-    let services = with_address.filter_map(|service| {
+    let mut services: Vec<&Manifest> = manifests.by_kind("Service").collect();
+    services.sort_by_key(|service| is_headless(service));
+    let services = services.into_iter().filter_map(|service| {
         let workload = manifests.workloads.iter().find(|workload| {
             workload.is_serving()
                 && workload.initial_replicas() > 0
@@ -161,20 +166,37 @@ pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
             service: name.to_owned(),
             namespace: namespace.to_owned(),
             url: url(service, workload)?,
-            address: None,
-            entrance: None,
-            certificate: ServerCertificate::Any,
-            denied: None,
-            expect: None,
-            token: None,
-            is_from_contract: false,
-            promise: None,
-            requests_per_second: None,
+            is_headless: is_headless(service),
             labels: workload.labels().into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
             replicas: workload.initial_replicas(),
+            ..Endpoint::default()
         })
     });
     services.collect()
+}
+
+fn is_headless(service: &Manifest) -> bool {
+    service.object["spec"]["clusterIP"] == "None"
+}
+
+/// Leaves out the headless Services that no request names, and that probably serve no client: those whose pods have
+/// another Service or are those of a store, and those whose port no container declares.
+pub fn without_peer_discovery(
+    mut endpoints: Vec<Endpoint>,
+    objects: &[Value],
+    is_of_store: impl Fn(&Endpoint) -> bool,
+) -> Vec<Endpoint> {
+    let declared = headless(objects);
+    let mut asked = BTreeSet::new();
+    endpoints.retain(|endpoint| {
+        let is_first = asked.insert((endpoint.namespace.clone(), endpoint.labels.clone()));
+        let is_declared = declared.iter().any(|members| {
+            (&members.namespace, &members.service) == (&endpoint.namespace, &endpoint.service)
+                && members.port.as_u64() == endpoint.port()
+        });
+        !endpoint.is_headless || endpoint.is_from_contract || (is_first && is_declared && !is_of_store(endpoint))
+    });
+    endpoints
 }
 
 /// The other TCP ports of the Services of these endpoints: each has to accept connections, too.
@@ -185,7 +207,8 @@ pub fn further_ports(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Endpoint>
         let metadata = &service["metadata"];
         let namespace = metadata["namespace"].as_str().unwrap_or("default");
         let is_its = |it: &&Endpoint| metadata["name"] == it.service.as_str() && namespace == it.namespace;
-        let own: Vec<&Endpoint> = endpoints.iter().filter(is_its).filter(|it| !it.is_outside()).collect();
+        let own: Vec<&Endpoint> =
+            endpoints.iter().filter(is_its).filter(|it| !it.is_outside() && !it.is_headless).collect();
         let is_asked =
             |port: u64| own.iter().any(|it| it.url.split(['/', ' ']).any(|part| part.ends_with(&format!(":{port}"))));
         let ports =
@@ -211,7 +234,8 @@ fn url(service: &Manifest, workload: &Workload<'_>) -> Option<String> {
     let spec = &service.object["spec"];
     let ports = || list(spec, "ports").filter(|port| is_tcp(port));
     let sent_to = |port: &Value| workload.port(target_port(port));
-    let at = |port: &Value| port["port"].as_u64();
+    // Clients of a headless Service connect to a pod.
+    let at = |port: &Value| if is_headless(service) { sent_to(port).map(u64::from) } else { port["port"].as_u64() };
     let host = format!("{}.{}.svc", service.name(), service.namespace());
     let probed = ports().find_map(|port| {
         let to = sent_to(port)?;
@@ -275,6 +299,7 @@ spec:
                 ("web", "http://web.shop.svc:80/health", 2),
                 ("db", "tcp://db.shop.svc:1", 1),
                 ("rates", "grpc://rates.shop.svc:5000", 1),
+                ("db-members", "tcp://db-members.shop.svc:5432", 1),
             ]
         );
     }
@@ -303,6 +328,25 @@ spec:
         };
         assert_eq!(found("5432"), [("db-members".to_owned(), 5432.into())]);
         assert_eq!(found("5433"), []);
+    }
+
+    #[test]
+    fn a_headless_service_is_asked_if_it_is_the_only_way_to_an_application_or_a_request_names_it() {
+        let alone = SHOP.replace("spec: {selector: {app: db}, ports", "spec: {selector: {app: none}, ports");
+        let undeclared = alone.replace("ports: [{port: 5432}]", "ports: [{port: 5433}]");
+        for (text, is_store, is_named, expected) in [
+            (alone.as_str(), false, false, true),
+            (&alone, true, false, false),
+            (&undeclared, false, false, false),
+            (SHOP, false, false, false),
+            (SHOP, true, true, true),
+        ] {
+            let objects: Vec<Value> = crate::yaml::parse_all("m", text).unwrap();
+            let mut all = endpoints(&objects);
+            all.iter_mut().for_each(|endpoint| endpoint.is_from_contract = is_named);
+            let asked = without_peer_discovery(all, &objects, |_| is_store);
+            assert_eq!(asked.iter().any(|endpoint| endpoint.is_headless), expected, "{is_store} {is_named}");
+        }
     }
 
     #[test]
@@ -345,6 +389,7 @@ spec:
                 ("web", "http://web.shop.svc/cart", Some(200), false),
                 ("db", "tcp://db.shop.svc:1", None, false),
                 ("rates", "grpc://rates.shop.svc:5000", None, false),
+                ("db-members", "tcp://db-members.shop.svc:5432", None, false),
                 ("shop", "https://shop.example/cart", None, true),
             ]
         );

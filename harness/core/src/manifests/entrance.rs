@@ -31,6 +31,7 @@ pub fn endpoints(objects: &[Value], direct: &[Endpoint], is_real: impl Fn(&Value
                 format!("{}-by-ingress{}", backend.name, if number > 1 { format!("-{number}") } else { String::new() });
             let service = (service.namespace().to_owned(), service.name().to_owned());
             found.push(Endpoint {
+                is_headless: false,
                 name,
                 url,
                 is_from_contract: is_probed,

@@ -5,12 +5,12 @@ use crate::support::Place;
 const NATS: &str = include_str!("../../../../scenarios/tests/deployments/jetstream/deploy/nats.yaml");
 const NATS_CONF: &str = include_str!("../../../../scenarios/tests/deployments/jetstream/deploy/nats.conf");
 
-fn assert_run(manifests: &str, only: &str, code: i32, says: &[&str]) {
+pub fn assert_run(manifests: &str, options: &str, code: i32, says: &[&str]) {
     live_test::require_root();
     let place = Place::new();
     std::fs::write(place.path("all.yaml"), manifests).expect("the manifests can be written");
-    let ended =
-        place.gauntlet(&["run", "all.yaml", "--namespace", "bus", "--dns-ttl", "1", "--verbose", "--only", only]);
+    let command = format!("run all.yaml --namespace bus --dns-ttl 1 --verbose {options}");
+    let ended = place.gauntlet(&command.split(' ').collect::<Vec<&str>>());
     let output = format!("{}{}", ended.stdout, ended.stderr);
     assert_eq!(ended.code, code, "{output}");
     let words = output.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -19,7 +19,7 @@ fn assert_run(manifests: &str, only: &str, code: i32, says: &[&str]) {
     }
 }
 
-fn jetstream(min_available: u8) -> String {
+pub fn jetstream(min_available: u8) -> String {
     let settings = serde_json::json!({
         "apiVersion": "v1",
         "kind": "ConfigMap",
@@ -36,15 +36,15 @@ fn a_run_names_budgets_without_effect_and_what_needed_the_spare_node() {
         "its rollout completed only because Gauntlet added one",
         "the disruption budget front then holds the next pod",
     ];
-    assert_run(include_str!("drains.yaml"), "release.restart,drain.quorum", 0, &says);
+    assert_run(include_str!("drains.yaml"), "--only release.restart,drain.quorum", 0, &says);
 }
 
 fn a_drain_waits_for_a_member_that_is_down() {
-    assert_run(&jetstream(2), "drain.quorum", 0, &["it needs 2 of 3 pods", "waits while nats-"]);
+    assert_run(&jetstream(2), "--only drain.quorum", 0, &["it needs 2 of 3 pods", "waits while nats-"]);
 }
 
 fn a_budget_below_the_quorum_of_a_store_fails() {
-    assert_run(&jetstream(1), "drain.quorum", 1, &["only 1 of 3 nats was ready; 2 are a quorum"]);
+    assert_run(&jetstream(1), "--only drain.quorum", 1, &["only 1 of 3 nats was ready; 2 are a quorum"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {

@@ -1,5 +1,6 @@
 //! End-to-end runs, most of them on embedded clusters.
 
+mod application;
 mod argo_cd;
 mod backups;
 mod claims;
@@ -29,6 +30,7 @@ pub fn tests() -> Vec<live_test::Test> {
         existing_cluster::tests(),
         ordinary_user::tests(),
         operators::tests(),
+        application::tests(),
         argo_cd::tests(),
         repositories::tests(),
         init::tests(),

@@ -29,7 +29,6 @@ pub(super) fn writers(
         let data = match *client {
             Client::Store(store) | Client::Pinned(store, _) => {
                 let driver = driver::for_store(store);
-                let consumes = histories.load.consume && matches!(client, Client::Store(_));
                 let data = StoreData {
                     workload: servers::workload_of(deployment, store),
                     members: servers::members_of(deployment, store),
@@ -37,7 +36,7 @@ pub(super) fn writers(
                     tolerance: live_tolerance(fleet, store, faults),
                     confirms_by_replica: driver.confirms_by_replica(),
                     stream: histories.stream.clone(),
-                    consumer: driver.consumer(deployment, store).filter(|_| consumes),
+                    consumer: client.consumer(deployment),
                 };
                 if !faults.is_empty() && data.may_lose_all(faults) {
                     ctx.remark(LossNotJudged { store: store.name.value.clone(), is_cache: store.is_cache() });
@@ -50,7 +49,7 @@ pub(super) fn writers(
                 is_delayed: !records.visible_within.0.is_zero(),
                 is_linearizable: records.linearizable,
             },
-            Client::Services(_) => return None,
+            Client::Services => return None,
         };
         let check = ctx.check("data", promise_to_keep(deployment, *client)).about(Subject::client(client.name()));
         Some(Writer { check: Check { situation: situation.cloned(), ..check }, client: client.name().to_owned(), data })
@@ -99,7 +98,7 @@ fn promise_to_keep<'a>(deployment: Deployment<'a>, client: Client<'a>) -> &'a st
             of_objective.or(pipeline.promise.as_ref()).map_or(expectation::REPLACES.id, |it| it.as_str())
         }
         Client::Records(records) => records.promise(),
-        Client::Services(_) => expectation::REPLACES.id,
+        Client::Services => expectation::REPLACES.id,
     }
 }
 

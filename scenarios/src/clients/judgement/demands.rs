@@ -5,7 +5,7 @@ use super::servers;
 use crate::clients::checks::{SHORTEST_LIMIT, is_request_to, why_late};
 use crate::clients::client::SERVICES;
 use crate::clients::period::{Period, StatedLimits};
-use crate::clients::{Client, Histories, allowance};
+use crate::clients::{Client, Fleet, Histories, allowance};
 use gauntlet_core::checks::findings::WithoutPods;
 use gauntlet_core::checks::judge::{Demand, Excusable, Limit, UNAVAILABILITY};
 use gauntlet_core::checks::kinds::ALWAYS_A_POD;
@@ -27,6 +27,9 @@ findings! {
 /// Until a lost node or a pause is detected, connections also go there, and some clients need several attempts.
 const LIMIT_WITH_SILENT_PODS: Duration = Duration::from_secs(10);
 
+/// For how long DNS names a pod of a headless Service that has gone: the TTL that CoreDNS has in most clusters.
+const ADDRESSES_KEPT_FOR: Duration = Duration::from_secs(30);
+
 const UNNAMED: Situation = Situation::unplanned("fault", "during the fault", "after the fault");
 
 /// A time in which the load has met faults.
@@ -38,24 +41,31 @@ pub(super) struct Part<'a> {
 
 impl Part<'_> {
     /// One for each client of data, and for each endpoint.
-    pub fn demands(&self, ctx: &ScenarioContext, clients: &[Client<'_>], histories: &Histories) -> Vec<Demand> {
+    pub fn demands(&self, fleet: &Fleet<'_>, histories: &Histories) -> Vec<Demand> {
+        let ctx = fleet.ctx;
+        let stores = fleet.clients.iter().filter(|client| client.store().is_some());
+        let stores: Vec<String> = stores.map(|client| client.name().to_owned()).collect();
         let mut demands = Vec::new();
-        for &client in clients {
+        for &client in &fleet.clients {
             match client {
-                Client::Services(endpoints) => {
-                    demands.extend(endpoints.iter().filter_map(|it| self.for_endpoint(ctx, it, histories)))
+                Client::Services => demands.extend(
+                    fleet.endpoints().iter().filter_map(|endpoint| self.for_endpoint(ctx, endpoint, histories)),
+                ),
+                Client::Store(_) | Client::Pinned(..) => {
+                    demands.push(Demand { pods: ctx.pod_addresses(), ..self.for_store(ctx, client) })
                 }
-                Client::Store(_) | Client::Pinned(..) => demands.push(self.for_store(ctx, client)),
-                Client::Jobs(_) | Client::Records(_) => demands.push(self.for_application(ctx, client)),
+                Client::Jobs(_) | Client::Records(_) => {
+                    let demand = self.for_application(ctx, client);
+                    demands.push(Demand { pods: ctx.pod_addresses(), depends_on: stores.clone(), ..demand });
+                }
             }
         }
+        let of_stores = servers::of_stores(ctx.deployment());
+        let hits_only_stores =
+            self.faults.iter().flat_map(|fault| &fault.targets).all(|target| of_stores.contains(&target.key()));
         for demand in &mut demands {
             self.apply_stated_limits(ctx, demand);
-            if histories.load.looks_up {
-                let stores = clients.iter().filter(|client| client.store().is_some()).map(|it| it.name().to_owned());
-                demand.pods = ctx.pod_addresses();
-                demand.depends_on = stores.filter(|_| ctx.deployment().store(&demand.client).is_none()).collect();
-            }
+            demand.follows_stores = hits_only_stores && demand.servers.is_disjoint(&of_stores);
         }
         demands
     }
@@ -86,6 +96,7 @@ impl Part<'_> {
             needs_spread: false,
             unavailable_us: Limit { at_most: micros(limit), excusable },
             failed_percent: None,
+            follows_stores: false,
             p99_us: None,
             pods: vec![],
             depends_on: vec![],
@@ -123,7 +134,14 @@ impl Part<'_> {
     /// `None` if a result says that the machine was too busy.
     fn for_endpoint(&self, ctx: &ScenarioContext, endpoint: &Endpoint, histories: &Histories) -> Option<Demand> {
         let is_replicated = endpoint.replicas > 1;
-        let excusable = if is_replicated { Excusable::Downtime } else { Excusable::LossOfMember };
+        let excusable = match is_replicated {
+            false => Excusable::LossOfMember,
+            // The members of a store are not ready while it has no primary or no quorum.
+            true if self.impacts().into_iter().any(Impact::is_absence) && servers::is_of_store(ctx, endpoint) => {
+                Excusable::Failover
+            }
+            true => Excusable::Downtime,
+        };
         let mut demand = Demand {
             client: SERVICES.to_owned(),
             group: Some(OperationGroup::Service(endpoint.name.clone())),
@@ -131,6 +149,9 @@ impl Part<'_> {
             needs_spread: true,
             ..self.usual(ctx, &endpoint.name, allowance::promise(ctx, endpoint, &self.situation()), excusable)
         };
+        if endpoint.is_headless {
+            demand.unavailable_us.at_most += micros(ADDRESSES_KEPT_FOR);
+        }
         // An impaired server slows its client too.
         let is_impaired = self.impacts().contains(&Impact::Impaired);
         if let Some(slowness) = too_busy(histories, endpoint, self.window).filter(|_| !is_impaired) {
@@ -159,7 +180,7 @@ impl Part<'_> {
         // On the path of a probe every response is a success, also while a dependency is down.
         let is_real = ctx.deployment().serving(endpoint).is_some_and(|objective| objective.url.is_some());
         let excusable = if is_real { Excusable::Downtime } else { Excusable::Impairment };
-        let is_limited = self.has_default_share(&endpoint.name) && endpoint.replicas > 1;
+        let is_limited = self.has_default_share(&endpoint.name) && endpoint.replicas > 1 && !endpoint.is_headless;
         is_limited.then(|| Limit { at_most: allowance::default_errors(ctx, Some(endpoint)).0, excusable })
     }
 

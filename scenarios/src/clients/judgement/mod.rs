@@ -11,6 +11,7 @@ mod measurements;
 mod servers;
 
 pub(super) use data::promise_to_recover;
+pub(super) use servers::is_of_store;
 
 use super::{Fleet, Histories, now_us};
 use gauntlet_core::checks::CheckInput;
@@ -47,7 +48,7 @@ impl Fleet<'_> {
             judgement.workloads = servers::roles(ctx).await;
             judgement.completions = data::completions(ctx, &self.clients);
             let parts = self.disturbed_parts(&judgement.faults);
-            judgement.demands = parts.iter().flat_map(|part| part.demands(ctx, &self.clients, histories)).collect();
+            judgement.demands = parts.iter().flat_map(|part| part.demands(self, histories)).collect();
             judgement.demands.iter().for_each(|demand| measurements::report(ctx, histories, demand));
         }
         if !ctx.judges_availability() {

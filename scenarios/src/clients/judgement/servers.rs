@@ -35,6 +35,21 @@ pub(super) fn members_of(deployment: Deployment<'_>, store: &Store) -> BTreeSet<
     store.workloads().filter(|_| has_several).map(|name| key_of(deployment, name)).collect()
 }
 
+/// The workloads of all stores, and of their managers.
+pub(super) fn of_stores(deployment: Deployment<'_>) -> BTreeSet<String> {
+    deployment.stores().flat_map(|store| of_store(deployment, store)).collect()
+}
+
+fn of_store(deployment: Deployment<'_>, store: &Store) -> BTreeSet<String> {
+    let managers = store.managers().iter().map(|part| part.workload.as_str());
+    store.workloads().chain(managers).map(|workload| key_of(deployment, workload)).collect()
+}
+
+/// Whether a store answers at an endpoint.
+pub fn is_of_store(ctx: &ScenarioContext, endpoint: &Endpoint) -> bool {
+    !behind_endpoint(ctx, endpoint).is_disjoint(&of_stores(ctx.deployment()))
+}
+
 /// Managers in workloads of their own do their work while most of them are left.
 fn add_store(roles: &mut BTreeMap<String, Role>, deployment: Deployment<'_>, store: &Store) {
     let replicas = driver::for_store(store).tolerance(deployment, store).replicas;
@@ -122,7 +137,7 @@ pub(super) fn hosts(client: Client<'_>) -> Vec<&str> {
         }
         Client::Jobs(pipeline) => vec![pipeline.submit.host()],
         Client::Records(records) => vec![records.write.host(), records.read.host()],
-        Client::Services(_) => vec![],
+        Client::Services => vec![],
     }
 }
 
@@ -133,8 +148,6 @@ pub(super) fn behind_client(ctx: &ScenarioContext, client: Client<'_>) -> BTreeS
         (None, Some((name, namespace))) => behind_service(ctx, name, namespace),
         (None, None) => BTreeSet::new(),
     };
-    let managers = client.store().into_iter().flat_map(Store::managers).map(|part| part.workload.as_str());
-    let own = client.store().into_iter().flat_map(Store::workloads).chain(managers);
-    let own = own.map(|workload| key_of(ctx.deployment(), workload));
+    let own = client.store().into_iter().flat_map(|store| of_store(ctx.deployment(), store));
     hosts(client).into_iter().flat_map(behind_host).chain(own).collect()
 }

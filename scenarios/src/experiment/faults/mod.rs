@@ -73,7 +73,7 @@ pub(super) async fn start_witness<'a>(ctx: &'a ScenarioContext, step: &Step) -> 
     let faults: Vec<&Fault> = step.faults.iter().map(|timed| &timed.fault).collect();
     // A client on another node has to see that a node stops responding.
     if ctx.endpoints.is_empty() && faults.iter().any(|fault| fault.is_node_outage()) {
-        ToolPod::client(ctx, &Client::Services(&[])).await?;
+        ToolPod::client(ctx, &Client::Services).await?;
     }
     if faults.iter().any(|fault| matches!(fault, Fault::DnsOutage)) {
         dns::start_probe_pod(ctx).await

@@ -59,8 +59,7 @@ pub(super) fn cut_from_clients(stage: &Stage<'_>, victims: &[Victim]) -> Disturb
     let peers = with_peers(ctx, victims);
     let is_other = |it: &&WorkloadRef| it.is_serving() && !peers.contains(*it);
     let others: Vec<WorkloadRef> = ctx.current_workloads().iter().filter(is_other).cloned().collect();
-    let own = std::iter::once(&stage.fleet).chain(&stage.writers).flat_map(|fleet| fleet.pods());
-    let own = own.map(|(_, pod, namespace)| Party::pod(namespace, pod));
+    let own = stage.fleet.pods().into_iter().map(|(_, pod, namespace)| Party::pod(namespace, pod));
     let running = others.iter().flat_map(|workload| victims::pods(ctx, workload)).filter(Victim::is_running);
     let clients = own.chain(parties(&running.collect::<Vec<Victim>>())).collect();
     CutTraffic::between(parties(victims), clients).following(vec![], others)

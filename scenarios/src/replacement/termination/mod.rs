@@ -88,6 +88,7 @@ impl<'a> Member<'a> {
             name: format!("{} ({})", service.name, pod.name_any()),
             url: format!("{scheme}://{socket}{}", rest.find('/').map_or("", |at| &rest[at..])),
             address: Some(address),
+            ends_at_failure: true,
             certificate: ServerCertificate::Any,
             requests_per_second: Some(REQUESTS_PER_SECOND),
             ..service.clone()
@@ -108,7 +109,7 @@ async fn check_requests(
         return restart.await;
     }
     let probing = ctx.with_endpoints(members.iter().map(|member| member.direct.clone()).collect());
-    let fleet = Fleet::start(&probing, "pods", Load { until_failure: true, ..Load::SERVICES }).await?;
+    let fleet = Fleet::requesting(&probing, "pods", Load::USUAL, probing.endpoints.to_vec()).await?;
     restart.await?;
     let histories = fleet.finish_without_series().await?;
     for Member { service, pod, direct } in members {

@@ -6,7 +6,8 @@ mod survivors;
 
 pub use survivors::LOST_QUORUM;
 
-use crate::clients::{Histories, Load, now_us, start_load};
+use crate::clients::client::SERVICES;
+use crate::clients::{Client, Histories, Load, now_us};
 use crate::driver::Members;
 use crate::driver::checks::SURVIVORS_KEEP_RUNNING;
 use crate::experiment::victims::name_of_store;
@@ -140,7 +141,7 @@ pub struct Window {
     pub limit: Duration,
 }
 
-/// Runs the losses that `choose` gives for the leader's pod.
+/// Runs the losses that `choose` gives for the leader's pod, with `further` clients beside the usual ones.
 ///
 /// # Errors
 /// As [`Experiment::run`].
@@ -148,10 +149,10 @@ pub async fn run(
     members: Members<'_>,
     voters: impl Voters,
     load: Load,
+    further: Vec<Client<'_>>,
     choose: fn(Members<'_>, &str) -> Vec<Loss>,
 ) -> Result<(), Error> {
-    let (control, fleet) = start_load(members.ctx, load).await?;
-    let stage = Stage { ctx: members.ctx, fleet, writers: None, control };
+    let Some(stage) = Stage::start_series(members.ctx, 1, load, further).await? else { return Ok(()) };
     let losses = voters.leader(&stage).await?.map(|leader| choose(members, &leader)).unwrap_or_default();
     let step = |number: usize| {
         Step::new([losses[number].fault(members, number == 0).0]).recovering_within(voters.limits().steady)
@@ -196,12 +197,14 @@ impl<V: Voters> Observer for Consensus<'_, V> {
         let patience = resume + margin;
         match loss {
             Loss::Member(_) => {
-                stage.fleet.await_service(successes, patience).await?;
+                stage.fleet.await_writers(successes, patience).await?;
+                stage.fleet.await_application().await;
                 self.check_survivors(loss);
             }
             Loss::Quorum(_) | Loss::FromPeers(_) => self.survivors.await_restart().await,
             Loss::FromClients(pod) => {
-                let others = stage.fleet.await_service_of(|client| client != pod, successes, patience);
+                let others =
+                    stage.fleet.await_service_of(|client| client != pod && client != SERVICES, successes, patience);
                 // The client that is pinned to it waits long for each response, while the others are served
                 // within a second.
                 tokio::join!(others, stage.fleet.await_publishes(pod, REFUSALS_NEEDED, patience)).0?;
@@ -210,13 +213,13 @@ impl<V: Voters> Observer for Consensus<'_, V> {
         Ok(true)
     }
 
-    async fn healed(&mut self, stage: &Stage<'_>, step: usize, times: Times) -> Result<bool, Error> {
+    async fn healed(&mut self, stage: &mut Stage<'_>, step: usize, times: Times) -> Result<bool, Error> {
         let Limits { resume, restore, margin, successes, .. } = self.voters.limits();
         let loss = self.losses[step].clone();
         let injected_us = times.injected_us;
         let was_without_quorum = matches!(loss, Loss::Quorum(_) | Loss::FromPeers(_));
         let (served, limit) = if was_without_quorum {
-            stage.fleet.await_service(successes, restore + margin).await?;
+            stage.fleet.await_writers(successes, restore + margin).await?;
             // The first member that returns restores the quorum.
             (TimeWindow { from_us: times.first_healed_us, to_us: now_us() }, restore)
         } else {

@@ -126,7 +126,7 @@ impl Scenario for MemberLoss {
 
 async fn run(ctx: &ScenarioContext, terms: Terms<'_>) -> Result<(), Error> {
     let losses = |members: Members<'_>, leader: &str| vec![Loss::Member(leader.to_owned()), Loss::quorum(members)];
-    consensus::run(Members::new(ctx, terms.store)?, terms, Load::every_ms(20), losses).await
+    consensus::run(Members::new(ctx, terms.store)?, terms, Load::every_ms(20), vec![], losses).await
 }
 
 impl Terms<'_> {

@@ -2,7 +2,7 @@
 
 use super::JetStream;
 use super::voters::Peers;
-use crate::clients::Load;
+use crate::clients::{Client, Load};
 use crate::driver::checks::NoFailover;
 use crate::driver::{self, Members, survey};
 use crate::stores::consensus::{self, Loss};
@@ -20,13 +20,13 @@ findings! {
         => "not every server has every stream, so some streams may keep their quorum";
 }
 
-const LOAD: Load = Load { consume: true, ..Load::every_ms(50) };
-
 pub struct Losses {
     name: &'static str,
     summary: &'static str,
     needs: &'static [Capability],
     load: Load,
+    /// The clients beside those of every experiment.
+    further: fn(Deployment<'_>) -> Vec<Client<'_>>,
     /// The losses, given the leader of the stream under load.
     choose: fn(Members<'_>, &str) -> Vec<Loss>,
     /// Whether they take the quorum of every stream only if each is on every server.
@@ -37,7 +37,8 @@ pub const PEER_LOSS: Losses = Losses {
     name: "nats.peer-loss",
     summary: "each NATS server in turn is killed, a stream's leader first: service resumes and nothing is lost",
     needs: &[HoldContainer::NEEDS],
-    load: LOAD,
+    load: Load::USUAL,
+    further: |_| vec![],
     choose: Loss::each_member,
     needs_streams_everywhere: false,
 };
@@ -56,7 +57,8 @@ pub const PARTITION: Losses = Losses {
               the majority goes on",
     needs: &[CutTraffic::NEEDS],
     // One client is pinned to each server, and one uses all. Each reads the whole stream back at the end.
-    load: Load { pinned: true, pause_ms: 100, ..LOAD },
+    load: Load::every_ms(100),
+    further: |deployment| Client::pinned(deployment),
     choose: |members, leader| {
         let from_clients = members.names().into_iter().map(Loss::FromClients);
         [Loss::FromPeers(leader.to_owned())].into_iter().chain(from_clients).collect()
@@ -93,7 +95,7 @@ impl Scenario for Losses {
                 _ => Plan::new(move |ctx| async move {
                     let members = Members::new(ctx, store)?;
                     let peers = Peers { members, jetstream, objective };
-                    consensus::run(members, peers, self.load, self.choose).await
+                    consensus::run(members, peers, self.load, (self.further)(ctx.deployment()), self.choose).await
                 }),
             };
             Some(

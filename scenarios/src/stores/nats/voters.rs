@@ -132,7 +132,7 @@ impl<'a> Peers<'a> {
     fn pinned(&self, histories: &Histories) -> Vec<&'a str> {
         let store = self.members.store;
         let names = store.endpoints.iter().map(|endpoint| Client::Pinned(store, endpoint).name());
-        names.filter(|name| histories.load.pinned && histories.get(name).is_some()).collect()
+        names.filter(|name| histories.get(name).is_some()).collect()
     }
 
     async fn query_status(&self, stage: &Stage<'_>) -> Result<NatsStatus, String> {
@@ -232,7 +232,7 @@ impl<'a> Peers<'a> {
             (Subject::Consumer, OperationGroup::Consumer(stream.clone())),
         ];
         let own = own.map(|(subject, group)| (self.name(), subject, Some(vec![group]), window.limit));
-        let present: Vec<&str> = Client::all(ctx.deployment()).iter().map(Client::name).collect();
+        let present: Vec<&str> = Client::for_data(ctx.deployment()).iter().map(Client::name).collect();
         let others = self.objective.unavailable_at_most.iter().filter(|other| present.contains(&other.of.as_str()));
         let others = others.map(|other| (other.of.as_str(), Subject::client(other.of.as_str()), None, other.window.0));
         for (client, subject, groups, limit) in own.into_iter().chain(others) {

@@ -227,7 +227,7 @@ impl Roles for Watched<'_> {
             },
             Err(late) => check.broken(late.finding(Some(within))).at(deadline_ms),
         });
-        stage.fleet.await_service(MIN_SUCCESSES, within).await?;
+        stage.fleet.await_writers(MIN_SUCCESSES, within).await?;
         Ok(is_replaced)
     }
 

@@ -128,7 +128,7 @@ async fn run(ctx: &ScenarioContext, store: &Store, cluster: &Cluster, objective:
         roles: Shard { nodes, victim: &victim, budget },
         primary: &victim.pod,
         loss: Loss::Server,
-        load: Load::every_ms(50),
+        load: Load::USUAL,
         check: ctx.check(REPLICA_TAKEOVER, &objective.promise).about(Subject::pod(&victim.pod)),
         rejoins_within: objective.rejoin_within.0,
     };
@@ -146,7 +146,7 @@ impl Roles for Shard<'_> {
     /// The old primary's return is checked even if no successor was seen.
     async fn check_takeover(&self, stage: &Stage<'_>, check: &Check, began_us: u64) -> Result<bool, Error> {
         let successor = await_successor(stage.ctx, &self.nodes, self.victim, self.budget).await;
-        stage.fleet.await_service(MIN_SUCCESSES, self.budget).await?;
+        stage.fleet.await_writers(MIN_SUCCESSES, self.budget).await?;
         let views = settled_views(stage.ctx, &self.nodes, self.victim).await;
         check_takeover(stage.ctx, check, successor, &views, began_us / 1000 + millis(self.budget));
         Ok(true)

@@ -3,10 +3,9 @@
 
 use super::live::Nodes;
 use super::sentinels::{Sentinels, View, needed};
-use crate::clients::Load;
 use crate::driver::Members;
 use crate::experiment::victims::name_in;
-use crate::experiment::{Clients, Experiment, Observer, Stage, Times};
+use crate::experiment::{Experiment, Observer, Stage, Times};
 use crate::schedule::{Fault, Sidecar, Step, Target};
 use crate::stores::replicas::{self, IN_SYNC_WITHIN};
 use async_trait::async_trait;
@@ -56,7 +55,7 @@ pub async fn run(ctx: &ScenarioContext, store: &Store, promise: &str) -> Result<
     ctx.record(spare(&loss.check, loss.view.quorum, all.len(), all.iter().any(|(pod, _)| *pod == primary)));
     loss.check = loss.check.when(Situation::QuorumLost);
     let experiment = Experiment::new(promise, Situation::QuorumLost, [step(members, &all)]);
-    experiment.with_clients(Clients::OfData(Load::every_ms(50))).run(ctx, &mut loss).await
+    experiment.run(ctx, &mut loss).await
 }
 
 /// Whether a failover can do without one of so many Sentinels.
@@ -143,7 +142,7 @@ impl Observer for QuorumLoss<'_> {
         Ok(true)
     }
 
-    async fn healed(&mut self, stage: &Stage<'_>, _: usize, _: Times) -> Result<bool, Error> {
+    async fn healed(&mut self, stage: &mut Stage<'_>, _: usize, _: Times) -> Result<bool, Error> {
         let do_agree = self.await_agreement().await;
         if do_agree {
             let needed = needed(self.view.quorum, self.count);

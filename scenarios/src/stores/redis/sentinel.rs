@@ -34,7 +34,7 @@ pub async fn run(ctx: &ScenarioContext, store: &Store, kind: &Sentinel, objectiv
         roles: Watched { nodes, primary: &primary, within },
         primary: &primary,
         loss: Loss::Server,
-        load: Load::every_ms(50),
+        load: Load::USUAL,
         check: check.when(Loss::Server.situation(&primary)),
         rejoins_within: objective.rejoin_within.0,
     };
@@ -61,7 +61,7 @@ impl Roles for Watched<'_> {
             Err(late) => check.broken(late.finding(None)),
         });
         if is_replaced {
-            stage.fleet.await_service(MIN_SUCCESSES, self.within).await?;
+            stage.fleet.await_writers(MIN_SUCCESSES, self.within).await?;
         }
         Ok(is_replaced)
     }

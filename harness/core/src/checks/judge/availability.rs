@@ -1,7 +1,7 @@
 //! Whether requests were served within their limits, whenever no fault excused them.
 
 use super::Judgement;
-use super::excuses::{Excusable, Excuse, is_lost_together};
+use super::excuses::{Excusable, Excuse, PAUSE_US, StoreOutages, is_lost_together};
 use crate::checks::input::{Failures, Latency, Unavailability};
 use crate::words::seconds;
 use crate::{Check, CheckResult, Finding, Metric, Outcome, check_kinds, findings, names};
@@ -23,8 +23,9 @@ findings! {
         => format!("an outage of {} is excused, since {reason}; otherwise {otherwise}", seconds(*us));
 }
 
-/// A shorter time without a success, in which nothing failed either, is no outage.
-const PAUSE_US: u64 = 2_000_000;
+/// The share of requests that may fail once an application has had its time to follow its store. One that keeps
+/// sending to one lost member of three fails a third.
+const FAILED_AFTER_FOLLOWING_PERCENT: f64 = 15.0;
 
 /// The limits of some requests in a window.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -42,6 +43,9 @@ pub struct Demand {
     /// The longest time without a success, in microseconds.
     pub unavailable_us: Limit<u64>,
     pub failed_percent: Option<Limit<f64>>,
+    /// Whether the faults hit only stores, and none of the servers. Few requests may fail then, even without a limit.
+    #[serde(default)]
+    pub follows_stores: bool,
     /// The 99th percentile of the latency, in microseconds.
     pub p99_us: Option<Limit<u64>>,
     /// As in [`Unavailability`].
@@ -60,21 +64,26 @@ impl Demand {
     pub(super) fn check<'h>(
         &self,
         judgement: &Judgement,
+        outages: &StoreOutages,
         histories: impl Fn(&str) -> Option<&'h History>,
     ) -> Vec<CheckResult> {
         let history = histories(&self.client);
-        let excused = |excusable| windows(&self.excuses(judgement, excusable));
-        let mut results = vec![self.unavailability(judgement, histories)];
-        if let Some(limit) = self.failed_percent {
-            let failures = Failures {
-                check: self.check.named(FEW_REQUESTS_FAIL),
-                client: self.client.clone(),
-                group: self.group.clone(),
-                window: self.window,
-                excused: excused(limit.excusable),
-                limit_percent: limit.at_most,
-            };
+        let excused = |excusable| windows(&self.excuses(judgement, outages, excusable));
+        let mut results = vec![self.unavailability(judgement, outages, histories)];
+        let failures = |limit: Limit<f64>| Failures {
+            check: self.check.named(FEW_REQUESTS_FAIL),
+            client: self.client.clone(),
+            group: self.group.clone(),
+            window: self.window,
+            excused: excused(limit.excusable),
+            limit_percent: limit.at_most,
+        };
+        if let Some(failures) = self.failed_percent.map(failures) {
             results.push(unless_excused(failures.check(history), &failures.excused));
+        } else if self.follows_stores && !results[0].is_broken() {
+            // A fault is healed once the application is served, which leaves too few requests to say that this holds.
+            let limit = Limit { at_most: FAILED_AFTER_FOLLOWING_PERCENT, excusable: Excusable::Downtime };
+            results.extend(Some(failures(limit).check(history)).filter(CheckResult::is_broken));
         }
         if let Some(limit) = self.p99_us {
             let latency = Latency {
@@ -90,12 +99,12 @@ impl Demand {
         results
     }
 
-    fn excuses<'j>(&self, judgement: &'j Judgement, excusable: Excusable) -> Vec<Excuse<'j>> {
+    fn excuses<'j>(&self, judgement: &'j Judgement, outages: &StoreOutages, excusable: Excusable) -> Vec<Excuse<'j>> {
         let is_own_defect = |excuse: &Excuse<'_>| {
             let mut own = excuse.fault.targets.iter().filter(|target| self.servers.contains(&target.key()));
             self.needs_spread && own.any(is_lost_together)
         };
-        let mut excuses = judgement.excuses(&self.servers, excusable);
+        let mut excuses = judgement.excuses(&self.servers, excusable, outages);
         excuses.retain(|excuse| excuse.window.overlaps(self.window) && !is_own_defect(excuse));
         excuses
     }
@@ -103,9 +112,10 @@ impl Demand {
     fn unavailability<'h>(
         &self,
         judgement: &Judgement,
+        outages: &StoreOutages,
         histories: impl Fn(&str) -> Option<&'h History>,
     ) -> CheckResult {
-        let excuses = self.excuses(judgement, self.unavailable_us.excusable);
+        let excuses = self.excuses(judgement, outages, self.unavailable_us.excusable);
         let outage = histories(&self.client).and_then(|history| self.longest_excused(history, &excuses));
         let input = Unavailability {
             check: self.check.named(UNAVAILABILITY),

@@ -1,7 +1,7 @@
 //! Whether accepted jobs succeed while pods are only stopped in order. A job that ends as failed is not lost, and its
 //! submission is no failed request, so no other check sees it.
 
-use super::excuses::Excusable;
+use super::excuses::{Excusable, StoreOutages};
 use super::{Judgement, SETTLES_WITHIN_US};
 use crate::duration::micros;
 use crate::interval::{Impact, Target};
@@ -59,7 +59,8 @@ impl Completion {
     fn unexcused(&self, judgement: &Judgement) -> Vec<TimeWindow> {
         let targets = || judgement.faults.iter().flat_map(|fault| &fault.targets);
         let settled = |target: &Target| target.window.widened(0, SETTLES_WITHIN_US);
-        let downtimes = judgement.excuses(&targets().map(Target::key).collect(), Excusable::Failover);
+        let downtimes =
+            judgement.excuses(&targets().map(Target::key).collect(), Excusable::Failover, &StoreOutages::new());
         let abrupt = targets().filter(|target| target.impact != Impact::Stopped).map(settled);
         let excused = downtimes.iter().map(|excuse| excuse.window).chain(abrupt);
         let excused: Vec<TimeWindow> = excused.map(|window| window.widened(micros(self.done_within), 0)).collect();

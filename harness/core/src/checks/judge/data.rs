@@ -169,13 +169,15 @@ impl StoreData {
         windows: LossWindows,
         history: Option<&History>,
     ) -> Vec<CheckResult> {
+        // A consumer loses its position with the messages.
+        let consumer = self.consumer.as_ref().filter(|_| windows.unsynced.is_empty());
         let messages = Messages {
             check: writer.check.named(MESSAGES_INTACT),
             client: writer.client.clone(),
             stream: self.stream.clone(),
             excused: windows.unsynced,
         };
-        let consumer = self.consumer.as_ref().map(|consumer| Consumer {
+        let consumer = consumer.map(|consumer| Consumer {
             check: writer.check.named(CONSUMER_RESUMES),
             client: writer.client.clone(),
             stream: self.stream.clone(),

@@ -1,16 +1,23 @@
 //! When a workload is allowed not to answer, and with it those that call it.
 
 use super::tolerance::Failover;
-use super::{Hit, Judgement, SETTLES_WITHIN_US, hits};
+use super::{Data, FOLLOWS_STORE_WITHIN, Hit, Judgement, SETTLES_WITHIN_US, hits};
 use crate::duration::micros;
 use crate::interval::{FaultInterval, Impact, Target};
 use crate::words::{list, was};
-use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::checkers::{TimeWindow, availability};
+use gauntlet_histories::history::History;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A node may learn of the deletion of a pod this much sooner than Gauntlet.
 const NOTICED_WITHIN_US: u64 = 1_000_000;
+
+/// A shorter time without a success, in which nothing failed either, is no outage.
+pub(super) const PAUSE_US: u64 = 2_000_000;
+
+/// The times in which a store did not serve Gauntlet's own client, by the key of each of its workloads.
+pub(super) type StoreOutages = BTreeMap<String, Vec<TimeWindow>>;
 
 /// What others may expect of a workload, and what it needs.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,8 +63,33 @@ impl Excuse<'_> {
 }
 
 impl Judgement {
+    /// An outage of one shard or stream counts as one of its store.
+    pub(super) fn store_outages<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> StoreOutages {
+        let always = TimeWindow {
+            from_us: self.faults.iter().map(|fault| fault.window.from_us).min().unwrap_or(0),
+            to_us: u64::MAX,
+        };
+        let mut outages = StoreOutages::new();
+        for writer in &self.writers {
+            let (Data::Store(store), Some(history)) = (&writer.data, histories(&writer.client)) else { continue };
+            let gaps = availability::outages(history, always, false, |_| true).into_iter().map(|(_, gap)| gap);
+            let long = gaps.filter(|gap| gap.length_us() > PAUSE_US);
+            let windows: Vec<TimeWindow> =
+                long.map(|gap| TimeWindow { from_us: gap.from_us, to_us: gap.to_us }).collect();
+            for workload in store.members.iter().chain([&store.workload]) {
+                outages.entry(workload.clone()).or_default().extend(&windows);
+            }
+        }
+        outages
+    }
+
     /// The excuses of requests to these workloads.
-    pub(super) fn excuses(&self, servers: &BTreeSet<String>, excusable: Excusable) -> Vec<Excuse<'_>> {
+    pub(super) fn excuses(
+        &self,
+        servers: &BTreeSet<String>,
+        excusable: Excusable,
+        outages: &StoreOutages,
+    ) -> Vec<Excuse<'_>> {
         let answering = self.with_members(servers);
         let callees = self.with_members(&self.callees(servers));
         let unknown = Role::default();
@@ -69,7 +101,8 @@ impl Judgement {
             let has_others = excusable == Excusable::Failover && !members.is_empty() && members.is_subset(servers);
             for hit in hits(&self.faults, workload, members).into_iter().filter(|hit| hit.target.key() == *workload) {
                 let is_last = !has_others && leaves_no_replica(&hit);
-                let windows = downtimes(&hit, excusable, *failover, is_callee, is_last).into_iter();
+                let followed = is_callee.then(|| outages.get(workload).map_or(&[][..], Vec::as_slice));
+                let windows = downtimes(&hit, excusable, *failover, followed, is_last).into_iter();
                 excuses.extend(windows.map(|window| Excuse { window, fault: hit.fault, target: hit.target }));
             }
         }
@@ -94,13 +127,13 @@ impl Judgement {
     }
 }
 
-/// When the workload need not answer because of this hit. Callers get time to follow a failover.
-/// It `is_last` if it takes the last pod that the requests can reach.
+/// When requests need not be served because of this hit. `followed` is set for the callers of the workload, and has
+/// the outages of its store. The hit `is_last` if it takes the last pod that the requests can reach.
 fn downtimes(
     hit: &Hit<'_>,
     excusable: Excusable,
     failover: Option<Failover>,
-    is_callee: bool,
+    followed: Option<&[TimeWindow]>,
     is_last: bool,
 ) -> Vec<TimeWindow> {
     let impact = hit.target.impact;
@@ -108,17 +141,37 @@ fn downtimes(
     let is_excused = (excusable >= Excusable::Impairment && matches!(impact, Impact::Impaired | Impact::Partitioned))
         || (excusable >= Excusable::Downtime && is_last)
         || (excusable >= Excusable::LossOfMember && hit.target.replicas > 1);
-    match failover.filter(|_| excusable >= Excusable::Failover) {
+    match (failover.filter(|_| excusable >= Excusable::Failover), followed) {
         _ if is_excused => vec![whole],
-        Some(Failover { spare, within }) if impact.is_absence() && hit.lost <= spare => {
-            let follows_us = if is_callee { SETTLES_WITHIN_US } else { 0 };
+        (None, _) => vec![],
+        (Some(failover), _) if hit.lost > failover.spare => vec![whole],
+        (Some(_), Some(outages)) => following(hit, outages, whole),
+        (Some(failover), None) if impact.is_absence() => {
             let loss = TimeWindow { to_us: hit.fault.effective_us, ..whole };
             let comeback = TimeWindow { from_us: hit.fault.window.to_us, ..whole };
-            vec![loss.widened(0, micros(within).saturating_add(follows_us)), comeback]
+            vec![loss.widened(0, micros(failover.within)), comeback]
         }
-        Some(_) => vec![whole],
-        None => vec![],
+        (Some(_), None) => vec![whole],
     }
+}
+
+/// When the callers of a store need not answer, although the store can spare the member that is hit: while they follow
+/// its loss, its return, and those `outages` of the store that are `near` the hit.
+fn following(hit: &Hit<'_>, outages: &[TimeWindow], near: TimeWindow) -> Vec<TimeWindow> {
+    let away = hit.target.window;
+    let changes = match hit.target.impact.is_absence() {
+        true => vec![
+            TimeWindow { to_us: hit.fault.effective_us, ..away },
+            TimeWindow { from_us: hit.fault.window.to_us, ..away },
+        ],
+        false => vec![away],
+    };
+    let outages = outages.iter().copied().filter(|outage| outage.overlaps(near));
+    changes
+        .into_iter()
+        .chain(outages)
+        .map(|window| window.widened(NOTICED_WITHIN_US, micros(FOLLOWS_STORE_WITHIN)))
+        .collect()
 }
 
 /// Whether no placement and no strategy of rollouts could have kept one of the workload's replicas.

@@ -19,6 +19,7 @@ use gauntlet_histories::checkers::jobs::final_states;
 use gauntlet_histories::history::History;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 pub use availability::{ANSWERS_IN_TIME, Demand, FEW_REQUESTS_FAIL, Limit, UNAVAILABILITY};
 pub use completion::{Completion, JOBS_DONE};
@@ -29,6 +30,10 @@ pub use tolerance::{Failover, Persistence, Replicas, Share, Tolerance, WRITTEN_B
 /// How long after a target's return its clients may still notice the fault. DNS keeps an address for up to 30 s, and
 /// a liveness probe with default settings takes as long to restart a program that does not reconnect.
 const SETTLES_WITHIN_US: u64 = 60_000_000;
+
+/// How long an application may take to follow its store: after the loss of a member that the store can spare, and
+/// after each time in which the store did not serve Gauntlet's own client. DNS keeps an address that long.
+pub const FOLLOWS_STORE_WITHIN: Duration = Duration::from_secs(30);
 
 /// Everything that the judge needs beside the histories.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -58,7 +63,8 @@ impl Judgement {
     /// data that met no fault says nothing of durability.
     pub fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> Vec<CheckResult> {
         let data = self.writers.iter().flat_map(|writer| writer.check(self, histories(&writer.client)));
-        let availability = self.demands.iter().flat_map(|demand| demand.check(self, &histories));
+        let outages = self.store_outages(&histories);
+        let availability = self.demands.iter().flat_map(|demand| demand.check(self, &outages, &histories));
         let jobs = self.completions.iter().filter_map(|it| it.check(self, &final_states(histories(&it.client)?)));
         let is_undisturbed = self.faults.is_empty() && self.situations.is_empty();
         data.chain(availability).chain(jobs).filter(|result| result.is_broken() || !is_undisturbed).collect()

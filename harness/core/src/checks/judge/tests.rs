@@ -38,18 +38,22 @@ fn fault(workload: &str, impact: Impact, pods: usize, replicas: usize) -> FaultI
 
 /// A write every second. Those in `failed` fail, and those in `lost` are missing in the end.
 fn history(failed: Range<u64>, lost: Range<u64>) -> History {
+    history_where(|at| failed.contains(&at), lost)
+}
+
+fn history_where(has_failed: impl Fn(u64) -> bool, lost: Range<u64>) -> History {
     let at = |us: u64| json!({"mono_us": us, "wall_us": us});
     let observe = |seen: Value| json!({"kind": "observe", "client": "c", "at": at(LENGTH * SECOND), "seen": seen});
     let mut lines = Vec::new();
     for id in 0..LENGTH {
         let write = json!({"type": "write", "key": id.to_string(), "value": "v", "wait": null});
-        let outcome = if failed.contains(&id) { "failed" } else { "ok" };
+        let outcome = if has_failed(id) { "failed" } else { "ok" };
         lines
             .push(json!({"kind": "invoke", "client": "c", "id": id, "process": 0, "at": at(id * SECOND), "op": write}));
         lines.push(json!({"kind": "complete", "client": "c", "id": id, "at": at(id * SECOND + 1), "outcome": outcome}));
     }
     for id in 0..LENGTH {
-        let value = (!failed.contains(&id) && !lost.contains(&id)).then_some("v");
+        let value = (!has_failed(id) && !lost.contains(&id)).then_some("v");
         lines.push(observe(json!({"type": "value", "key": id.to_string(), "value": value})));
     }
     lines.push(observe(json!({"type": "dump_complete", "dump": {"of": "values"}, "count": LENGTH})));
@@ -221,7 +225,7 @@ fn the_members_of_a_store_stand_in_for_each_other_across_workloads() {
             workloads: members.iter().map(|key| (key.clone(), role.clone())).collect(),
             ..Judgement::default()
         };
-        let excuses = judgement.excuses(&servers, Excusable::Failover);
+        let excuses = judgement.excuses(&servers, Excusable::Failover, &Default::default());
         assert_eq!(excuses.iter().any(|it| it.window.contains(150 * SECOND)), expected, "{lost:?} {servers:?}");
     }
 }
@@ -233,7 +237,8 @@ fn without_a_fault_only_a_loss_is_a_result() {
 }
 
 /// The results of requests to `server`. `web` calls `api`, which calls the store `db`.
-fn requests(server: &str, excusable: Excusable, fault: FaultInterval, failed: Range<u64>) -> Vec<CheckResult> {
+/// A demand on `server`, where `web` calls `api`, and `api` calls the store `db`.
+fn judgement(server: &str, excusable: Excusable, fault: FaultInterval) -> Judgement {
     let caller = |callee: &str| Role { calls: [callee.to_owned()].into(), ..Role::default() };
     let store = Role { failover: Some(FAILOVER), ..Role::default() };
     let roles = [("shop/web", caller("shop/api")), ("shop/api", caller("shop/db")), ("shop/db", store)];
@@ -246,14 +251,59 @@ fn requests(server: &str, excusable: Excusable, fault: FaultInterval, failed: Ra
         needs_spread: true,
         unavailable_us: Limit { at_most: 5 * SECOND, excusable },
         failed_percent: Some(Limit { at_most: 0.0, excusable }),
+        follows_stores: false,
         p99_us: None,
         pods: vec![],
         depends_on: vec![],
     };
     let workloads = roles.map(|(key, role)| (key.to_owned(), role)).into();
-    let history = history(failed, 0..0);
     Judgement { faults: vec![fault], workloads, demands: vec![demand], ..Judgement::default() }
-        .check(|_| Some(&history))
+}
+
+fn requests(server: &str, excusable: Excusable, fault: FaultInterval, failed: Range<u64>) -> Vec<CheckResult> {
+    let history = history(failed, 0..0);
+    judgement(server, excusable, fault).check(|_| Some(&history))
+}
+
+#[test]
+fn an_application_is_excused_for_as_long_as_its_store_does_not_serve_and_half_a_minute() {
+    let mut judgement = judgement("web", Excusable::Downtime, fault("db", KeptDown, 1, 3));
+    let store = StoreData {
+        workload: "shop/db".to_owned(),
+        members: BTreeSet::new(),
+        model: Model::Writes,
+        tolerance: replicated(None, None),
+        confirms_by_replica: false,
+        stream: String::new(),
+        consumer: None,
+    };
+    let data = Data::Store(store.into());
+    judgement.writers.push(Writer { check: Check::new("s", "c", "p"), client: "db".to_owned(), data });
+    for (of_store, of_application, expected) in [
+        (100..140, 100..168, HELD),
+        (100..140, 100..180, BROKEN),
+        (100..103, 100..168, BROKEN),
+        (0..0, 100..168, BROKEN),
+        (20..90, 100..168, BROKEN),
+    ] {
+        let store = history(of_store.clone(), 0..0);
+        let application = history(of_application.clone(), 0..0);
+        let results = judgement.check(|client| Some(if client == "db" { &store } else { &application }));
+        let outcome = results.iter().find(|result| result.check.is(UNAVAILABILITY)).map(|result| result.outcome);
+        assert_eq!(outcome, expected, "{of_store:?} {of_application:?}");
+    }
+}
+
+#[test]
+fn an_application_that_keeps_sending_some_requests_to_a_lost_member_fails() {
+    let mut judgement = judgement("web", Excusable::Downtime, fault("db", KeptDown, 1, 3));
+    judgement.demands[0].failed_percent = None;
+    judgement.demands[0].follows_stores = true;
+    for (failing, is_broken) in [(100..130, false), (100..200, true)] {
+        let history = history_where(|at| failing.contains(&at) && at % 3 != 0, 0..0);
+        let results = judgement.check(|_| Some(&history));
+        assert_eq!(results.iter().any(CheckResult::is_broken), is_broken, "{failing:?}");
+    }
 }
 
 #[test]
@@ -269,8 +319,13 @@ fn an_application_is_excused_only_by_its_only_replica_its_network_or_what_it_cal
         (fault("web", Impaired, 2, 2), 100..200, HELD),
         (fault("db", Stopped, 1, 1), 100..265, HELD),
         (fault("db", Stopped, 1, 1), 100..280, BROKEN),
-        (fault("db", KeptDown, 1, 3), 100..170, HELD),
-        (fault("db", KeptDown, 1, 3), 100..200, BROKEN),
+        (fault("db", KeptDown, 1, 3), 100..130, HELD),
+        (fault("db", KeptDown, 1, 3), 100..152, BROKEN),
+        (fault("db", KeptDown, 1, 3), 200..240, HELD),
+        (fault("db", KeptDown, 1, 3), 200..260, BROKEN),
+        (fault("db", KeptDown, 2, 3), 100..265, HELD),
+        (fault("db", Killed, 1, 3), 100..240, HELD),
+        (fault("db", Killed, 1, 3), 100..260, BROKEN),
         (fault("web", Stopped, 1, 2), 100..116, BROKEN),
         (fault("web", Stopped, 2, 2), 100..116, BROKEN),
         (fault("api", Killed, 1, 2), 100..116, BROKEN),

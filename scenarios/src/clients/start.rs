@@ -1,0 +1,213 @@
+//! Starts all clients that the model allows, and shows that they have no problems without a fault.
+
+use super::client::SERVICES;
+use super::{Client, Fleet, Histories, Load, SERVED, SERVED_WITHIN, checks};
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::records::Records;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::event::Phase;
+use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::words::count;
+use gauntlet_core::{Control, Error, Proof, findings};
+use gauntlet_engine::ScenarioContext;
+use std::time::Duration;
+
+findings! {
+    CleanStretch { operations: u64 } = "clean-stretch"
+        => format!("{} operations of the same clients succeeded before the first fault", count(*operations));
+    pub ClientsStalled { operations: u64, is_after_backup: bool } = "clients-stalled" => {
+        let when = if *is_after_backup { "after the backup" } else { "without the fault" };
+        format!("not every client succeeded {} times {when}", count(*operations))
+    };
+}
+
+/// Successful operations per client that a control needs, and that show that the client works.
+const MIN_SUCCESSES: u64 = 50;
+
+const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(60);
+
+/// Starts the clients of Services, stores, records and pipelines, and the `further` ones. The time in which each of
+/// them succeeds often enough is the control of the faults that follow. `series` counts the fleets of one scenario
+/// from 1. Returns `None` if no Service answers without a fault, and nothing else has a client.
+///
+/// # Errors
+/// Clients could not be started or stopped, or made no progress.
+pub async fn start_all<'a>(
+    ctx: &'a ScenarioContext,
+    series: usize,
+    load: Load,
+    further: Vec<Client<'a>>,
+) -> Result<Option<(Control, Fleet<'a>)>, Error> {
+    ctx.phase(Phase::Control);
+    let part = |name: &str| if series > 1 { format!("{name}-{series}") } else { name.to_owned() };
+    let (of_requests, mut fleet) = start_requests(ctx, part, load).await?;
+    let writers = [writers(ctx), further].concat();
+    if writers.is_empty() && fleet.endpoints().is_empty() && !ctx.endpoints.is_empty() {
+        ctx.note("no fault is injected, since no Service answers without one");
+        return Ok(None);
+    }
+    if writers.is_empty() {
+        ctx.note("no client writes to a store, so this does not test whether data is kept");
+        return Ok(Some((of_requests, fleet)));
+    }
+    let of_writers = add_writers(&mut fleet, &part("control"), load, writers).await?;
+    Ok(Some((if of_requests.is_clean() { of_writers } else { of_requests }, fleet)))
+}
+
+/// The clients that write. During an upgrade, a store has one only if both releases serve it in the same way.
+fn writers(ctx: &ScenarioContext) -> Vec<Client<'_>> {
+    let mut clients = Client::for_data(ctx.deployment());
+    if ctx.next_release().is_err() {
+        return clients;
+    }
+    let before = ctx.before_release();
+    clients.retain(|client| {
+        let is_new =
+            client.store().is_some_and(|store| is_new(store, ctx.deployment(), before.deployment(), &ctx.workloads));
+        if is_new {
+            ctx.note(format!(
+                "{} gets no client, since the previous release does not have it in this form",
+                client.name()
+            ));
+        }
+        !is_new
+    });
+    clients
+}
+
+/// Whether the release `before`, which has these workloads, lacks a store of the release `after`, or serves it otherwise.
+fn is_new(store: &Store, after: Deployment<'_>, before: Deployment<'_>, workloads: &[WorkloadRef]) -> bool {
+    let is_deployed = after.workload(&store.workload).is_none_or(|workload| {
+        let wanted = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
+        workloads.iter().any(|known| (known.kind.as_str(), known.namespace.as_str(), known.name.as_str()) == wanted)
+    });
+    let has_moved = |earlier: &Store| {
+        let stays = |endpoint: &str| store.endpoints.iter().any(|own| own.as_str() == endpoint);
+        earlier.client_tls.is_some() != store.client_tls.is_some()
+            || !earlier.endpoints.iter().all(|endpoint| stays(endpoint))
+    };
+    !is_deployed || (!store.is_inferred() && before.store(&store.name).is_some_and(has_moved))
+}
+
+/// Starts the requests to every Service, and returns their control. A Service that fails without a fault gets its own
+/// result, and the client is started again for the others.
+async fn start_requests(
+    ctx: &ScenarioContext,
+    part: impl Fn(&str) -> String,
+    load: Load,
+) -> Result<(Control, Fleet<'_>), Error> {
+    let (fleet, histories) = request_without_fault(ctx, &part("fault"), load, ctx.endpoints.to_vec()).await?;
+    let answering = checks::services_answer(ctx, &histories);
+    let silent = ctx.endpoints.iter().filter(|endpoint| !answering.contains(endpoint));
+    let silent: Vec<&str> = silent.map(|endpoint| endpoint.name.as_str()).collect();
+    if !silent.is_empty() {
+        ctx.note(format!(
+            "these Services do not answer without a fault and get no requests during it: {}",
+            silent.join(", ")
+        ));
+    } else if checks::began_late(&histories, &answering) {
+        ctx.note("a Service did not answer at first: the control is repeated before the fault");
+    } else {
+        return Ok((checks::control(ctx, &histories), fleet));
+    }
+    fleet.finish().await?;
+    let (fleet, histories) = request_without_fault(ctx, &part("again"), load, answering).await?;
+    Ok((checks::control(ctx, &histories), fleet))
+}
+
+/// Nothing has to be read back from Services, so that the same client can go on after its control.
+async fn request_without_fault<'a>(
+    ctx: &'a ScenarioContext,
+    part: &str,
+    load: Load,
+    endpoints: Vec<Endpoint>,
+) -> Result<(Fleet<'a>, Histories), Error> {
+    let mut fleet = Fleet::requesting(ctx, part, load, endpoints).await?;
+    fleet.progress(SERVED, SERVED_WITHIN).await?;
+    fleet.note_unreliable().await?;
+    let histories = fleet.so_far("control").await?;
+    Ok((fleet, histories))
+}
+
+/// Adds the clients that write, and returns their control. Once in a run, a load without any fault is also read back
+/// beforehand, under the name `control`: a fault could excuse what that loses.
+async fn add_writers<'a>(
+    fleet: &mut Fleet<'a>,
+    control: &str,
+    load: Load,
+    writers: Vec<Client<'a>>,
+) -> Result<Control, Error> {
+    let ctx = fleet.ctx;
+    let names: Vec<&str> = writers.iter().map(Client::name).collect();
+    let objection =
+        ctx.read_back_once(names.join(" "), Box::pin(read_back(ctx, control, load, writers.clone()))).await?;
+    fleet.add(writers).await?;
+    let stretch = fleet.await_progress(|name| name != SERVICES, MIN_SUCCESSES, progress_timeout(ctx)).await?;
+    // An objection already explains the problem, which an error would hide.
+    if let Some(late) = stretch.err().filter(|_| objection.is_none()) {
+        let error = Error::harness(format!("the clients make no progress before the fault; {}", late.last_seen));
+        let has_records = ctx.deployment().records().next().is_some();
+        return Err(if has_records { error.hint("a slow API needs a lower `writesPerSecond`") } else { error });
+    }
+    fleet.survey().await?;
+    fleet.note_unreliable().await?;
+    let totals = fleet.successes().await?.into_iter().filter(|((_, group), _)| group.is_none());
+    let stretch = CleanStretch { operations: totals.map(|(_, successes)| successes).sum() };
+    Ok(objection.unwrap_or(Control::Clean { finding: stretch.into() }))
+}
+
+/// Records may be written slowly, and are read only after their delay.
+fn progress_timeout(ctx: &ScenarioContext) -> Duration {
+    let time_needed =
+        |it: &Records| it.visible_within.0 + Duration::from_secs(MIN_SUCCESSES) / it.writes_per_second.max(1);
+    MIN_SUCCESSES_WITHIN + ctx.deployment().records().map(time_needed).max().unwrap_or_default()
+}
+
+async fn read_back<'a>(
+    ctx: &'a ScenarioContext,
+    part: &str,
+    load: Load,
+    writers: Vec<Client<'a>>,
+) -> Result<Control, Error> {
+    let fleet = Fleet::writing(ctx, part, load, writers).await?;
+    let worked = fleet.progress(MIN_SUCCESSES, progress_timeout(ctx)).await?;
+    let histories = fleet.finish().await?;
+    let control = match worked {
+        true => checks::control(ctx, &histories),
+        false => Proof::Missing(ClientsStalled { operations: MIN_SUCCESSES, is_after_backup: false }.into()).into(),
+    };
+    checks::jobs_done_without_fault(ctx, &histories);
+    Ok(control)
+}
+
+/// Checks that every endpoint answers, while nothing is disturbed.
+///
+/// # Errors
+/// The client could not be started, or its history could not be fetched.
+pub async fn probe_endpoints(ctx: &ScenarioContext) -> Result<(), Error> {
+    if ctx.endpoints.is_empty() {
+        return Ok(());
+    }
+    let fleet = Fleet::requesting(ctx, "once", Load::USUAL, ctx.endpoints.to_vec()).await?;
+    fleet.progress(SERVED, SERVED_WITHIN).await?;
+    checks::services_answer(ctx, &fleet.finish().await?);
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_store_is_new_if_the_previous_release_lacks_its_workload_or_serves_it_otherwise() {
+        let contract = crate::systems::load("cordum").unwrap().contract;
+        let production = contract.deployment(None).unwrap();
+        let base = contract.deployment(Some("base")).unwrap();
+        let store = production.store("nats").unwrap();
+        let deployed = [WorkloadRef::new("StatefulSet", "cordum", "cordum-nats")];
+        assert!(!is_new(store, production, production, &deployed));
+        assert!(is_new(store, production, production, &[]));
+        assert!(is_new(store, production, base, &deployed));
+    }
+}
