@@ -4,8 +4,7 @@
 
 use super::replicas::ReplicaHistory;
 use super::target::{NoCpuAutoscaler, Target, has_autoscaler, merged, record_absent, targets, timed_out};
-use crate::clients::Load;
-use crate::experiment::Stage;
+use crate::clients::{Load, start_all};
 use futures::future::try_join_all;
 use gauntlet_chaos::load::{LoadPods, Scaled};
 use gauntlet_cluster::poll::TimedOut;
@@ -100,12 +99,13 @@ impl AutoscalerScaleDown {
             ctx.without_fault();
             return Ok(());
         }
-        let Some(mut stage) = Stage::start(ctx, Load::LIGHT).await? else { return Ok(()) };
+        let Some((control, mut fleet)) = Box::pin(start_all(ctx, 1, Load::LIGHT, vec![])).await? else { return Ok(()) };
         let faults = cases.iter().map(Case::fault).collect();
         let observe = try_join_all(cases.iter().map(|case| case.watch(ctx)));
-        stage.fleet.enter(SCALED_DOWN);
-        let observed = ctx.with_faults(faults, &stage.control, observe).await;
-        stage.finish(observed.map(|observed| observed.is_some())).await.map(drop)
+        fleet.enter(SCALED_DOWN);
+        let observed = ctx.with_faults(faults, &control, observe).await;
+        let judged = fleet.finish_after_recovery(matches!(observed, Ok(Some(_)))).await;
+        observed.and(judged).map(drop)
     }
 }
 

@@ -76,7 +76,8 @@ fn writers(ctx: &ScenarioContext) -> Vec<Client<'_>> {
     clients
 }
 
-/// Whether the release `before`, which has these workloads, lacks a store of the release `after`, or serves it otherwise.
+/// Whether the release `before`, which has these workloads, lacks a store of the release `after` or serves it
+/// otherwise.
 fn is_new(store: &Store, after: Deployment<'_>, before: Deployment<'_>, workloads: &[WorkloadRef]) -> bool {
     let is_deployed = after.workload(&store.workload).is_none_or(|workload| {
         let wanted = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
