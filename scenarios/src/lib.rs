@@ -1,9 +1,10 @@
 //! The scenarios.
 //!
 //! - [`registry`]: the list of all scenarios
-//! - [`running`]: which containers run, and which were restarted
+//! - [`running`]: which containers run
 //! - [`clients`]: in-cluster clients, and checks of their histories
 //! - [`schedule`]: faults with targets and times, as a value; [`experiment`]: runs one under load
+//! - [`built_in`]: the scenarios that are files in `scenarios/experiments`
 //! - [`search`]: draws schedules, and shrinks those that show a failure
 //! - `calls`: which workloads call which; [`eviction`]: empties a node
 //! - [`causes`]: what led to a failure
@@ -35,10 +36,10 @@
 pub mod api;
 pub mod autoscaler;
 pub mod backup;
+pub mod built_in;
 mod calls;
 pub mod causes;
 pub mod certificate;
-mod certificate_names;
 pub mod clients;
 pub mod custom;
 pub mod dependency;

@@ -1,8 +1,8 @@
 //! The list of all scenarios, and the only source of them and of their sections for the command line and the tests.
 
 use crate::{
-    api, autoscaler, backup, certificate, custom, dependency, deployment, disk, drain, ingress, monitoring, network,
-    node, procedures, replacement, security, stores, troubleshooting, volumes, worker,
+    api, autoscaler, backup, built_in, certificate, custom, dependency, deployment, disk, drain, ingress, monitoring,
+    network, node, procedures, replacement, security, stores, troubleshooting, volumes, worker,
 };
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::problem::Problems;
@@ -23,9 +23,6 @@ const INSPECTIONS: &[&dyn Scenario] = &[
     &monitoring::MonitoringScrape,
     &network::NetworkMatrix,
 ];
-
-/// They judge where pods and primaries are, and so come before the faults that move those.
-const OF_PLACEMENT: &[&dyn Scenario] = &[&node::LOSS, &stores::StorePartition, &node::StorePowerLoss];
 
 /// They find many of the defects in the track record.
 const REPLACEMENTS: &[&dyn Scenario] =
@@ -59,10 +56,13 @@ const OTHERS: &[&dyn Scenario] = &[
 
 /// All scenarios, in the order in which they can follow each other on one deployment.
 pub fn all() -> Vec<&'static dyn Scenario> {
-    let (backups, of_stores): (Vec<_>, Vec<_>) =
+    let (backups, inspections): (Vec<_>, Vec<_>) =
         stores::scenarios().into_iter().partition(|scenario| scenario.info().needs.contains(&Capability::RestoreData));
-    let (inspections, of_stores): (Vec<_>, Vec<_>) = of_stores.into_iter().partition(|it| it.info().disturbs_nothing);
-    [INSPECTIONS, &inspections, OF_PLACEMENT, REPLACEMENTS, &of_stores, EVICTIONS, &backups, OTHERS].concat()
+    // These judge where pods and primaries are, and so come before the faults that move those.
+    let of_placement: [&dyn Scenario; 3] = [&node::LOSS, &built_in::STORE_PARTITION, &node::StorePowerLoss];
+    let of_stores = built_in::ALL.into_iter().filter(|it| it.info().name != built_in::STORE_PARTITION.info().name);
+    let of_stores: Vec<&dyn Scenario> = of_stores.map(|scenario| scenario as &dyn Scenario).collect();
+    [INSPECTIONS, &inspections, &of_placement, REPLACEMENTS, &of_stores, EVICTIONS, &backups, OTHERS].concat()
 }
 
 /// The sections of the contract beside its kernel.
@@ -171,9 +171,9 @@ stores:
 ";
         let contract = parse("system.yaml", text).unwrap();
         for (name, expected) in [
-            ("postgres.restart", [("orders", true), ("users", true)]),
-            ("backup.postgres", [("orders", true), ("users", true)]),
-            ("etcd.member-loss", [("locks", false), ("leases", true)]),
+            ("postgres.restart", &[("orders", true), ("users", true)][..]),
+            ("backup.postgres", &[("orders", true), ("users", true)]),
+            ("etcd.member-loss", &[("locks", false), ("leases", true), ("locks", false), ("leases", true)]),
         ] {
             let scenario = all().into_iter().find(|scenario| scenario.info().name == name).unwrap();
             let plans = scenario.plan(contract.deployment(None).unwrap()).unwrap();

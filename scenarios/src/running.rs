@@ -1,44 +1,15 @@
-//! Tracks the container running in each pod, and detects restarts. Pure.
+//! Reads which containers run in a pod. Pure.
 
-use gauntlet_core::findings;
-use gauntlet_core::words::list;
+use gauntlet_core::checks::restarts::{Instance, Restart};
 use k8s_openapi::api::core::v1::{Container, ContainerStatus, Pod, PodSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
-use serde::Serialize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-findings! {
-    pub Restarted { pods: Vec<String>, restarted: Vec<Restart> } = "restarted"
-        => {
-            let restarts = restarted.iter().map(|restart| match restart.now {
-                Some(now) => format!("{} restarted ({} restarts before, {now} now)", restart.pod, restart.before),
-                None => format!("{} has no container any more", restart.pod),
-            });
-            let restarts: Vec<String> = restarts.collect();
-            if restarts.is_empty() { format!("the same containers in {}", list(pods)) } else { restarts.join("; ") }
-        }
-        => "{finding}, though no fault was injected there";
-}
-
-/// The containers of some pods, by pod.
-pub type Running = BTreeMap<String, Instance>;
-
-/// A container.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Instance {
-    pub id: Option<String>,
-    pub restarts: i32,
-    /// When the previous container exited, or else when this one started, in milliseconds since 1970.
-    pub since_ms: Option<u64>,
-}
-
-impl Instance {
-    pub fn from_status(status: &ContainerStatus) -> Self {
-        let id = status.container_id.clone();
-        let restarts = status.restart_count;
-        Self { id, restarts, since_ms: since(status).and_then(|at| u64::try_from(at.0.as_millisecond()).ok()) }
-    }
+/// The container that has this status.
+pub fn instance(status: &ContainerStatus) -> Instance {
+    let since_ms = since(status).and_then(|at| u64::try_from(at.0.as_millisecond()).ok());
+    Instance { id: status.container_id.clone(), restarts: status.restart_count, since_ms }
 }
 
 fn since(status: &ContainerStatus) -> Option<&Time> {
@@ -61,38 +32,12 @@ pub fn containers(pod: &Pod) -> Vec<(String, Instance)> {
         _ => format!("{}/{container}", pod.name_any()),
     };
     let created = statuses.iter().filter(|status| status.container_id.is_some() || status.restart_count > 0);
-    created.map(|status| (name(&status.name), Instance::from_status(status))).collect()
-}
-
-/// The containers that were restarted, replaced or removed.
-pub fn restarts(before: &Running, now: &Running) -> Vec<Restart> {
-    let restart = |(pod, was): (&String, &Instance)| {
-        let now = now.get(pod);
-        let is_same = now.is_some_and(|now| now.id == was.id && now.restarts == was.restarts);
-        let restart = || Restart { pod: pod.clone(), before: was.restarts, now: now.map(|now| now.restarts) };
-        (!is_same).then(restart)
-    };
-    before.iter().filter_map(restart).collect()
+    created.map(|status| (name(&status.name), instance(status))).collect()
 }
 
 /// The pods of restarted containers that are named as by [`containers`].
 pub fn pods(restarts: &[Restart]) -> BTreeSet<String> {
     restarts.iter().map(|restart| restart.pod.split('/').next().unwrap_or_default().to_owned()).collect()
-}
-
-/// When the first of `restarts` was, in milliseconds since 1970, where that is known.
-pub fn first_ms(restarts: &[Restart], now: &Running) -> Option<u64> {
-    restarts.iter().filter_map(|restart| now.get(&restart.pod)?.since_ms).min()
-}
-
-/// A container that was restarted or replaced.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Restart {
-    pub pod: String,
-    /// The restart count before; `now` is the current count, absent if the pod no longer has the container.
-    pub before: i32,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub now: Option<i32>,
 }
 
 /// The containers that run together: the regular ones, and init containers with `restartPolicy: Always`.
@@ -104,6 +49,7 @@ pub fn containers_and_sidecars(spec: &PodSpec) -> impl Iterator<Item = &Containe
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_core::checks::restarts::{Running, first_ms, restarts};
     use serde_json::json;
 
     fn running(entries: &[(&str, &str, i32)]) -> Running {
@@ -128,7 +74,7 @@ mod tests {
         let status = |state, last| {
             let status = json!({"name": "c", "image": "i", "imageID": "i", "ready": true, "restartCount": 1,
                 "containerID": "new", "state": state, "lastState": last});
-            Instance::from_status(&serde_json::from_value(status).unwrap())
+            instance(&serde_json::from_value(status).unwrap())
         };
         let running_since = |at: &str| json!({"running": {"startedAt": at}});
         let ended = |at: &str| json!({"terminated": {"exitCode": 137, "finishedAt": at}});

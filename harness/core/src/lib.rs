@@ -11,6 +11,7 @@
 //! - [`property`], [`startup`]: findings about compared properties, and about workloads that do not start
 //! - [`words`]: numbers, times and lists in sentences
 //! - [`checks`]: results computed from what a run recorded, also in a recheck
+//! - [`status`]: the members of a store, with role, position and health; [`certificate_names`]: their certificates
 //! - [`interval`]: when a fault was in place, and what it hit
 //! - [`proof`]: observations that show that a fault took effect and was healed
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
@@ -46,6 +47,7 @@ pub mod admission;
 pub mod bytes;
 pub mod capability;
 pub mod cause;
+pub mod certificate_names;
 pub mod check;
 pub mod checks;
 pub mod confinement;
@@ -80,6 +82,7 @@ pub mod search;
 pub mod seed;
 pub mod shard;
 pub mod startup;
+pub mod status;
 pub mod suggest;
 pub mod supply;
 pub mod terminal;

@@ -111,6 +111,10 @@ pub enum Command {
     Lint(LintArgs),
     /// List scenarios and systems
     List(ListArgs),
+    /// Print the file of a built-in experiment
+    ///
+    /// You can change a copy, and run it with `gauntlet run --schedule FILE`.
+    Explain(ExplainArgs),
     /// Test whether the checks of a system detect its mutants
     ///
     /// A mutant is the deployment, deliberately broken in one way. Exits with 1 if a mutant is not detected or
@@ -317,6 +321,13 @@ pub struct AuditArgs {
     /// Directory in which the runs create the folders of their reports
     #[arg(long, default_value = "reports", value_name = "DIR")]
     pub report: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub struct ExplainArgs {
+    /// The name of a scenario, such as redis.failover
+    #[arg(value_name = "SCENARIO")]
+    pub scenario: String,
 }
 
 #[derive(Debug, Args)]

@@ -8,6 +8,7 @@ mod cluster;
 mod consent;
 mod diff;
 mod doctor;
+mod explain;
 mod history;
 mod init;
 mod lint;
@@ -40,6 +41,7 @@ pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
         Command::Init(arguments) => init::init(&arguments).await,
         Command::Lint(arguments) => lint::lint(arguments).await,
         Command::List(arguments) => list::list(&arguments).await,
+        Command::Explain(arguments) => explain::explain(&arguments),
         Command::Cluster(command) => cluster::cluster(command).await,
         Command::AgentImage(arguments) => agent_image::build(&arguments).await,
         Command::Clean(arguments) => clean::clean(&arguments).await,

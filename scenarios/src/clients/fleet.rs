@@ -4,7 +4,6 @@ use super::client::{Client, Load, SERVICES, Session};
 use super::period::{Period, StatedLimits};
 use super::tool::ToolPod;
 use super::{admission, environment, pods, record_hosts};
-use crate::driver::redundancy::Copies;
 use futures::future::try_join_all;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::forward::{self, Port};
@@ -15,6 +14,7 @@ use gauntlet_core::contract::tokens::AUTHORIZATION;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::status::Status;
 use gauntlet_core::{CheckResult, Error, Situation};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::bus::now_us;
@@ -65,10 +65,8 @@ pub struct Fleet<'a> {
 /// What a store with replicas says of itself.
 pub(super) struct Survey {
     pub members: usize,
-    /// `None` if its driver cannot count them.
-    pub copies: Option<Result<Copies, String>>,
-    /// How long a primary acknowledges writes that reach no replica, if its settings have a limit.
-    pub acknowledges_alone_for: Option<Duration>,
+    /// `None` if its members cannot be asked.
+    pub status: Option<Status>,
 }
 
 /// The recorded histories of a fleet's clients.

@@ -1,27 +1,20 @@
 //! `experiment.custom`: runs the experiments that a contract describes.
 
-use crate::driver;
+use crate::driver::survey::may_be_replicated;
 use crate::experiment::faults;
-use crate::experiment::{Experiment, Observer, Stage, Terms};
-use crate::schedule::{Condition, Fault, Schedule, SetUp, Target, without_namespace};
-use async_trait::async_trait;
+use crate::experiment::file::{self, Scope};
+use crate::schedule::{Schedule, SetUp};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::verdict::MissingCapability;
-use gauntlet_core::{Error, Finding, Info, Situation, Subject, findings, suggest};
+use gauntlet_core::{Error, Finding, Info, findings, suggest};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 
 findings! {
     NoExperiments = "no-experiments" => "no contract or --schedule lists `experiments`";
-    NothingToUpgrade = "nothing-to-upgrade" => "the experiment has an `upgrade`, and --from names no previous release";
-    RolesUnknown { workload: String } = "roles-unknown"
-        => format!("no driver can ask {workload} for its primary: list it under `stores`, or name a `pod`");
-    FaultNotSupported { lack: MissingCapability } = "fault-not-supported" => {
-        let why = lack.message.as_ref().map_or(String::new(), |why| format!(": {why}"));
-        format!("a fault needs `{}`, which this cluster lacks{why}", lack.capability)
-    };
+    NoSubject { experiment: String } = "no-subject"
+        => format!("no store of this overlay fits the `forEach` of the experiment {experiment}");
 }
 
 pub const NAME: &str = "experiment.custom";
@@ -46,14 +39,15 @@ impl Scenario for CustomExperiments {
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let mut entries: Vec<&Schedule> = deployment.entries().collect();
         entries.sort_by_key(|entry| !entry.set_ups().any(SetUp::is_used_up));
-        let plans = entries.into_iter().map(|entry| {
-            let plan = match without_roles(deployment, entry) {
-                Some(workload) => Plan::untestable(RolesUnknown { workload: workload.to_owned() }),
-                None => Plan::new(move |ctx| run(ctx, entry)),
-            };
-            plan.about(Subject::entry(entry.name.as_str())).judges([&entry.promise])
-        });
-        any_of(plans, NoExperiments)
+        let none = entries
+            .first()
+            .map_or(NoExperiments.into(), |first| Finding::from(NoSubject { experiment: first.name.value.clone() }));
+        let scope = Scope { is_meant: &|_| true, check_input: check_services };
+        any_of(entries.into_iter().flat_map(|entry| file::plans(deployment, entry, scope)), none)
+    }
+
+    fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
+        deployment.entries::<Schedule>().any(|entry| entry.for_each.is_some()) && may_be_replicated(deployment, None)
     }
 
     fn cluster(&self, deployment: Deployment<'_>, has_previous: bool) -> ClusterNeed {
@@ -74,41 +68,6 @@ impl Scenario for CustomExperiments {
     }
 }
 
-/// A workload with several pods whose primary the schedule needs, and that cannot be asked for it.
-fn without_roles<'a>(deployment: Deployment<'_>, entry: &'a Schedule) -> Option<&'a str> {
-    let targets = entry.faults().flat_map(Fault::targets);
-    let roles = targets.filter(|target| matches!(target, Target::Primary(_) | Target::Replica(_)));
-    let conditions = entry.steps.iter().flat_map(|step| &step.faults).flat_map(|timed| timed.conditions());
-    let awaited = conditions.filter(|it| matches!(it, Condition::NewPrimary(_))).filter_map(Condition::workload);
-    roles.filter_map(Target::workload).chain(awaited).map(without_namespace).find(|name| {
-        let mut stores = deployment.stores().filter(|store| store.runs_in(name));
-        let is_replicated = deployment.workload(name).is_some_and(|workload| deployment.replicas(workload) > 1);
-        is_replicated
-            && !stores.any(|it| driver::for_store(it).votes() || driver::for_store(it).leadership(it).is_some())
-    })
-}
-
-async fn run(ctx: &ScenarioContext, entry: &Schedule) -> Result<(), Error> {
-    let capabilities = ctx.cluster().capabilities();
-    if let Some(capability) = entry.faults().filter_map(faults::needs).find(|it| !capabilities.contains(it)) {
-        ctx.inapplicable(FaultNotSupported {
-            lack: MissingCapability { capability, message: ctx.cluster().missing_reason(capability) },
-        });
-        return Ok(());
-    }
-    if entry.set_ups().any(|it| it == SetUp::PreviousRelease) && ctx.next_release().is_err() {
-        ctx.inapplicable(NothingToUpgrade);
-        return Ok(());
-    }
-    check_services(ctx)?;
-    if !entry.at_start {
-        ctx.sync_set_up().await?;
-    }
-    let mut steps = StepNames(&entry.name);
-    let experiment = Experiment::new(&entry.promise, steps.situation(0), entry.steps.clone());
-    experiment.at_start(entry.at_start).run(ctx, &mut steps).await
-}
-
 /// Checks those of all experiments, so that a mistake in the last does not wait for the others.
 fn check_services(ctx: &ScenarioContext) -> Result<(), Error> {
     let known = || ctx.endpoints.iter().map(|endpoint| endpoint.name.as_str());
@@ -120,22 +79,4 @@ fn check_services(ctx: &ScenarioContext) -> Result<(), Error> {
         }
     }
     Ok(())
-}
-
-/// Names the steps of the experiment with this name in its results.
-struct StepNames<'a>(&'a str);
-
-impl StepNames<'_> {
-    fn situation(&self, step: usize) -> Situation {
-        let place = format!("step {} of the experiment {}", step + 1, self.0);
-        Situation::described("experiment-step", format!("during {place}"), format!("after {place}"))
-    }
-}
-
-#[async_trait]
-impl Observer for StepNames<'_> {
-    async fn before(&mut self, _: &Stage<'_>, step: usize, terms: &mut Terms) -> Result<bool, Error> {
-        terms.situation = self.situation(step);
-        Ok(true)
-    }
 }

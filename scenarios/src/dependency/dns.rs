@@ -2,7 +2,9 @@
 //! Everything must recover by itself, and no store may be left with two primaries.
 
 use crate::calls;
-use crate::driver::{Members, leadership};
+use crate::driver::Members;
+use crate::driver::replicated::{self, Election, Question};
+use crate::driver::watch::{self, IN_SYNC_WITHIN, expect};
 use crate::experiment::faults::dns::owns_nodes;
 use crate::experiment::victims::name_of;
 use crate::experiment::{Experiment, Observer, Stage, Terms, Times};
@@ -12,6 +14,7 @@ use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checks::status::{Condition, ONE_PRIMARY};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::{HAS_ONE_PRIMARY, OUTLASTS_DNS};
@@ -82,10 +85,7 @@ impl DnsAway {
     /// One pod of each workload. Of a store it is a replica, which may take itself for the first member.
     /// They are chosen beforehand, since a store's members may not be reached without DNS.
     async fn choose_victims(&mut self, ctx: &ScenarioContext) -> Result<Vec<Target>, Error> {
-        let mut primaries = Vec::new();
-        for (store, leadership) in leadership::stores(ctx.deployment()) {
-            primaries.extend(leadership.primaries(Members::new(ctx, store)?).await.concat());
-        }
+        let primaries = watch::primaries(ctx).await?;
         let snapshot = ctx.view().snapshot();
         let mut targets = Vec::new();
         self.old = snapshot.pods.iter().filter_map(|pod| pod.uid()).collect();
@@ -149,11 +149,12 @@ impl Observer for DnsAway {
     async fn after(&mut self, stage: &Stage<'_>, _: usize, has_recovered: bool) -> Result<bool, Error> {
         let ctx = stage.ctx;
         let mut is_whole = has_recovered;
-        for (store, leadership) in leadership::stores(ctx.deployment()) {
-            let check = ctx.check("dns", HAS_ONE_PRIMARY.id).when(DNS_AWAY);
-            let since = self.healed.filter(|_| !has_recovered).unwrap_or_else(Instant::now);
-            is_whole &=
-                leadership::check_one_primary(Members::new(ctx, store)?, leadership, &check, since).await.is_some();
+        for store in replicated::stores(ctx.deployment(), |election| election != Election::ByMembers) {
+            let question = Question::new(Members::new(ctx, store)?);
+            let check = question.check(ONE_PRIMARY, HAS_ONE_PRIMARY.id).when(DNS_AWAY);
+            let spent = self.healed.filter(|_| !has_recovered).map(|healed| healed.elapsed()).unwrap_or_default();
+            let within = IN_SYNC_WITHIN.saturating_sub(spent);
+            is_whole &= question.judge(expect(check, Condition::OnePrimary { throughout: false }, within)).await;
         }
         Ok(is_whole)
     }

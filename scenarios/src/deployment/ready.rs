@@ -8,8 +8,8 @@ use super::limits;
 use super::manifests::{InManifests, MANIFESTS_CONSISTENT};
 use super::ports::{self, REQUESTS_PER_SECOND};
 use crate::clients::probe_endpoints;
-use crate::driver::replication;
-use crate::running::{self, Restarted, Running};
+use crate::driver::watch::check_replication;
+use crate::running;
 use gauntlet_cluster::ready::{self, is_ready, port_of};
 use gauntlet_cluster::startup::{
     Existing, Problem, WorkloadRef, late_policies, may_be_too_early, met_delays, problems, unmet_conditions, unready,
@@ -18,6 +18,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::admission::Answers;
 use gauntlet_core::checks::findings::NoLongerReady;
 use gauntlet_core::checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, STAYS_READY, WORKLOAD_STARTS};
+use gauntlet_core::checks::restarts::{self, Restarted, Running};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
@@ -156,7 +157,7 @@ impl Ready {
         let promised = ports::promised(ctx.deployment(), &ctx.view().snapshot());
         let probing =
             ctx.with_endpoints(ctx.endpoints.iter().cloned().chain(further).chain(pods).chain(promised).collect());
-        let (asked, replicates, is_cut_short) = tokio::join!(probe_endpoints(&probing), replication::check(ctx), watch);
+        let (asked, replicates, is_cut_short) = tokio::join!(probe_endpoints(&probing), check_replication(ctx), watch);
         let mut failed = failed_liveness(ctx, from).await?;
         if !is_cut_short && !failed.is_empty() {
             failed = failing_liveness(ctx, failed).await?;
@@ -568,7 +569,7 @@ impl<'a> Watched<'a> {
 
     /// Pods that were restarted, lost their readiness or are among those with `failed` liveness probes.
     fn disturbed(&self, failed: &ProbeFailures) -> BTreeSet<String> {
-        let restarted = running::pods(&running::restarts(&self.first, &self.last)).into_iter();
+        let restarted = running::pods(&restarts::restarts(&self.first, &self.last)).into_iter();
         let is_its = |(namespace, pod): &&(String, String)| {
             *namespace == self.workload.namespace && self.were_ready.contains(pod)
         };
@@ -583,7 +584,7 @@ impl<'a> Watched<'a> {
         }
         let check = ctx.check(STAYS_READY, expectation::STAYS_READY.id).when(Situation::NoFault);
         let check = check.about(Subject::workload(&self.workload.name));
-        let restarted = running::restarts(&self.first, &self.last);
+        let restarted = restarts::restarts(&self.first, &self.last);
         let messages = failed
             .iter()
             .filter(|((namespace, pod), _)| *namespace == self.workload.namespace && self.were_ready.contains(pod));
@@ -595,7 +596,7 @@ impl<'a> Watched<'a> {
         if restarted.is_empty() && !self.lost.is_empty() {
             return Some(check.broken(NoLongerReady { pods: self.lost.into_iter().collect() }));
         }
-        let at_ms = running::first_ms(&restarted, &self.last);
+        let at_ms = restarts::first_ms(&restarted, &self.last);
         let is_kept = restarted.is_empty();
         let finding = Finding::from(Restarted { pods: self.first.into_keys().collect(), restarted });
         let result = if is_kept { check.held(finding) } else { check.broken(finding) };
@@ -727,7 +728,7 @@ mod tests {
         ] {
             let mut watched = Watched::new(&workload);
             seen.iter().for_each(|(restarts, ready)| watched.look(&snapshot(*restarts, *ready)));
-            let restarts = running::restarts(&watched.first, &watched.last);
+            let restarts = restarts::restarts(&watched.first, &watched.last);
             assert_eq!((restarts.len(), watched.lost.len()), (restarted, lost), "{seen:?}");
             let disturbed = watched.disturbed(&BTreeMap::new());
             assert_eq!(disturbed.contains("web-5d-a"), restarted + lost > 0, "{seen:?}");
@@ -744,7 +745,7 @@ mod tests {
             let mut watched = Watched::new(&workload);
             watched.look(&creating);
             later.iter().for_each(|restarts| watched.look(&snapshot(*restarts, true)));
-            assert_eq!(running::restarts(&watched.first, &watched.last).len(), expected, "{later:?}");
+            assert_eq!(restarts::restarts(&watched.first, &watched.last).len(), expected, "{later:?}");
         }
     }
 

@@ -1,14 +1,17 @@
 //! The quorums of a deployment as numbers of ready pods. Stores are asked for theirs, and a contract can only add more.
 
 use crate::clients::Fleet;
-use crate::driver::{Members, quorum};
+use crate::driver::Members;
+use crate::driver::replicated::{self, Election, Question};
 use crate::eviction::budgets::selects;
 use futures::FutureExt;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::contract::{Deployment, policy};
 use gauntlet_core::expectation::SERVES;
+use gauntlet_core::status::Quorum;
 use gauntlet_core::{Error, Finding, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
@@ -57,8 +60,8 @@ impl<'a> Floor<'a> {
         })
     }
 
-    fn from_store(deployment: Deployment<'a>, quorum: &quorum::Quorum) -> Self {
-        let own = Snapshot { pods: quorum.pods.clone(), ..Snapshot::default() };
+    fn from_store(deployment: Deployment<'a>, quorum: &Quorum, pods: &[Arc<Pod>]) -> Self {
+        let own = Snapshot { pods: pods.to_vec(), ..Snapshot::default() };
         let runs_one = |it: &&WorkloadEntry| it.kind.is_serving() && !ready::pods_of(it, &own).is_empty();
         let [members, needed] = [quorum.pods.len(), quorum.needed].map(|it| u32::try_from(it).unwrap_or(u32::MAX));
         Self { workloads: deployment.workloads().filter(runs_one).collect(), members, needed, promise: SERVES.id }
@@ -79,6 +82,11 @@ impl<'a> Floor<'a> {
     }
 }
 
+/// The stores in which a member can stand in for another.
+pub(super) fn stores(deployment: Deployment<'_>) -> Vec<&Store> {
+    replicated::stores(deployment, |election| election != Election::None)
+}
+
 /// The floors that evictions have to keep. A quorum that is not among them gets a result that says why.
 ///
 /// # Errors
@@ -88,12 +96,19 @@ pub(super) async fn find<'a>(ctx: &'a ScenarioContext, fleet: &Fleet<'_>) -> Res
     let promised = deployment.quorums().filter_map(|it| Floor::from_contract(deployment, it));
     // An unconfirmed quorum does not affect the verdict, and so cannot stand for that of a store.
     let (unconfirmed, mut floors): (Vec<_>, Vec<_>) = promised.partition(|it| ctx.is_unconfirmed(it.promise));
-    for (store, quorums) in quorum::stores(deployment) {
+    for store in stores(deployment) {
         let name = store.name.as_str();
         let members = Members::new(ctx, store)?;
-        let ask = || quorums.find(members, fleet.query_client(name, "peers").boxed());
+        let ask = async || match Question::new(members).through(fleet).in_full().status().await {
+            status if status.primaries().is_empty() => Err(status.silence().unwrap_or("it has no primary".to_owned())),
+            status if status.quorums.is_empty() => Err("no replica follows its primary".to_owned()),
+            status => Ok(status.quorums),
+        };
         match ctx.poll_until(&format!("{name} to report its quorum"), ANSWERS_WITHIN, ask).await {
-            Ok(answers) => answers.iter().filter_map(|it| demanded(ctx, it)).for_each(|it| add(&mut floors, it)),
+            Ok(quorums) => {
+                let demanded = quorums.iter().filter_map(|quorum| demanded(ctx, members.namespace(), quorum));
+                demanded.for_each(|floor| add(&mut floors, floor));
+            }
             Err(late) => ctx.cannot_test(Subject::store(name), QuorumUnknown { why: late.last_seen }),
         }
     }
@@ -101,11 +116,13 @@ pub(super) async fn find<'a>(ctx: &'a ScenarioContext, fleet: &Fleet<'_>) -> Res
 }
 
 /// The floor of a store's quorum, if a deployment fails without it.
-fn demanded<'a>(ctx: &'a ScenarioContext, quorum: &quorum::Quorum) -> Option<Floor<'a>> {
-    let floor = Floor::from_store(ctx.deployment(), quorum);
+fn demanded<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> Option<Floor<'a>> {
+    let mut pods = ctx.view().snapshot().pods.clone();
+    pods.retain(|pod| pod.namespace().as_deref() == Some(namespace) && quorum.pods.contains(&pod.name_any()));
+    let floor = Floor::from_store(ctx.deployment(), quorum, &pods);
     let need = format!("it needs {} of {} pods, since {}", floor.needed, floor.members, quorum.because);
     let check = ctx.check(QUORUM_KEPT, floor.promise).about(Subject::workload(floor.name()));
-    let has_budget = ctx.view().snapshot().budgets.iter().any(|it| quorum.pods.iter().any(|pod| selects(it, pod)));
+    let has_budget = ctx.view().snapshot().budgets.iter().any(|it| pods.iter().any(|pod| selects(it, pod)));
     if floor.spare() == 0 {
         ctx.record(check.not_judged(NoneToSpare { need }));
         return None;
@@ -115,7 +132,7 @@ fn demanded<'a>(ctx: &'a ScenarioContext, quorum: &quorum::Quorum) -> Option<Flo
         ctx.record(check.warning(Finding::from(NoBudgetForQuorum { need }).hint(&hint)));
         return None;
     }
-    if let Some(finding) = beyond_critical(quorum, &ctx.view().snapshot()) {
+    if let Some(finding) = beyond_critical(quorum, &pods, &ctx.view().snapshot()) {
         ctx.record(check.warning(finding));
     }
     ctx.note(format!(
@@ -127,9 +144,9 @@ fn demanded<'a>(ctx: &'a ScenarioContext, quorum: &quorum::Quorum) -> Option<Flo
 }
 
 /// A budget counts pods, so it may keep a quorum and still let the wrong members go together.
-fn beyond_critical(quorum: &quorum::Quorum, snapshot: &Snapshot) -> Option<Finding> {
+fn beyond_critical(quorum: &Quorum, pods: &[Arc<Pod>], snapshot: &Snapshot) -> Option<Finding> {
     let critical = quorum.critical.filter(|pods| *pods > 1)?;
-    let budget = snapshot.budgets.iter().find(|it| quorum.pods.iter().all(|pod| selects(it, pod)))?;
+    let budget = snapshot.budgets.iter().find(|it| pods.iter().all(|pod| selects(it, pod)))?;
     let allowed = usize::try_from(budget.status.as_ref()?.disruptions_allowed?).ok()?;
     let finding = Finding::from(BudgetIgnoresRoles { budget: budget.name_any(), allowed });
     let keeps_quorum = allowed + quorum.needed <= quorum.pods.len();
@@ -149,13 +166,13 @@ mod tests {
 
     #[test]
     fn a_budget_that_keeps_the_majority_may_still_give_up_a_shard() {
-        let majority = quorum::Quorum::from_majority(vec![Arc::default(); 6], 6, "");
-        let quorum = quorum::Quorum { critical: Some(2), ..majority };
+        let majority = Quorum::from_majority(vec![String::new(); 6], 6, "");
+        let quorum = Quorum { critical: Some(2), ..majority };
         for (allowed, warns) in [(1, false), (2, true), (3, false)] {
             let budget = serde_json::json!({"spec": {"selector": {}}, "status": {"disruptionsAllowed": allowed}});
             let budgets = vec![Arc::new(serde_json::from_value(budget).unwrap())];
             let snapshot = Snapshot { budgets, ..Snapshot::default() };
-            assert_eq!(beyond_critical(&quorum, &snapshot).is_some(), warns, "{allowed}");
+            assert_eq!(beyond_critical(&quorum, &[Arc::default()], &snapshot).is_some(), warns, "{allowed}");
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::attempt;
 use super::floor::Floor;
-use crate::driver::{Members, leadership};
+use crate::driver::watch;
 use crate::eviction::budgets::selects;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::nodes::{self, DrainOutcome};
@@ -62,11 +62,8 @@ impl MemberDown {
         }
         let mut all: Vec<Self> =
             groups.iter().flat_map(|it| candidates(it, ctx.cluster().workers(), &snapshot)).collect();
-        let stores: Vec<_> = leadership::stores(ctx.deployment()).collect();
-        for (store, leadership) in stores {
-            let primaries = leadership.primaries(Members::new(ctx, store)?).await.concat();
-            all.retain(|it| !primaries.contains(&it.pod.name_any()));
-        }
+        let primaries = watch::primaries(ctx).await?;
+        all.retain(|member| !primaries.contains(&member.pod.name_any()));
         if all.is_empty() {
             ctx.remark(NoMemberWasDown { why: "the members are not on two nodes that may be disturbed".to_owned() });
         }

@@ -8,7 +8,7 @@ use super::member_down::{self, MEMBER_DOWN, MemberDown, NoMemberWasDown};
 use super::nodes::NODES_DRAINED;
 use super::watch::Watcher;
 use crate::clients::{Fleet, Histories, Load, StatedLimits, now_us};
-use crate::driver::{quorum, survey};
+use crate::driver::survey;
 use crate::eviction::{DRAIN_COMPLETES, EMPTY_WITHIN, budgets, empty_node};
 use crate::experiment::Stage;
 use crate::lasting_pods::has_lasting_pods;
@@ -54,7 +54,7 @@ impl Scenario for DrainQuorum {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         has_lasting_pods(deployment)?;
-        let has_quorum = deployment.quorums().next().is_some() || !quorum::stores(deployment).is_empty();
+        let has_quorum = deployment.quorums().next().is_some() || !floor::stores(deployment).is_empty();
         let has_budget = deployment.budgets().next().is_some() || deployment.contract.has_budgets;
         if !has_quorum && !has_budget {
             return Err(NoQuorumToKeep.into());

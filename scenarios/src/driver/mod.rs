@@ -7,30 +7,25 @@
 //! - [`survey`]: what running servers say of themselves; [`addresses`]: the pods that they mean
 //! - [`test_data`]: the test dataset of backups and migrations
 //! - [`tolerance`]: what a fault may cost
-//! - [`redundancy`]: an optional ability: how many members are in sync
-//! - [`quorum`]: an optional ability: how many members are needed
-//! - [`replication`]: an optional ability: whether replicas can take over
-//! - [`leadership`]: an optional ability: which members accept writes
+//! - [`replicated`]: an optional ability: the status of its members; [`watch`]: waits for a condition of that
+//! - [`placement`]: whether a store with shards can fail over without a node
 //! - [`restore`]: an optional ability: restoring its dumps into an empty server
 //! - [`setting`]: server settings that the contract specifies
-//! - [`checks`]: checks and findings that several kinds share
 
 pub mod addresses;
-pub mod checks;
 pub mod client;
-pub mod leadership;
 pub mod login;
 pub mod members;
-pub mod quorum;
+pub mod placement;
 pub mod recognition;
-pub mod redundancy;
-pub mod replication;
+pub mod replicated;
 pub mod restore;
 pub mod setting;
 pub mod stated;
 pub mod survey;
 pub mod test_data;
 pub mod tolerance;
+pub mod watch;
 
 pub use members::Members;
 
@@ -43,10 +38,7 @@ use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::expectation;
 use gauntlet_core::manifests::container::Container;
-use leadership::Leadership;
-use quorum::Quorums;
-use redundancy::Redundancy;
-use replication::Replication;
+use replicated::Replicated;
 use setting::Setting;
 use std::any::Any;
 use std::sync::Arc;
@@ -135,11 +127,6 @@ pub trait Driver: Any + Send + Sync {
         false
     }
 
-    /// If they vote: the pod of their leader, or that of the client's `stream`, by the client's answer to `peers`.
-    fn leader(&self, _peers: &str, _stream: &str) -> Option<String> {
-        None
-    }
-
     /// Why a workload with this many replicas cannot be such a store.
     fn size_problem(&self, _members: u32) -> Option<String> {
         None
@@ -158,20 +145,8 @@ pub trait Driver: Any + Send + Sync {
         None
     }
 
-    fn leadership(&self, _store: &Store) -> Option<&dyn Leadership> {
-        None
-    }
-
-    fn redundancy(&self, _store: &Store) -> Option<&dyn Redundancy> {
-        None
-    }
-
-    /// `None` if no member stands in for another.
-    fn quorums(&self, _deployment: Deployment<'_>, _store: &Store) -> Option<&dyn Quorums> {
-        None
-    }
-
-    fn replication(&self) -> Option<&dyn Replication> {
+    /// `None` if no member has a copy of another's data.
+    fn replicated(&self, _deployment: Deployment<'_>, _store: &Store) -> Option<&dyn Replicated> {
         None
     }
 }

@@ -1,8 +1,8 @@
 //! Server settings that the contract specifies for a store: when data is synced to disk,
 //! and when a member counts as failed.
 
+use gauntlet_core::checks::status;
 use gauntlet_core::contract::reference::Ref;
-use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::settings::Settings;
 use gauntlet_core::{CheckKind, check_kinds};
 
@@ -47,9 +47,6 @@ impl<'a> Setting<'a> {
 
     /// Whether a value from the server or its configuration equals the expected one, or is stricter.
     pub fn is_met_by(&self, found: &str) -> bool {
-        let same_time =
-            || HumanDuration::parse(found).is_some_and(|it| Some(it) == HumanDuration::parse(&self.expected));
-        let is_stricter = self.stricter.is_some_and(|value| found.eq_ignore_ascii_case(value));
-        found.eq_ignore_ascii_case(&self.expected) || same_time() || is_stricter
+        status::is_met_by(&self.expected, self.stricter, found)
     }
 }

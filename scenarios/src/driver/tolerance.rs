@@ -7,7 +7,7 @@ use gauntlet_core::contract::store::Store;
 use std::time::Duration;
 
 /// Longer than Sentinel, a Redis Cluster, Patroni and Raft take by default to replace a primary.
-const FAILS_OVER_WITHIN: Duration = Duration::from_secs(60);
+pub const FAILS_OVER_WITHIN: Duration = Duration::from_secs(60);
 /// The default of Sentinel's `down-after-milliseconds`, and of Patroni's `ttl`.
 pub const DETECTS_AFTER: Duration = Duration::from_secs(30);
 

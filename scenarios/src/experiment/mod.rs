@@ -1,6 +1,8 @@
 //! The one interpreter of schedules: it runs their steps under load, checks the recovery from each, and has the
 //! histories judged.
 //!
+//! - [`file`]: plans and runs an experiment that is written in a file; `turns`: its steps for `each` pod
+//! - `store`: the stores for which such an experiment runs, and its checks of them
 //! - `stage`: the clients and their control
 //! - `observer`: what a scenario adds to its schedule
 //! - `step`: one step, from its first fault to the recovery; `actions`: what happens meanwhile
@@ -9,17 +11,20 @@
 
 mod actions;
 pub mod faults;
+pub mod file;
 mod injector;
 mod observer;
 mod stage;
 mod step;
+mod store;
+mod turns;
 pub mod victims;
 
 pub use observer::{Observer, Record, Terms, Times};
 pub use stage::Stage;
 
 use crate::clients::{Load, SERVED_WITHIN};
-use crate::schedule::{self, Step};
+use crate::schedule::{self, Schedule, Step};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use gauntlet_core::error::WithContext;
@@ -40,7 +45,8 @@ pub struct Experiment {
     /// The id of the promise that the system recovers.
     promise: String,
     situation: Situation,
-    is_at_start: bool,
+    /// The experiment as its file has it.
+    definition: Option<Schedule>,
 }
 
 impl Experiment {
@@ -51,7 +57,7 @@ impl Experiment {
             load: Load::USUAL,
             promise: promise.to_owned(),
             situation,
-            is_at_start: false,
+            definition: None,
         }
     }
 
@@ -60,10 +66,10 @@ impl Experiment {
         Self { load, ..self }
     }
 
-    /// Says whether it aims at the start, so that its replay does too.
+    /// Names what is saved for a replay, in place of the steps that were taken.
     #[must_use]
-    pub fn at_start(self, is_at_start: bool) -> Self {
-        Self { is_at_start, ..self }
+    pub fn defined_by(self, definition: Schedule) -> Self {
+        Self { definition: Some(definition), ..self }
     }
 
     /// Runs the clients without a fault, and then through the steps. A step from which the system does not recover is
@@ -127,7 +133,7 @@ impl Experiment {
             let Some(played) = played else { return Ok(false) };
             taken.push(played.clone());
             replay.push(played.replay(step));
-            save(stage.ctx, self.is_at_start, &replay)?;
+            save(stage.ctx, self.definition.as_ref().unwrap_or(&Schedule::new(&stage.ctx.slug(), replay.clone())))?;
             if !run.recover(stage, observer, &played).boxed().await? {
                 // That failure may be accepted. Faults that may be skipped leave no gap.
                 if number + 1 < self.steps.len() && !run.terms.may_skip_faults {
@@ -140,9 +146,9 @@ impl Experiment {
     }
 }
 
-/// Writes the steps that were taken into the scenario's folder.
-fn save(ctx: &ScenarioContext, is_at_start: bool, steps: &[Step]) -> Result<(), Error> {
+/// Writes an experiment into the scenario's folder, for a replay.
+fn save(ctx: &ScenarioContext, replay: &Schedule) -> Result<(), Error> {
     let path = ctx.folder.join(format!("schedule-{}.yaml", ctx.slug()));
-    std::fs::write(&path, schedule::print(&ctx.slug(), is_at_start, steps, &ctx.redactor))
+    std::fs::write(&path, schedule::print(replay, &ctx.redactor))
         .with_context(|| format!("cannot write {}", path.display()))
 }

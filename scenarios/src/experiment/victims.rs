@@ -1,7 +1,8 @@
 //! Finds the pods that have a role at this moment.
 
 use super::stage::Stage;
-use crate::driver::{self, Members};
+use crate::driver::Members;
+use crate::driver::replicated::{self, Election, Question};
 use crate::schedule::Target;
 use gauntlet_cluster::ready::{is_finished, is_ready};
 use gauntlet_cluster::startup::WorkloadRef;
@@ -17,6 +18,8 @@ use std::sync::Arc;
 pub struct Victim {
     pub workload: WorkloadRef,
     pub pod: Arc<Pod>,
+    /// The container that is meant, unless that is the main one.
+    pub container: Option<String>,
 }
 
 impl Victim {
@@ -89,7 +92,7 @@ pub(super) fn pods(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<Victim>
     let mut pods: Vec<&Arc<Pod>> =
         workload.pods(&snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none()).collect();
     pods.sort_by_key(|pod| (pod.spec.as_ref().map(|spec| (&spec.hostname, &spec.node_name)), &pod.metadata.name));
-    pods.into_iter().map(|pod| Victim { workload: workload.clone(), pod: pod.clone() }).collect()
+    pods.into_iter().map(|pod| Victim { workload: workload.clone(), pod: pod.clone(), container: None }).collect()
 }
 
 /// The names of the pods that accept the writes of a workload's store.
@@ -100,7 +103,7 @@ pub(super) async fn primaries(stage: &Stage<'_>, workload: &WorkloadRef) -> Resu
     let ctx = stage.ctx;
     let store = store_of(ctx, workload);
     // Where nothing changes the roles, the primary stays in the store's first workload.
-    let is_fixed = |it: &Store| !driver::for_store(it).votes() && driver::for_store(it).leadership(it).is_none();
+    let is_fixed = |it: &Store| replicated::election(ctx.deployment(), it).is_none_or(|by| by == Election::None);
     let mut eligible = members(ctx, workload);
     eligible.retain(|it| store.is_none_or(|store| !is_fixed(store) || store.workload.value == it.name));
     if let [only] = &eligible[..]
@@ -108,18 +111,27 @@ pub(super) async fn primaries(stage: &Stage<'_>, workload: &WorkloadRef) -> Resu
     {
         return Ok(pods(ctx, only).iter().map(|it| it.pod.name_any()).collect());
     }
-    let store = store.ok_or_else(|| format!("{} runs no store that clients can use", workload.name))?;
-    let driver = driver::for_store(store);
-    let found = match driver.leadership(store) {
-        Some(leadership) => {
-            leadership.primaries(Members::new(ctx, store).map_err(|error| error.message)?).await.concat()
-        }
-        None => {
-            let fleet = &stage.fleet;
-            Vec::from_iter(driver.leader(&fleet.query_client(&store.name, "peers").await?, &fleet.stream()))
-        }
-    };
+    let found = question(stage, workload)?.status().await.primaries();
     if found.is_empty() { Err(format!("no member of {} is a primary", workload.name)) } else { Ok(found) }
+}
+
+/// Asks the store of a workload.
+fn question<'a>(stage: &'a Stage<'_>, workload: &WorkloadRef) -> Result<Question<'a>, String> {
+    let store = store_of(stage.ctx, workload);
+    let store = store.ok_or_else(|| format!("{} runs no store that clients can use", workload.name))?;
+    Ok(Question::new(Members::new(stage.ctx, store).map_err(|error| error.message)?).through(&stage.fleet))
+}
+
+/// The Sentinels of a workload's store, each with its container.
+async fn sentinels(stage: &Stage<'_>, workload: &WorkloadRef) -> Result<Vec<Victim>, String> {
+    let status = question(stage, workload)?.in_full().status().await;
+    let workloads = stage.ctx.current_workloads();
+    let near = workloads.iter().filter(|other| other.namespace == workload.namespace);
+    let with_container = |victim: Victim| {
+        let sentinel = status.sentinels.iter().find(|sentinel| sentinel.pod == victim.pod.name_any())?;
+        Some(Victim { container: Some(sentinel.container.clone()), ..victim })
+    };
+    Ok(near.flat_map(|other| pods(stage.ctx, other)).filter_map(with_container).collect())
 }
 
 /// The search for the victims of one target.
@@ -143,7 +155,10 @@ impl Search<'_> {
             (_, Some(workload)) => vec![workload.clone()],
             (_, None) => ctx.current_workloads().to_vec(),
         };
-        let mut candidates: Vec<Victim> = workloads.iter().flat_map(|it| pods(ctx, it)).collect();
+        let mut candidates: Vec<Victim> = match (target, &workload) {
+            (Target::MostSentinels(_), Some(workload)) => sentinels(self.stage, workload).await?,
+            _ => workloads.iter().flat_map(|it| pods(ctx, it)).collect(),
+        };
         let majority = candidates.len().div_ceil(2);
         match (target, &workload) {
             (Target::Node(_), _) => return Ok(vec![]),
@@ -160,7 +175,7 @@ impl Search<'_> {
         candidates.retain(|candidate| candidate.has_address() && (self.is_free)(candidate));
         let count = match target {
             Target::All(_) => candidates.len(),
-            Target::Majority(_) => majority,
+            Target::Majority(_) | Target::MostSentinels(_) => majority,
             Target::SamePod(_) => self.earlier.len(),
             _ => 1,
         };
@@ -213,6 +228,7 @@ mod tests {
                 Victim {
                     workload: WorkloadRef::new(kind, "shop", "web"),
                     pod: Arc::new(serde_json::from_value(pod).unwrap()),
+                    container: None,
                 }
             };
             let found = successors(&[victim(("a", 1))], now.map(victim).into());

@@ -12,7 +12,7 @@ use super::probes::MatrixProbePlan;
 use super::sweeps::{self, ProbeRequests, Sweep};
 use super::targets;
 use crate::clients::admission;
-use crate::driver::replication;
+use crate::driver::watch::check_replication;
 use gauntlet_chaos::deny::{Canary, DenyIngress};
 use gauntlet_cluster::probe::Target;
 use gauntlet_core::connections::policies::Policies;
@@ -86,7 +86,7 @@ async fn run(ctx: &ScenarioContext, written: Option<&Network>) -> Result<(), Err
     let assumed = written.filter(|it| ctx.is_unconfirmed(it.promise.as_str())).map(Network::assumed);
     let network = assumed.as_ref().or(written).unwrap_or(&declared.network);
     // Connections between a store's members can fail even though policies allow them.
-    replication::check(ctx).await?;
+    check_replication(ctx).await?;
     // Policies that admit other scenarios' clients would also admit other pods, or isolate pods that are open.
     admission::remove_policies(ctx).await?;
     let plan = Plan::new(ctx.deployment(), network, &targets::external_hosts(ctx), &declared.additions);

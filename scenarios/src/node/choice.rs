@@ -2,7 +2,7 @@
 
 use super::pods::{is_behind, node_of};
 use super::volumes::bound_pods;
-use crate::driver::replication;
+use crate::driver::placement;
 use gauntlet_cluster::nodes::is_controlled;
 use gauntlet_cluster::ready;
 use gauntlet_engine::ScenarioContext;
@@ -21,7 +21,7 @@ pub fn most_disruptive<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> 
 pub fn most_disruptive_with<'a>(
     ctx: &ScenarioContext,
     groups: &'a [Vec<String>],
-    stores: &[Box<dyn replication::Placement + '_>],
+    stores: &[placement::Placement<'_>],
 ) -> Option<&'a [String]> {
     Placement::current(ctx).hardest(groups, |group| stores.iter().any(|store| !store.can_fail_over(group)))
 }

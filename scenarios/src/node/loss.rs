@@ -3,7 +3,7 @@
 
 use super::choice::most_disruptive_with;
 use super::outage::lose;
-use crate::driver::replication;
+use crate::driver::placement;
 use futures::future::BoxFuture;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_core::contract::Deployment;
@@ -71,7 +71,7 @@ impl Scenario for NodeLoss {
     }
 
     fn leftover<'a>(&'a self, ctx: &'a ScenarioContext) -> BoxFuture<'a, Option<String>> {
-        Box::pin(replication::why_node_is_needed(ctx))
+        Box::pin(placement::why_node_is_needed(ctx))
     }
 
     fn needs_second_node(&self, _: Deployment<'_>) -> bool {
@@ -82,7 +82,7 @@ impl Scenario for NodeLoss {
 impl NodeLoss {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let nodes: Vec<Vec<String>> = ctx.cluster().workers().iter().map(|node| vec![node.clone()]).collect();
-        let stores = replication::placements(ctx).await?;
+        let stores = placement::all(ctx).await?;
         let node = most_disruptive_with(ctx, &nodes, &stores)
             .ok_or_else(|| Error::harness("no node that may be disturbed runs pods of the deployment"))?;
         let fails_over = async {

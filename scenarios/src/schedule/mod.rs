@@ -3,25 +3,32 @@
 //!
 //! - `fault`, `target`, `timing`: what is done, to whom, and when
 //! - `step`: faults that overlap, and what happens meanwhile
+//! - `subject`: the stores for which it runs; `check`: what is checked of them; `loss`: what a step takes from them
 //! - `order`: which moments of a step precede which; `validation`: what cannot be run
 //! - `set_up`: what an experiment needs of its cluster
 //! - `printing`: a schedule as YAML
 //! - [`timeline`]: begins and ends the faults of a step, on any cluster
 
+mod check;
 mod fault;
+mod loss;
 mod order;
 mod printing;
 mod set_up;
 mod step;
+mod subject;
 mod target;
 pub mod timeline;
 mod timing;
 mod validation;
 
+pub use check::{Precondition, StepCheck};
 pub use fault::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Fault, Pause, Sidecar};
+pub use loss::Loss;
 pub use printing::print;
 pub use set_up::SetUp;
 pub use step::{Action, Limits, Step};
+pub use subject::{Feature, ForEach, STORE, StoreFilter};
 pub use target::{Target, Targets};
 pub use timing::{Condition, TimedFault, Timing};
 
@@ -30,6 +37,7 @@ use gauntlet_core::contract::model::ManifestName;
 use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::contract::user_test::passes_own_tests;
+use gauntlet_core::expectation;
 use gauntlet_core::yaml::Located;
 use serde::Deserialize;
 
@@ -40,12 +48,20 @@ use serde::Deserialize;
 pub struct Schedule {
     /// The name in reports.
     pub name: Located<String>,
+    /// What happens and what must hold, for readers of the file.
+    pub description: Option<String>,
+    /// It runs once for each of these subjects. Without it, it runs once.
+    pub for_each: Option<ForEach>,
+    /// The checks of the store before the first fault.
+    #[serde(default)]
+    pub before: Vec<Located<Precondition>>,
     /// It runs first, on a deployment that has just started and whose writes may not be on disk yet.
     #[serde(default)]
     pub at_start: bool,
     /// The steps, in order.
     pub steps: Vec<Step>,
-    /// The id of the promise that this entry is checked for. Without it, it counts for a built-in expectation.
+    /// The id of the promise or the expectation that this entry is checked for. The default is the promise that the
+    /// store outlasts the loss of a member, and without a store a built-in expectation.
     #[serde(default = "passes_own_tests")]
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
@@ -54,6 +70,25 @@ pub struct Schedule {
 }
 
 impl Schedule {
+    /// One that has only steps.
+    pub fn new(name: &str, steps: Vec<Step>) -> Self {
+        Self {
+            name: Located::nowhere(name.to_owned()),
+            description: None,
+            for_each: None,
+            before: vec![],
+            at_start: false,
+            steps,
+            promise: passes_own_tests(),
+            overlays: OverlayFilter::default(),
+        }
+    }
+
+    /// The features that all its stores have.
+    pub fn features(&self) -> &[Feature] {
+        self.for_each.as_ref().map_or(&[], |subjects| &subjects.store.has)
+    }
+
     /// The faults of all steps.
     pub fn faults(&self) -> impl Iterator<Item = &Fault> {
         self.steps.iter().flat_map(|step| &step.faults).map(|timed| &timed.fault)
@@ -65,7 +100,7 @@ impl Entry for Schedule {
     const DESCRIPTION: &'static str = "The system's own experiments, which combine faults, waits and checks.";
 
     fn promise(&self) -> Option<&Ref> {
-        Some(&self.promise).filter(|id| id.is_written())
+        Some(&self.promise).filter(|id| id.is_written() && expectation::ALL.iter().all(|known| known.id != id.value))
     }
 
     fn overlays(&self) -> &OverlayFilter {
@@ -93,6 +128,11 @@ impl Entry for Schedule {
             names.extend(step.meanwhile.iter().filter_map(Action::workload).map(|name| workload_name(name, name)));
             names.extend(step.services.iter().map(|limits| ManifestName::Endpoint(limits.name.clone())));
         }
+        // It is no name in the manifests.
+        names.retain(|name| {
+            !matches!(name, ManifestName::Workload(name) | ManifestName::Replicated(name) | ManifestName::WithClaims(name)
+                if name.value == STORE)
+        });
         names
     }
 
@@ -102,6 +142,7 @@ impl Entry for Schedule {
             validation.add(&self.name, "an experiment needs steps, each with a fault");
         }
         self.steps.iter().for_each(|step| validation::check(step, &self.name, validation));
+        validation::check_subject(self, validation);
         set_up::check(self, validation);
     }
 }

@@ -1,17 +1,25 @@
 //! Writes a schedule as a contract has it, with one line for each fault.
 
-use super::step::Step;
+use super::Schedule;
 use gauntlet_core::Redactor;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_proposal::flow;
 use serde_json::{Value, json};
 
 /// The key `experiments` with one entry. The secrets in a `mistake` are redacted.
-pub fn print(name: &str, is_at_start: bool, steps: &[Step], redactor: &Redactor) -> String {
-    let mut lines = vec!["experiments:".to_owned(), format!("  - name: {}", flow(&json!(name)))];
-    lines.extend(is_at_start.then(|| "    atStart: true".to_owned()));
+pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
+    let mut lines = vec!["experiments:".to_owned(), format!("  - name: {}", flow(&json!(entry.name)))];
+    let mut keys = json!({
+        "description": entry.description,
+        "forEach": entry.for_each,
+        "promise": entry.promise.is_written().then_some(&entry.promise),
+        "atStart": entry.at_start.then_some(true),
+        "before": entry.before,
+    });
+    shorten(&mut keys);
+    lines.extend(keys.as_object().into_iter().flatten().map(|(key, value)| format!("    {key}: {}", flow(value))));
     lines.push("    steps:".to_owned());
-    for step in steps {
+    for step in &entry.steps {
         lines.push("      - faults:".to_owned());
         for timed in &step.faults {
             // The key of a fault without a target has no value, and must stay.
@@ -60,7 +68,6 @@ fn shorten(value: &mut Value) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::schedule::Schedule;
     use gauntlet_core::yaml;
     use std::collections::BTreeMap;
 
@@ -84,7 +91,7 @@ mod tests {
         recoversWithin: "120s"
 "#;
         let read: BTreeMap<String, Vec<Schedule>> = yaml::parse("schedule.yaml", text).unwrap();
-        assert_eq!(print("bad-day", true, &read["experiments"][0].steps, &Redactor::default()), text);
+        assert_eq!(print(&read["experiments"][0], &Redactor::default()), text);
     }
 
     #[test]

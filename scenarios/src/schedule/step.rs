@@ -1,5 +1,7 @@
 //! One step of a schedule: faults that may overlap, what happens while they last, and what must hold.
 
+use super::check::StepCheck;
+use super::target::Target;
 use super::timing::TimedFault;
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::contract::reference::Ref;
@@ -19,6 +21,9 @@ pub struct Step {
     /// Waits and tests while the faults are in effect, in order.
     #[serde(default)]
     pub meanwhile: Vec<Action>,
+    /// The checks of the store that `forEach` names. The step must then have one fault.
+    #[serde(default)]
+    pub checks: Vec<Located<StepCheck>>,
     /// Limits for Services from the first fault until pods and clients have recovered.
     #[serde(default)]
     pub services: Vec<Limits>,
@@ -30,7 +35,7 @@ pub struct Step {
 impl Step {
     pub fn new(faults: impl IntoIterator<Item = impl Into<TimedFault>>) -> Self {
         let faults = faults.into_iter().map(|fault| Located::nowhere(fault.into())).collect();
-        Self { faults, meanwhile: vec![], services: vec![], recovers_within: None }
+        Self { faults, meanwhile: vec![], checks: vec![], services: vec![], recovers_within: None }
     }
 
     #[must_use]
@@ -48,6 +53,14 @@ impl Step {
     #[must_use]
     pub fn recovering_within(self, time: Duration) -> Self {
         Self { recovers_within: Some(HumanDuration(time)), ..self }
+    }
+
+    /// The workload for each of whose pods it is taken.
+    pub fn repeated_for(&self) -> Option<&str> {
+        match &self.faults.first()?.fault.pods()?.0[..] {
+            [Target::Each(workload)] => Some(workload),
+            _ => None,
+        }
     }
 
     /// The index of the fault with this id.

@@ -22,6 +22,10 @@ pub enum Target {
     Primary(String),
     /// One of that store's other members.
     Replica(String),
+    /// Each pod of this workload in turn, primaries first: the step is taken once for each.
+    Each(String),
+    /// So many Sentinels of the store that this workload runs that the others are no majority, for a `hold`.
+    MostSentinels(String),
     /// The pods that the earlier fault with this `id` has hit, or those that have replaced them.
     SamePod(String),
     /// The pod with this name, such as a member of a StatefulSet.
@@ -47,6 +51,7 @@ impl Target {
             Self::One(name) | Self::All(name) | Self::Majority(name) | Self::Primary(name) | Self::Replica(name) => {
                 Some(name)
             }
+            Self::Each(name) | Self::MostSentinels(name) => Some(name),
             Self::SamePod(_) | Self::Pod(_) | Self::Node(_) => None,
         }
     }

@@ -1,8 +1,10 @@
 //! Finds what cannot be run in a step, before a cluster starts.
 
+use super::Schedule;
 use super::fault::{Calls, CallsAre, Fault};
 use super::order::Moment::{Began, Ended};
 use super::step::{Action, Step};
+use super::subject::STORE;
 use super::target::Target;
 use super::timing::{Condition, TimedFault};
 use gauntlet_core::contract::check::Validation;
@@ -38,6 +40,28 @@ pub fn check(step: &Step, name: &Ref, validation: &mut Validation<'_>) {
     }
 }
 
+/// Reports checks that the stores or the faults do not allow, and a `$store` without a store.
+pub fn check_subject(entry: &Schedule, validation: &mut Validation<'_>) {
+    let has = entry.features();
+    for check in &entry.before {
+        check.problem_with(has).into_iter().for_each(|problem| validation.add(check, problem));
+    }
+    for step in &entry.steps {
+        let awaits_store = step.meanwhile.iter().filter_map(Action::workload).any(|name| name.value == STORE);
+        let is_on_store = |timed: &TimedFault| timed.workloads().contains(&STORE);
+        if entry.for_each.is_none() && (awaits_store || step.faults.iter().any(|timed| is_on_store(timed))) {
+            validation.add(&entry.name, "`$store` needs `forEach`, such as `forEach: {store: {has: [failover]}}`");
+        }
+        for check in &step.checks {
+            let problem = match step.loss().filter(|_| step.faults.iter().all(|timed| is_on_store(timed))) {
+                Some(loss) => check.problem_with(has, loss),
+                None => Some("a step with `checks` has one fault on members of `$store`, without times".to_owned()),
+            };
+            problem.into_iter().for_each(|problem| validation.add(check, problem));
+        }
+    }
+}
+
 impl Step {
     /// Why the fault with this index cannot be injected, whatever the deployment is.
     pub fn problem(&self, index: usize) -> Option<String> {
@@ -65,7 +89,12 @@ fn in_settings(fault: &Fault) -> Option<&'static str> {
         Fault::Cut(cut) if cut.from.0.iter().all(|it| is_fixed(it) && cut.of.0.contains(it)) => {
             Some("both sides of the cut have the same pods")
         }
-        Fault::DamageFiles(_) if fault.targets().any(|it| matches!(it, Target::All(_) | Target::Majority(_))) => {
+        _ if !matches!(fault, Fault::Hold(_)) && fault.targets().any(|it| matches!(it, Target::MostSentinels(_))) => {
+            Some("`most-sentinels` is a target only for `hold`")
+        }
+        Fault::DamageFiles(_)
+            if fault.targets().any(|it| matches!(it, Target::All(_) | Target::Majority(_) | Target::Each(_))) =>
+        {
             Some("files are damaged only on a minority of the members")
         }
         Fault::DamageFiles(files) if !is_end_of_path(&files.named) => {
@@ -106,6 +135,10 @@ fn in_references(step: &Step, index: usize) -> Option<String> {
     let timed = &step.faults[index];
     if let Some(id) = timed.timing.id.as_ref().filter(|id| step.position(id) != Some(index)) {
         return Some(format!("two faults of the step have the id `{id}`"));
+    }
+    let turns = timed.fault.targets().filter(|target| matches!(target, Target::Each(_))).count();
+    if turns > usize::from(index == 0 && step.repeated_for().is_some()) {
+        return Some("`each` can only be the one target of a step's first fault".to_owned());
     }
     let awaited = timed.conditions().filter_map(|condition| match condition {
         Condition::Began(id) | Condition::Ended(id) => Some(id),

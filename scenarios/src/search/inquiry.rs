@@ -4,7 +4,7 @@ use super::settings::Settings;
 use super::shrinker::{Candidate, Shrinker};
 use super::trial_result::{Gravity, Symptom, TrialResult, is_time_limit};
 use super::wording;
-use crate::schedule::{self, Step};
+use crate::schedule::{self, Schedule, Step};
 use gauntlet_core::search::Found;
 use gauntlet_core::words::plural;
 use gauntlet_core::{CheckResult, Redactor, Verdict, findings};
@@ -185,7 +185,7 @@ impl Inquiry {
             is_cut_short: self.has_candidates,
         };
         let comment = format!("# {}\n", found.sentence.replace('\n', " "));
-        let text = comment + &schedule::print(name, false, steps, &Redactor::default());
+        let text = comment + &schedule::print(&Schedule::new(name, steps.to_vec()), &Redactor::default());
         let is_unconfirmed = self.is_unconfirmed();
         let mut trial = self.best.trial;
         trial.observations.found = Some(Box::new(found));

@@ -1,6 +1,7 @@
 //! Reads the [`Space`] of a search from the running deployment.
 
 use super::space::{Space, Workload};
+use crate::driver::replicated::{self, Election};
 use crate::experiment::victims::{name_in, name_of, store_of};
 use crate::{backup, calls, driver, replacement};
 use gauntlet_cluster::ready::statuses;
@@ -44,9 +45,9 @@ fn workload(ctx: &ScenarioContext, workload: &WorkloadRef, snapshot: &Snapshot) 
     let own_store = store_of(ctx, workload);
     let store = own_store.or_else(|| deployment.stores().find(|store| store.involves(&workload.name)));
     let members = own_store.map_or(0, |store| driver::tolerance::members(deployment, store) as usize);
-    let can_elect = |store: &Store| {
-        let driver = driver::for_store(store);
-        driver.votes() || (driver.leadership(store).is_some() && deployment.failover(&store.name).is_some())
+    let can_elect = |store: &Store| match replicated::election(deployment, store) {
+        Some(election) if election.is_failover() => deployment.failover(&store.name).is_some(),
+        election => election == Some(Election::ByMembers),
     };
     let restarts = pods.iter().flat_map(|pod| statuses(pod)).map(|status| status.restart_count).max();
     Workload {

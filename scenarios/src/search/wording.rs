@@ -85,6 +85,8 @@ fn pods(target: &Target) -> String {
         Target::Majority(name) => format!("a majority of {name}"),
         Target::Primary(name) => format!("the primary of {name}"),
         Target::Replica(name) => format!("a replica of {name}"),
+        Target::Each(name) => format!("each pod of {name}"),
+        Target::MostSentinels(name) => format!("most Sentinels of {name}"),
         Target::SamePod(_) => "the same pod".to_owned(),
         Target::Pod(name) | Target::Node(name) => name.clone(),
     }

@@ -12,12 +12,12 @@ mod dialled;
 mod judge;
 mod probes;
 
-use crate::certificate_names::NAMES_COVERED;
 use crate::driver;
 use futures::future::join_all;
 use gauntlet_cluster::forward::Port;
 use gauntlet_cluster::mutual_tls::{Attempt, Clients, Protocol, Reply};
 use gauntlet_cluster::ready;
+use gauntlet_core::certificate_names::NAMES_COVERED;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::WorkloadEntry;

@@ -3,8 +3,8 @@
 
 use super::access::{causes, explained, log_in};
 use super::candidates::{self, ANSWERS_WITHIN, STARTS_WITHIN, is_manager, is_same_protocol};
-use super::detached;
 use super::joining::{self, StoreReadOnly};
+use super::warnings;
 use crate::clients::tool::ToolPod;
 use crate::clients::{Client, inferred};
 use crate::driver::survey::{Role, Server, StoreWithoutClaim, untestable};
@@ -61,7 +61,7 @@ pub fn confirm(ctx: &ScenarioContext) -> BoxFuture<'_, Result<Confirmed, Error>>
             match found {
                 Ok((mut store, redundancy)) => {
                     store.inferred.get_or_insert_default().stated_primary =
-                        detached::stated_primary(ctx, &store, &services);
+                        warnings::stated_primary(ctx, &store, &services);
                     let added = redundancy.map(|it| add_default_objective(&mut contract, &store.name, &it));
                     added.transpose().map_err(|problems| Error::harness(problems.to_string()))?;
                     contract.stores.push(store);

@@ -1,39 +1,26 @@
 //! The kinds of stores, a folder for each: its [driver](crate::driver) and its scenarios.
 //!
 //! `confirmation` finds the stores of a cluster, from `candidates` by `joining` their servers.
-//!
-//! The experiments that several kinds share:
-//! - `restart`: all pods are lost
-//! - `replicas`: a write arrives at each replica
-//! - `failover`: the primary is lost; `unmanaged`: the same, where nothing promotes a replica
-//! - `partition`: the primary is cut off or frozen
-//! - `consensus`: members that vote are lost or cut off
+//! [`warnings`] is about servers that look replicated and are not.
 
 mod access;
 mod candidates;
 mod confirmation;
-mod consensus;
 mod described;
-mod detached;
 pub mod etcd;
-mod failover;
 mod joining;
 pub mod mysql;
 pub mod nats;
 #[cfg(test)]
 mod needs_tests;
-mod partition;
 pub mod postgres;
 #[cfg(test)]
 mod recognition_tests;
 pub mod redis;
-mod replicas;
-mod restart;
 mod section;
-mod unmanaged;
+pub mod warnings;
 
 pub use confirmation::confirm;
-pub use partition::StorePartition;
 pub use section::SECTION;
 
 use crate::driver::bind;
@@ -104,7 +91,7 @@ pub fn needs(server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
     [redis::needs, nats::needs, etcd::needs, postgres::needs, mysql::needs].into_iter().find_map(|needs| needs(server))
 }
 
-/// The scenarios of all kinds.
+/// The backups and inspections of all kinds.
 pub fn scenarios() -> Vec<&'static dyn Scenario> {
     [redis::SCENARIOS, nats::SCENARIOS, etcd::SCENARIOS, postgres::SCENARIOS, mysql::SCENARIOS].concat()
 }

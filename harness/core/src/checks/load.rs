@@ -61,7 +61,7 @@ pub const REFUSALS_NEEDED: u64 = 5;
 /// Operations shown on each side of the moment at which a promise was broken.
 const EACH_SIDE: usize = 8;
 
-fn no_history(client: &str) -> Finding {
+pub(super) fn no_history(client: &str) -> Finding {
     Finding::from(Shortfall::NoHistory { client: client.to_owned() })
 }
 

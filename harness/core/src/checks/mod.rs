@@ -4,6 +4,8 @@
 //! - [`input`]: the check inputs; [`disruption`]: those that record disruptions of the cluster
 //! - [`judge`]: the one judge of every history, which applies the checks of [`load`]
 //! - [`load`]: checks of client histories, and the control
+//! - [`status`]: checks of the members of a store; [`returned`]: of a primary that was replaced
+//! - [`restarts`]: checks that containers keep running
 //! - [`recheck`]: rechecks a scenario and compares with its recorded results
 
 pub mod disruption;
@@ -13,6 +15,9 @@ pub mod judge;
 pub mod kinds;
 pub mod load;
 pub mod recheck;
+pub mod restarts;
+pub mod returned;
+pub mod status;
 
 pub use load::REFUSALS_NEEDED;
 
@@ -63,6 +68,9 @@ pub enum CheckInput {
     Quorum(Quorum),
     Drain(Drain),
     SteadyState(SteadyState),
+    Status(status::StatusCheck),
+    Survivors(restarts::Survivors),
+    Returned(returned::Returned),
 }
 
 impl CheckInput {
@@ -86,7 +94,8 @@ impl CheckInput {
             Self::Revisions(input) => vec![&input.client],
             Self::Transactions(input) => vec![&input.client],
             Self::Control(input) => input.clients.iter().map(|client| client.name.as_str()).collect(),
-            Self::Matrix(_) | Self::Dataset(_) => vec![],
+            Self::Returned(input) => vec![&input.client],
+            Self::Matrix(_) | Self::Dataset(_) | Self::Status(_) | Self::Survivors(_) => vec![],
             Self::Evictions(_) | Self::Quorum(_) | Self::Drain(_) | Self::SteadyState(_) => vec![],
         }
     }
@@ -135,6 +144,9 @@ impl CheckInput {
             Self::Quorum(input) => Checked::one(input.check()),
             Self::Drain(input) => Checked::one(input.check()),
             Self::SteadyState(input) => Checked::one(input.check()),
+            Self::Status(input) => Checked::all(input.decide().results),
+            Self::Survivors(input) => Checked::one(input.check()),
+            Self::Returned(input) => Checked::one(input.check(histories(&input.client))),
         }
     }
 }

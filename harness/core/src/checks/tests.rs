@@ -600,6 +600,9 @@ fn kind(input: &CheckInput) -> &'static str {
         CheckInput::Quorum(_) => "quorum",
         CheckInput::Drain(_) => "drain",
         CheckInput::SteadyState(_) => "steady-state",
+        CheckInput::Status(_) => "status",
+        CheckInput::Survivors(_) => "survivors",
+        CheckInput::Returned(_) => "returned",
     }
 }
 

@@ -222,6 +222,13 @@ impl<'a> Deployment<'a> {
         self.promises().filter(lists_one).map(|promise| promise.id.as_str()).collect()
     }
 
+    /// The promise with this id, or those that list the expectation with this id.
+    pub fn promises_with_id(self, id: &str) -> Vec<&'a str> {
+        let is_meant =
+            |promise: &&Promise| promise.id.value == id || promise.expectations.iter().any(|listed| listed.value == id);
+        self.promises().filter(is_meant).map(|promise| promise.id.as_str()).collect()
+    }
+
     /// The migrations to this overlay.
     pub fn migrations(self) -> impl Iterator<Item = &'a Migration> {
         self.contract.migrations.iter().filter(move |migration| migration.to.value == self.overlay_name)

@@ -76,8 +76,8 @@ pub(super) fn completions(ctx: &ScenarioContext, clients: &[Client<'_>]) -> Vec<
 fn live_tolerance(fleet: &Fleet<'_>, store: &Store, faults: &[FaultInterval]) -> Tolerance {
     let deployment = fleet.ctx.deployment();
     let mut tolerance = driver::for_store(store).tolerance(deployment, store);
-    if let Some((replicas, survey)) = tolerance.replicas.as_mut().zip(fleet.surveys.get(store.name.as_str())) {
-        replicas.acknowledges_alone_for = replicas.acknowledges_alone_for.or(survey.acknowledges_alone_for);
+    if let Some((replicas, status)) = tolerance.replicas.as_mut().zip(fleet.surveyed(&store.name)) {
+        replicas.acknowledges_alone_for = replicas.acknowledges_alone_for.or(status.settings.acknowledges_alone_for);
     }
     let is_asynchronous = tolerance.replicas.is_some_and(|it| it.acknowledges_alone_for != Some(Duration::ZERO));
     let may_lose = is_asynchronous

@@ -19,7 +19,7 @@ pub(super) fn damaged(
 ) -> Result<Vec<MemberFilesDamaged>, Error> {
     let snapshot = ctx.view().snapshot();
     let mut faults = Vec::new();
-    for Victim { workload, pod } in victims {
+    for Victim { workload, pod, .. } in victims {
         let peers = victims::members(ctx, workload);
         let members: usize = peers.iter().filter_map(|it| it.counts(&snapshot)).map(|(_, all)| all as usize).sum();
         let hit = victims.iter().filter(|it| peers.contains(&it.workload)).count();

@@ -190,8 +190,11 @@ fn pause(ctx: &ScenarioContext, victim: &Victim, settings: &Pause) -> PauseProce
     PauseProcess::new(victim.workload.namespace.clone(), victim.pod.name_any(), container, settings.process.clone())
 }
 
-/// The one that the model names, or else the first.
+/// The one that the target or the model names, or else the first.
 fn main_container(ctx: &ScenarioContext, victim: &Victim) -> String {
+    if let Some(container) = &victim.container {
+        return container.clone();
+    }
     let mut containers = victim.pod.spec.iter().flat_map(|spec| &spec.containers).map(|it| it.name.as_str());
     let named = ctx.deployment().workload(&victim.workload.name).map(|workload| workload.main_container());
     let main = containers.clone().find(|container| Some(*container) == named);

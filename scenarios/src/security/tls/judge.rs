@@ -1,8 +1,8 @@
 //! Turns the replies of a store with mutual TLS into check results.
 
 use super::{Exchange, Served};
-use crate::certificate_names::{NameNotCovered, NamesNotCovered};
 use gauntlet_cluster::mutual_tls::{Credentials, Reply};
+use gauntlet_core::certificate_names::{NameNotCovered, NamesNotCovered};
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::property::{Compared, PropertyDifference};
 use gauntlet_core::{Check, CheckResult, findings};

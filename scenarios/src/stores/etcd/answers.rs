@@ -1,8 +1,11 @@
 //! Parses and evaluates the status that etcd members report about themselves and their leader. Pure.
 
+use gauntlet_core::status::{self, Group, Health, Position, Role};
 use serde::Deserialize;
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
+
+/// How many revisions a member may lack, since members are asked one by one while clients write.
+const IN_FLIGHT: u64 = 50;
 
 #[derive(Debug, Clone, Deserialize)]
 pub struct EtcdStatus {
@@ -32,6 +35,21 @@ impl Member {
         let address = self.endpoint.rsplit("//").next().unwrap_or_default();
         address.split(['.', ':']).next().unwrap_or_default()
     }
+
+    /// Its role and health, given the leader that a majority follows.
+    fn beside(&self, elected: Option<&Self>) -> status::Member {
+        let health = match (&self.error, elected.filter(|it| it.cluster == self.cluster && it.id == self.leader)) {
+            (Some(why), _) => return status::Member::silent(self.pod(), why),
+            (None, None) => Health::Detached("it follows no leader that has a majority".to_owned()),
+            (None, Some(leader)) if self.revision + IN_FLIGHT < leader.revision => {
+                Health::Detached(format!("it has revision {} of {}", self.revision, leader.revision))
+            }
+            (None, Some(_)) => Health::InSync,
+        };
+        let role = if elected.is_some_and(|leader| leader.id == self.id) { Role::Primary } else { Role::Replica };
+        let position = Some(Position { log: self.cluster.clone(), offset: self.revision });
+        status::Member { health, position, ..status::Member::new(self.pod(), role) }
+    }
 }
 
 impl EtcdStatus {
@@ -42,7 +60,7 @@ impl EtcdStatus {
     }
 
     /// The pod of the member that answers and that a majority follows.
-    pub fn elected(&self) -> Option<String> {
+    fn elected(&self) -> Option<String> {
         let answering = || self.members.iter().filter(|member| member.error.is_none());
         let has_majority =
             |it: &&Member| answering().filter(|other| other.leader == it.id).count() * 2 > self.members.len();
@@ -72,50 +90,12 @@ impl EtcdStatus {
         leader.map(|leader| leader.pod().to_owned()).ok_or_else(|| "they follow no common leader".to_owned())
     }
 
-    /// The size of the largest group that follows one leader and has its revisions.
-    pub fn in_sync(&self) -> usize {
-        /// Members are asked one by one while clients write.
-        const IN_FLIGHT: u64 = 50;
-        let leaders = self.members.iter().filter(|member| member.error.is_none() && member.id == member.leader);
-        let size = |leader: &Member| {
-            let group = self.members.iter().filter(|it| it.cluster == leader.cluster && it.leader == leader.id);
-            let current = group.filter(|member| member.revision + IN_FLIGHT >= leader.revision);
-            current.map(|member| &member.id).collect::<BTreeSet<_>>().len()
-        };
-        leaders.map(size).max().unwrap_or(0)
-    }
-
-    /// The last revision that any member has.
-    pub fn newest(&self) -> u64 {
-        self.members.iter().map(|member| member.revision).max().unwrap_or_default()
-    }
-
-    /// The pods whose revision is lower than `revision`.
-    pub fn behind(&self, revision: u64) -> Vec<&str> {
-        self.members.iter().filter(|member| member.revision < revision).map(Member::pod).collect()
-    }
-}
-
-/// Follows members that catch up while writes go on.
-#[derive(Default)]
-pub struct CatchUp {
-    /// The last revision that any member had in the previous status.
-    newest: Mutex<Option<u64>>,
-}
-
-impl CatchUp {
-    /// Checks that all `members` follow one leader, and that each has what any had in the previous status.
-    ///
-    /// # Errors
-    /// What is still missing.
-    pub fn check(&self, status: &EtcdStatus, members: u32) -> Result<(), String> {
-        let before = self.newest.lock().unwrap_or_else(PoisonError::into_inner).replace(status.newest());
-        status.leader(members)?;
-        let before = before.ok_or("only one status sample so far")?;
-        match &status.behind(before)[..] {
-            [] => Ok(()),
-            behind => Err(format!("{} lack revisions up to {before}", behind.join(", "))),
-        }
+    /// The members as one group, which must have so many.
+    pub fn group(&self, size: u32) -> Group {
+        let leader = self.elected();
+        let elected = self.members.iter().find(|member| Some(member.pod()) == leader.as_deref());
+        let members = self.members.iter().map(|member| member.beside(elected));
+        Group { problem: self.leader(size).err(), ..Group::of_everything(members.collect()) }
     }
 }
 
@@ -158,37 +138,11 @@ mod tests {
     }
 
     #[test]
-    fn members_below_a_revision_are_behind() {
-        let answer = answer(&[("c", "1", "1", 7), ("c", "2", "1", 5), ("c", "3", "1", 9)]);
-        assert_eq!(answer.newest(), 9);
-        assert_eq!(answer.behind(7), ["etcd-1"]);
-        assert!(answer.behind(5).is_empty());
-    }
-
-    #[test]
-    fn members_have_caught_up_once_all_have_what_the_newest_had() {
-        let status = |revisions: [Option<u64>; 3]| {
-            let member = |(id, revision): (u64, Option<u64>)| Member {
-                endpoint: format!("etcd-{id}"),
-                cluster: "c".to_owned(),
-                id: id.to_string(),
-                leader: "1".to_owned(),
-                revision: revision.unwrap_or_default(),
-                error: revision.is_none().then(|| "refused".to_owned()),
-            };
-            EtcdStatus { members: (1..).zip(revisions).map(member).collect() }
-        };
-        let catch_up = CatchUp::default();
-        for (revisions, expected) in [
-            ([Some(1), Some(1), Some(1)], Err("only one status sample so far")),
-            ([Some(5), Some(5), None], Err("etcd-3 does not answer: refused")),
-            ([Some(20), Some(20), Some(4)], Err("etcd-3 lack revisions up to 5")),
-            ([Some(31), Some(30), Some(19)], Err("etcd-3 lack revisions up to 20")),
-            // A member that advances and still falls behind.
-            ([Some(42), Some(41), Some(25)], Err("etcd-3 lack revisions up to 31")),
-            ([Some(53), Some(52), Some(51)], Ok(())),
-        ] {
-            assert_eq!(catch_up.check(&status(revisions), 3), expected.map_err(str::to_owned));
+    fn a_copy_is_a_member_that_follows_the_leader_and_has_its_revisions() {
+        for (third, expected) in [(("c", "3", "1", 60), 3), (("c", "3", "1", 9), 2), (("d", "3", "3", 90), 2)] {
+            let group = answer(&[("c", "1", "1", 90), ("c", "2", "1", 90), third]).group(3);
+            assert_eq!(group.primaries(), ["etcd-0"]);
+            assert_eq!(group.members.iter().filter(|member| member.problem().is_none()).count(), expected, "{third:?}");
         }
     }
 }

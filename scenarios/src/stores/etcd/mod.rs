@@ -1,15 +1,14 @@
 //! The driver and the scenarios of etcd.
 //!
 //! - [`answers`]: the status that members report about themselves and their leader
-//! - `member_loss`: the scenario `etcd.member-loss`
+//! - `status`: the same as the status of a store
 
 mod answers;
 mod login;
-mod member_loss;
 mod needs;
-mod quorum;
 mod recognition;
 mod restore;
+mod status;
 mod survey;
 
 pub(super) use needs::needs;
@@ -18,8 +17,7 @@ pub(super) use recognition::recognise;
 use crate::backup::BackupScenario;
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::login::LoginRules;
-use crate::driver::quorum::Quorums;
-use crate::driver::redundancy::{ALL_DATA, Copies, PeerStatus, Redundancy};
+use crate::driver::replicated::Replicated;
 use crate::driver::restore::Restores;
 use crate::driver::survey::Survey;
 use crate::driver::test_data::{Agent, TestData};
@@ -35,19 +33,16 @@ use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::manifests::container::Container;
 use gauntlet_engine::Scenario;
 
-pub const SCENARIOS: &[&dyn Scenario] = &[
-    &member_loss::MemberLoss,
-    &BackupScenario {
-        name: "backup.etcd",
-        summary: "an etcd is saved under load, lost, and restored: keys have value and revisions again, \
+pub const SCENARIOS: &[&dyn Scenario] = &[&BackupScenario {
+    name: "backup.etcd",
+    summary: "an etcd is saved under load, lost, and restored: keys have value and revisions again, \
                   damaged snapshots are refused",
-        kind: "etcd",
-        is_meant: driver::is::<Etcd>,
-        tries_outage: false,
-        // A snapshot ends with its checksum.
-        refuses: |_| Damage::ALL.to_vec(),
-    },
-];
+    kind: "etcd",
+    is_meant: driver::is::<Etcd>,
+    tries_outage: false,
+    // A snapshot ends with its checksum.
+    refuses: |_| Damage::ALL.to_vec(),
+}];
 
 /// `etcdctl` commands that report on all members.
 const STATUS: &[StatusQuery] = &[
@@ -104,27 +99,12 @@ impl Driver for Etcd {
         tolerance::with_consensus(deployment, store, tolerance::members(deployment, store))
     }
 
-    fn quorums(&self, _: Deployment<'_>, _: &Store) -> Option<&dyn Quorums> {
+    fn replicated(&self, _: Deployment<'_>, _: &Store) -> Option<&dyn Replicated> {
         Some(self)
-    }
-
-    fn redundancy(&self, _: &Store) -> Option<&dyn Redundancy> {
-        Some(self)
-    }
-
-    fn leader(&self, peers: &str, _: &str) -> Option<String> {
-        EtcdStatus::parse(peers).ok()?.elected()
     }
 
     fn votes(&self) -> bool {
         true
-    }
-}
-
-#[async_trait]
-impl Redundancy for Etcd {
-    async fn copies(&self, _: Members<'_>, peers: PeerStatus<'_>) -> Result<Copies, String> {
-        Ok([(ALL_DATA.to_owned(), EtcdStatus::parse(&peers.await?)?.in_sync())].into())
     }
 }
 

@@ -9,7 +9,6 @@ mod survey;
 pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
-use super::restart::Restart;
 use crate::backup::{self, BackupScenario};
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::login::LoginRules;
@@ -31,17 +30,14 @@ use serde_json::json;
 
 const KIND: &str = "MySQL or MariaDB";
 
-pub const SCENARIOS: &[&dyn Scenario] = &[
-    &Restart { name: "mysql.restart", kind: KIND, is_meant: driver::is::<Mysql> },
-    &BackupScenario {
-        name: "backup.mysql",
-        summary: "a database is dumped, its data deleted, and restored: every table has the same rows again",
-        kind: KIND,
-        is_meant: driver::is::<Mysql>,
-        tries_outage: true,
-        refuses: backup::detectable,
-    },
-];
+pub const SCENARIOS: &[&dyn Scenario] = &[&BackupScenario {
+    name: "backup.mysql",
+    summary: "a database is dumped, its data deleted, and restored: every table has the same rows again",
+    kind: KIND,
+    is_meant: driver::is::<Mysql>,
+    tries_outage: true,
+    refuses: backup::detectable,
+}];
 
 /// A database of MySQL or MariaDB.
 #[derive(Debug, Deserialize, schemars::JsonSchema)]

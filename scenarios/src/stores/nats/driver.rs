@@ -1,18 +1,15 @@
 //! The driver of JetStream.
 
-use super::peers::{NatsStatus, label};
 use super::{DEFAULT_SYNC_INTERVAL, JetStream, tls};
 use crate::driver::client::{CONSUMER, ClientSpec, Connection};
 use crate::driver::login::LoginRules;
-use crate::driver::quorum::Quorums;
-use crate::driver::redundancy::{Copies, PeerStatus, Redundancy};
+use crate::driver::replicated::{LOST_QUORUM, Replicated};
 use crate::driver::restore::Restores;
 use crate::driver::setting::{SYNC_INTERVAL, Setting};
 use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
 use crate::driver::{Driver, MutualTls, PeerPort};
 use crate::driver::{Members, tolerance};
-use crate::stores::consensus::LOST_QUORUM;
 use async_trait::async_trait;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::{DurableConsumer, Tolerance};
@@ -104,24 +101,13 @@ impl Driver for JetStream {
         tolerance::with_consensus(deployment, store, self.stream_replicas)
     }
 
-    fn quorums(&self, _: Deployment<'_>, _: &Store) -> Option<&dyn Quorums> {
-        Some(self)
-    }
-
-    fn redundancy(&self, _: &Store) -> Option<&dyn Redundancy> {
+    fn replicated(&self, _: Deployment<'_>, _: &Store) -> Option<&dyn Replicated> {
         Some(self)
     }
 
     fn consumer(&self, deployment: Deployment<'_>, store: &Store) -> Option<DurableConsumer> {
         let replicated_within = deployment.consensus(&store.name.value)?.forgotten_acks_within.0;
         Some(DurableConsumer { name: CONSUMER.to_owned(), replicated_within, leads_alone_for: LOST_QUORUM })
-    }
-
-    fn leader(&self, peers: &str, stream: &str) -> Option<String> {
-        let status = NatsStatus::parse(peers).ok()?;
-        let name = status.leader_of(stream)?;
-        let server = status.servers.iter().find(|server| server.name.as_deref() == Some(name))?;
-        Some(label(server.host()).to_owned())
     }
 
     fn votes(&self) -> bool {
@@ -152,12 +138,5 @@ impl Driver for JetStream {
             verifies_names: true,
         };
         Some(MutualTls { clients: tls::CLIENTS, peers: Some(routes) })
-    }
-}
-
-#[async_trait]
-impl Redundancy for JetStream {
-    async fn copies(&self, _: Members<'_>, peers: PeerStatus<'_>) -> Result<Copies, String> {
-        Ok(NatsStatus::parse(&peers.await?)?.copies())
     }
 }

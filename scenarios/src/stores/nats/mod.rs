@@ -2,26 +2,24 @@
 //!
 //! - `driver`, `test_data`, [`tls`]: the kind
 //! - `peers`: replica state as reported by stream leaders
-//! - `voters`: the checks of its scenarios; `losses`: the scenarios
+//! - `status`: the same as the status of a store
 
 mod driver;
 mod login;
-mod losses;
 mod needs;
 mod peers;
-mod quorum;
 mod recognition;
 mod restore;
+mod status;
 mod survey;
 mod test_data;
 pub mod tls;
-mod voters;
 
 pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
 use crate::backup::BackupScenario;
-use crate::certificate_names::NameNotCovered;
+use gauntlet_core::certificate_names::NameNotCovered;
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 
@@ -47,16 +45,11 @@ pub struct JetStream {
     misnamed: Vec<NameNotCovered>,
 }
 
-pub const SCENARIOS: &[&dyn Scenario] = &[
-    &losses::PEER_LOSS,
-    &losses::QUORUM_LOSS,
-    &losses::PARTITION,
-    &BackupScenario {
-        name: "backup.nats",
-        summary: "every stream is backed up under load, lost, and restored: messages and consumers are as they were",
-        kind: "JetStream cluster",
-        is_meant: crate::driver::is::<JetStream>,
-        tries_outage: false,
-        refuses: |_| vec![],
-    },
-];
+pub const SCENARIOS: &[&dyn Scenario] = &[&BackupScenario {
+    name: "backup.nats",
+    summary: "every stream is backed up under load, lost, and restored: messages and consumers are as they were",
+    kind: "JetStream cluster",
+    is_meant: crate::driver::is::<JetStream>,
+    tries_outage: false,
+    refuses: |_| vec![],
+}];

@@ -1,12 +1,12 @@
 //! What NATS servers say of themselves to a client, and on their monitoring port if they have one.
 
 use super::JetStream;
-use crate::certificate_names::NameNotCovered;
 use crate::driver::survey::{Answer, Group, Shape, StoreWithoutClaim, Survey};
 use crate::driver::{Members, bind};
 use crate::stores::described;
 use async_trait::async_trait;
 use gauntlet_cluster::forward::{self, Port};
+use gauntlet_core::certificate_names::NameNotCovered;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::list;
 use gauntlet_engine::confirmed::Unusable;

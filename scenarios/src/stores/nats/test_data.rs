@@ -1,11 +1,12 @@
 //! The test dataset in JetStream, and the loss of peers during a backup.
 
 use super::JetStream;
-use super::peers::NatsStatus;
+use super::peers::Peers;
 use crate::driver::Members;
 use crate::driver::test_data::{Agent, Outage, PartialOutages, TestData};
 use async_trait::async_trait;
 use gauntlet_core::dataset::Snapshot;
+use gauntlet_core::status::{Group, Health, Holds};
 use gauntlet_core::{Error, Seed, Situation};
 
 /// A member of a store that votes was down, and the others were a quorum.
@@ -25,11 +26,14 @@ impl TestData for JetStream {
 
     /// Missing streams are ignored: they will not appear later.
     async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), String> {
-        let answer = NatsStatus::parse(&agent.peers().await?)?;
-        let is_in_dataset = |name: &&str| self.streams.iter().any(|stream| stream == name);
-        let there: Vec<&str> = answer.streams.iter().map(|stream| stream.name.as_str()).filter(is_in_dataset).collect();
-        let lacking = answer.not_current(&there);
-        if lacking.is_empty() { Ok(()) } else { Err(lacking.join("; ")) }
+        let peers = Peers::parse(&agent.peers().await?)?;
+        let streams = peers.streams.iter().filter(|stream| self.streams.contains(&stream.own.name));
+        let mut groups = streams.flat_map(|stream| peers.groups(stream, Holds::Stream(stream.own.name.clone())));
+        let lag = |group: Group| {
+            let lagging = group.members.iter().find(|member| member.health == Health::Lagging);
+            group.shortfall().or(lagging.map(|member| format!("{}: {} lags", group.name, member.pod)))
+        };
+        groups.find_map(lag).map_or(Ok(()), Err)
     }
 
     fn after_migration(&self, before: &mut Snapshot) {

@@ -1,34 +1,26 @@
 //! PostgreSQL: one server, or a primary with replicas.
 //!
-//! - `roles`: the state that servers report, and which of them is the primary
 //! - `recognition`, `patroni`: finding it in manifests; `survey`: on a cluster
-//! - `servers`: querying the servers
-//! - `failover`, `connections`: its own scenarios
+//! - `servers`: querying the servers; `status`: their roles and positions
+//! - `connections`: the scenario `postgres.connections`
 
 mod connections;
-mod failover;
 mod login;
 mod needs;
 mod patroni;
-mod quorum;
 mod recognition;
 mod restore;
-mod roles;
 mod servers;
+mod status;
 mod survey;
 
 pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
-use super::replicas;
-use super::restart::Restart;
 use crate::backup::{self, BackupScenario};
 use crate::driver::client::{ClientSpec, Connection};
-use crate::driver::leadership::Leadership;
 use crate::driver::login::LoginRules;
-use crate::driver::quorum::Quorums;
-use crate::driver::redundancy::{ALL_DATA, Copies, PeerStatus, Redundancy};
-use crate::driver::replication::Replication;
+use crate::driver::replicated::Replicated;
 use crate::driver::restore::Restores;
 use crate::driver::survey::Survey;
 use crate::driver::test_data::{DumpPrograms, TestData};
@@ -45,14 +37,10 @@ use gauntlet_core::manifests::container::Container;
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 use serde_json::json;
-use servers::Servers;
 use std::time::Duration;
 
 pub const SCENARIOS: &[&dyn Scenario] = &[
-    &Restart { name: "postgres.restart", kind: "PostgreSQL", is_meant: driver::is::<Postgres> },
-    &failover::SERVER,
     &connections::PostgresConnections,
-    &failover::NODE,
     &BackupScenario {
         name: "backup.postgres",
         summary: "a database is backed up, its data deleted, and restored: every table has the same rows again",
@@ -128,10 +116,6 @@ impl Driver for Postgres {
         &survey::PostgresSurvey
     }
 
-    fn replication(&self) -> Option<&dyn Replication> {
-        Some(self)
-    }
-
     fn test_data(&self) -> &dyn TestData {
         self
     }
@@ -140,51 +124,8 @@ impl Driver for Postgres {
         tolerance::with_primary(deployment, store)
     }
 
-    fn quorums(&self, deployment: Deployment<'_>, store: &Store) -> Option<&dyn Quorums> {
-        deployment.failover(&store.name.value).is_some().then_some(self)
-    }
-
-    fn redundancy(&self, _: &Store) -> Option<&dyn Redundancy> {
+    fn replicated(&self, _: Deployment<'_>, _: &Store) -> Option<&dyn Replicated> {
         Some(self)
-    }
-
-    fn leadership(&self, _: &Store) -> Option<&dyn Leadership> {
-        Some(self)
-    }
-}
-
-#[async_trait]
-impl Replication for Postgres {
-    async fn check_in_sync(&self, members: Members<'_>, promise: &str) -> bool {
-        replicas::await_primary(&Servers(members), &replicas::check(members, promise)).await.is_some()
-    }
-}
-
-#[async_trait]
-impl Leadership for Postgres {
-    async fn primaries(&self, members: Members<'_>) -> Vec<Vec<String>> {
-        let states = Servers(members).states().await.into_iter();
-        let pods: Vec<String> =
-            states.filter(|(_, it)| it.as_ref().is_ok_and(|it| it.is_primary)).map(|(pod, _)| pod).collect();
-        if pods.is_empty() { vec![] } else { vec![pods] }
-    }
-
-    /// With a synchronous replica, commits wait for it.
-    async fn acknowledges_alone_for(&self, members: Members<'_>, primary: &str) -> Option<Duration> {
-        Servers(members).state(primary).await.ok()?.is_confirmed().then_some(Duration::ZERO)
-    }
-}
-
-#[async_trait]
-impl Redundancy for Postgres {
-    async fn copies(&self, members: Members<'_>, _: PeerStatus<'_>) -> Result<Copies, String> {
-        let answers = Servers(members).states().await;
-        let states = || answers.iter().filter_map(|(_, answer)| answer.as_ref().ok());
-        if let Some((pod, Err(why))) = answers.first().filter(|_| states().count() == 0) {
-            return Err(format!("{pod} does not answer: {why}"));
-        }
-        let primary = usize::from(states().any(|state| state.is_primary));
-        Ok([(ALL_DATA.to_owned(), primary + states().filter(|state| state.is_streaming).count())].into())
     }
 }
 

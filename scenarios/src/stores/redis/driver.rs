@@ -1,21 +1,15 @@
 //! The drivers of a Redis Cluster, of Redis with Sentinel and of a single Redis.
 
-use super::live::Nodes;
-use super::placement::PlacedCluster;
 use super::survey::RedisSurvey;
-use super::{Cluster, OnePrimary, Sentinel, Single, replication, settings, tls};
+use super::{Cluster, Sentinel, Single, settings, tls};
 use crate::driver::client::{ClientSpec, Connection};
-use crate::driver::leadership::Leadership;
 use crate::driver::login::LoginRules;
-use crate::driver::quorum::Quorums;
-use crate::driver::redundancy::Redundancy;
-use crate::driver::replication::{Placement, Replication};
+use crate::driver::replicated::Replicated;
 use crate::driver::restore::Restores;
 use crate::driver::setting::Setting;
 use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
 use crate::driver::{Driver, Members, MutualTls, PeerPort, tolerance};
-use crate::stores::replicas;
 use async_trait::async_trait;
 use gauntlet_core::Error;
 use gauntlet_core::checks::input::Model;
@@ -110,14 +104,6 @@ impl Driver for Cluster {
         replicated(deployment, store, self.replicas_per_primary, Duration::from_millis(self.node_timeout_ms))
     }
 
-    fn quorums(&self, _: Deployment<'_>, store: &Store) -> Option<&dyn Quorums> {
-        (self.replicas_per_primary > 0 && !store.cli.is_empty()).then_some(self)
-    }
-
-    fn redundancy(&self, store: &Store) -> Option<&dyn Redundancy> {
-        (!store.cli.is_empty()).then_some(self)
-    }
-
     fn confirms_by_replica(&self) -> bool {
         self.replicas_per_primary > 0
     }
@@ -155,38 +141,9 @@ impl Driver for Cluster {
         Some(MutualTls { clients: tls::CLIENTS, peers: Some(bus) })
     }
 
-    fn leadership(&self, store: &Store) -> Option<&dyn Leadership> {
-        (self.replicas_per_primary > 0 && !store.cli.is_empty()).then_some(self)
-    }
-
-    fn replication(&self) -> Option<&dyn Replication> {
-        (self.replicas_per_primary > 0).then_some(self)
-    }
-}
-
-#[async_trait]
-impl Replication for Cluster {
-    async fn check_in_sync(&self, members: Members<'_>, promise: &str) -> bool {
-        replication::check(&Nodes(members), self.replicas_per_primary, promise).await
-    }
-
-    async fn placement<'a>(&self, members: Members<'a>) -> Result<Option<Box<dyn Placement + 'a>>, Error> {
-        let placed = PlacedCluster::find(Nodes(members), self.replicas_per_primary).await?;
-        Ok(placed.map(|placed| Box::new(placed) as Box<dyn Placement>))
-    }
-}
-
-#[async_trait]
-impl Replication for OnePrimary {
-    async fn check_in_sync(&self, members: Members<'_>, promise: &str) -> bool {
-        replicas::await_primary(&Nodes(members), &replicas::check(members, promise)).await.is_some()
-    }
-}
-
-impl Single {
-    /// Those of a listed store are known only as its further members.
-    pub(super) fn has_replicas(&self, store: &Store) -> bool {
-        self.replicas > 0 || (!store.is_inferred() && !store.others.is_empty())
+    fn replicated(&self, deployment: Deployment<'_>, store: &Store) -> Option<&dyn Replicated> {
+        let is_promised = deployment.failover(&store.name).is_some_and(|objective| !objective.is_inferred);
+        (self.replicas_per_primary > 0 || is_promised).then_some(self)
     }
 }
 
@@ -262,12 +219,9 @@ impl Driver for Single {
         Some(MutualTls { clients: tls::CLIENTS, peers: None })
     }
 
-    fn replication(&self) -> Option<&dyn Replication> {
-        (self.replicas > 0 || !self.is_sharded).then_some(&OnePrimary)
-    }
-
-    fn redundancy(&self, store: &Store) -> Option<&dyn Redundancy> {
-        self.has_replicas(store).then_some(&OnePrimary)
+    /// The replicas of a listed store are known only as its further members.
+    fn replicated(&self, _: Deployment<'_>, store: &Store) -> Option<&dyn Replicated> {
+        (self.replicas > 0 || (!store.is_inferred() && !store.others.is_empty())).then_some(self)
     }
 }
 
@@ -331,24 +285,12 @@ impl Driver for Sentinel {
         replicated(deployment, store, self.replicas, self.down_after.unwrap_or(tolerance::DETECTS_AFTER))
     }
 
-    fn quorums(&self, _: Deployment<'_>, store: &Store) -> Option<&dyn Quorums> {
-        (!store.cli.is_empty()).then_some(self)
-    }
-
-    fn redundancy(&self, store: &Store) -> Option<&dyn Redundancy> {
-        (!store.cli.is_empty()).then_some(&OnePrimary)
-    }
-
     fn confirms_by_replica(&self) -> bool {
         self.append_only
     }
 
-    fn replication(&self) -> Option<&dyn Replication> {
-        Some(&OnePrimary)
-    }
-
-    fn leadership(&self, store: &Store) -> Option<&dyn Leadership> {
-        (!store.cli.is_empty()).then_some(self)
+    fn replicated(&self, _: Deployment<'_>, _: &Store) -> Option<&dyn Replicated> {
+        Some(self)
     }
 
     fn size_problem(&self, members: u32) -> Option<String> {
@@ -392,7 +334,7 @@ mod tests {
         let drivers: [&dyn Driver; 3] = [
             &Cluster { primaries: 3, replicas_per_primary: 1, node_timeout_ms: 1, append_only: true },
             &Single { append_only: true, saves: true, replicas: 0, is_sharded: false },
-            &Sentinel { replicas: 1, append_only: true, down_after: None, quorum: 2 },
+            &Sentinel { replicas: 1, append_only: true, down_after: None },
         ];
         assert_eq!(drivers.map(|it| it.restores().is_some() && it.dump_commands().contains(&"--rdb")), [true; 3]);
     }

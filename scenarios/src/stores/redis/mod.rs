@@ -4,29 +4,19 @@
 //! - `recognition`, `survey`: what manifests and servers show of an inferred one
 //! - [`topology`]: one node's view of its cluster, and what several views agree on
 //! - `live`, `sentinels`: querying the nodes and the Sentinels
-//! - `replication`: whether replicas are in sync with their primaries
-//! - `redundancy`: how many servers have the data of each shard
-//! - `leadership`: which servers accept writes
-//! - `settings`: the promised settings, and whether nodes run with them
-//! - `placement`: whether they can fail over when a Kubernetes node is lost
-//! - `failover`, `sentinel`, `quorum_loss`: the scenario `redis.failover`
+//! - `status`: the status of a Redis with one primary; `cluster_status`: that of a cluster
+//! - `settings`: the promised settings
 
+mod cluster_status;
 mod driver;
-mod failover;
-mod leadership;
 mod live;
 mod login;
 mod needs;
-mod placement;
-mod quorum;
-mod quorum_loss;
 mod recognition;
-mod redundancy;
-mod replication;
 mod restore;
-mod sentinel;
 mod sentinels;
 mod settings;
+mod status;
 mod survey;
 mod test_data;
 pub mod tls;
@@ -36,6 +26,8 @@ pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
 use crate::backup::BackupScenario;
+use crate::driver::downcast;
+use gauntlet_core::contract::store::Store;
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 use std::time::Duration;
@@ -87,29 +79,19 @@ pub struct Sentinel {
     /// The live `down-after-milliseconds` of an inferred one.
     #[serde(skip)]
     down_after: Option<Duration>,
-    /// The live `quorum` of an inferred one.
-    #[serde(skip)]
-    quorum: usize,
 }
 
-impl Sentinel {
-    /// How many of so many Sentinels a failover needs.
-    fn needed(&self, sentinels: usize) -> usize {
-        sentinels::needed(self.quorum, sentinels)
-    }
+/// Whether the servers of an inferred store say that they are several primaries, and not each has a replica.
+pub(super) fn has_lone_primaries(store: &Store) -> bool {
+    let is_lone = |cluster: &Cluster| cluster.primaries > 1 && cluster.replicas_per_primary == 0 && store.is_inferred();
+    downcast(store).is_some_and(is_lone) || downcast(store).is_some_and(|it: &Single| it.is_sharded && it.replicas == 0)
 }
 
-/// The replication of a Redis that is no cluster.
-struct OnePrimary;
-
-pub const SCENARIOS: &[&dyn Scenario] = &[
-    &failover::RedisFailover,
-    &BackupScenario {
-        name: "backup.redis",
-        summary: "every shard is backed up under load, lost, and restored: keys have type, value and expiry again",
-        kind: "Redis Cluster",
-        is_meant: crate::driver::is::<Cluster>,
-        tries_outage: false,
-        refuses: |_| vec![],
-    },
-];
+pub const SCENARIOS: &[&dyn Scenario] = &[&BackupScenario {
+    name: "backup.redis",
+    summary: "every shard is backed up under load, lost, and restored: keys have type, value and expiry again",
+    kind: "Redis Cluster",
+    is_meant: crate::driver::is::<Cluster>,
+    tries_outage: false,
+    refuses: |_| vec![],
+}];

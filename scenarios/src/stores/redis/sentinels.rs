@@ -3,31 +3,32 @@
 use super::live::ANSWERS_WITHIN;
 use super::recognition::{recognise, sentinel_of};
 use crate::driver::Members;
+use futures::future::join_all;
 use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_core::contract::store::Part;
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::{Manifest, Manifests};
-use k8s_openapi::api::core::v1::Pod;
+use gauntlet_core::status::{Quorum, Sentinel, Status};
 use kube::ResourceExt;
-use std::sync::Arc;
+use std::time::Duration;
 
 /// How many of so many Sentinels a failover needs: the `quorum` to begin it, and a majority to elect its leader.
-pub fn needed(quorum: usize, sentinels: usize) -> usize {
+fn needed(quorum: usize, sentinels: usize) -> usize {
     quorum.max(sentinels / 2 + 1)
 }
 
 /// What one Sentinel says of the primary that it watches.
 #[derive(Debug, PartialEq, Eq)]
-pub struct View {
-    pub name: String,
-    pub host: String,
+struct View {
+    name: String,
+    host: String,
     /// It does not take the primary for down, and no failover is under way.
-    pub is_calm: bool,
-    pub replicas: usize,
+    is_calm: bool,
+    replicas: usize,
     /// The Sentinels that it knows, with itself.
-    pub sentinels: usize,
-    pub quorum: usize,
-    pub down_after_ms: u64,
+    sentinels: usize,
+    quorum: usize,
+    down_after_ms: u64,
 }
 
 impl View {
@@ -53,8 +54,47 @@ impl View {
 pub struct Sentinels<'a>(pub Members<'a>);
 
 impl Sentinels<'_> {
+    /// Asks each of them, and adds their answers to the status of the servers.
+    pub async fn add_to(&self, status: &mut Status) {
+        let all = self.each();
+        let answers = join_all(all.iter().map(|(pod, part)| self.ask(status, pod, part, all.len()))).await;
+        status.settings.detects_after = answers.iter().filter_map(|(_, down_after)| *down_after).max();
+        status.sentinels = answers.into_iter().map(|(sentinel, _)| sentinel).collect();
+        let needed = status.sentinels.iter().filter_map(|sentinel| sentinel.needed).max();
+        let pods: Vec<String> = all.into_iter().map(|(pod, _)| pod).collect();
+        if !pods.is_empty() {
+            let needed = needed.unwrap_or(pods.len() / 2 + 1);
+            status.quorums.insert(0, Quorum::new(pods, needed, "so many Sentinels have to agree on a failover"));
+        }
+    }
+
+    /// One of `count` Sentinels, with its `down-after-milliseconds`.
+    async fn ask(&self, servers: &Status, pod: &str, part: &Part, count: usize) -> (Sentinel, Option<Duration>) {
+        let silent = Sentinel { pod: pod.to_owned(), container: part.container.clone(), ..Sentinel::default() };
+        let view = match self.view(pod, part).await {
+            Ok(view) => view,
+            Err(why) => return (Sentinel { problem: Some(why), ..silent }, None),
+        };
+        let has_quorum = self.has_quorum(pod, part, &view.name).await == Ok(true);
+        let problem = if !view.is_calm || self.0.pod_at(&view.host).is_some_and(|pod| servers.primaries() != [pod]) {
+            Some(format!("watches {}, which it does not reach or which is not the only primary", view.host))
+        } else if view.replicas.saturating_add(1) < self.0.pods().len() {
+            Some(format!("knows only {} of the replicas", view.replicas))
+        } else if view.sentinels < count {
+            Some(format!("knows {} of {count} Sentinels", view.sentinels))
+        } else if !has_quorum {
+            let needed = needed(view.quorum, view.sentinels);
+            Some(format!("needs {needed} of the {} Sentinels that it has ever seen, and reaches fewer", view.sentinels))
+        } else {
+            None
+        };
+        let problem = problem.map(|problem| format!("the Sentinel in {pod} {problem}"));
+        let sentinel = Sentinel { needed: Some(needed(view.quorum, count)), has_quorum, problem, ..silent };
+        (sentinel, Some(Duration::from_millis(view.down_after_ms)))
+    }
+
     /// Their containers. Those of a listed store are taken from the manifests.
-    pub fn parts(&self) -> Vec<Part> {
+    fn parts(&self) -> Vec<Part> {
         if self.0.store.is_inferred() { self.0.store.managers().to_vec() } else { Vec::from_iter(self.stated()) }
     }
 
@@ -74,12 +114,8 @@ impl Sentinels<'_> {
         })
     }
 
-    pub fn pods(&self) -> Vec<Arc<Pod>> {
-        self.parts().iter().flat_map(|part| self.0.pods_of(&part.workload)).collect()
-    }
-
     /// The name of each one's pod, with its container.
-    pub fn each(&self) -> Vec<(String, Part)> {
+    fn each(&self) -> Vec<(String, Part)> {
         let of_part =
             |part: Part| self.0.pods_of(&part.workload).into_iter().map(move |it| (it.name_any(), part.clone()));
         self.parts().into_iter().flat_map(of_part).collect()
@@ -87,7 +123,7 @@ impl Sentinels<'_> {
 
     /// # Errors
     /// It does not answer, or watches nothing.
-    pub async fn view(&self, pod: &str, part: &Part) -> Result<View, String> {
+    async fn view(&self, pod: &str, part: &Part) -> Result<View, String> {
         let answer = self.query(pod, part, &["SENTINEL", "MASTERS"]).await?;
         View::parse(&answer).ok_or_else(|| format!("the Sentinel in {pod} names no primary: {}", answer.trim()))
     }
@@ -96,7 +132,7 @@ impl Sentinels<'_> {
     ///
     /// # Errors
     /// It does not answer.
-    pub async fn has_quorum(&self, pod: &str, part: &Part, name: &str) -> Result<bool, String> {
+    async fn has_quorum(&self, pod: &str, part: &Part, name: &str) -> Result<bool, String> {
         match self.query(pod, part, &["SENTINEL", "CKQUORUM", name]).await {
             Ok(answer) if answer.starts_with("OK") => Ok(true),
             Ok(answer) | Err(answer) if answer.contains("NOQUORUM") => Ok(false),

@@ -31,7 +31,6 @@ struct Facts {
     saves: bool,
     /// `cluster-node-timeout` or `down-after-milliseconds`; `None` if `CONFIG` is disabled.
     timeout_ms: Option<u64>,
-    quorum: Option<usize>,
 }
 
 pub struct RedisSurvey;
@@ -88,9 +87,8 @@ fn cluster(group: &Group<'_>, view: &Topology, facts: &Facts) -> Result<Shape, U
 fn watched(group: &Group<'_>, sentinels: &[&Server], replicas: u32, append_only: bool) -> Result<Shape, Unusable> {
     let facts: Vec<Facts> = sentinels.iter().map(|it| it.facts()).collect::<Result<_, _>>()?;
     let down_after = facts.iter().filter_map(|it| it.timeout_ms).max().map(Duration::from_millis);
-    let quorum = facts.iter().filter_map(|it| it.quorum).max().unwrap_or_default();
     Ok(Shape {
-        kind: bind(Sentinel { replicas, append_only, down_after, quorum }),
+        kind: bind(Sentinel { replicas, append_only, down_after }),
         endpoints: group.endpoints(sentinels),
         redundancy: Some(sentinel_failover()),
     })
@@ -130,7 +128,7 @@ mod tests {
             (&[Primary, Replica], json!({}), "replicas: 1, is_sharded: false"),
             (&[Primary, Primary], json!({}), "replicas: 0, is_sharded: true"),
             (&[Primary, Replica], json!({"is_watched": true}), "Sentinels watch it"),
-            (&[Primary, Primary, Replica, Manager], json!({"quorum": 2}), "Sentinel { replicas: 2"),
+            (&[Primary, Primary, Replica, Manager], json!({}), "Sentinel { replicas: 2"),
             (&[Primary, Replica], node("0-16383"), "replicas_per_primary: 1, node_timeout_ms: 15000"),
             (&[Primary, Primary], node(""), "have not formed a cluster"),
         ] {

@@ -4,7 +4,7 @@ use super::live::Nodes;
 use super::topology::{Node, Topology};
 use super::{Cluster, Sentinel, Single};
 use crate::driver::Members;
-use crate::driver::checks::NoCli;
+use crate::driver::replicated::NoCli;
 use crate::driver::test_data::{Agent, Outage, PartialOutages, TestData};
 use async_trait::async_trait;
 use gauntlet_core::contract::store::Store;

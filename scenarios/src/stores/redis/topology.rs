@@ -94,8 +94,8 @@ fn parse_slots(word: &str) -> Result<(u16, u16), String> {
     Ok((number(from)?, number(to)?))
 }
 
-/// The node that serves all of the old primary's slots according to a majority of `views`, unless it is `old`.
-pub fn successor(views: &[Topology], old: &str, slots: &[(u16, u16)]) -> Option<String> {
+/// The id of the working node that serves all these slots according to a majority of `views`.
+pub fn elected(views: &[Topology], slots: &[(u16, u16)]) -> Option<String> {
     let mut votes: BTreeMap<String, usize> = BTreeMap::new();
     for view in views {
         let mut owners =
@@ -106,12 +106,7 @@ pub fn successor(views: &[Topology], old: &str, slots: &[(u16, u16)]) -> Option<
             *votes.entry(first).or_default() += 1;
         }
     }
-    votes.into_iter().find(|(id, n)| id != old && n * 2 > views.len()).map(|(id, _)| id)
-}
-
-/// Whether most of `views` see every slot served.
-pub fn all_served(views: &[Topology]) -> bool {
-    views.iter().filter(|view| view.serves_all()).count() * 2 > views.len()
+    votes.into_iter().find(|(_, count)| count * 2 > views.len()).map(|(id, _)| id)
 }
 
 /// The view that most nodes share, by the roles, slots and health of the nodes in it. A single node may lag behind.
@@ -165,8 +160,8 @@ mod tests {
 
     #[test]
     fn slots_of_a_failing_primary_are_not_served() {
-        assert!(!all_served(&[view(&[A, B_DEAD, C, D])]));
-        assert!(all_served(&[view(&[A, B_LOST, C, D_PROMOTED])]));
+        assert!(!view(&[A, B_DEAD, C, D]).serves_all());
+        assert!(view(&[A, B_LOST, C, D_PROMOTED]).serves_all());
     }
 
     #[test]
@@ -174,8 +169,8 @@ mod tests {
         let before = view(&[A, B_DEAD, C, D]);
         let after = view(&[A, B_LOST, C, D_PROMOTED]);
         let slots = [(5461, 10922)];
-        assert_eq!(successor(&[before.clone(), before.clone(), after.clone()], "bbb", &slots), None);
-        assert_eq!(successor(&[before, after.clone(), after], "bbb", &slots).as_deref(), Some("ddd"));
+        assert_eq!(elected(&[before.clone(), before.clone(), after.clone()], &slots), None);
+        assert_eq!(elected(&[before, after.clone(), after], &slots).as_deref(), Some("ddd"));
     }
 
     #[test]

@@ -42,10 +42,6 @@ pub enum Command {
     },
     /// Print the role, the peers and the settings of the server or Sentinel at `host:port`.
     Describe { address: String },
-    /// Write a value to every shard.
-    Mark { value: String },
-    /// Print whether every shard has the value of `mark`.
-    HasMark { value: String },
     /// Check that every primary accepts a write.
     Probe {
         /// `host:port` of the servers among which the primaries must be.
@@ -65,8 +61,6 @@ pub(super) async fn run(command: Command) -> Result<()> {
         // Also after the prefix of another login.
         Command::Dump { prefix } => dump::dump(&[vec![format!("*{OWN}")], prefix].concat()).await,
         Command::Describe { address } => describe::describe(&address).await,
-        Command::Mark { value } => probe::mark(&value).await,
-        Command::HasMark { value } => probe::has_mark(&value).await,
         Command::Probe { members } => probe::probe(&members).await,
         Command::ClusterView { timeout_ms } => {
             output::json(&cluster_view::view(Duration::from_millis(timeout_ms)).await?)

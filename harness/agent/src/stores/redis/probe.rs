@@ -1,4 +1,4 @@
-//! Single writes: whether every primary accepts one, and whether it still has one later.
+//! Checks that every primary accepts a write.
 
 use super::cluster_view::{fields, key_within, write};
 use super::link::{RedisSettings, Timeouts};
@@ -10,9 +10,6 @@ use gauntlet_histories::history::SLOTS;
 use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(3);
-
-/// Longer than any scenario, in seconds.
-const MARK_LIVES: u32 = 86_400;
 
 /// If there are `members`, nothing is written unless every primary is one of them:
 /// Sentinels and cluster nodes may name any address.
@@ -35,34 +32,6 @@ pub async fn probe(members: &[String]) -> Result<()> {
         write(&router, range).await?;
     }
     output::line("every primary accepts a write")
-}
-
-/// Writes the value to every shard.
-pub async fn mark(value: &str) -> Result<()> {
-    let router = router().await?;
-    for range in &router.map().ranges {
-        let mut set = redis::cmd("SET");
-        set.arg(key_of_mark(&router, range)?).arg(value).arg("EX").arg(MARK_LIVES);
-        set.exec_async(&mut router.connect(&range.owner).await?).await?;
-    }
-    Ok(())
-}
-
-/// Prints whether every shard has the value of [`mark`].
-pub async fn has_mark(value: &str) -> Result<()> {
-    let router = router().await?;
-    let mut is_everywhere = true;
-    for range in &router.map().ranges {
-        let mut connection = router.connect(&range.owner).await?;
-        let key = key_of_mark(&router, range)?;
-        let found: Option<String> = redis::cmd("GET").arg(key).query_async(&mut connection).await?;
-        is_everywhere &= found.as_deref() == Some(value);
-    }
-    output::json(&is_everywhere)
-}
-
-fn key_of_mark(router: &Router, range: &Range) -> Result<String> {
-    key_within(&format!("{}gauntlet-mark:", router.prefix()), range).context("no key was found for a shard")
 }
 
 async fn router() -> Result<Router> {

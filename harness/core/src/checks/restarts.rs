@@ -1,0 +1,82 @@
+//! Finds the containers that were restarted between two moments.
+
+use crate::check::{Check, CheckResult};
+use crate::words::list;
+use crate::{check_kinds, findings};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+check_kinds! {
+    pub SURVIVORS_KEEP_RUNNING = "survivors-keep-running", "no other container restarts{during}";
+}
+
+findings! {
+    pub Restarted { pods: Vec<String>, restarted: Vec<Restart> } = "restarted"
+        => {
+            let restarts = restarted.iter().map(|restart| match restart.now {
+                Some(now) => format!("{} restarted ({} restarts before, {now} now)", restart.pod, restart.before),
+                None => format!("{} has no container any more", restart.pod),
+            });
+            let restarts: Vec<String> = restarts.collect();
+            if restarts.is_empty() { format!("the same containers in {}", list(pods)) } else { restarts.join("; ") }
+        }
+        => "{finding}, though no fault was injected there";
+}
+
+/// The containers of some pods, by pod.
+pub type Running = BTreeMap<String, Instance>;
+
+/// A container.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Instance {
+    pub id: Option<String>,
+    pub restarts: i32,
+    /// When the previous container exited, or else when this one started, in milliseconds since 1970.
+    pub since_ms: Option<u64>,
+}
+
+/// The containers that were restarted, replaced or removed.
+pub fn restarts(before: &Running, now: &Running) -> Vec<Restart> {
+    let restart = |(pod, was): (&String, &Instance)| {
+        let now = now.get(pod);
+        let is_same = now.is_some_and(|now| now.id == was.id && now.restarts == was.restarts);
+        let restart = || Restart { pod: pod.clone(), before: was.restarts, now: now.map(|now| now.restarts) };
+        (!is_same).then(restart)
+    };
+    before.iter().filter_map(restart).collect()
+}
+
+/// When the first of `restarts` was, in milliseconds since 1970, where that is known.
+pub fn first_ms(restarts: &[Restart], now: &Running) -> Option<u64> {
+    restarts.iter().filter_map(|restart| now.get(&restart.pod)?.since_ms).min()
+}
+
+/// A container that was restarted or replaced.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Restart {
+    pub pod: String,
+    /// The restart count before; `now` is the current count, absent if the pod no longer has the container.
+    pub before: i32,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub now: Option<i32>,
+}
+
+/// Checks that the containers which no fault has hit are still the same.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Survivors {
+    pub check: Check,
+    pub before: Running,
+    pub after: Running,
+    /// When `after` was seen, in microseconds since 1970.
+    pub at_us: u64,
+}
+
+impl Survivors {
+    pub fn check(&self) -> CheckResult {
+        let restarted = restarts(&self.before, &self.after);
+        let at_ms = first_ms(&restarted, &self.after).unwrap_or(self.at_us / 1000);
+        let are_kept = restarted.is_empty();
+        let finding = Restarted { pods: self.before.keys().cloned().collect(), restarted };
+        if are_kept { self.check.held(finding) } else { self.check.broken(finding).at(at_ms) }
+    }
+}

@@ -1,0 +1,171 @@
+//! The checks of a store's [status](crate::status). Each is a function of the samples that were taken during one wait,
+//! and also says when that wait is over.
+//!
+//! - `replicas`: replicas are in sync, and catch up
+//! - `primaries`: a replica takes over, and there is one primary at a time
+//! - `sentinels`: the Sentinels can agree on a failover
+//! - `settings`: the servers run with the promised settings
+
+mod primaries;
+mod replicas;
+mod sentinels;
+mod settings;
+#[cfg(test)]
+mod tests;
+
+pub use primaries::{ONE_PRIMARY, PRIMARY_REJOINS, PRIMARY_RETURNS, REPLICA_TAKEOVER};
+pub use replicas::{MEMBERS_AGREE, MEMBERS_CATCH_UP, REDUNDANCY_RETURNS, REPLICAS_CURRENT, REPLICAS_IN_SYNC};
+pub use sentinels::SENTINEL_QUORUM;
+pub use settings::{COMMITS_CONFIRMED, PromisedValue, STREAM_REPLICAS, is_met_by};
+
+use crate::check::{Check, CheckResult, Metric};
+use crate::finding::{Finding, TimedOut};
+use crate::findings;
+use crate::status::{Sample, Status};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+findings! {
+    pub StatusUnknown { why: String } = "status-unknown" => format!("its status could not be read: {why}");
+}
+
+/// One wait for a condition of a store. Times are in microseconds.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct StatusCheck {
+    pub check: Check,
+    pub condition: Condition,
+    /// When the time for the condition began, since 1970.
+    pub from_us: u64,
+    pub limit_us: u64,
+    pub samples: Vec<Sample>,
+}
+
+/// What is expected of a store. Members are named by their pods.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Condition {
+    /// Each group has one primary, which all other members follow. Only a failure has a result.
+    Replicating,
+    /// The same, and what a primary had in one sample is on its replicas in the next.
+    WritesArrive,
+    /// The members that vote form one cluster, and all have the current data.
+    MembersAgree,
+    /// The same after a fault.
+    CaughtUp,
+    /// Each of these groups has at some time as many members in sync as it had before a fault.
+    Copies(BTreeMap<String, usize>),
+    /// These groups get a primary that is none of the lost members.
+    Takeover { groups: Vec<String>, lost: Vec<String> },
+    /// Every shard has a primary that is none of the lost members. The `obstacle` was known before the fault.
+    SlotsServed { lost: Vec<String>, obstacle: Option<String> },
+    /// This member is a replica in sync.
+    Rejoined(String),
+    /// A member answers as a primary. Only a failure has a result.
+    PrimaryAnswers,
+    /// No group has several primaries in the end. If it is `throughout`, none had several in any earlier sample.
+    OnePrimary { throughout: bool },
+    /// A warning if a group has several primaries.
+    NoSecondPrimary,
+    /// All Sentinels know the primary, its replicas and each other, and a failover can do without one of them.
+    SentinelsToSpare,
+    /// No Sentinel has a quorum. Only a failure has a result.
+    SentinelsWithoutQuorum,
+    /// All Sentinels know the primary, its replicas and each other.
+    SentinelsAgree,
+    /// Commits wait for a replica.
+    CommitsConfirmed,
+    /// Every server runs with these values.
+    Values(Vec<PromisedValue>),
+    /// These streams have as many replicas as that of Gauntlet's client. If `warns`, other streams of the application
+    /// should have three.
+    StreamReplicas { promised: Vec<String>, warns: bool },
+}
+
+/// What the samples so far show.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Decision {
+    pub state: State,
+    /// The results if no further sample is taken.
+    pub results: Vec<CheckResult>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum State {
+    Met,
+    /// A later sample may meet the condition. The words say what is missing.
+    Pending(String),
+    /// No later sample can meet the condition.
+    Failed,
+}
+
+impl Decision {
+    fn met(results: impl IntoIterator<Item = CheckResult>) -> Self {
+        Self { state: State::Met, results: results.into_iter().collect() }
+    }
+
+    fn pending(missing: impl Into<String>, result: CheckResult) -> Self {
+        Self { state: State::Pending(missing.into()), results: vec![result] }
+    }
+
+    fn failed(result: CheckResult) -> Self {
+        Self { state: State::Failed, results: vec![result] }
+    }
+}
+
+impl StatusCheck {
+    pub fn decide(&self) -> Decision {
+        let Some(Sample { status, .. }) = self.samples.last() else { return self.unknown("no sample was taken") };
+        match &self.condition {
+            Condition::Replicating => self.replicating(status),
+            Condition::WritesArrive => self.writes_arrive(status),
+            Condition::MembersAgree => self.members_agree(status),
+            Condition::CaughtUp => self.caught_up(status),
+            Condition::Copies(before) => self.copies_return(status, before),
+            Condition::Takeover { groups, lost } => self.takeover(status, groups, lost),
+            Condition::SlotsServed { lost, obstacle } => self.slots_served(status, lost, obstacle.as_deref()),
+            Condition::Rejoined(pod) => self.rejoined(status, pod),
+            Condition::PrimaryAnswers => self.primary_answers(status),
+            Condition::OnePrimary { throughout } => self.one_primary(status, *throughout),
+            Condition::NoSecondPrimary => self.no_second_primary(status),
+            Condition::SentinelsToSpare => self.sentinels_to_spare(status),
+            Condition::SentinelsWithoutQuorum => self.sentinels_without_quorum(status),
+            Condition::SentinelsAgree => self.sentinels_agree(status),
+            Condition::CommitsConfirmed => self.commits_confirmed(status),
+            Condition::Values(promised) => Decision::met(promised.iter().filter_map(|value| value.judge(status))),
+            Condition::StreamReplicas { promised, warns } => self.stream_replicas(status, promised, *warns),
+        }
+    }
+
+    /// The status of the sample before the last.
+    fn previous(&self) -> Option<&Status> {
+        self.samples.iter().rev().nth(1).map(|sample| &sample.status)
+    }
+
+    fn elapsed_us(&self) -> u64 {
+        self.samples.last().map_or(0, |sample| sample.answered_us.saturating_sub(self.from_us))
+    }
+
+    /// The time that the wait took, with its limit.
+    fn time(&self, metric: &str) -> Metric {
+        Metric::seconds(metric, self.elapsed_us() as f64 / 1e6).limit(self.limit_us as f64 / 1e6)
+    }
+
+    /// The check is broken if the wait ends while this is missing.
+    fn late(&self, missing: impl Into<String>) -> Decision {
+        let missing = missing.into();
+        let after_us = self.elapsed_us();
+        let limit_us = Some(self.limit_us).filter(|limit_us| after_us > limit_us + limit_us / 2);
+        let finding = Finding::from(TimedOut { after_us, limit_us, last_seen: Some(missing.clone()) });
+        Decision::pending(missing, self.check.broken(finding).at(self.deadline_ms()))
+    }
+
+    /// The check is unknown if the wait ends without an answer.
+    fn unknown(&self, why: impl Into<String>) -> Decision {
+        let why = why.into();
+        Decision::pending(why.clone(), self.check.unknown(StatusUnknown { why }))
+    }
+
+    fn deadline_ms(&self) -> u64 {
+        self.from_us.saturating_add(self.limit_us.min(self.elapsed_us())) / 1000
+    }
+}

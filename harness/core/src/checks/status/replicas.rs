@@ -1,0 +1,148 @@
+//! Checks that replicas have the data of their primary. Their pods are ready without it if their probes only ask for
+//! an answer.
+
+use super::primaries::{ONE_PRIMARY, Primaries};
+use super::{Decision, State, StatusCheck};
+use crate::certificate_names::{NAMES_COVERED, NamesNotCovered};
+use crate::finding::{AsExpected, OtherValue};
+use crate::status::{Group, Health, Holds, Member, Status};
+use crate::words::{list, plural};
+use crate::{Subject, check_kinds, findings, names};
+use std::collections::BTreeMap;
+
+check_kinds! {
+    pub MEMBERS_AGREE = "members-agree", "all members of {subject} form one cluster with one leader";
+    pub MEMBERS_CATCH_UP = "members-catch-up", "all members of {subject} have caught up{after}";
+    pub REDUNDANCY_RETURNS = "redundancy-returns", "{subject} has as many members in sync as before{after}",
+        "{subject} has fewer members in sync than before{after}: {finding}";
+    pub REPLICAS_CURRENT = "replicas-current", "all replicas of all streams are current again{after}",
+        "not every replica of every stream was current{after}: {finding}";
+    pub REPLICAS_IN_SYNC = "replicas-in-sync", "every replica is in sync with its primary";
+    REPLICAS_PER_PRIMARY = "replicas-per-primary", "every primary has as many replicas as promised",
+        "the primary {subject} has too few replicas: {finding}";
+}
+
+findings! {
+    InSync { copies: BTreeMap<String, usize> } = "in-sync" => {
+        let each = copies.iter().map(|(group, count)| format!("{group} is on {}", plural(*count, "member")));
+        each.collect::<Vec<_>>().join(", ")
+    };
+    WritesArrived { primaries: Vec<String>, replicas: Vec<String> } = "writes-arrived"
+        => format!("the writes to {} have arrived at {}", list(primaries), list(replicas));
+}
+
+impl StatusCheck {
+    pub(super) fn replicating(&self, status: &Status) -> Decision {
+        let replicas = || status.groups.iter().flat_map(Group::replicas);
+        if let Some(members) = status.groups.iter().map(Group::primaries).find(|primaries| primaries.len() > 1) {
+            let missing = format!("{} are all primaries", list(&members));
+            return Decision::pending(missing, self.check.named(ONE_PRIMARY).broken(Primaries { members }));
+        }
+        if let Some(why) = replicas().filter(|member| !member.is_silent()).find_map(Member::problem) {
+            return self.late(why);
+        }
+        if let Some(why) = replicas().find_map(Member::problem).or(status.error.clone()).or(status.silence()) {
+            return self.unknown(why);
+        }
+        status.groups.iter().find_map(|group| self.incomplete(group)).unwrap_or(Decision::met([]))
+    }
+
+    fn incomplete(&self, group: &Group) -> Option<Decision> {
+        let Some(primary) = group.primary() else { return Some(self.late(format!("{} has no primary", group.name))) };
+        let expected = group.size.saturating_sub(1);
+        let found = group.replicas().count();
+        let check = self.check.named(REPLICAS_PER_PRIMARY).about(Subject::pod(&primary.pod));
+        let result = check.broken(OtherValue { expected: expected.to_string(), found: found.to_string() });
+        (found < expected)
+            .then(|| Decision::pending(format!("{} has {}", primary.pod, plural(found, "replica")), result))
+    }
+
+    pub(super) fn writes_arrive(&self, status: &Status) -> Decision {
+        let decision = self.replicating(status);
+        if decision.state != State::Met {
+            return decision;
+        }
+        let mut replicas = Vec::new();
+        for group in &status.groups {
+            if let Some(member) = group.members.iter().find(|member| member.position.is_none()) {
+                return self.unknown(format!("{} does not report its position", member.pod));
+            }
+            if let Some(decision) = self.lacking_writes(group) {
+                return decision;
+            }
+            replicas.extend(group.replicas().map(|member| member.pod.clone()));
+        }
+        Decision::met([self.check.held(WritesArrived { primaries: status.primaries(), replicas })])
+    }
+
+    /// Says which replica lacks what the primary had in the previous sample. Clients go on writing, so a replica is
+    /// never at the position that its primary has now.
+    fn lacking_writes(&self, group: &Group) -> Option<Decision> {
+        group.primary()?.position.as_ref()?;
+        let earlier = self.previous().and_then(|status| status.group(&group.name)?.primary());
+        let Some((primary, written)) = earlier.and_then(|primary| Some((primary, primary.position.as_ref()?))) else {
+            return Some(self.unknown("the position of the primary was read only once"));
+        };
+        let has_it = |member: &&Member| member.position.as_ref().is_some_and(|own| own.has_reached(written));
+        let behind = group.replicas().find(|member| !has_it(member))?;
+        Some(self.late(format!("{} has not received the writes to {}", behind.pod, primary.pod)))
+    }
+
+    pub(super) fn members_agree(&self, status: &Status) -> Decision {
+        if !status.certificates.is_empty() {
+            let finding = NamesNotCovered { certificates: status.certificates.clone() };
+            return Decision::failed(self.check.named(NAMES_COVERED).broken(finding));
+        }
+        if let Some(why) = &status.error {
+            return self.unknown(why);
+        }
+        match status.groups.iter().find_map(|group| Some((&group.holds, self.behind(group)?))) {
+            None => Decision::met([self.check.held(AsExpected)]),
+            Some((Holds::Everything | Holds::Nothing, decision)) => decision,
+            // An application may still be creating its streams, or keep them busy.
+            Some((_, Decision { state: State::Pending(why), .. })) => self.unknown(why),
+            Some((_, decision)) => decision,
+        }
+    }
+
+    pub(super) fn caught_up(&self, status: &Status) -> Decision {
+        if let Some(why) = status.error.clone().filter(|_| status.groups.is_empty()) {
+            return self.unknown(why);
+        }
+        let metric = if self.check.is(REPLICAS_CURRENT) { names::REPLICAS_CURRENT_TIME } else { names::REJOIN_TIME };
+        let behind = status.groups.iter().find_map(|group| self.behind(group));
+        behind.unwrap_or_else(|| Decision::met([self.check.held(AsExpected).with(self.time(metric))]))
+    }
+
+    /// Says why not every member of a group that votes has its current data.
+    fn behind(&self, group: &Group) -> Option<Decision> {
+        let lagging = group.members.iter().find(|member| !self.has_caught_up(&group.name, &member.pod));
+        let lagging = lagging.map(|member| format!("{}: {} has not caught up", group.name, member.pod));
+        match group.shortfall().or(lagging) {
+            Some(missing) => Some(self.late(missing)),
+            None => self.lacking_writes(group),
+        }
+    }
+
+    /// Whether the member was in sync at some time, and has lacked only writes in flight since. Under load, all members
+    /// are rarely in sync at once.
+    fn has_caught_up(&self, group: &str, pod: &str) -> bool {
+        let members = self.samples.iter().rev().map(|sample| sample.status.group(group)?.member(pod));
+        let mut healths = members.map(|member| member.map(|member| &member.health));
+        healths.find(|health| *health != Some(&Health::Lagging)) == Some(Some(&Health::InSync))
+    }
+
+    pub(super) fn copies_return(&self, status: &Status, before: &BTreeMap<String, usize>) -> Decision {
+        let copies = |status: &Status, group: &str| status.copies().get(group).copied().unwrap_or(0);
+        let has_returned =
+            |group: &str, count: usize| self.samples.iter().any(|sample| copies(&sample.status, group) >= count);
+        let lacking = before.iter().filter(|(group, count)| !has_returned(group, **count));
+        let lacking =
+            lacking.map(|(group, count)| format!("{group} is on {} of {count} members", copies(status, group)));
+        let lacking: Vec<String> = lacking.collect();
+        if lacking.is_empty() {
+            return Decision::met([self.check.held(InSync { copies: before.clone() })]);
+        }
+        self.late(status.silence().unwrap_or(lacking.join(", ")))
+    }
+}

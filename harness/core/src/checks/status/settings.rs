@@ -1,0 +1,119 @@
+//! Checks the settings of running servers. Arguments and later commands override the files in the manifests.
+
+use super::{Decision, StatusCheck, StatusUnknown};
+use crate::check::{Check, CheckResult};
+use crate::duration::HumanDuration;
+use crate::property::{Compared, PropertyDifference};
+use crate::status::{Confirmation, Group, Holds, Status};
+use crate::words::{list, plural};
+use crate::{check_kinds, findings};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+check_kinds! {
+    pub COMMITS_CONFIRMED = "commits-confirmed",
+        "a replica of {subject} confirms each commit before it is acknowledged to clients",
+        "losing the primary of {subject} may lose acknowledged writes: {finding}";
+    pub STREAM_REPLICAS = "stream-replicas", "every stream has its replicas";
+}
+
+findings! {
+    Confirmations { replicas: u32, are_awaited: bool } = "confirmations" => match (replicas, are_awaited) {
+        (0, _) => "no replica confirms what is committed".to_owned(),
+        (_, false) => "the primary waits for no replica".to_owned(),
+        _ => format!("by {}", plural(*replicas as usize, "replica")),
+    };
+    StreamReplicas { expected: usize, streams: BTreeMap<String, usize> } = "stream-replicas" => {
+        let wrong = streams.iter().filter(|(_, replicas)| *replicas != expected);
+        let wrong = wrong.map(|(stream, replicas)| format!("{stream} has {replicas} replicas, not {expected}"));
+        let wrong: Vec<String> = wrong.collect();
+        let names: Vec<String> = streams.keys().cloned().collect();
+        if wrong.is_empty() { format!("{} with {expected} each", list(&names)) } else { wrong.join("; ") }
+    } => "{finding}";
+    StreamsWithoutQuorum { streams: Vec<String> } = "streams-without-quorum"
+        => format!("the loss of one server stops the streams with fewer than 3 replicas: {}", list(streams));
+    StreamsReplicated { streams: Vec<String> } = "streams-replicated"
+        => format!("{} with at least 3 each", list(streams));
+}
+
+/// The fewest replicas with which a stream outlasts the loss of one.
+const WITH_SPARE: usize = 3;
+
+/// A setting that the contract promises for every server.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PromisedValue {
+    pub check: Check,
+    /// The server's name for the setting.
+    pub name: String,
+    pub expected: String,
+    /// Another value that keeps the promise.
+    pub stricter: Option<String>,
+}
+
+/// Whether the value of a setting equals the expected one, also as a time, or is the stricter one.
+pub fn is_met_by(expected: &str, stricter: Option<&str>, found: &str) -> bool {
+    let is_same_time = HumanDuration::parse(found).is_some_and(|time| Some(time) == HumanDuration::parse(expected));
+    let is_stricter = stricter.is_some_and(|value| found.eq_ignore_ascii_case(value));
+    found.eq_ignore_ascii_case(expected) || is_same_time || is_stricter
+}
+
+impl PromisedValue {
+    /// `None` if the kind of store does not report the setting.
+    pub(super) fn judge(&self, status: &Status) -> Option<CheckResult> {
+        let values = status.settings.values.get(&self.name)?;
+        let property = |pod: &str| format!("{} of {pod}", self.name);
+        let differing = values.iter().filter(|(_, found)| !is_met_by(&self.expected, self.stricter.as_deref(), found));
+        let differences: Vec<PropertyDifference> = differing
+            .map(|(pod, found)| PropertyDifference::new(property(pod), self.expected.as_str(), found.as_str()))
+            .collect();
+        let properties = values.keys().map(|pod| property(pod)).collect();
+        let mut members = status.groups.iter().flat_map(|group| &group.members);
+        Some(match members.find(|member| !values.contains_key(&member.pod)) {
+            _ if !differences.is_empty() => self.check.broken(Compared { properties, differences }),
+            Some(member) => {
+                self.check.unknown(StatusUnknown { why: format!("{} did not return its {}", member.pod, self.name) })
+            }
+            None => self.check.held(Compared { properties, differences }),
+        })
+    }
+}
+
+impl StatusCheck {
+    pub(super) fn commits_confirmed(&self, status: &Status) -> Decision {
+        let Some(confirmation) = status.settings.confirmation else { return self.unknown("no primary answers") };
+        let Confirmation { replicas, are_awaited } = confirmation;
+        let finding = Confirmations { replicas, are_awaited };
+        match confirmation.is_synchronous() {
+            true => Decision::met([self.check.held(finding)]),
+            false => Decision::pending("commits do not wait for a synchronous replica", self.check.broken(finding)),
+        }
+    }
+
+    /// Nothing is promised of the other streams, and an application may want few replicas for some of them.
+    pub(super) fn stream_replicas(&self, status: &Status, promised: &[String], warns: bool) -> Decision {
+        let size_of = |group: &Group| match &group.holds {
+            Holds::Stream(name) => Some((name.clone(), group.size)),
+            _ => None,
+        };
+        let Some(own) = status.groups.iter().find(|group| group.holds == Holds::TestStream) else {
+            return self.unknown(status.silence().unwrap_or("the stream of Gauntlet's client is missing".to_owned()));
+        };
+        let (streams, others): (BTreeMap<String, usize>, BTreeMap<String, usize>) =
+            status.groups.iter().filter_map(size_of).partition(|(name, _)| promised.contains(name));
+        let mut results = Vec::new();
+        if !streams.is_empty() {
+            let are_kept = streams.values().all(|size| *size == own.size);
+            let finding = StreamReplicas { expected: own.size, streams };
+            results.push(if are_kept { self.check.held(finding) } else { self.check.broken(finding) });
+        }
+        let small: Vec<String> =
+            others.iter().filter(|(_, size)| **size < WITH_SPARE).map(|(name, _)| name.clone()).collect();
+        if warns && !others.is_empty() {
+            results.push(match small.is_empty() {
+                true => self.check.held(StreamsReplicated { streams: others.into_keys().collect() }),
+                false => self.check.warning(StreamsWithoutQuorum { streams: small }),
+            });
+        }
+        Decision::met(results)
+    }
+}

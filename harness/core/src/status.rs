@@ -1,0 +1,310 @@
+//! The status of a store with replicas: its members with role, position and health, and the settings that decide
+//! durability. Every kind of store answers in this shape, so [the checks](crate::checks::status) are written once.
+
+use crate::certificate_names::NameNotCovered;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// A status, and when it was taken. Times are in microseconds since 1970.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Sample {
+    pub asked_us: u64,
+    pub answered_us: u64,
+    pub status: Status,
+}
+
+/// What the members of a store say at one time.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Status {
+    pub groups: Vec<Group>,
+    /// Why the status is incomplete. That says nothing about the store.
+    pub error: Option<String>,
+    /// For a store with shards: how many of the members that answer see a primary for every slot.
+    pub slots: Option<Agreement>,
+    /// The members whose certificates lack the name that clients use.
+    pub certificates: Vec<NameNotCovered>,
+    /// This and the next two are empty unless the full status was requested.
+    pub settings: Settings,
+    pub quorums: Vec<Quorum>,
+    pub sentinels: Vec<Sentinel>,
+}
+
+/// Members that have copies of the same data.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Group {
+    /// Words such as `stream ORDERS`. They outlast a failover.
+    pub name: String,
+    pub holds: Holds,
+    pub members: Vec<Member>,
+    /// The number of members that its configuration asks for; 0 if it sets none.
+    pub size: usize,
+    /// What is wrong with it as a whole, for example that its members belong to different clusters.
+    pub problem: Option<String>,
+}
+
+/// What the members of a group have in common.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Holds {
+    /// All data of the store.
+    #[default]
+    Everything,
+    Shard {
+        /// The pod that most members take for a working primary.
+        elected: Option<String>,
+        /// The address and the host name of the primary, by which clients know the shard.
+        hosts: Vec<String>,
+    },
+    /// The stream to which Gauntlet's client publishes.
+    TestStream,
+    /// A stream of the application, by its name.
+    Stream(String),
+    /// The position of a consumer.
+    Consumer,
+    /// Nothing: these are all servers of a store whose data is in streams.
+    Nothing,
+}
+
+/// One server in a group.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Member {
+    pub pod: String,
+    pub role: Role,
+    pub health: Health,
+    pub position: Option<Position>,
+    /// When the server started, if a primary can become a replica only by a restart.
+    pub started: Option<String>,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Role {
+    /// It accepts writes. In a store whose members vote, it is the leader.
+    Primary,
+    #[default]
+    Replica,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Health {
+    #[default]
+    InSync,
+    /// It lacks so few writes that they may be in flight.
+    Lagging,
+    /// It does not receive writes, for this reason.
+    Detached(String),
+    /// It does not answer, for this reason. Its role is unknown.
+    Silent(String),
+}
+
+/// A place in the log of a primary.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Position {
+    /// A server that starts without data begins another log.
+    pub log: String,
+    pub offset: u64,
+}
+
+/// How many members see something.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Agreement {
+    pub agree: usize,
+    pub of: usize,
+}
+
+/// The settings of the running servers that decide what a fault costs.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Settings {
+    /// After how long the members consider a silent primary failed.
+    pub detects_after: Option<Duration>,
+    /// How long a primary acknowledges writes that reach no replica; `None` if nothing limits that.
+    pub acknowledges_alone_for: Option<Duration>,
+    /// For a store whose commits can wait for replicas.
+    pub confirmation: Option<Confirmation>,
+    /// The settings that the contract promises, by name and then by pod. A pod that did not answer is left out.
+    pub values: BTreeMap<String, BTreeMap<String, String>>,
+}
+
+/// The synchronous replicas of a primary.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Confirmation {
+    pub replicas: u32,
+    /// Whether commits wait for them.
+    pub are_awaited: bool,
+}
+
+/// How many of some pods a store needs.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Quorum {
+    pub pods: Vec<String>,
+    pub needed: usize,
+    /// Completes "… are needed, since".
+    pub because: String,
+    /// Whether the pods form one cluster that stops without their majority, so that they must have a PDB.
+    pub needs_budget: bool,
+    /// The fewest pods whose loss stops the store if they have the wrong roles. `None` if roles do not matter.
+    pub critical: Option<usize>,
+}
+
+/// A process that watches the primary, and agrees with others on a failover.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Sentinel {
+    pub pod: String,
+    pub container: String,
+    /// How many Sentinels a failover needs by its settings; `None` if it does not answer.
+    pub needed: Option<usize>,
+    /// Whether it reaches that many.
+    pub has_quorum: bool,
+    /// Why it cannot take part in a failover.
+    pub problem: Option<String>,
+}
+
+impl Status {
+    /// The status of a store that could not be asked.
+    pub fn unknown(why: impl Into<String>) -> Self {
+        Self { error: Some(why.into()), ..Self::default() }
+    }
+
+    /// The groups to which Gauntlet's client writes.
+    pub fn loaded(&self) -> impl Iterator<Item = &Group> {
+        let is_loaded =
+            |group: &&Group| matches!(group.holds, Holds::Everything | Holds::Shard { .. } | Holds::TestStream);
+        self.groups.iter().filter(is_loaded)
+    }
+
+    /// The pods that accept the writes of Gauntlet's client.
+    pub fn primaries(&self) -> Vec<String> {
+        self.loaded().flat_map(Group::primaries).collect()
+    }
+
+    pub fn group(&self, name: &str) -> Option<&Group> {
+        self.groups.iter().find(|group| group.name == name)
+    }
+
+    /// Why no member has answered; `None` if one has.
+    pub fn silence(&self) -> Option<String> {
+        let members = || self.groups.iter().flat_map(|group| &group.members);
+        if members().any(|member| !member.is_silent()) {
+            return None;
+        }
+        let why = self.error.clone().or_else(|| members().find_map(Member::problem));
+        Some(why.unwrap_or_else(|| "no member answers".to_owned()))
+    }
+
+    /// The number of members in sync, the primary among them, by the name of each group that has data.
+    pub fn copies(&self) -> BTreeMap<String, usize> {
+        let with_data = self.groups.iter().filter(|group| !matches!(group.holds, Holds::Consumer | Holds::Nothing));
+        with_data.map(|group| (group.name.clone(), group.copies())).collect()
+    }
+}
+
+impl Group {
+    /// The only group of a store without shards or streams.
+    pub fn of_everything(members: Vec<Member>) -> Self {
+        Self { name: "the data".to_owned(), members, ..Self::default() }
+    }
+
+    /// The pods that say that they accept its writes.
+    pub fn primaries(&self) -> Vec<String> {
+        self.members.iter().filter(|member| member.role == Role::Primary).map(|member| member.pod.clone()).collect()
+    }
+
+    pub fn primary(&self) -> Option<&Member> {
+        self.members.iter().find(|member| member.role == Role::Primary)
+    }
+
+    pub fn replicas(&self) -> impl Iterator<Item = &Member> {
+        self.members.iter().filter(|member| member.role == Role::Replica)
+    }
+
+    pub fn member(&self, pod: &str) -> Option<&Member> {
+        self.members.iter().find(|member| member.pod == pod)
+    }
+
+    /// The primary, unless it is one of the `lost` pods. That of a shard needs the agreement of most members.
+    pub fn successor(&self, lost: &[String]) -> Option<String> {
+        let candidates = match &self.holds {
+            Holds::Shard { elected, .. } => Vec::from_iter(elected.clone()),
+            _ => self.primaries(),
+        };
+        candidates.into_iter().find(|pod| !lost.contains(pod))
+    }
+
+    /// Says why a group that votes lacks its leader or a member.
+    pub fn shortfall(&self) -> Option<String> {
+        let Self { name, members, size, .. } = self;
+        if let Some(why) = self.problem.clone().or(members.iter().find_map(Member::problem)) {
+            Some(format!("{name}: {why}"))
+        } else if self.holds != Holds::Nothing && self.primary().is_none() {
+            Some(format!("{name} has no leader"))
+        } else {
+            (members.len() < *size).then(|| format!("{name} is on {} of {size} members", members.len()))
+        }
+    }
+
+    fn copies(&self) -> usize {
+        usize::from(self.primary().is_some()) + self.replicas().filter(|member| member.problem().is_none()).count()
+    }
+}
+
+impl Member {
+    /// One that is in sync.
+    pub fn new(pod: &str, role: Role) -> Self {
+        Self { pod: pod.to_owned(), role, ..Self::default() }
+    }
+
+    pub fn silent(pod: &str, why: impl Into<String>) -> Self {
+        Self { health: Health::Silent(why.into()), ..Self::new(pod, Role::Replica) }
+    }
+
+    pub fn is_silent(&self) -> bool {
+        matches!(self.health, Health::Silent(_))
+    }
+
+    /// A sentence that says why it does not have the current data.
+    pub fn problem(&self) -> Option<String> {
+        match &self.health {
+            Health::InSync | Health::Lagging => None,
+            Health::Detached(why) => Some(format!("{} does not replicate: {why}", self.pod)),
+            Health::Silent(why) => Some(format!("{} does not answer: {why}", self.pod)),
+        }
+    }
+}
+
+impl Position {
+    pub fn has_reached(&self, other: &Self) -> bool {
+        self.log == other.log && self.offset >= other.offset
+    }
+}
+
+impl Agreement {
+    pub fn is_majority(self) -> bool {
+        self.agree * 2 > self.of
+    }
+}
+
+impl Confirmation {
+    /// Whether acknowledged commits are on a replica.
+    pub fn is_synchronous(self) -> bool {
+        self.replicas > 0 && self.are_awaited
+    }
+}
+
+impl Quorum {
+    /// That of pods that are the `voters` of a cluster.
+    pub fn from_majority(pods: Vec<String>, voters: usize, because: &str) -> Self {
+        Self { needs_budget: true, ..Self::new(pods, voters / 2 + 1, because) }
+    }
+
+    /// That of pods whose roles do not matter, and which need no PDB.
+    pub fn new(pods: Vec<String>, needed: usize, because: &str) -> Self {
+        Self { pods, needed, because: because.to_owned(), needs_budget: false, critical: None }
+    }
+}

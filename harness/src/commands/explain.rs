@@ -1,0 +1,27 @@
+//! `gauntlet explain NAME`: prints the file of a built-in experiment.
+
+use crate::cli::ExplainArgs;
+use crate::console::print_line;
+use gauntlet_core::{Error, ExitCode, suggest};
+use gauntlet_engine::Scenario;
+use scenarios::{built_in, registry};
+
+/// # Errors
+/// No scenario has the name, or that scenario is not a file.
+pub fn explain(arguments: &ExplainArgs) -> Result<ExitCode, Error> {
+    let name = arguments.scenario.as_str();
+    if let Some(scenario) = built_in::ALL.into_iter().find(|scenario| scenario.info().name == name) {
+        print_line(scenario.text().trim_end());
+        return Ok(ExitCode::Passed);
+    }
+    let all: Vec<_> = registry::all().into_iter().map(Scenario::info).collect();
+    let error = match all.iter().find(|info| info.name == name) {
+        Some(info) => Error::input(format!("the scenario {name} has no file. What it does: {}", info.summary)),
+        None => {
+            let closest = suggest::sentence(name, all.iter().map(|info| info.name));
+            closest.into_iter().fold(Error::input(format!("no scenario is named `{name}`")), Error::hint)
+        }
+    };
+    let files: Vec<&str> = built_in::ALL.iter().map(|scenario| scenario.info().name).collect();
+    Err(error.hint(format!("these scenarios are files: {}", files.join(", "))))
+}

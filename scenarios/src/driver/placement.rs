@@ -1,0 +1,148 @@
+//! On which nodes the members of a store with shards run, and whether it fails over when one of them is lost.
+//!
+//! Anti-affinity spreads pods without knowing their roles, and `redis-cli --cluster create` assigns roles by address.
+//! So a primary may share a node with its replica, or with most other primaries.
+
+use super::members::Members;
+use super::replicated::{self, Election, Question};
+use super::watch::expect;
+use gauntlet_core::checks::kinds::SLOTS_SERVED;
+use gauntlet_core::checks::status::Condition;
+use gauntlet_core::status::{Group, Status};
+use gauntlet_core::{CheckKind, Error, Situation};
+use gauntlet_engine::ScenarioContext;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// On fewer nodes, one has most primaries wherever they are placed.
+const MIN_NODES: usize = 3;
+
+/// A store whose primaries elect each other's successors, as it was before a fault.
+pub struct Placement<'a> {
+    members: Members<'a>,
+    /// The time that a failover may take.
+    budget: Duration,
+    layout: Layout,
+}
+
+/// The placement of each such store. One whose replicas are not in sync gets a result instead.
+///
+/// # Errors
+/// Such a store has no workload.
+pub async fn all(ctx: &ScenarioContext) -> Result<Vec<Placement<'_>>, Error> {
+    let deployment = ctx.deployment();
+    let mut placements = Vec::new();
+    let has_nodes = ctx.cluster().workers().len() >= MIN_NODES;
+    for store in replicated::stores(deployment, |election| has_nodes && election == Election::ByPrimaries) {
+        let members = Members::new(ctx, store)?;
+        let question = Question::new(members);
+        let Some(ability) = replicated::of(deployment, store) else { continue };
+        if deployment.failover(&store.name).is_some()
+            && question.is_replicating(replicated::promise(deployment, store)).await
+        {
+            let status = question.in_full().status().await;
+            let budget = ability.budget(deployment, store, &status.settings).resume;
+            placements.push(Placement { members, budget, layout: Layout::new(members, status) });
+        }
+    }
+    Ok(placements)
+}
+
+/// Names a node without which such a store cannot fail over. Earlier failovers may have gathered its primaries there.
+pub async fn why_node_is_needed(ctx: &ScenarioContext) -> Option<String> {
+    let stores = match all(ctx).await {
+        Ok(stores) => stores,
+        Err(error) => return Some(error.message),
+    };
+    let is_needed = |node: &&String| stores.iter().any(|store| !store.can_fail_over(std::slice::from_ref(node)));
+    let node = ctx.cluster().workers().iter().find(is_needed)?;
+    Some(format!("a store cannot fail over without {node}, which earlier faults may have caused"))
+}
+
+impl Placement<'_> {
+    /// Whether replicas can take over from the primaries on these nodes.
+    pub fn can_fail_over(&self, nodes: &[String]) -> bool {
+        self.layout.obstacle(nodes).is_none()
+    }
+
+    /// Checks that the members on other nodes serve everything, at the latest one failover from now. Records nothing if
+    /// the lost nodes had no primary.
+    pub async fn check_served(&self, nodes: &[String], situation: &Situation) {
+        let lost = self.layout.pods_on(nodes);
+        if !self.layout.status.primaries().iter().any(|primary| lost.contains(primary)) {
+            return;
+        }
+        let failure = Some("{subject} did not fail over{during}: {finding}");
+        let kind = CheckKind { title: "all slots of {subject} are served{during}", failure, ..SLOTS_SERVED };
+        let question = Question::new(self.members).without(&lost);
+        let promise = replicated::promise(self.members.ctx.deployment(), self.members.store);
+        let condition = Condition::SlotsServed { lost: lost.clone(), obstacle: self.layout.obstacle(nodes) };
+        question.judge(expect(question.check(kind, promise).when(situation.clone()), condition, self.budget)).await;
+    }
+}
+
+/// The roles and the nodes of a store's members.
+pub struct Layout {
+    status: Status,
+    /// By the name of the pod.
+    nodes: BTreeMap<String, String>,
+}
+
+impl Layout {
+    pub fn new(members: Members<'_>, status: Status) -> Self {
+        let nodes = members.names().into_iter().filter_map(|pod| Some((pod.clone(), members.node_of(&pod)?)));
+        Self { status, nodes: nodes.collect() }
+    }
+
+    pub fn pods_on(&self, nodes: &[String]) -> Vec<String> {
+        self.nodes.iter().filter(|(_, node)| nodes.contains(node)).map(|(pod, _)| pod.clone()).collect()
+    }
+
+    /// Why no replica can take over if these nodes are lost: a primary has none elsewhere, or the remaining primaries
+    /// are not the majority that elects it.
+    pub fn obstacle(&self, nodes: &[String]) -> Option<String> {
+        let lost = self.pods_on(nodes);
+        let nodes = nodes.join(" and ");
+        let is_hit = |group: &&Group| group.primary().is_some_and(|primary| lost.contains(&primary.pod));
+        let hit: Vec<&Group> = self.status.groups.iter().filter(is_hit).collect();
+        if let Some(alone) = hit.iter().find(|group| group.replicas().all(|replica| lost.contains(&replica.pod))) {
+            let pod = &alone.primary()?.pod;
+            return Some(format!("the primary {pod} ran on {nodes}, and has no replica on another node"));
+        }
+        let all = self.status.groups.len();
+        (all > 1 && hit.len() * 2 >= all)
+            .then(|| format!("{} of {all} primaries ran on {nodes}, and a failover needs the votes of most", hit.len()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::status::{Member, Role};
+
+    /// Members 0 to 2 are primaries, and 3 to 5 their replicas in that order. A letter for each is its node.
+    fn layout(nodes: &str) -> Layout {
+        let member =
+            |number: usize| Member::new(&format!("r-{number}"), if number < 3 { Role::Primary } else { Role::Replica });
+        let shard = |first: usize| Group::of_everything((first..nodes.len()).step_by(3).map(member).collect());
+        let status = Status { groups: (0..3).map(shard).collect(), ..Status::default() };
+        let nodes = nodes.chars().enumerate().map(|(number, node)| (format!("r-{number}"), node.to_string()));
+        Layout { status, nodes: nodes.collect() }
+    }
+
+    #[test]
+    fn a_failover_needs_a_replica_and_most_primaries_on_other_nodes() {
+        let alone = "the primary r-2 ran on c, and has no replica on another node";
+        for (nodes, lost, expected) in [
+            ("abcbca", "c", None),
+            ("abcbac", "a", None),
+            ("abcbac", "c", Some(alone)),
+            ("abcbc", "c", Some(alone)),
+            ("aacbcb", "a", Some("2 of 3 primaries ran on a, and a failover needs the votes of most")),
+            ("aacbcb", "b", None),
+            ("abcbca", "d", None),
+        ] {
+            assert_eq!(layout(nodes).obstacle(&[lost.to_owned()]).as_deref(), expected, "{nodes} without {lost}");
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! The ability of a store with replicas: it reports its [`Status`]. All checks of roles, replication and quorums are
+//! written once, for that status.
+
+use super::members::Members;
+use super::tolerance;
+use async_trait::async_trait;
+use futures::future::BoxFuture;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::objective::Consensus;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::status::{Settings, Status};
+use gauntlet_core::{Finding, expectation, findings};
+use std::time::Duration;
+
+findings! {
+    pub NoCli { store: String } = "no-cli" => format!("the contract does not say how to query {store} (`cli`)");
+}
+
+/// The longest that a leader may go on without a majority. That of NATS checks every 10 s whether it heard from one
+/// in the last 10 s, and steps down if not (nats-server, `raft.go`, `lostQuorumCheck` and `lostQuorumInterval`).
+/// Until then it keeps confirming, and its health check shows nothing.
+pub const LOST_QUORUM: Duration = Duration::from_secs(20);
+
+/// The default time for members to catch up. It outlasts the caches of DNS, a failover and the full sync of a test's
+/// data.
+const REJOINS_WITHIN: Duration = Duration::from_secs(120);
+
+#[async_trait]
+pub trait Replicated: Sync {
+    fn election(&self, deployment: Deployment<'_>, store: &Store) -> Election;
+
+    /// Asks the members. One that does not answer is part of the status, and no error.
+    async fn status(&self, question: Question<'_>) -> Status;
+
+    /// How long clients may have to wait, given the settings of the running servers.
+    fn budget(&self, deployment: Deployment<'_>, store: &Store, _settings: &Settings) -> Budget {
+        Budget::of_failover(
+            deployment.failover(&store.name).map_or(tolerance::FAILS_OVER_WITHIN, |it| it.budget.at_most.0),
+        )
+    }
+
+    /// Why it cannot be tested for the loss of a member, or of its quorum.
+    fn obstacle(&self, _deployment: Deployment<'_>, _store: &Store, _loses_quorum: bool) -> Option<Obstacle> {
+        None
+    }
+
+    /// Whether the members are asked with the `cli` of the store's entry.
+    fn needs_cli(&self) -> bool {
+        false
+    }
+}
+
+/// Who chooses the primary.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Election {
+    /// Nobody: the primary keeps its role.
+    None,
+    /// A program beside the servers, such as Patroni.
+    ByManager,
+    BySentinels,
+    /// The primaries of the other shards.
+    ByPrimaries,
+    /// A majority of the members, which also has to agree on each write.
+    ByMembers,
+}
+
+impl Election {
+    /// Whether a replica is promoted, which may lack the last writes.
+    pub fn is_failover(self) -> bool {
+        !matches!(self, Self::None | Self::ByMembers)
+    }
+}
+
+/// A request for the status.
+#[derive(Clone, Copy)]
+pub struct Question<'a> {
+    pub members: Members<'a>,
+    pub detail: Detail,
+    /// The pods that a fault has taken. They are not asked, since that would only run into a timeout.
+    pub lost: &'a [String],
+    /// The clients that run. A store whose members vote is asked through its client.
+    pub clients: Option<&'a dyn RunningClients>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Detail {
+    Members,
+    /// Also the settings, the quorums and the Sentinels, which take further commands.
+    Full,
+}
+
+/// What drivers need of the running clients.
+pub trait RunningClients: Sync {
+    /// The answer of the store's client to the command `peers`.
+    fn peers<'a>(&'a self, store: &'a str) -> BoxFuture<'a, Result<String, String>>;
+
+    /// The name of the stream to which they publish.
+    fn test_stream(&self) -> String;
+}
+
+impl Question<'_> {
+    /// # Errors
+    /// The store has no client, or that does not answer.
+    pub async fn peers(&self) -> Result<String, String> {
+        self.clients.ok_or("no client runs that could ask the members")?.peers(&self.members.store.name).await
+    }
+
+    /// The answer of one member, unless a fault has taken it.
+    ///
+    /// # Errors
+    /// The member does not answer.
+    pub async fn unless_lost<T>(
+        &self,
+        pod: &str,
+        answer: impl Future<Output = Result<T, String>>,
+    ) -> Result<T, String> {
+        if self.lost.iter().any(|lost| lost == pod) { Err("a fault has taken it".to_owned()) } else { answer.await }
+    }
+}
+
+/// The times within which clients must be served again.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Budget {
+    /// After the loss of a member.
+    pub resume: Duration,
+    /// After the return of the quorum.
+    pub restore: Duration,
+}
+
+impl Budget {
+    pub fn of_failover(within: Duration) -> Self {
+        Self { resume: within, restore: within }
+    }
+
+    /// `slowest` is the longest time that one election takes.
+    pub fn of_consensus(objective: &Consensus, slowest: Duration) -> Self {
+        Self { resume: objective.resume.for_election(slowest), restore: objective.restore.for_election(slowest) }
+    }
+}
+
+/// Why a store gets no experiment.
+pub enum Obstacle {
+    /// It lacks what the experiment is about, such as a third member.
+    Impossible(Finding),
+    /// It has that, and cannot be tested.
+    Untestable(Finding),
+}
+
+/// The ability of a store, if it has several members.
+pub fn of<'a>(deployment: Deployment<'_>, store: &'a Store) -> Option<&'a dyn Replicated> {
+    super::for_store(store).replicated(deployment, store).filter(|_| tolerance::members(deployment, store) > 1)
+}
+
+/// As [`of`], if its members can be asked.
+pub fn observable<'a>(deployment: Deployment<'_>, store: &'a Store) -> Option<&'a dyn Replicated> {
+    of(deployment, store).filter(|replicated| !replicated.needs_cli() || !store.cli.is_empty())
+}
+
+/// Who chooses the primary of a store whose members can be asked.
+pub fn election(deployment: Deployment<'_>, store: &Store) -> Option<Election> {
+    observable(deployment, store).map(|replicated| replicated.election(deployment, store))
+}
+
+/// The stores whose members can be asked, and whose election is one of the wanted.
+pub fn stores(deployment: Deployment<'_>, is_wanted: impl Fn(Election) -> bool) -> Vec<&Store> {
+    deployment.stores().filter(|store| election(deployment, store).is_some_and(&is_wanted)).collect()
+}
+
+/// The id of the promise that the store outlasts the loss of a member.
+pub fn promise<'a>(deployment: Deployment<'a>, store: &'a Store) -> &'a str {
+    let of_failover = deployment.failover(&store.name).map(|objective| &objective.promise);
+    let of_consensus = deployment.consensus(&store.name).map(|objective| &objective.promise);
+    match (of_failover.or(of_consensus), election(deployment, store)) {
+        (Some(promise), _) => promise.as_str(),
+        (None, None | Some(Election::None)) => super::durability(store),
+        (None, Some(_)) => store.promise.as_ref().map_or(expectation::SERVES.id, |promise| promise.as_str()),
+    }
+}
+
+/// The time for a member to be in sync again, from when it may start.
+pub fn rejoins_within(deployment: Deployment<'_>, store: &Store) -> Duration {
+    let of_failover = deployment.failover(&store.name).map(|objective| objective.rejoin_within.0);
+    let of_consensus = deployment.consensus(&store.name).map(|objective| objective.whole_within.0);
+    of_failover.or(of_consensus).unwrap_or(REJOINS_WITHIN)
+}

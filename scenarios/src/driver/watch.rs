@@ -1,0 +1,134 @@
+//! Samples the status of a store until a condition is decided. The samples are saved with the result, so that
+//! `gauntlet check` can judge them again.
+
+use super::members::Members;
+use super::replicated::{self, Detail, Election, Question, RunningClients};
+use gauntlet_core::checks::CheckInput;
+use gauntlet_core::checks::status::{Condition, REPLICAS_IN_SYNC, State, StatusCheck};
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::duration::micros;
+use gauntlet_core::status::{Sample, Status};
+use gauntlet_core::{Check, CheckKind, Error, Situation, Subject};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::bus::now_us;
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+/// Longer than the first sync of a small dataset, and than a manager needs to turn a second primary into a replica.
+pub const IN_SYNC_WITHIN: Duration = Duration::from_secs(60);
+
+/// The time in which the Sentinels of a store with this status notice a change, and act on it.
+pub fn sentinels_within(status: &Status) -> Duration {
+    status.settings.detects_after.unwrap_or_default().saturating_add(IN_SYNC_WITHIN)
+}
+
+/// A wait for a condition that begins now, and may take so long.
+pub fn expect(check: Check, condition: Condition, within: Duration) -> StatusCheck {
+    StatusCheck { check, condition, from_us: now_us(), limit_us: micros(within), samples: vec![] }
+}
+
+impl<'a> Question<'a> {
+    /// Asks all members for their roles, without a client.
+    pub fn new(members: Members<'a>) -> Self {
+        Self { members, detail: Detail::Members, lost: &[], clients: None }
+    }
+
+    #[must_use]
+    pub fn through(self, clients: &'a dyn RunningClients) -> Self {
+        Self { clients: Some(clients), ..self }
+    }
+
+    #[must_use]
+    pub fn in_full(self) -> Self {
+        Self { detail: Detail::Full, ..self }
+    }
+
+    #[must_use]
+    pub fn without(self, lost: &'a [String]) -> Self {
+        Self { lost, ..self }
+    }
+
+    /// A check that is about the store.
+    pub fn check(self, kind: CheckKind, promise: &str) -> Check {
+        self.members.ctx.check(kind, promise).about(Subject::store(&self.members.store.name.value))
+    }
+
+    pub async fn status(self) -> Status {
+        match replicated::observable(self.members.ctx.deployment(), self.members.store) {
+            Some(replicated) => replicated.status(self).await,
+            None => Status::unknown("no command is known that asks its members"),
+        }
+    }
+
+    pub async fn sample(self) -> Sample {
+        let asked_us = now_us();
+        let status = self.status().await;
+        Sample { asked_us, answered_us: now_us(), status }
+    }
+
+    /// Adds samples until the condition is decided, at most for the time of `patience`. Records nothing.
+    pub async fn wait(self, expected: StatusCheck, patience: Duration) -> StatusCheck {
+        let what = format!("evidence that {}", expected.check.title());
+        let expected = Mutex::new(expected);
+        let look = async || {
+            let sample = self.sample().await;
+            let mut expected = expected.lock().unwrap_or_else(PoisonError::into_inner);
+            expected.samples.push(sample);
+            match expected.decide().state {
+                State::Pending(missing) => Err(missing),
+                State::Met | State::Failed => Ok(()),
+            }
+        };
+        // The samples show what was missing at the end.
+        let _ = self.members.ctx.poll_until(&what, patience, look).await;
+        expected.into_inner().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Waits for the condition within its limit, records the results, and returns whether it was met.
+    pub async fn judge(self, expected: StatusCheck) -> bool {
+        let patience = Duration::from_micros(expected.limit_us);
+        record(self.members.ctx, self.wait(expected, patience).await)
+    }
+
+    /// Waits until the store is one primary with its replicas, and records a result only if it is not.
+    pub async fn is_replicating(self, promise: &str) -> bool {
+        let check = self.check(REPLICAS_IN_SYNC, promise).when(Situation::NoFault);
+        self.judge(expect(check, Condition::Replicating, IN_SYNC_WITHIN)).await
+    }
+}
+
+/// Saves the samples of a wait, records its results, and returns whether its condition was met.
+pub fn record(ctx: &ScenarioContext, sampled: StatusCheck) -> bool {
+    let is_met = sampled.decide().state == State::Met;
+    ctx.check_input(CheckInput::Status(sampled));
+    is_met
+}
+
+/// Checks that the replicas of every store with a primary are in sync. Otherwise it is not in its steady state, even
+/// if its pods are ready.
+///
+/// # Errors
+/// Such a store has no workload.
+pub async fn check_replication(ctx: &ScenarioContext) -> Result<(), Error> {
+    let deployment = ctx.deployment();
+    // Without a failover, only members that were seen to follow each other are meant to.
+    let is_meant = |store: &Store| deployment.failover(&store.name).is_some() || store.has_observed_members();
+    for store in replicated::stores(deployment, |election| election != Election::ByMembers) {
+        if is_meant(store) && !store.cli.is_empty() {
+            Question::new(Members::new(ctx, store)?).is_replicating(replicated::promise(deployment, store)).await;
+        }
+    }
+    Ok(())
+}
+
+/// The primaries of all stores whose members do not vote.
+///
+/// # Errors
+/// Such a store has no workload.
+pub async fn primaries(ctx: &ScenarioContext) -> Result<Vec<String>, Error> {
+    let mut primaries = Vec::new();
+    for store in replicated::stores(ctx.deployment(), |election| election != Election::ByMembers) {
+        primaries.extend(Question::new(Members::new(ctx, store)?).status().await.primaries());
+    }
+    Ok(primaries)
+}

@@ -1,0 +1,165 @@
+//! The checks of a store's status during the fault of a step, and after it.
+
+use super::{StoreChecks, Turn};
+use crate::driver::replicated;
+use crate::driver::tolerance::FAILS_OVER_WITHIN;
+use crate::driver::watch::{self, IN_SYNC_WITHIN, expect};
+use crate::experiment::stage::Stage;
+use crate::schedule::{Loss, StepCheck};
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checks::kinds::SLOTS_SERVED;
+use gauntlet_core::checks::status::{
+    Condition, MEMBERS_CATCH_UP, ONE_PRIMARY, PRIMARY_REJOINS, PRIMARY_RETURNS, REPLICA_TAKEOVER, REPLICAS_CURRENT,
+    REPLICAS_IN_SYNC, SENTINEL_QUORUM, State, StatusCheck,
+};
+use gauntlet_core::status::{Group, Holds};
+use gauntlet_core::{Check, CheckKind, Subject, findings};
+use kube::ResourceExt;
+use std::time::Duration;
+use tokio::time::{Instant, sleep_until};
+
+findings! {
+    NoManager { store: String } = "no-manager"
+        => format!("not tested: a failover of {store}, since nothing was seen that promotes a replica");
+    NoSuccessor { primary: String, store: String } = "no-successor"
+        => format!("no other member of {store} took over from {primary}, so the fault tested no change of the primary");
+}
+
+/// How long the nodes of a cluster may take to learn of a promotion, which its node broadcasts at once.
+const GOSSIP_DELAY: Duration = Duration::from_secs(3);
+
+/// How long a fault goes on once the old primary should have stopped accepting writes, so that it shows if it has not.
+const BEYOND_LIMIT: Duration = Duration::from_secs(5);
+
+impl StoreChecks<'_> {
+    /// The checks of the status while the fault is in place.
+    pub(super) async fn watch_members(&self, stage: &Stage<'_>, turn: &mut Turn<'_>) {
+        let began = Instant::now();
+        if turn.has(StepCheck::ReplicaTakeover) {
+            self.check_takeover(stage, turn).await;
+        }
+        if turn.has(StepCheck::OnePrimary) && turn.aim.loss != Loss::Member {
+            self.provoke_second_primary(stage, turn, began).await;
+        }
+        if turn.has(StepCheck::SentinelQuorum) {
+            self.check_sentinels(stage, turn, Condition::SentinelsWithoutQuorum).await;
+        }
+    }
+
+    /// The checks of the status once the fault is healed. Returns whether they were met. Without a new primary, the
+    /// old one has nothing to rejoin.
+    pub(super) async fn check_return(&self, stage: &Stage<'_>, turn: &mut Turn<'_>) -> bool {
+        let mut is_whole = true;
+        for check in turn.checks.clone() {
+            is_whole &= match check {
+                StepCheck::PrimaryRejoins if !turn.lacks_successor => self.check_rejoins(stage, turn).await,
+                StepCheck::OnePrimary => self.check_one_primary(stage, turn).await,
+                StepCheck::PrimaryReturns => self.await_primary(stage, turn).await,
+                StepCheck::SentinelQuorum => self.check_sentinels(stage, turn, Condition::SentinelsAgree).await,
+                StepCheck::MembersCatchUp => self.check_catch_up(stage, turn).await,
+                _ => true,
+            };
+        }
+        is_whole
+    }
+
+    /// The check of the status after the recovery. Returns whether it was met.
+    pub(super) async fn check_replicas(&self, stage: &Stage<'_>, turn: &Turn<'_>) -> bool {
+        let expected = expect(self.check(REPLICAS_IN_SYNC, turn), Condition::WritesArrive, IN_SYNC_WITHIN);
+        !turn.has(StepCheck::ReplicasInSync) || self.question(stage).judge(expected).await
+    }
+
+    /// A check that is about the pod that the step hits.
+    fn of_victim(&self, kind: CheckKind, turn: &Turn<'_>) -> Check {
+        self.check(kind, turn).about(Subject::pod(turn.aim.victims.join(", ")))
+    }
+
+    /// Waits until the groups that have lost their primary have another one.
+    async fn await_successor(&self, stage: &Stage<'_>, turn: &mut Turn<'_>, patience: Duration) -> StatusCheck {
+        let lost = turn.aim.lost.clone();
+        let is_hit = |group: &&Group| group.primaries().iter().any(|primary| lost.contains(primary));
+        let groups = turn.aim.before.loaded().filter(is_hit).map(|group| group.name.clone()).collect();
+        let condition = Condition::Takeover { groups, lost };
+        let expected = expect(self.of_victim(REPLICA_TAKEOVER, turn), condition, self.budget.resume);
+        let expected = StatusCheck { from_us: turn.times.injected_us, ..expected };
+        let sampled = self.question(stage).without(turn.aim.silent()).wait(expected, patience).await;
+        turn.samples.extend(sampled.samples.clone());
+        turn.lacks_successor = sampled.decide().state != State::Met;
+        sampled
+    }
+
+    /// Waits beyond the budget, to tell a late takeover from none.
+    async fn check_takeover(&self, stage: &Stage<'_>, turn: &mut Turn<'_>) {
+        watch::record(self.ctx(), self.await_successor(stage, turn, self.budget.resume * 2).await);
+        if turn.aim.before.slots.is_some() {
+            let condition = Condition::SlotsServed { lost: turn.aim.lost.clone(), obstacle: None };
+            let expected = expect(self.of_victim(SLOTS_SERVED, turn), condition, GOSSIP_DELAY);
+            self.question(stage).without(turn.aim.silent()).judge(expected).await;
+        }
+    }
+
+    /// Lets the fault last until the old primary has a successor, and its settings should have stopped it. Two
+    /// primaries are a warning if no setting does.
+    async fn provoke_second_primary(&self, stage: &Stage<'_>, turn: &mut Turn<'_>, began: Instant) {
+        let store = &self.members.store.name.value;
+        if !turn.has(StepCheck::ReplicaTakeover) {
+            self.await_successor(stage, turn, FAILS_OVER_WITHIN).await;
+        }
+        if turn.lacks_successor {
+            self.ctx().remark(NoSuccessor { primary: turn.aim.victims.join(", "), store: store.clone() });
+        }
+        let is_reachable = turn.aim.loss == Loss::FromPeers;
+        let limit = stage.fleet.surveyed(store).and_then(|status| status.settings.acknowledges_alone_for);
+        let limit_ends = began + limit.filter(|_| is_reachable).unwrap_or_default();
+        sleep_until(limit_ends.max(Instant::now()) + BEYOND_LIMIT).await;
+        if is_reachable && limit.is_none() {
+            let expected = expect(self.check(ONE_PRIMARY, turn), Condition::NoSecondPrimary, Duration::ZERO);
+            self.question(stage).judge(expected).await;
+        }
+    }
+
+    async fn check_rejoins(&self, stage: &Stage<'_>, turn: &mut Turn<'_>) -> bool {
+        let within = replicated::rejoins_within(self.ctx().deployment(), self.members.store);
+        let condition = Condition::Rejoined(turn.aim.victims.join(", "));
+        let expected = expect(self.of_victim(PRIMARY_REJOINS, turn), condition, within);
+        let sampled = self.question(stage).wait(expected, within).await;
+        turn.samples.extend(sampled.samples.clone());
+        watch::record(self.ctx(), sampled)
+    }
+
+    /// A primary that was cut off or frozen cannot know at once that it has a successor.
+    async fn check_one_primary(&self, stage: &Stage<'_>, turn: &Turn<'_>) -> bool {
+        let condition = Condition::OnePrimary { throughout: turn.aim.loss == Loss::Member };
+        let expected = expect(self.check(ONE_PRIMARY, turn), condition, IN_SYNC_WITHIN);
+        self.question(stage).judge(StatusCheck { samples: turn.samples.clone(), ..expected }).await
+    }
+
+    /// The replacement of the primary may have another name. Whether it has its data shows in the histories.
+    async fn await_primary(&self, stage: &Stage<'_>, turn: &Turn<'_>) -> bool {
+        let ctx = self.ctx();
+        ctx.remark(NoManager { store: self.members.store.name.value.clone() });
+        let within = ctx.deployment().contract.steady_state.within.0;
+        let is_gone = |snapshot: &Snapshot| {
+            let is_old = snapshot.pods.iter().filter_map(|pod| pod.uid()).any(|uid| turn.aim.uids.contains(&uid));
+            if is_old { Err("it still exists".to_owned()) } else { Ok(()) }
+        };
+        let check = self.check(PRIMARY_RETURNS, turn);
+        if let Err(late) = ctx.view().wait_for("the old pod to end", within, ctx.progress(), is_gone).await {
+            ctx.note(late.to_string());
+        }
+        self.question(stage).judge(expect(check, Condition::PrimaryAnswers, within)).await
+    }
+
+    async fn check_sentinels(&self, stage: &Stage<'_>, turn: &Turn<'_>, condition: Condition) -> bool {
+        let surveyed = stage.fleet.surveyed(&self.members.store.name);
+        let within = surveyed.map_or(IN_SYNC_WITHIN, watch::sentinels_within);
+        self.question(stage).in_full().judge(expect(self.check(SENTINEL_QUORUM, turn), condition, within)).await
+    }
+
+    async fn check_catch_up(&self, stage: &Stage<'_>, turn: &Turn<'_>) -> bool {
+        let has_streams = turn.aim.before.groups.iter().any(|group| group.holds == Holds::TestStream);
+        let check = self.check(if has_streams { REPLICAS_CURRENT } else { MEMBERS_CATCH_UP }, turn);
+        let within = replicated::rejoins_within(self.ctx().deployment(), self.members.store);
+        self.question(stage).judge(expect(check, Condition::CaughtUp, within)).await
+    }
+}

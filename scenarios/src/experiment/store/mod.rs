@@ -1,0 +1,161 @@
+//! The checks that an experiment names for its store. This module waits and samples. The results come from the pure
+//! functions in [`gauntlet_core::checks`], whose inputs are saved.
+//!
+//! - `subject`: which stores an experiment is for
+//! - `preconditions`: the checks before the first fault
+//! - `aim`: whom the fault of a step hits
+//! - `members`: the checks of the store's status; `survivors`: of the containers that no fault hits
+//! - `service`: the checks of its clients' histories
+
+mod aim;
+mod members;
+mod preconditions;
+mod service;
+mod subject;
+mod survivors;
+
+pub(super) use subject::{bound_steps, is_selected, pinned_to, promise, promises, without_experiment};
+
+use super::observer::{Terms, Times};
+use super::stage::Stage;
+use crate::clients::{Histories, now_us};
+use crate::driver::Members;
+use crate::driver::replicated::{self, Budget, Question};
+use crate::schedule::{Loss, Schedule, Step, StepCheck};
+use aim::Aim;
+use gauntlet_core::checks::restarts::SURVIVORS_KEEP_RUNNING;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::status::{Sample, Status};
+use gauntlet_core::{Check, CheckKind, Error};
+use gauntlet_engine::ScenarioContext;
+use survivors::Survivors;
+
+/// The checks of one store in one experiment.
+pub(super) struct StoreChecks<'a> {
+    members: Members<'a>,
+    entry: &'a Schedule,
+    /// The id of the promise that they count for.
+    promise: &'a str,
+    budget: Budget,
+    /// The replicas were shown to have the writes until this time, in microseconds since 1970.
+    replicated_us: u64,
+    /// The step that is under way, and those whose faults are healed.
+    current: Option<Turn<'a>>,
+    taken: Vec<Turn<'a>>,
+}
+
+/// What is known of one step with checks.
+struct Turn<'a> {
+    checks: Vec<StepCheck>,
+    aim: Aim,
+    survivors: Survivors<'a>,
+    /// The samples since the fault began.
+    samples: Vec<Sample>,
+    /// Whether a wait for a new primary has ended without one.
+    lacks_successor: bool,
+    times: Times,
+    /// When the last wait for the clients ended, in microseconds since 1970.
+    served_us: u64,
+}
+
+impl Turn<'_> {
+    fn has(&self, check: StepCheck) -> bool {
+        self.checks.contains(&check)
+    }
+
+    /// Whether members that keep running have no quorum, so that their probes may fail.
+    fn lacks_quorum(&self) -> bool {
+        matches!(self.aim.loss, Loss::Quorum | Loss::FromPeers)
+    }
+}
+
+impl<'a> StoreChecks<'a> {
+    pub fn new(members: Members<'a>, entry: &'a Schedule, promise: &'a str) -> Self {
+        let budget = Budget::of_failover(members.ctx.deployment().contract.steady_state.within.0);
+        Self { members, entry, promise, budget, replicated_us: 0, current: None, taken: vec![] }
+    }
+
+    fn ctx(&self) -> &'a ScenarioContext {
+        self.members.ctx
+    }
+
+    fn question<'b>(&'b self, stage: &'b Stage<'_>) -> Question<'b> {
+        Question::new(self.members).through(&stage.fleet)
+    }
+
+    /// A check of the store in the situation of a step.
+    fn check(&self, kind: CheckKind, turn: &Turn<'_>) -> Check {
+        Question::new(self.members).check(kind, self.promise).when(turn.aim.situation.clone())
+    }
+
+    /// Takes the times for a failover from the settings of the running servers.
+    fn learn_budget(&mut self, status: &Status) {
+        let deployment = self.ctx().deployment();
+        if let Some(replicated) = replicated::of(deployment, self.members.store) {
+            self.budget = replicated.budget(deployment, self.members.store, &status.settings);
+        }
+    }
+
+    /// Chooses the victims of a step, and returns whether it can be taken.
+    pub async fn before(&mut self, stage: &Stage<'_>, step: (usize, &Step), terms: &mut Terms) -> Result<bool, Error> {
+        let is_first = self.taken.is_empty();
+        let Some(aim) = Aim::take(stage, self.members, step, is_first).await? else { return Ok(false) };
+        terms.situation = aim.situation.clone();
+        if aim.loss != Loss::Sentinels {
+            terms.victims.insert(0, aim.victims.clone());
+        }
+        let survivors = Survivors::new(self.members, aim.killed());
+        let checks = step.1.checks.iter().map(|check| check.value).collect();
+        let times = Times::default();
+        self.current =
+            Some(Turn { checks, aim, survivors, samples: vec![], lacks_successor: false, times, served_us: 0 });
+        Ok(true)
+    }
+
+    /// Keeps the fault in place until its checks are decided.
+    pub async fn during(&mut self, stage: &Stage<'_>) -> Result<(), Error> {
+        let Some(mut turn) = self.current.take() else { return Ok(()) };
+        turn.times.injected_us = self.ctx().fault_intervals().last().map_or_else(now_us, |fault| fault.window.from_us);
+        self.watch_members(stage, &mut turn).await;
+        self.await_service(stage, &turn).await?;
+        if turn.lacks_quorum() && turn.has(StepCheck::SurvivorsKeepRunning) {
+            self.ctx().note(format!("the fault lasts {}", HumanDuration(turn.survivors.liveness_timeout())));
+            turn.survivors.await_restart().await;
+        } else if turn.has(StepCheck::SurvivorsKeepRunning) {
+            turn.survivors.check(self.check(SURVIVORS_KEEP_RUNNING, &turn));
+        }
+        self.current = Some(turn);
+        Ok(())
+    }
+
+    /// Returns whether the store is whole again.
+    pub async fn healed(&mut self, stage: &Stage<'_>, times: Times) -> Result<bool, Error> {
+        let Some(mut turn) = self.current.take() else { return Ok(true) };
+        turn.times = times;
+        self.await_restoration(stage, &turn).await?;
+        turn.served_us = now_us();
+        let is_whole = self.check_return(stage, &mut turn).await;
+        self.current = Some(turn);
+        Ok(is_whole)
+    }
+
+    /// Returns whether the store is fit for a further step. A probe may restart a member only after the fault.
+    pub async fn after(&mut self, stage: &Stage<'_>, has_recovered: bool) -> bool {
+        let Some(mut turn) = self.current.take() else { return has_recovered };
+        if turn.aim.loss == Loss::Replacement {
+            turn.served_us = now_us();
+        }
+        if turn.lacks_quorum() && turn.has(StepCheck::SurvivorsKeepRunning) {
+            turn.survivors.check(self.check(SURVIVORS_KEEP_RUNNING, &turn));
+        }
+        let is_fit = has_recovered && self.check_replicas(stage, &turn).await;
+        self.taken.push(turn);
+        is_fit
+    }
+
+    pub fn check_histories(&self, histories: &Histories) {
+        for turn in &self.taken {
+            self.check_service(histories, turn);
+        }
+    }
+}

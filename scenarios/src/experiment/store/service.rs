@@ -1,0 +1,209 @@
+//! The checks of what the clients of a store have seen in a step: who had to be served, and who had to be refused.
+
+use super::{StoreChecks, Turn};
+use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
+use crate::clients::client::SERVICES;
+use crate::clients::{Client, Histories};
+use crate::driver;
+use crate::driver::replicated::LOST_QUORUM;
+use crate::experiment::stage::Stage;
+use crate::schedule::{Loss, StepCheck};
+use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::load::{NOTHING_ACKNOWLEDGED, READS_NEED_QUORUM, WRITES_NEED_QUORUM};
+use gauntlet_core::checks::returned::Returned;
+use gauntlet_core::checks::status::PRIMARY_RETURNS;
+use gauntlet_core::checks::{CheckInput, REFUSALS_NEEDED};
+use gauntlet_core::status::Holds;
+use gauntlet_core::{Error, Subject, check_kinds, names};
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::history::OperationGroup;
+use k8s_openapi::api::core::v1::Pod;
+use std::time::Duration;
+
+check_kinds! {
+    MAJORITY_SERVED = "majority-served", "clients of {subject} are served{during}";
+    SHARD_SERVED = "shard-served-again", "clients of the lost shard are served again in time";
+}
+
+/// The successes of every client that show that it is served again.
+const SUCCESSES: u64 = 30;
+
+/// How long clients are watched beyond their limit, so that one that is late is noticed.
+const MARGIN: Duration = Duration::from_secs(10);
+
+impl<'a> StoreChecks<'a> {
+    fn client(&self) -> &'a str {
+        &self.members.store.name.value
+    }
+
+    /// The other clients for which the contract limits the outage after the loss of a member.
+    fn dependents(&self) -> Vec<(&'a str, Duration)> {
+        let deployment = self.ctx().deployment();
+        let clients = Client::for_data(deployment);
+        let limits = deployment.consensus(self.client()).into_iter().flat_map(|it| &it.unavailable_at_most);
+        let present = limits.filter(|limit| clients.iter().any(|client| client.name() == limit.of.value));
+        present.map(|limit| (limit.of.as_str(), limit.window.0)).collect()
+    }
+
+    /// How long to wait for clients with this limit.
+    fn patience(&self, limit: Duration) -> Duration {
+        self.dependents().into_iter().map(|(_, limit)| limit).fold(limit, Duration::max) + MARGIN
+    }
+
+    /// Keeps the fault in place until the histories show whether clients are served under it.
+    pub(super) async fn await_service(&self, stage: &Stage<'_>, turn: &Turn<'_>) -> Result<(), Error> {
+        let fleet = &stage.fleet;
+        let patience = self.patience(self.budget.resume);
+        let is_judged = turn.has(StepCheck::NothingAcknowledged) || turn.has(StepCheck::MajorityServed);
+        match turn.aim.loss {
+            Loss::Member | Loss::Freeze if turn.has(StepCheck::ServedAgain) && !turn.lacks_successor => {
+                fleet.await_writers(SUCCESSES, patience).await?;
+                fleet.await_application().await;
+            }
+            Loss::FromClients => {
+                let pod = turn.aim.victims.join(", ");
+                let others = fleet.await_service_of(|client| client != pod && client != SERVICES, SUCCESSES, patience);
+                // The client that is pinned to the member waits long for each response.
+                tokio::join!(others, fleet.await_publishes(&pod, REFUSALS_NEEDED, patience)).0?;
+            }
+            // Nothing shows when a leader has noticed that it is alone. The wait for the survivors is longer.
+            Loss::Quorum | Loss::FromPeers if is_judged && !turn.has(StepCheck::SurvivorsKeepRunning) => {
+                tokio::time::sleep(LOST_QUORUM.max(self.budget.resume) + MARGIN).await;
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Waits until clients are served once the quorum is back.
+    pub(super) async fn await_restoration(&self, stage: &Stage<'_>, turn: &Turn<'_>) -> Result<(), Error> {
+        if !turn.lacks_quorum() || !turn.has(StepCheck::ServedAgain) {
+            return Ok(());
+        }
+        stage.fleet.await_writers(SUCCESSES, self.patience(self.budget.restore)).await
+    }
+
+    pub(super) fn check_service(&self, histories: &Histories, turn: &Turn<'_>) {
+        for check in &turn.checks {
+            match check {
+                StepCheck::NothingAcknowledged => self.check_refusals(histories, turn),
+                StepCheck::MajorityServed => self.check_majority(histories, turn),
+                StepCheck::ServedAgain => self.check_served_again(histories, turn),
+                StepCheck::PrimaryReturns => self.check_returned(histories, turn),
+                _ => {}
+            }
+        }
+    }
+
+    fn check_refusals(&self, histories: &Histories, turn: &Turn<'_>) {
+        let ctx = self.ctx();
+        let driver = driver::for_store(self.members.store);
+        let window = in_effect(turn);
+        if driver.model() == Model::Messages {
+            let client = if turn.aim.loss == Loss::Quorum { self.client() } else { &turn.aim.victims.join(", ") };
+            return checks::refusals(ctx, histories, client, self.check(NOTHING_ACKNOWLEDGED, turn), window);
+        }
+        let writes = OperationGroup::writes(driver.protocol());
+        let reads = OperationGroup::reads(driver.protocol());
+        for (kind, group) in [(WRITES_NEED_QUORUM, writes), (READS_NEED_QUORUM, reads)] {
+            let check = self.check(kind, turn).about(Subject::client(self.client()));
+            checks::needs_quorum(ctx, histories, self.client(), check, (window, group));
+        }
+    }
+
+    /// Each pinned client is named after the pod of its server.
+    fn check_majority(&self, histories: &Histories, turn: &Turn<'_>) {
+        let store = self.members.store;
+        let pinned = store.endpoints.iter().map(|endpoint| Client::Pinned(store, endpoint).name());
+        for client in pinned.filter(|client| turn.aim.victims.iter().all(|victim| victim != client)) {
+            let served =
+                Served { client, groups: None, window: in_effect(turn), limit: self.budget.resume, metric: None };
+            checks::served(
+                self.ctx(),
+                histories,
+                self.check(MAJORITY_SERVED, turn).about(Subject::pod(client)),
+                served,
+            );
+        }
+    }
+
+    /// When clients had to be served, and the longest unavailability that is allowed then.
+    fn demanded(&self, turn: &Turn<'_>) -> (TimeWindow, Duration) {
+        let times = turn.times;
+        match turn.aim.loss {
+            // The first member that returns restores the quorum.
+            _ if turn.lacks_quorum() => {
+                (TimeWindow { from_us: times.first_healed_us, to_us: turn.served_us }, self.budget.restore)
+            }
+            Loss::Replacement => {
+                let within = self.ctx().deployment().contract.steady_state.within.0;
+                (TimeWindow { from_us: times.injected_us, to_us: turn.served_us }, within)
+            }
+            _ => (TimeWindow { from_us: times.injected_us, to_us: times.observed_us }, self.budget.resume),
+        }
+    }
+
+    fn check_served_again(&self, histories: &Histories, turn: &Turn<'_>) {
+        let (window, limit) = self.demanded(turn);
+        let is_failover = turn.has(StepCheck::ReplicaTakeover);
+        let metric = Some(if is_failover { names::FAILOVER_TIME } else { names::LONGEST_UNAVAILABILITY });
+        let check = self.check(SERVED_AFTER_FAULT, turn);
+        let client = self.client();
+        let shards = lost_shards(histories, client, turn);
+        let own = match driver::for_store(self.members.store).model() {
+            Model::Messages => vec![
+                (
+                    check.clone().about(Subject::Publishers),
+                    Some(vec![OperationGroup::Stream(histories.stream.clone())]),
+                ),
+                (
+                    check.clone().about(Subject::Consumer),
+                    Some(vec![OperationGroup::Consumer(histories.stream.clone())]),
+                ),
+            ],
+            _ if shards.is_some() => {
+                vec![(check.named(SHARD_SERVED).about(Subject::pod(turn.aim.victims.join(", "))), shards)]
+            }
+            _ => vec![(check.clone().about(Subject::client(client)), None)],
+        };
+        for (check, groups) in own {
+            checks::served(self.ctx(), histories, check, Served { client, groups, window, limit, metric });
+        }
+        for (client, limit) in self.dependents() {
+            let served = Served { client, groups: None, window, limit, metric };
+            checks::served(self.ctx(), histories, check.clone().about(Subject::client(client)), served);
+        }
+    }
+
+    fn check_returned(&self, histories: &Histories, turn: &Turn<'_>) {
+        let input = Returned {
+            check: self.check(PRIMARY_RETURNS, turn),
+            client: self.client().to_owned(),
+            replicated_us: self.replicated_us,
+            is_cache: !self.members.pods().iter().any(|pod| has_pvc(pod)),
+        };
+        histories.check(self.ctx(), CheckInput::Returned(input));
+    }
+}
+
+/// The time in which the fault was proven to be in place.
+fn in_effect(turn: &Turn<'_>) -> TimeWindow {
+    TimeWindow { from_us: turn.times.effective_us, to_us: turn.times.observed_us }
+}
+
+/// The operations on the shards whose primary was lost; `None` if there are none. A client knows a shard by the
+/// `host:port` of its first primary.
+fn lost_shards(histories: &Histories, client: &str, turn: &Turn<'_>) -> Option<Vec<OperationGroup>> {
+    let hit = turn.aim.before.groups.iter().filter(|it| it.primaries().iter().any(|pod| turn.aim.lost.contains(pod)));
+    let hosts = hit.flat_map(|group| if let Holds::Shard { hosts, .. } = &group.holds { &hosts[..] } else { &[] });
+    let hosts: Vec<&String> = hosts.collect();
+    let is_lost =
+        |address: &str| hosts.iter().any(|host| address.rsplit_once(':').is_some_and(|(own, _)| own == *host));
+    let groups = histories.groups(client, |group| matches!(group, OperationGroup::Shard(first) if is_lost(first)));
+    Some(groups).filter(|groups| !groups.is_empty())
+}
+
+fn has_pvc(pod: &Pod) -> bool {
+    let mut volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
+    volumes.any(|volume| volume.persistent_volume_claim.is_some())
+}

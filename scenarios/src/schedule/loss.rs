@@ -1,0 +1,65 @@
+//! What the fault of a step takes from a store. That decides which checks make sense, and when they are judged.
+
+use super::fault::Fault;
+use super::step::Step;
+use super::target::Target;
+use super::timing::Timing;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Loss {
+    /// One member is kept down, alone or with its node.
+    Member,
+    /// So many members are kept down that the others are no majority.
+    Quorum,
+    /// The same for the Sentinels.
+    Sentinels,
+    /// Pods are deleted, and their replacements start at once.
+    Replacement,
+    /// One member reaches its clients, and not its peers.
+    FromPeers,
+    /// One member reaches only its peers.
+    FromClients,
+    /// One member stops without knowing it, and resumes later.
+    Freeze,
+}
+
+impl Step {
+    /// `None` unless it has one fault with one target, which lasts for the whole step.
+    pub fn loss(&self) -> Option<Loss> {
+        let [timed] = &self.faults[..] else { return None };
+        let [target] = &timed.fault.pods()?.0[..] else { return None };
+        let is_one =
+            !matches!(target, Target::All(_) | Target::Majority(_) | Target::MostSentinels(_) | Target::Node(_));
+        match (&timed.fault, target) {
+            _ if timed.timing != Timing::default() => None,
+            (Fault::Hold(_), Target::MostSentinels(_)) => Some(Loss::Sentinels),
+            (Fault::Hold(_) | Fault::StopNodeOf(_), Target::All(_) | Target::Majority(_)) => Some(Loss::Quorum),
+            (Fault::Kill(_) | Fault::Stop(_), _) => Some(Loss::Replacement),
+            _ if !is_one => None,
+            (Fault::Hold(_) | Fault::StopNodeOf(_), _) => Some(Loss::Member),
+            (Fault::CutFromPeers(_), _) => Some(Loss::FromPeers),
+            (Fault::CutFromClients(_), _) => Some(Loss::FromClients),
+            (Fault::FreezeNodeOf(_) | Fault::Pause(_), _) => Some(Loss::Freeze),
+            _ => None,
+        }
+    }
+}
+
+impl Loss {
+    /// The faults that cause it, for messages.
+    pub(super) fn example(self) -> &'static str {
+        match self {
+            Self::Member => "`hold` or `stop-node-of` of one member",
+            Self::Quorum => "`hold` of a `majority`",
+            Self::Sentinels => "`hold` of `most-sentinels`",
+            Self::Replacement => "`kill` or `stop`",
+            Self::FromPeers => "`cut-from-peers` of one member",
+            Self::FromClients => "`cut-from-clients` of one member",
+            Self::Freeze => "`freeze-node-of` or `pause` of one member",
+        }
+    }
+
+    pub fn is_partition(self) -> bool {
+        matches!(self, Self::FromPeers | Self::FromClients)
+    }
+}

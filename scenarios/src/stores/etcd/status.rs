@@ -1,0 +1,64 @@
+//! The status of an etcd, as its client gets it from each member.
+
+use super::Etcd;
+use super::answers::EtcdStatus;
+use crate::driver::replicated::{Budget, Election, Obstacle, Question, Replicated};
+use crate::driver::tolerance;
+use async_trait::async_trait;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::findings;
+use gauntlet_core::status::{Quorum, Settings, Status};
+use gauntlet_core::words::plural;
+use std::time::Duration;
+
+findings! {
+    TooFewMembers { store: String, members: u32 } = "too-few-members"
+        => format!("{store} with {} cannot survive the loss of one", plural(*members as usize, "member"));
+    TooFewEndpoints { store: String, endpoints: usize, members: u32 } = "too-few-endpoints" => {
+        let endpoints = plural(*endpoints, "endpoint");
+        format!("the contract has {endpoints} of {store}, so not all {members} members can be queried")
+    };
+}
+
+/// The slowest election: a member campaigns one to two election timeouts after the last heartbeat, by default 1 s
+/// (etcd, `Tuning`).
+const SLOWEST_ELECTION: Duration = Duration::from_secs(2);
+
+/// If the contract promises no times: two elections, and time for requests in flight. After the loss of the quorum,
+/// members have to start first.
+const USUAL: Budget = Budget { resume: Duration::from_secs(10), restore: Duration::from_secs(40) };
+
+#[async_trait]
+impl Replicated for Etcd {
+    fn election(&self, _: Deployment<'_>, _: &Store) -> Election {
+        Election::ByMembers
+    }
+
+    async fn status(&self, question: Question<'_>) -> Status {
+        let answer = match question.peers().await.and_then(|text| EtcdStatus::parse(&text)) {
+            Ok(answer) => answer,
+            Err(why) => return Status::unknown(why),
+        };
+        let members = question.members;
+        let group = answer.group(tolerance::members(members.ctx.deployment(), members.store));
+        let quorum =
+            Quorum::from_majority(members.names(), members.names().len(), "a majority has to agree on each write");
+        Status { quorums: Vec::from_iter(group.primary().map(|_| quorum)), groups: vec![group], ..Status::default() }
+    }
+
+    fn budget(&self, deployment: Deployment<'_>, store: &Store, _: &Settings) -> Budget {
+        deployment.consensus(&store.name).map_or(USUAL, |objective| Budget::of_consensus(objective, SLOWEST_ELECTION))
+    }
+
+    fn obstacle(&self, deployment: Deployment<'_>, store: &Store, _: bool) -> Option<Obstacle> {
+        let members = tolerance::members(deployment, store);
+        let endpoints = store.endpoints.len();
+        let store = store.name.value.clone();
+        if members < 3 {
+            return Some(Obstacle::Impossible(TooFewMembers { store, members }.into()));
+        }
+        (endpoints < members as usize)
+            .then(|| Obstacle::Untestable(TooFewEndpoints { store, endpoints, members }.into()))
+    }
+}

@@ -1,0 +1,157 @@
+//! The status of a JetStream cluster: the cluster has a Raft group, and so has each stream and each consumer.
+
+use super::JetStream;
+use super::peers::{Peers, Server};
+use crate::driver::replicated::{Budget, Election, Obstacle, Question, Replicated, RunningClients};
+use async_trait::async_trait;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::findings;
+use gauntlet_core::status::{Group, Holds, Member, Quorum, Role, Settings, Status};
+use gauntlet_core::words::plural;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+findings! {
+    TooFewStreamReplicas { replicas: u32 } = "too-few-stream-replicas"
+        => format!("streams with {} cannot survive losing one", plural(*replicas as usize, "replica"));
+    StreamsNotOnEveryServer = "streams-not-on-every-server"
+        => "not every server has every stream, so some streams may keep their quorum";
+}
+
+/// The slowest election: followers become candidates 4 to 9 s after the last heartbeat (nats-server, `raft.go`).
+const SLOWEST_ELECTION: Duration = Duration::from_secs(9);
+
+/// If the contract promises no times: those that `gauntlet init` proposes.
+const USUAL: Budget = Budget { resume: Duration::from_secs(24), restore: Duration::from_secs(40) };
+
+/// The streams of Gauntlet's clients begin with this.
+const OF_TESTS: &str = "GAUNTLET_";
+
+#[async_trait]
+impl Replicated for JetStream {
+    fn election(&self, _: Deployment<'_>, _: &Store) -> Election {
+        Election::ByMembers
+    }
+
+    async fn status(&self, question: Question<'_>) -> Status {
+        let test_stream = question.clients.map(RunningClients::test_stream).unwrap_or_default();
+        match question.peers().await.and_then(|text| Peers::parse(&text)) {
+            Ok(peers) => self.status_of(&peers, &test_stream, question.members.names()),
+            Err(why) => Status::unknown(why),
+        }
+    }
+
+    fn budget(&self, deployment: Deployment<'_>, store: &Store, _: &Settings) -> Budget {
+        deployment.consensus(&store.name).map_or(USUAL, |objective| Budget::of_consensus(objective, SLOWEST_ELECTION))
+    }
+
+    fn obstacle(&self, _: Deployment<'_>, _: &Store, loses_quorum: bool) -> Option<Obstacle> {
+        match self.stream_replicas {
+            replicas @ ..3 => Some(Obstacle::Impossible(TooFewStreamReplicas { replicas }.into())),
+            replicas if loses_quorum && replicas != self.servers => {
+                Some(Obstacle::Untestable(StreamsNotOnEveryServer.into()))
+            }
+            _ => None,
+        }
+    }
+}
+
+impl JetStream {
+    /// The streams of earlier clients are left out.
+    fn status_of(&self, peers: &Peers, test_stream: &str, pods: Vec<String>) -> Status {
+        let mut groups = vec![servers(peers)];
+        for stream in &peers.streams {
+            match stream.own.name.as_str() {
+                name if name == test_stream => groups.extend(peers.groups(stream, Holds::TestStream)),
+                name if name.starts_with(OF_TESTS) => {}
+                name => groups.extend(peers.groups(stream, Holds::Stream(name.to_owned()))),
+            }
+        }
+        let expected = self.streams.iter().map(String::as_str).chain([test_stream]);
+        for name in expected.filter(|name| peers.streams.iter().all(|stream| stream.own.name != *name)) {
+            let problem = Some("there is no such stream".to_owned());
+            let holds = Holds::Stream(name.to_owned());
+            groups.push(Group { name: format!("stream {name}"), holds, problem, ..Group::default() });
+        }
+        Status {
+            error: unmatched(peers, &pods),
+            certificates: [peers.not_covered(), self.misnamed.clone()].concat(),
+            quorums: vec![self.quorum(pods, &groups)],
+            groups,
+            ..Status::default()
+        }
+    }
+
+    /// That of the cluster, or of the smallest stream that can spare a replica: a PDB does not know where those are.
+    fn quorum(&self, pods: Vec<String>, groups: &[Group]) -> Quorum {
+        let servers = self.servers as usize;
+        let of_cluster = Quorum::from_majority(pods, servers, "a majority has to elect a leader");
+        let is_smaller = |group: &&Group| matches!(group.holds, Holds::Stream(_)) && (3..servers).contains(&group.size);
+        let Some(smallest) = groups.iter().filter(is_smaller).min_by_key(|group| group.size) else { return of_cluster };
+        let because = format!("the {} needs a majority of its {} replicas", smallest.name, smallest.size);
+        Quorum { needed: servers - (smallest.size - 1) / 2, because, ..of_cluster }
+    }
+}
+
+fn servers(peers: &Peers) -> Group {
+    let member = |server: &Server| match server.name {
+        Some(_) => Member::new(server.pod(), Role::Replica),
+        None => Member::silent(server.pod(), format!("{} does not report its name", server.endpoint)),
+    };
+    let members = peers.servers.iter().map(member).collect();
+    Group { name: "the cluster".to_owned(), holds: Holds::Nothing, members, ..Group::default() }
+}
+
+/// Why the endpoints do not tell which server runs in which pod.
+fn unmatched(peers: &Peers, pods: &[String]) -> Option<String> {
+    if let Some(server) = peers.servers.iter().find(|server| !pods.iter().any(|pod| pod == server.pod())) {
+        return Some(format!("the endpoint {} matches no pod", server.endpoint));
+    }
+    let names: BTreeSet<&String> = peers.servers.iter().map(|server| server.name.as_ref()).collect::<Option<_>>()?;
+    (names.len() < pods.len()).then(|| format!("{} pods report {} distinct names", pods.len(), names.len()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{Value, json};
+
+    fn status(servers: u32, answer: &Value, pods: &[&str]) -> Status {
+        let streams = vec!["ORDERS".to_owned()];
+        let store = JetStream { servers, stream_replicas: servers, streams, sync_interval: None, misnamed: vec![] };
+        let pods = pods.iter().map(|pod| (*pod).to_owned()).collect();
+        store.status_of(&Peers::parse(&answer.to_string()).unwrap(), "GAUNTLET_A", pods)
+    }
+
+    #[test]
+    fn a_stream_of_the_application_on_fewer_servers_raises_the_quorum() {
+        for (servers, name, replicas, expected) in [
+            (3, "ORDERS", 3, 2),
+            (3, "ORDERS", 1, 2),
+            (5, "ORDERS", 5, 3),
+            (5, "ORDERS", 3, 4),
+            (5, "GAUNTLET_A", 3, 3),
+        ] {
+            let answer = json!({"servers": [], "streams": [{"name": name, "replicas": replicas}]});
+            assert_eq!(status(servers, &answer, &[]).quorums[0].needed, expected, "{name} on {replicas} of {servers}");
+        }
+    }
+
+    #[test]
+    fn a_promised_stream_that_is_missing_is_a_group_with_a_problem() {
+        let answer = json!({"servers": [], "streams": [{"name": "GAUNTLET_A"}, {"name": "GAUNTLET_OLD"}]});
+        let groups = status(3, &answer, &[]).groups;
+        let found: Vec<_> = groups.iter().map(|group| (group.name.as_str(), group.problem.is_some())).collect();
+        assert_eq!(found, [("the cluster", false), ("stream GAUNTLET_A", false), ("stream ORDERS", true)]);
+    }
+
+    #[test]
+    fn the_endpoints_must_name_every_pod() {
+        let servers = json!([{"endpoint": "tls://n-0.n.ns.svc:1", "name": "a"}, {"endpoint": "n-1.n:1", "name": "b"}]);
+        let answer = json!({"servers": servers, "streams": []});
+        for (pods, is_complete) in [(&["n-0", "n-1"][..], true), (&["n-0"], false), (&["n-0", "n-1", "n-2"], false)] {
+            assert_eq!(status(3, &answer, pods).error.is_none(), is_complete, "{pods:?}");
+        }
+    }
+}
