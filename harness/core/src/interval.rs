@@ -17,6 +17,14 @@ pub struct FaultInterval {
     pub targets: Vec<Target>,
 }
 
+impl FaultInterval {
+    /// From the injection until the last of its targets has returned.
+    pub fn span(&self) -> TimeWindow {
+        let to_us = self.targets.iter().map(|target| target.window.to_us).fold(self.window.to_us, u64::max);
+        TimeWindow { to_us, ..self.window }
+    }
+}
+
 /// Pods of one workload that a fault hit at one moment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

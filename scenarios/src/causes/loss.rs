@@ -1,15 +1,20 @@
 //! Which writes were lost, in relation to the fault.
 
 use super::suspects::{Broken, pods_of, statuses};
+use gauntlet_core::interval::FaultInterval;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::timeline::Loss;
-use gauntlet_core::words::{count, seconds};
+use gauntlet_core::verdict::FaultRecord;
+use gauntlet_core::words::{count, plural, seconds};
 use gauntlet_core::{Finding, findings};
+use gauntlet_histories::checkers::TimeWindow;
 use kube::ResourceExt;
 
 findings! {
     LostBefore { event: String } = "lost-before" => format!("everything written before {event}");
     LostAll = "lost-all" => "everything that was written, before and after the fault";
+    LostOutsideOfFaults { lost: u64 } = "lost-outside-of-faults"
+        => format!("{}; the loss did not end during any fault", plural(*lost as usize, "write"));
     /// Times are relative to the injection of the fault.
     LostAround { lost: u64, of: u64, from_ms: i64, to_ms: i64, fault: String } = "lost-around" => {
         let time = |ms: i64| seconds(ms.unsigned_abs() * 1000);
@@ -68,6 +73,15 @@ pub(super) fn lost_writes<'a>(broken: &Broken<'a>) -> Option<&'a Loss> {
     broken.result.moment.as_ref()?.loss.as_ref()
 }
 
+fn span(fault: &FaultRecord) -> TimeWindow {
+    let injection = TimeWindow { from_us: fault.at_ms * 1000, to_us: fault.at_ms * 1000 };
+    fault.interval.as_ref().map_or(injection, FaultInterval::span)
+}
+
+fn spans_a_fault(loss: &Loss, faults: &[FaultRecord]) -> bool {
+    faults.iter().any(|fault| loss.from_ms < fault.at_ms && loss.to_ms > fault.at_ms + TOLERANCE_MS)
+}
+
 pub(super) fn described(broken: &Broken<'_>) -> Option<Finding> {
     let loss = lost_writes(broken)?;
     let starts = broken.workloads.iter().flat_map(|workload| starts(broken, workload));
@@ -79,11 +93,18 @@ pub(super) fn described(broken: &Broken<'_>) -> Option<Finding> {
         };
         return Some(LostBefore { event }.into());
     }
-    let fault = broken.failure.observations.faults.iter().min_by_key(|fault| fault.at_ms.abs_diff(loss.to_ms))?;
-    let is_all_before = loss.others_before + loss.others_among == 0 && loss.from_ms < fault.at_ms;
+    let faults = &broken.failure.observations.faults;
+    let is_complete = loss.others_before + loss.others_among == 0;
+    if is_complete && loss.next_ms.is_none() && spans_a_fault(loss, faults) {
+        return Some(LostAll.into());
+    }
+    let suspects = faults.iter().filter(|fault| loss.is_during(span(fault)));
+    let Some(fault) = suspects.min_by_key(|fault| fault.at_ms.abs_diff(loss.to_ms)) else {
+        return (!faults.is_empty()).then(|| LostOutsideOfFaults { lost: loss.count() }.into());
+    };
+    let is_all_before = is_complete && loss.from_ms < fault.at_ms;
     let since = |at_ms: u64| at_ms.cast_signed() - fault.at_ms.cast_signed();
     Some(match loss.next_ms {
-        None if is_all_before && loss.to_ms > fault.at_ms + TOLERANCE_MS => LostAll.into(),
         Some(next) if is_all_before && next >= fault.at_ms && loss.to_ms <= fault.at_ms + TOLERANCE_MS => {
             LostBefore { event: format!("the fault `{}`", fault.description) }.into()
         }

@@ -10,6 +10,7 @@ use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::input::{self, LoadClient, LoadControl, NeedsQuorum, Refusals};
 use gauntlet_core::checks::judge::JOBS_DONE;
+use gauntlet_core::checks::recovery::FAILED_WITHOUT_FAULT_PERCENT;
 use gauntlet_core::contract::objective::CLIENTS_WAIT;
 use gauntlet_core::duration::micros;
 use gauntlet_core::finding::{AsExpected, RequestFailed};
@@ -187,10 +188,6 @@ pub fn began_late(histories: &Histories, answering: &[Endpoint]) -> bool {
         |attempt: &Attempt| attempt.completed.is_none_or(|at| at.mono_us >= attempt.invoked.mono_us + LATE_US);
     answering.iter().filter_map(first).any(|attempt| !attempt.is_ok() || is_late(attempt))
 }
-
-/// Share of requests that may fail without a fault. More is not noise: a Service that also routes to pods that do not
-/// listen fails half.
-pub(super) const FAILED_WITHOUT_FAULT_PERCENT: u64 = 15;
 
 /// Checks that each Service responded without a fault, and returns those that did. A Service that exists only in the
 /// contract is unknown: the contract may be wrong.

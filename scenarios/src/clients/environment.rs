@@ -114,7 +114,7 @@ pub fn settings(deployment: Deployment<'_>, client: &Client<'_>, session: &Sessi
                 let pause_ms = endpoint.requests_per_second.map(|rate| 2000 / u64::from(rate.max(1)));
                 json!({
                     "name": endpoint.name,
-                    "url": endpoint.url,
+                    "url": endpoint.resolvable_url(),
                     "address": address,
                     "expect": endpoint.expect,
                     "fails_on_server_errors": endpoint.is_from_contract,

@@ -9,7 +9,7 @@
 //! - [`fleet`]: starts, monitors and stops a fleet
 //! - `judgement`: hands every history to the judge; `period`: the situations that a scenario names
 //! - [`checks`]: the control, and checks that scenarios add; [`allowance`]: how many requests may fail
-//! - [`recovery`]: checks that clients are served again after a fault; `sampler`: when they are
+//! - [`recovery`]: checks that clients are served again after a fault
 //! - [`redundancy`]: checks that stores have all their members in sync again
 //! - [`component_pod`]: a harness pod in place of a cluster component
 //! - [`tool`]: the pod of a client, which also runs one-off commands
@@ -28,7 +28,6 @@ pub mod pods;
 mod record_hosts;
 pub mod recovery;
 pub mod redundancy;
-mod sampler;
 mod start;
 pub mod tool;
 

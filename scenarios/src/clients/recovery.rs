@@ -1,13 +1,13 @@
-//! Checks that every client is served again after a fault. Ready pods and intact data do not show that: a database may
-//! have come back read-only, and an application may never reconnect to it.
+//! Waits until every client is served again after a fault, and reads its counters meanwhile.
 
-use super::checks::{FAILED_WITHOUT_FAULT_PERCENT, promise_to_answer};
+use super::checks::promise_to_answer;
 use super::judgement::{is_of_store, promise_to_recover};
-use super::sampler::{SAMPLE, Sampler, tallies};
 use super::{Client, Fleet, Histories, Load};
 use futures::future::join_all;
+use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::FOLLOWS_STORE_WITHIN;
+use gauntlet_core::checks::recovery::{FAILED_WITHOUT_FAULT_PERCENT, Reading, Recovery, SAMPLE, Tally};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::duration::micros;
@@ -99,7 +99,7 @@ impl<'a> Fleet<'a> {
         let waits: Vec<_> = clients
             .map(|client| self.await_recovery(*client, FOLLOWS_STORE_WITHIN + BEYOND_EXCUSE, &ignored))
             .collect();
-        if join_all(waits).await.iter().any(Option::is_some) {
+        if !join_all(waits).await.iter().all(|recovery| is_served(recovery, &ignored)) {
             self.ctx.suspect("the application is not served, although its store is".to_owned());
         }
     }
@@ -112,47 +112,59 @@ impl<'a> Fleet<'a> {
         let within = |client| time_to_recover(self.ctx.deployment(), client);
         let waits: Vec<_> =
             self.clients.iter().map(|client| self.await_recovery(*client, within(*client), &[])).collect();
-        let timeouts = join_all(waits).await;
-        let is_any_behind = timeouts.iter().any(|it| matches!(it, Some((_, Stalled::Behind(_)))));
+        let recoveries = join_all(waits).await;
+        let is_any_behind = recoveries.iter().any(|recovery| recovery.behind().is_ok_and(|groups| !groups.is_empty()));
         let so_far = if is_any_behind { Some(self.so_far("recovery").await?) } else { None };
         let mut recovered = Vec::new();
-        for (client, timeout) in self.clients.iter().zip(&timeouts) {
-            let history = so_far.as_ref().and_then(|histories| histories.get(client.name()));
-            for (check, group) in checks_of(self.ctx, *client, self.endpoints()) {
-                let check = Check { situation: self.periods.last().map(|it| it.situation.clone()), ..check };
-                self.ctx.record(judge(&check, group.as_ref(), timeout.as_ref(), history));
-            }
-            recovered.extend(timeout.is_none().then_some(*client));
+        for (client, recovery) in self.clients.iter().zip(recoveries) {
+            recovered.extend(is_served(&recovery, &[]).then_some(*client));
+            match &so_far {
+                Some(histories) => histories.check(self.ctx, CheckInput::Recovery(recovery)),
+                None => self.ctx.check_input(CheckInput::Recovery(recovery)),
+            };
         }
         Ok(recovered)
     }
 
-    /// Returns the time waited and the last state if the client does not recover, apart from the `ignored` groups.
-    async fn await_recovery(
-        &self,
-        client: Client<'a>,
-        within: Duration,
-        ignored: &[OperationGroup],
-    ) -> Option<(Duration, Stalled)> {
+    /// Reads the counters of the client until it is served, apart from the `ignored` groups, or the time is up.
+    async fn await_recovery(&self, client: Client<'a>, within: Duration, ignored: &[OperationGroup]) -> Recovery {
         let name = client.name();
-        let may_fail_percent = |group: &OperationGroup| match client.store() {
-            Some(_) => FAILED_OPERATIONS_PERCENT,
-            None if self.unreliable.contains(&(name, group.clone())) => FAILED_WITHOUT_FAULT_PERCENT,
-            None => 0,
-        };
+        let situation = self.periods.last().map(|period| period.situation.clone());
+        let checks = checks_of(self.ctx, client, self.endpoints()).into_iter();
+        let unreliable = self.unreliable.iter().filter(|(own, _)| *own == name);
+        let recovery = Mutex::new(Recovery {
+            client: name.to_owned(),
+            checks: checks.map(|(check, group)| (Check { situation: situation.clone(), ..check }, group)).collect(),
+            may_fail_percent: if client.store().is_some() { FAILED_OPERATIONS_PERCENT } else { 0 },
+            unreliable: unreliable.map(|(_, group)| group.clone()).collect(),
+            readings: vec![],
+        });
         let began = Instant::now();
-        let samplers = Mutex::new(BTreeMap::new());
         let look = async || {
-            let status = self.status(name).await.map_err(Stalled::NoStatus)?;
-            let mut samplers = samplers.lock().unwrap_or_else(PoisonError::into_inner);
-            match update(&mut samplers, &status, began.elapsed(), may_fail_percent) {
-                Err(Stalled::Behind(groups)) if groups.iter().all(|group| ignored.contains(group)) => Ok(()),
-                updated => updated,
-            }
+            let tallies = self.status(name).await.map(|status| tallies(&status));
+            let mut recovery = recovery.lock().unwrap_or_else(PoisonError::into_inner);
+            recovery.readings.push(Reading { after_us: micros(began.elapsed()), tallies });
+            let behind: Vec<String> = recovery.behind()?.iter().map(ToString::to_string).collect();
+            if is_served(&recovery, ignored) { Ok(()) } else { Err(format!("not yet: {}", behind.join(", "))) }
         };
-        let waited = self.ctx.poll_until(&format!("the client of {name} to recover"), within, look).await;
-        waited.err().map(|late| (late.after, late.last_seen))
+        // The readings show what was missing at the end.
+        let _ = self.ctx.poll_until(&format!("the client of {name} to recover"), within, look).await;
+        recovery.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+fn is_served(recovery: &Recovery, ignored: &[OperationGroup]) -> bool {
+    recovery.behind().is_ok_and(|groups| groups.iter().all(|group| ignored.contains(group)))
+}
+
+/// The tally of each group in a client's status.
+fn tallies(status: &Value) -> Vec<(OperationGroup, Tally)> {
+    let tally = |counts: &Value| Tally {
+        ok: counts["ok"].as_u64().unwrap_or(0),
+        failed: ["refused", "failed", "unknown"].into_iter().filter_map(|outcome| counts[outcome].as_u64()).sum(),
+    };
+    let groups = status["groups"].as_object().into_iter().flatten();
+    groups.filter_map(|(name, counts)| Some((name.clone().try_into().ok()?, tally(counts)))).collect()
 }
 
 /// An application that lost a dependency stays ready for a while, and may recover only when its liveness probe restarts
@@ -163,44 +175,6 @@ fn time_to_recover(deployment: Deployment<'_>, client: Client<'_>) -> Duration {
         Model::Messages => SHORTEST_WAIT,
         _ => deployment.contract.steady_state.within.0.max(SHORTEST_WAIT),
     }
-}
-
-/// Why a client does not count as recovered.
-#[derive(Debug)]
-enum Stalled {
-    /// These groups of its operations are not served.
-    Behind(Vec<OperationGroup>),
-    /// The client could not be queried, which says nothing about the deployment.
-    NoStatus(String),
-}
-
-impl fmt::Display for Stalled {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Behind(groups) => {
-                write!(f, "not yet: {}", groups.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))
-            }
-            Self::NoStatus(error) => f.write_str(error),
-        }
-    }
-}
-
-/// Gives the client's next `status` to the sampler of each group. Succeeds once all groups have recovered.
-fn update(
-    samplers: &mut BTreeMap<OperationGroup, Sampler>,
-    status: &Value,
-    waited: Duration,
-    may_fail_percent: impl Fn(&OperationGroup) -> u64,
-) -> Result<(), Stalled> {
-    let mut behind = Vec::new();
-    for (group, tally) in tallies(status) {
-        let sampler = samplers.entry(group.clone()).or_insert_with(|| Sampler::new(tally, may_fail_percent(&group)));
-        behind.extend((!sampler.has_recovered(tally, waited)).then_some(group));
-    }
-    if samplers.is_empty() {
-        return Err(Stalled::NoStatus("the client reports no operations".to_owned()));
-    }
-    if behind.is_empty() { Ok(()) } else { Err(Stalled::Behind(behind)) }
 }
 
 /// The checks of a client, each with the group of operations that it covers; `None` stands for all.
@@ -218,26 +192,6 @@ fn checks_of(
         (check.about(Subject::client(&endpoint.name)), Some(OperationGroup::Service(endpoint.name.clone())))
     });
     checks.collect()
-}
-
-/// The result for one `group` of a client's operations, or for all. A failure quotes the last error of the `history`.
-fn judge(
-    check: &Check,
-    group: Option<&OperationGroup>,
-    timeout: Option<&(Duration, Stalled)>,
-    history: Option<&History>,
-) -> CheckResult {
-    let Some((after, stalled)) = timeout else { return check.held(AsExpected) };
-    let finding = |last_seen| Finding::from(TimedOut { after_us: micros(*after), limit_us: None, last_seen });
-    let behind = match stalled {
-        Stalled::NoStatus(error) => return check.unknown(finding(Some(error.clone()))),
-        Stalled::Behind(behind) => behind.iter().find(|it| group.is_none_or(|group| group == *it)),
-    };
-    if behind.is_none() {
-        return check.held(AsExpected);
-    }
-    let attempts = history.into_iter().flat_map(|history| history.attempts.iter().rev());
-    check.broken(finding(attempts.filter(|it| it.group.as_ref() == behind).find_map(|it| it.error.clone())))
 }
 
 /// Checks that new jobs succeed: a successful submission only shows that a job was accepted. Workers may recover
@@ -277,37 +231,4 @@ async fn check_new_jobs(
         Some(finding) => check.broken(finding),
     });
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use gauntlet_core::Outcome::{Broken, Held, Unknown};
-    use serde_json::json;
-
-    #[test]
-    fn a_client_without_operations_has_not_recovered() {
-        assert!(matches!(
-            update(&mut BTreeMap::new(), &json!({"ok": 50}), Duration::ZERO, |_| 0),
-            Err(Stalled::NoStatus(_))
-        ));
-    }
-
-    #[test]
-    fn only_operations_that_are_known_to_be_behind_break_their_check() {
-        let check = Check::new("pod.kill", CLIENT_RECOVERS, "p");
-        let group = |name: &str| OperationGroup::Service(name.to_owned());
-        let behind = |name: &str| Some(Stalled::Behind(vec![group(name)]));
-        for (covered, stalled, expected) in [
-            (None, None, Held),
-            (None, behind("writes"), Broken),
-            (Some("web"), behind("web"), Broken),
-            (Some("web"), behind("api"), Held),
-            (Some("web"), Some(Stalled::NoStatus("exec failed".to_owned())), Unknown),
-        ] {
-            let timeout = stalled.map(|stalled| (SHORTEST_WAIT, stalled));
-            let result = judge(&check, covered.map(group).as_ref(), timeout.as_ref(), None);
-            assert_eq!(result.outcome, expected, "{covered:?} {timeout:?}");
-        }
-    }
 }

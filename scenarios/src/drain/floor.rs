@@ -4,7 +4,6 @@ use crate::clients::Fleet;
 use crate::driver::Members;
 use crate::driver::replicated::{self, Election, Question};
 use crate::eviction::budgets::selects;
-use futures::FutureExt;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::store::Store;

@@ -1,6 +1,7 @@
 //! Finds what cannot be run in a step, before a cluster starts.
 
 use super::Schedule;
+use super::check::{Precondition, StepCheck};
 use super::fault::{Calls, CallsAre, Fault};
 use super::order::Moment::{Began, Ended};
 use super::step::{Action, Step};
@@ -46,6 +47,7 @@ pub fn check_subject(entry: &Schedule, validation: &mut Validation<'_>) {
     for check in &entry.before {
         check.problem_with(has).into_iter().for_each(|problem| validation.add(check, problem));
     }
+    let proves_replication = entry.before.iter().any(|check| check.value == Precondition::ReplicasInSync);
     for step in &entry.steps {
         let awaits_store = step.meanwhile.iter().filter_map(Action::workload).any(|name| name.value == STORE);
         let is_on_store = |timed: &TimedFault| timed.workloads().contains(&STORE);
@@ -54,6 +56,9 @@ pub fn check_subject(entry: &Schedule, validation: &mut Validation<'_>) {
         }
         for check in &step.checks {
             let problem = match step.loss().filter(|_| step.faults.iter().all(|timed| is_on_store(timed))) {
+                Some(_) if check.value == StepCheck::PrimaryReturns && !proves_replication => {
+                    Some("`primary-returns` needs `replicas-in-sync` under `before`".to_owned())
+                }
                 Some(loss) => check.problem_with(has, loss),
                 None => Some("a step with `checks` has one fault on members of `$store`, without times".to_owned()),
             };

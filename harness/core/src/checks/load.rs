@@ -329,9 +329,11 @@ impl Records {
         }
     }
 
-    /// A broken result with the time and the situation of its first anomaly.
+    /// A broken result with the time and the situation of its first anomaly. That of a lost write is the time of its
+    /// acknowledgement and not of its loss, so the judge finds its situation.
     fn placed(&self, mut result: CheckResult, at_us: u64) -> CheckResult {
-        if let Some((_, situation)) = self.situations.iter().rfind(|(from_us, _)| *from_us <= at_us) {
+        let is_loss = result.moment.as_ref().is_some_and(|moment| moment.loss.is_some());
+        if let Some((_, situation)) = self.situations.iter().rfind(|(from_us, _)| *from_us <= at_us && !is_loss) {
             result.check.situation = Some(situation.clone());
             result.finding.summary.iter_mut().for_each(|summary| summary.push_str(", the first{during}"));
         } else {

@@ -5,7 +5,7 @@
 //! - [`judge`]: the one judge of every history, which applies the checks of [`load`]
 //! - [`load`]: checks of client histories, and the control
 //! - [`status`]: checks of the members of a store; [`returned`]: of a primary that was replaced
-//! - [`restarts`]: checks that containers keep running
+//! - [`restarts`]: checks that containers keep running; [`recovery`]: that clients are served again
 //! - [`recheck`]: rechecks a scenario and compares with its recorded results
 
 pub mod disruption;
@@ -15,6 +15,7 @@ pub mod judge;
 pub mod kinds;
 pub mod load;
 pub mod recheck;
+pub mod recovery;
 pub mod restarts;
 pub mod returned;
 pub mod status;
@@ -71,6 +72,7 @@ pub enum CheckInput {
     Status(status::StatusCheck),
     Survivors(restarts::Survivors),
     Returned(returned::Returned),
+    Recovery(recovery::Recovery),
 }
 
 impl CheckInput {
@@ -95,6 +97,7 @@ impl CheckInput {
             Self::Transactions(input) => vec![&input.client],
             Self::Control(input) => input.clients.iter().map(|client| client.name.as_str()).collect(),
             Self::Returned(input) => vec![&input.client],
+            Self::Recovery(input) => vec![&input.client],
             Self::Matrix(_) | Self::Dataset(_) | Self::Status(_) | Self::Survivors(_) => vec![],
             Self::Evictions(_) | Self::Quorum(_) | Self::Drain(_) | Self::SteadyState(_) => vec![],
         }
@@ -145,6 +148,7 @@ impl CheckInput {
             Self::Drain(input) => Checked::one(input.check()),
             Self::SteadyState(input) => Checked::one(input.check()),
             Self::Status(input) => Checked::all(input.decide().results),
+            Self::Recovery(input) => Checked::all(input.check(histories(&input.client))),
             Self::Survivors(input) => Checked::one(input.check()),
             Self::Returned(input) => Checked::one(input.check(histories(&input.client))),
         }

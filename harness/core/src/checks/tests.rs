@@ -573,6 +573,32 @@ fn one_of_each_kind() -> Vec<CheckInput> {
         CheckInput::Drain(drain),
         CheckInput::SteadyState(steady),
         CheckInput::Judgement(super::judge::Judgement::default()),
+        CheckInput::Status(super::status::StatusCheck {
+            check: check("primary-rejoins"),
+            condition: super::status::Condition::Rejoined("a".into()),
+            from_us: 1,
+            limit_us: 2,
+            samples: vec![crate::status::Sample::default()],
+        }),
+        CheckInput::Survivors(super::restarts::Survivors {
+            check: check("survivors"),
+            before: [("a".to_owned(), super::restarts::Instance::default())].into(),
+            after: [].into(),
+            at_us: 1,
+        }),
+        CheckInput::Returned(super::returned::Returned {
+            check: check("primary-returns"),
+            client: "redis".into(),
+            replicated_us: 1,
+            is_cache: false,
+        }),
+        CheckInput::Recovery(super::recovery::Recovery {
+            client: "redis".into(),
+            checks: vec![(check("client-recovers"), Some(shard("a")))],
+            may_fail_percent: 0,
+            unreliable: vec![],
+            readings: vec![super::recovery::Reading { after_us: 1, tallies: Err("no answer".into()) }],
+        }),
     ]
 }
 
@@ -603,6 +629,7 @@ fn kind(input: &CheckInput) -> &'static str {
         CheckInput::Status(_) => "status",
         CheckInput::Survivors(_) => "survivors",
         CheckInput::Returned(_) => "returned",
+        CheckInput::Recovery(_) => "recovery",
     }
 }
 
@@ -610,7 +637,7 @@ fn kind(input: &CheckInput) -> &'static str {
 fn every_kind_of_input_is_read_as_it_was_saved() {
     let inputs = one_of_each_kind();
     let kinds: std::collections::BTreeSet<&str> = inputs.iter().map(kind).collect();
-    assert_eq!(kinds.len(), 21, "{kinds:?}");
+    assert_eq!(kinds.len(), 25, "{kinds:?}");
     for input in inputs {
         let histories: BTreeMap<String, String> =
             input.clients().into_iter().map(|client| (client.to_owned(), "h.jsonl.gz".to_owned())).collect();

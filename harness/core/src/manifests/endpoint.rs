@@ -52,6 +52,16 @@ impl Endpoint {
         rest.split(['/', ':']).next().unwrap_or(rest)
     }
 
+    /// Its URL for a client in another namespace. The name of a headless Service is looked up there, and so needs its
+    /// namespace. Other Services are reached by their address.
+    pub fn resolvable_url(&self) -> String {
+        let Self { service, namespace, url, .. } = self;
+        match self.is_headless && self.host() == service {
+            true => url.replacen(&format!("://{service}"), &format!("://{service}.{namespace}.svc"), 1),
+            false => url.clone(),
+        }
+    }
+
     /// The port of its URL.
     pub fn port(&self) -> Option<u64> {
         let (scheme, rest) = self.url.split_once("://")?;

@@ -1,11 +1,15 @@
 //! When the lost writes of a history were acknowledged, and which others survive around them.
 
+use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::{Attempt, History, Observation, Operation};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
 /// No scenario lasts so long: the history has wrong times.
 const LONGEST_US: u64 = 86_400_000_000;
+
+/// How long before a fault its last lost write may have been acknowledged, or how long after it.
+const IN_FLIGHT_US: u64 = 2_000_000;
 
 /// The acknowledged writes of one client that are lost. Times are those of acknowledgements,
 /// in milliseconds since 1970.
@@ -47,6 +51,13 @@ impl Loss {
             others_among: others.iter().filter(|at| (first..last).contains(*at)).count(),
             next_ms: others.iter().filter(|at| **at > last).min().map(|at| at / 1000),
         })
+    }
+
+    /// Whether the writes were lost during this time: the loss ends in it, and later writes survive. When the lost
+    /// writes were acknowledged says nothing, since a fault may destroy data of any age.
+    pub fn is_during(&self, time: TimeWindow) -> bool {
+        let end = TimeWindow { from_us: self.to_ms * 1000, to_us: self.next_ms.unwrap_or(self.to_ms) * 1000 };
+        end.overlaps(time.widened(IN_FLIGHT_US, IN_FLIGHT_US))
     }
 
     pub fn count(&self) -> u64 {

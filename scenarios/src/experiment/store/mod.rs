@@ -21,7 +21,7 @@ use super::stage::Stage;
 use crate::clients::{Histories, now_us};
 use crate::driver::Members;
 use crate::driver::replicated::{self, Budget, Question};
-use crate::schedule::{Loss, Schedule, Step, StepCheck};
+use crate::schedule::{Loss, Schedule, Step, StepCheck, Target};
 use aim::Aim;
 use gauntlet_core::checks::restarts::SURVIVORS_KEEP_RUNNING;
 use gauntlet_core::duration::HumanDuration;
@@ -101,7 +101,9 @@ impl<'a> StoreChecks<'a> {
         let is_first = self.taken.is_empty();
         let Some(aim) = Aim::take(stage, self.members, step, is_first).await? else { return Ok(false) };
         terms.situation = aim.situation.clone();
-        if aim.loss != Loss::Sentinels {
+        // The injector finds a named pod by itself, and Sentinels with their containers.
+        let is_by_role = |target: &Target| !matches!(target, Target::Pod(_) | Target::MostSentinels(_));
+        if step.1.faults.iter().flat_map(|timed| timed.fault.targets()).all(is_by_role) {
             terms.victims.insert(0, aim.victims.clone());
         }
         let survivors = Survivors::new(self.members, aim.killed());

@@ -25,8 +25,7 @@ use crate::driver::restore::Restores;
 use crate::driver::survey::Survey;
 use crate::driver::test_data::{DumpPrograms, TestData};
 use crate::driver::tolerance;
-use crate::driver::{self, Driver, Members};
-use async_trait::async_trait;
+use crate::driver::{self, Driver};
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::Tolerance;
 use gauntlet_core::contract::Deployment;
@@ -37,7 +36,6 @@ use gauntlet_core::manifests::container::Container;
 use gauntlet_engine::Scenario;
 use serde::Deserialize;
 use serde_json::json;
-use std::time::Duration;
 
 pub const SCENARIOS: &[&dyn Scenario] = &[
     &connections::PostgresConnections,

@@ -1,8 +1,8 @@
 //! Checks that every primary accepts a write.
 
-use super::cluster_view::{fields, key_within, write};
+use super::cluster_view::{fields, write};
 use super::link::{RedisSettings, Timeouts};
-use super::router::{Range, Router};
+use super::router::Router;
 use crate::output;
 use crate::settings::env;
 use anyhow::{Context, Result, ensure};

@@ -63,11 +63,27 @@ impl Judgement {
     /// data that met no fault says nothing of durability.
     pub fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> Vec<CheckResult> {
         let data = self.writers.iter().flat_map(|writer| writer.check(self, histories(&writer.client)));
+        let data = data.map(|result| self.attributed(result));
         let outages = self.store_outages(&histories);
         let availability = self.demands.iter().flat_map(|demand| demand.check(self, &outages, &histories));
         let jobs = self.completions.iter().filter_map(|it| it.check(self, &final_states(histories(&it.client)?)));
         let is_undisturbed = self.faults.is_empty() && self.situations.is_empty();
         data.chain(availability).chain(jobs).filter(|result| result.is_broken() || !is_undisturbed).collect()
+    }
+
+    /// Gives a result with lost writes the situation of the faults during which they were lost, if that is one.
+    fn attributed(&self, mut result: CheckResult) -> CheckResult {
+        let Some(loss) = result.moment.as_ref().and_then(|moment| moment.loss.as_ref()) else { return result };
+        let situation_of = |fault: &FaultInterval| {
+            let (_, situation) = self.situations.iter().rfind(|(from_us, _)| *from_us <= fault.window.from_us)?;
+            Some(situation)
+        };
+        let suspects = self.faults.iter().filter(|fault| loss.is_during(fault.span()));
+        let situations: BTreeSet<Option<&Situation>> = suspects.map(situation_of).collect();
+        if let [Some(situation)] = Vec::from_iter(situations)[..] {
+            result.check.situation = Some(situation.clone());
+        }
+        result
     }
 }
 

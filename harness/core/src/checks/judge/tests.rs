@@ -90,6 +90,13 @@ fn outcomes(
     faults: Vec<FaultInterval>,
     history: &History,
 ) -> Vec<Outcome> {
+    let writers = vec![writer(model, tolerance)];
+    let results = Judgement { faults, writers, ..Judgement::default() }.check(|_| Some(history));
+    results.iter().filter(|result| result.check.id.name() == name).map(|result| result.outcome).collect()
+}
+
+/// The client of the store `db`.
+fn writer(model: Model, tolerance: Tolerance) -> Writer {
     let store = StoreData {
         workload: "shop/db".to_owned(),
         members: ["shop/db".to_owned(), "shop/copy".to_owned()].into(),
@@ -99,9 +106,7 @@ fn outcomes(
         stream: String::new(),
         consumer: None,
     };
-    let writer = Writer { check: Check::new("s", "c", "p"), client: "c".to_owned(), data: Data::Store(store.into()) };
-    let results = Judgement { faults, writers: vec![writer], ..Judgement::default() }.check(|_| Some(history));
-    results.iter().filter(|result| result.check.id.name() == name).map(|result| result.outcome).collect()
+    Writer { check: Check::new("s", "c", "p"), client: "c".to_owned(), data: Data::Store(store.into()) }
 }
 
 const HELD: Option<Outcome> = Some(Outcome::Held);
@@ -196,6 +201,28 @@ fn only_a_store_with_revisions_must_keep_an_unacknowledged_value_that_was_read()
 fn a_share_is_a_second_limit_and_never_widens_the_window() {
     for (percent, lost, expected) in [(1.0, 99..101, HELD), (1.0, 2..3, BROKEN), (0.3, 99..101, BROKEN)] {
         assert_eq!(durability(replicated(None, Some(percent)), vec![fault("db", KeptDown, 1, 3)], lost), expected);
+    }
+}
+
+#[test]
+fn lost_writes_belong_to_the_fault_during_which_their_loss_ends_or_to_none() {
+    let second = FaultInterval { window: window(300, 320), targets: vec![], ..fault("db", Killed, 1, 1) };
+    let judgement = Judgement {
+        faults: vec![fault("db", Killed, 1, 1), second],
+        situations: vec![(99 * SECOND, Situation::PodsKilled), (299 * SECOND, Situation::NodeLost)],
+        writers: vec![writer(Model::Writes, single(EVERY_SECOND))],
+        ..Judgement::default()
+    };
+    for (lost, expected) in [
+        (0..100, Some(Situation::PodsKilled)),
+        (0..300, Some(Situation::NodeLost)),
+        (150..310, Some(Situation::NodeLost)),
+        (240..250, None),
+        (0..LENGTH, None),
+    ] {
+        let history = history(0..0, lost.clone());
+        let result = judgement.check(|_| Some(&history)).into_iter().find(CheckResult::is_broken).unwrap();
+        assert_eq!(result.check.situation, expected, "{lost:?}");
     }
 }
 

@@ -3,8 +3,7 @@
 //! Operations are cut into samples. Where a few in a hundred keep failing, some short sample is clean by luck, so each
 //! sample that fails lengthens the next.
 
-use gauntlet_histories::history::OperationGroup;
-use serde_json::Value;
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// The fewest successes of a sample.
@@ -20,20 +19,10 @@ const GROWTH: u64 = 4;
 const LONGEST_SAMPLE: Duration = Duration::from_secs(20);
 
 /// The operations of a group that have ended.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
     pub ok: u64,
     pub failed: u64,
-}
-
-/// The tally of each group in a client's status.
-pub fn tallies(status: &Value) -> Vec<(OperationGroup, Tally)> {
-    let tally = |counts: &Value| Tally {
-        ok: counts["ok"].as_u64().unwrap_or(0),
-        failed: ["refused", "failed", "unknown"].into_iter().filter_map(|outcome| counts[outcome].as_u64()).sum(),
-    };
-    let groups = status["groups"].as_object().into_iter().flatten();
-    groups.filter_map(|(name, counts)| Some((name.clone().try_into().ok()?, tally(counts)))).collect()
 }
 
 /// The current sample of one group.

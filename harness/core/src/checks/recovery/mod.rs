@@ -1,0 +1,127 @@
+//! Checks that a client is served again after a fault, from its counters. Ready pods and intact data do not show that:
+//! a database may have come back read-only, and an application may never reconnect to it.
+//!
+//! - `sampler`: when one group of operations counts as served
+
+mod sampler;
+
+pub use sampler::{SAMPLE, Tally};
+
+use crate::check::{Check, CheckResult};
+use crate::finding::{AsExpected, Finding, TimedOut};
+use gauntlet_histories::history::{History, OperationGroup};
+use sampler::Sampler;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// The share of requests that may fail without a fault. More is not noise: a Service that also routes to pods that do
+/// not listen fails half.
+pub const FAILED_WITHOUT_FAULT_PERCENT: u64 = 15;
+
+/// One wait for the recovery of a client.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Recovery {
+    pub client: String,
+    /// Each with the group of operations that it covers; `None` stands for all.
+    pub checks: Vec<(Check, Option<OperationGroup>)>,
+    /// The share of a sample that may fail.
+    pub may_fail_percent: u64,
+    /// The groups that have had failures without a fault. They need not do better after one.
+    pub unreliable: Vec<OperationGroup>,
+    pub readings: Vec<Reading>,
+}
+
+/// The counters of a client at one moment.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Reading {
+    /// Microseconds since the wait began.
+    pub after_us: u64,
+    /// The error says nothing about the deployment: the client could not be asked.
+    pub tallies: Result<Vec<(OperationGroup, Tally)>, String>,
+}
+
+impl Recovery {
+    /// The groups of operations that are not served so far.
+    ///
+    /// # Errors
+    /// The last reading failed, or the client has no operations.
+    pub fn behind(&self) -> Result<Vec<OperationGroup>, String> {
+        let mut samplers = BTreeMap::new();
+        let mut behind = Err("the client was not asked".to_owned());
+        for reading in &self.readings {
+            behind = reading.tallies.clone().and_then(|tallies| {
+                let mut is_behind = |(group, tally): &(OperationGroup, Tally)| {
+                    let sampler = samplers.entry(group.clone()).or_insert(Sampler::new(*tally, self.may_fail(group)));
+                    !sampler.has_recovered(*tally, Duration::from_micros(reading.after_us))
+                };
+                let groups = tallies.iter().filter(|entry| is_behind(entry)).map(|(group, _)| group.clone()).collect();
+                if tallies.is_empty() { Err("the client reports no operations".to_owned()) } else { Ok(groups) }
+            });
+        }
+        behind
+    }
+
+    fn may_fail(&self, group: &OperationGroup) -> u64 {
+        let noise = if self.unreliable.contains(group) { FAILED_WITHOUT_FAULT_PERCENT } else { 0 };
+        self.may_fail_percent.max(noise)
+    }
+
+    /// A failure quotes the last error of the `history`.
+    pub(super) fn check(&self, history: Option<&History>) -> Vec<CheckResult> {
+        let after_us = self.readings.last().map_or(0, |reading| reading.after_us);
+        let finding = |last_seen| Finding::from(TimedOut { after_us, limit_us: None, last_seen });
+        let behind = self.behind();
+        let judge = |(check, covered): &(Check, Option<OperationGroup>)| {
+            let groups = match &behind {
+                Ok(groups) => groups,
+                Err(error) => return check.unknown(finding(Some(error.clone()))),
+            };
+            let Some(group) = groups.iter().find(|group| covered.as_ref().is_none_or(|own| own == *group)) else {
+                return check.held(AsExpected);
+            };
+            let attempts = history.into_iter().flat_map(|history| history.attempts.iter().rev());
+            let mut of_group = attempts.filter(|attempt| attempt.group.as_ref() == Some(group));
+            check.broken(finding(of_group.find_map(|attempt| attempt.error.clone())))
+        };
+        self.checks.iter().map(judge).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Outcome::{Broken, Held, Unknown};
+
+    fn service(name: &str) -> OperationGroup {
+        OperationGroup::Service(name.to_owned())
+    }
+
+    /// `web` has had so many successes and no failures, and `api` only failures.
+    fn reading(count: u64) -> Reading {
+        let tallies = [("web", Tally { ok: count, failed: 0 }), ("api", Tally { ok: 0, failed: count })];
+        Reading { after_us: count, tallies: Ok(tallies.map(|(name, tally)| (service(name), tally)).into()) }
+    }
+
+    #[test]
+    fn only_operations_that_are_known_to_be_behind_break_their_check() {
+        let without = |tallies| Reading { after_us: 60, tallies };
+        for (covered, last, expected) in [
+            (Some("web"), reading(50), Held),
+            (Some("web"), reading(5), Broken),
+            (Some("api"), reading(50), Broken),
+            (None, reading(50), Broken),
+            (Some("web"), without(Err("exec failed".to_owned())), Unknown),
+            (Some("web"), without(Ok(vec![])), Unknown),
+        ] {
+            let recovery = Recovery {
+                client: "services".to_owned(),
+                checks: vec![(Check::new("pod.kill", "service-recovers", "p"), covered.map(service))],
+                may_fail_percent: 0,
+                unreliable: vec![],
+                readings: vec![reading(0), last],
+            };
+            assert_eq!(recovery.check(None)[0].outcome, expected, "{recovery:?}");
+        }
+    }
+}
