@@ -19,7 +19,7 @@
 //! - [`volumes`]: volume sharing, and retention after a claim is deleted
 //! - [`monitoring`]: Prometheus targets, metrics and alerts
 //! - [`ingress`]: routing of external traffic
-//! - [`node`]: losing nodes and zones
+//! - [`node`]: losing zones, and the power of all stores
 //! - [`dependency`]: workloads or DNS that others depend on fail
 //! - [`certificate`]: renewing certificates; [`disk`]: full volumes
 //! - [`custom`]: the experiments that a contract describes

@@ -24,12 +24,16 @@ const INSPECTIONS: &[&dyn Scenario] = &[
     &network::NetworkMatrix,
 ];
 
+/// They judge where pods and primaries are, and so come before the faults that move those.
+static OF_PLACEMENT: &[&dyn Scenario] = &[&built_in::NODE_LOSS, &built_in::STORE_PARTITION, &node::StorePowerLoss];
+
 /// They find many of the defects in the track record.
 const REPLACEMENTS: &[&dyn Scenario] =
     &[&replacement::ReleaseReapply, &replacement::ReleaseRestart, &replacement::PodKill];
 
 /// They leave a node empty.
-const EVICTIONS: &[&dyn Scenario] = &[&node::FREEZE, &node::ISOLATION, &drain::DrainQuorum, &drain::DrainNodes];
+static EVICTIONS: &[&dyn Scenario] =
+    &[&built_in::NODE_FREEZE, &built_in::NODE_ISOLATION, &drain::DrainQuorum, &built_in::DRAIN_NODES];
 
 /// Those that need a particular cluster come last.
 const OTHERS: &[&dyn Scenario] = &[
@@ -58,11 +62,8 @@ const OTHERS: &[&dyn Scenario] = &[
 pub fn all() -> Vec<&'static dyn Scenario> {
     let (backups, inspections): (Vec<_>, Vec<_>) =
         stores::scenarios().into_iter().partition(|scenario| scenario.info().needs.contains(&Capability::RestoreData));
-    // These judge where pods and primaries are, and so come before the faults that move those.
-    let of_placement: [&dyn Scenario; 3] = [&node::LOSS, &built_in::STORE_PARTITION, &node::StorePowerLoss];
-    let of_stores = built_in::ALL.into_iter().filter(|it| it.info().name != built_in::STORE_PARTITION.info().name);
-    let of_stores: Vec<&dyn Scenario> = of_stores.map(|scenario| scenario as &dyn Scenario).collect();
-    [INSPECTIONS, &inspections, &of_placement, REPLACEMENTS, &of_stores, EVICTIONS, &backups, OTHERS].concat()
+    let of_stores = built_in::OF_MEMBERS.map(|scenario| scenario as &dyn Scenario);
+    [INSPECTIONS, &inspections, OF_PLACEMENT, REPLACEMENTS, &of_stores, EVICTIONS, &backups, OTHERS].concat()
 }
 
 /// The sections of the contract beside its kernel.

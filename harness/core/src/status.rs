@@ -25,7 +25,7 @@ pub struct Status {
     pub slots: Option<Agreement>,
     /// The members whose certificates lack the name that clients use.
     pub certificates: Vec<NameNotCovered>,
-    /// This and the next two are empty unless the full status was requested.
+    /// This and the next two may be empty unless they were requested.
     pub settings: Settings,
     pub quorums: Vec<Quorum>,
     pub sentinels: Vec<Sentinel>,

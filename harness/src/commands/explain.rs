@@ -10,7 +10,7 @@ use scenarios::{built_in, registry};
 /// No scenario has the name, or that scenario is not a file.
 pub fn explain(arguments: &ExplainArgs) -> Result<ExitCode, Error> {
     let name = arguments.scenario.as_str();
-    if let Some(scenario) = built_in::ALL.into_iter().find(|scenario| scenario.info().name == name) {
+    if let Some(scenario) = built_in::all().into_iter().find(|scenario| scenario.info().name == name) {
         print_line(scenario.text().trim_end());
         return Ok(ExitCode::Passed);
     }
@@ -22,6 +22,6 @@ pub fn explain(arguments: &ExplainArgs) -> Result<ExitCode, Error> {
             closest.into_iter().fold(Error::input(format!("no scenario is named `{name}`")), Error::hint)
         }
     };
-    let files: Vec<&str> = built_in::ALL.iter().map(|scenario| scenario.info().name).collect();
+    let files: Vec<&str> = built_in::all().iter().map(|scenario| scenario.info().name).collect();
     Err(error.hint(format!("these scenarios are files: {}", files.join(", "))))
 }

@@ -1,11 +1,11 @@
 //! The names under which the built-in experiments run.
 
-use super::BuiltIn;
+use super::{BuiltIn, Subjects};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_chaos::traffic::CutTraffic;
-use gauntlet_core::Info;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::{Capability, Info, expectation};
 use std::sync::OnceLock;
 
 /// The text of the experiment with this name.
@@ -15,9 +15,8 @@ macro_rules! text {
     };
 }
 
-/// In the order in which they run.
-pub static ALL: [&BuiltIn; 10] = [
-    &STORE_PARTITION,
+/// Those that lose members of a store, in the order in which they run.
+pub static OF_MEMBERS: [&BuiltIn; 9] = [
     &REDIS_FAILOVER,
     &NATS_PEER_LOSS,
     &NATS_QUORUM_LOSS,
@@ -28,6 +27,10 @@ pub static ALL: [&BuiltIn; 10] = [
     &POSTGRES_NODE_FAILOVER,
     &MYSQL_RESTART,
 ];
+
+pub fn all() -> Vec<&'static BuiltIn> {
+    [&[&NODE_LOSS, &NODE_FREEZE, &NODE_ISOLATION, &DRAIN_NODES, &STORE_PARTITION][..], &OF_MEMBERS].concat()
+}
 
 pub static STORE_PARTITION: BuiltIn = BuiltIn {
     info: Info {
@@ -41,8 +44,10 @@ pub static STORE_PARTITION: BuiltIn = BuiltIn {
         ..Info::USUAL
     },
     files: &[text!("primary-partition")],
-    protocols: &["redis", "postgres"],
-    store_type: "Redis or PostgreSQL that is meant to survive the loss of a member",
+    subjects: Subjects::Stores {
+        protocols: &["redis", "postgres"],
+        words: "Redis or PostgreSQL that is meant to survive the loss of a member",
+    },
     entries: OnceLock::new(),
 };
 
@@ -56,8 +61,7 @@ pub static REDIS_FAILOVER: BuiltIn = BuiltIn {
         ..Info::USUAL
     },
     files: &[text!("sentinel-loss"), text!("failover"), text!("primary-replacement")],
-    protocols: &["redis"],
-    store_type: "Redis that is meant to survive the loss of a member",
+    subjects: Subjects::Stores { protocols: &["redis"], words: "Redis that is meant to survive the loss of a member" },
     entries: OnceLock::new(),
 };
 
@@ -70,8 +74,10 @@ pub static NATS_PEER_LOSS: BuiltIn = BuiltIn {
         ..Info::USUAL
     },
     files: &[text!("voter-loss")],
-    protocols: &["nats"],
-    store_type: "JetStream cluster that is meant to survive the loss of a member",
+    subjects: Subjects::Stores {
+        protocols: &["nats"],
+        words: "JetStream cluster that is meant to survive the loss of a member",
+    },
     entries: OnceLock::new(),
 };
 
@@ -85,8 +91,10 @@ pub static NATS_QUORUM_LOSS: BuiltIn = BuiltIn {
         ..Info::USUAL
     },
     files: &[text!("quorum-loss")],
-    protocols: &["nats"],
-    store_type: "JetStream cluster that is meant to survive the loss of a member",
+    subjects: Subjects::Stores {
+        protocols: &["nats"],
+        words: "JetStream cluster that is meant to survive the loss of a member",
+    },
     entries: OnceLock::new(),
 };
 
@@ -101,8 +109,10 @@ pub static NATS_PARTITION: BuiltIn = BuiltIn {
         ..Info::USUAL
     },
     files: &[text!("voter-partition")],
-    protocols: &["nats"],
-    store_type: "JetStream cluster that is meant to survive the loss of a member",
+    subjects: Subjects::Stores {
+        protocols: &["nats"],
+        words: "JetStream cluster that is meant to survive the loss of a member",
+    },
     entries: OnceLock::new(),
 };
 
@@ -116,8 +126,7 @@ pub static ETCD_MEMBER_LOSS: BuiltIn = BuiltIn {
         ..Info::USUAL
     },
     files: &[text!("voter-loss"), text!("quorum-loss")],
-    protocols: &["etcd"],
-    store_type: "etcd that is meant to survive the loss of a member",
+    subjects: Subjects::Stores { protocols: &["etcd"], words: "etcd that is meant to survive the loss of a member" },
     entries: OnceLock::new(),
 };
 
@@ -128,8 +137,7 @@ pub static POSTGRES_RESTART: BuiltIn = BuiltIn {
         ..Info::USUAL
     },
     files: &[text!("store-restart")],
-    protocols: &["postgres"],
-    store_type: "PostgreSQL that clients use",
+    subjects: Subjects::Stores { protocols: &["postgres"], words: "PostgreSQL that clients use" },
     entries: OnceLock::new(),
 };
 
@@ -143,8 +151,10 @@ pub static POSTGRES_FAILOVER: BuiltIn = BuiltIn {
         ..Info::USUAL
     },
     files: &[text!("failover"), text!("primary-replacement")],
-    protocols: &["postgres"],
-    store_type: "PostgreSQL that is meant to survive the loss of a member",
+    subjects: Subjects::Stores {
+        protocols: &["postgres"],
+        words: "PostgreSQL that is meant to survive the loss of a member",
+    },
     entries: OnceLock::new(),
 };
 
@@ -159,8 +169,10 @@ pub static POSTGRES_NODE_FAILOVER: BuiltIn = BuiltIn {
         ..Info::USUAL
     },
     files: &[text!("node-failover")],
-    protocols: &["postgres"],
-    store_type: "PostgreSQL that is meant to survive the loss of a member",
+    subjects: Subjects::Stores {
+        protocols: &["postgres"],
+        words: "PostgreSQL that is meant to survive the loss of a member",
+    },
     entries: OnceLock::new(),
 };
 
@@ -171,7 +183,70 @@ pub static MYSQL_RESTART: BuiltIn = BuiltIn {
         ..Info::USUAL
     },
     files: &[text!("store-restart")],
-    protocols: &["mysql"],
-    store_type: "MySQL or MariaDB that clients use",
+    subjects: Subjects::Stores { protocols: &["mysql"], words: "MySQL or MariaDB that clients use" },
+    entries: OnceLock::new(),
+};
+
+pub static NODE_LOSS: BuiltIn = BuiltIn {
+    info: Info {
+        name: "node.loss",
+        summary: "a node is stopped and comes back: Services with several replicas answer, pods are ready again",
+        needs: &[NodeOutage::NEEDS],
+        needs_contract: false,
+        deadline: HumanDuration::from_secs(1500),
+        expected: HumanDuration::from_secs(75),
+        ..Info::USUAL
+    },
+    files: &[text!("node-loss")],
+    subjects: Subjects::Deployment { judges: &[expectation::KEEPS_DATA] },
+    entries: OnceLock::new(),
+};
+
+pub static NODE_FREEZE: BuiltIn = BuiltIn {
+    info: Info {
+        name: "node.freeze",
+        summary: "a node is frozen until its pods are evicted, then resumes: they are replaced, and none is left over",
+        needs: &[NodeOutage::NEEDS],
+        needs_contract: false,
+        deadline: HumanDuration::from_secs(1500),
+        expected: HumanDuration::from_secs(75),
+        // `node.loss` alone covers most of what the three find.
+        takes_long: true,
+        ..Info::USUAL
+    },
+    files: &[text!("node-freeze")],
+    subjects: Subjects::Deployment { judges: &[] },
+    entries: OnceLock::new(),
+};
+
+pub static NODE_ISOLATION: BuiltIn = BuiltIn {
+    info: Info {
+        name: "node.isolation",
+        summary: "a node is cut off until its pods are evicted, then reconnected: they are replaced, \
+                  and none is left over",
+        needs: &[NodeOutage::NEEDS],
+        needs_contract: false,
+        deadline: HumanDuration::from_secs(1500),
+        expected: HumanDuration::from_secs(75),
+        takes_long: true,
+        ..Info::USUAL
+    },
+    files: &[text!("node-isolation")],
+    subjects: Subjects::Deployment { judges: &[] },
+    entries: OnceLock::new(),
+};
+
+pub static DRAIN_NODES: BuiltIn = BuiltIn {
+    info: Info {
+        name: "drain.nodes",
+        summary: "every node is drained in turn: drains complete, Services with several replicas answer",
+        needs: &[Capability::DrainNodes],
+        needs_contract: false,
+        deadline: HumanDuration::from_secs(1800),
+        expected: HumanDuration::from_secs(55),
+        ..Info::USUAL
+    },
+    files: &[text!("node-drain")],
+    subjects: Subjects::Deployment { judges: &[expectation::DRAINS] },
     entries: OnceLock::new(),
 };

@@ -1,18 +1,20 @@
 //! The scenarios that are files in `scenarios/experiments`. A scenario is a name that users select, the files that it
-//! runs, and the kind of store for which it runs them.
+//! runs, and the subjects for which it runs them.
 
 mod list;
 
-pub use list::{ALL, STORE_PARTITION};
+pub use list::{DRAIN_NODES, NODE_FREEZE, NODE_ISOLATION, NODE_LOSS, OF_MEMBERS, STORE_PARTITION, all};
 
 use crate::driver::{self, placement, survey};
 use crate::experiment::faults;
 use crate::experiment::file::{self, Scope};
-use crate::schedule::{Fault, Feature, Schedule};
+use crate::lasting_pods::has_lasting_pods;
+use crate::schedule::{Fault, Feature, Schedule, Target};
 use crate::stores::warnings;
 use futures::future::BoxFuture;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
+use gauntlet_core::expectation::Expectation;
 use gauntlet_core::{Capability, Finding, Info, findings, yaml};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 use std::collections::BTreeMap;
@@ -29,11 +31,15 @@ pub struct BuiltIn {
     info: Info,
     /// The texts of its files.
     files: &'static [&'static str],
-    /// The protocols of the stores that it is for.
-    protocols: &'static [&'static str],
-    /// Words for those stores, which complete "this overlay has no".
-    store_type: &'static str,
+    subjects: Subjects,
     entries: OnceLock<Vec<Schedule>>,
+}
+
+enum Subjects {
+    /// The whole deployment. A promise that lists one of these expectations is held only once the scenario has run.
+    Deployment { judges: &'static [Expectation] },
+    /// The stores with these protocols. The `words` complete "this overlay has no".
+    Stores { protocols: &'static [&'static str], words: &'static str },
 }
 
 impl BuiltIn {
@@ -56,10 +62,14 @@ impl BuiltIn {
         self.entries().iter().flat_map(Schedule::faults)
     }
 
+    fn protocols(&self) -> &[&str] {
+        if let Subjects::Stores { protocols, .. } = self.subjects { protocols } else { &[] }
+    }
+
     /// A scenario that needs a contract is only for the stores that are listed there.
     fn is_for(&self, store: &Store) -> bool {
-        self.protocols.contains(&driver::for_store(store).protocol())
-            && !(self.info.needs_contract && store.is_inferred())
+        let is_left_out = self.info.needs_contract && store.is_inferred();
+        self.protocols().contains(&driver::for_store(store).protocol()) && !is_left_out
     }
 }
 
@@ -77,12 +87,19 @@ impl Scenario for BuiltIn {
         if self.entries().iter().any(|entry| entry.features().contains(&Feature::FixedPrimary)) {
             plans.extend(deployment.stores().filter(|store| self.is_for(store)).flat_map(warnings::plans));
         }
-        any_of(plans, NoStore { store_type: self.store_type })
+        match self.subjects {
+            Subjects::Stores { words, .. } => any_of(plans, NoStore { store_type: words }),
+            Subjects::Deployment { judges } => {
+                has_lasting_pods(deployment)?;
+                plans.iter_mut().for_each(|plan| plan.promises.clear());
+                Ok(plans.into_iter().map(|plan| plan.judges(deployment.promises_of(judges))).collect())
+            }
+        }
     }
 
     fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
         let may_be_replicated = |protocol: &&str| survey::may_be_replicated(deployment, Some(protocol));
-        !self.info.needs_contract && self.protocols.iter().any(may_be_replicated)
+        !self.info.needs_contract && self.protocols().iter().any(may_be_replicated)
     }
 
     fn further_needs(&self, _: Deployment<'_>) -> Vec<Capability> {
@@ -90,7 +107,8 @@ impl Scenario for BuiltIn {
     }
 
     fn needs_second_node(&self, _: Deployment<'_>) -> bool {
-        self.faults().any(|fault| matches!(fault, Fault::StopNodeOf(_)))
+        let names_node = |target: &Target| matches!(target, Target::Node(_));
+        self.faults().any(|fault| matches!(fault, Fault::StopNodeOf(_)) || fault.targets().any(names_node))
     }
 
     fn leftover<'a>(&'a self, ctx: &'a ScenarioContext) -> BoxFuture<'a, Option<String>> {
@@ -108,7 +126,7 @@ mod tests {
     #[test]
     fn every_file_is_valid_as_a_schedule_of_a_user_and_as_it_is_saved() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        for scenario in ALL {
+        for scenario in all() {
             let saved = scenario.entries().iter().map(|entry| crate::schedule::print(entry, &Redactor::default()));
             for text in saved.chain([scenario.text()]) {
                 let read = Contract::clone(&contract).with_entries::<Schedule>(scenario.info.name, &text);
@@ -119,7 +137,7 @@ mod tests {
 
     #[test]
     fn a_scenario_is_skipped_without_what_its_first_fault_needs() {
-        for scenario in ALL {
+        for scenario in all() {
             let needs = Vec::from_iter(scenario.faults().next().and_then(faults::needs));
             assert_eq!(scenario.info.needs, needs, "{}", scenario.info.name);
         }

@@ -1,30 +1,26 @@
 //! The control, and the checks of histories that scenarios add to those of the judge.
 
-use super::client::{Client, PAUSE_OF_REQUESTS_MS, SERVICES};
+use super::client::{Client, SERVICES};
 use super::fleet::Histories;
 use super::now_us;
 use crate::driver;
 use crate::driver::client::CONSUMER;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::CheckInput;
-use gauntlet_core::checks::findings::FailedRequests;
+use gauntlet_core::checks::answers::{Answers, LATE_US};
 use gauntlet_core::checks::input::{self, LoadClient, LoadControl, NeedsQuorum, Refusals};
 use gauntlet_core::checks::judge::JOBS_DONE;
-use gauntlet_core::checks::recovery::FAILED_WITHOUT_FAULT_PERCENT;
-use gauntlet_core::contract::objective::CLIENTS_WAIT;
 use gauntlet_core::duration::micros;
-use gauntlet_core::finding::{AsExpected, RequestFailed};
+use gauntlet_core::finding::RequestFailed;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::timeline::typical_failure;
-use gauntlet_core::words::milliseconds;
-use gauntlet_core::{Check, Control, Finding, Proof, Situation, Subject, expectation};
+use gauntlet_core::{Check, Control, Finding, Outcome, Proof, Situation, Subject, expectation};
 use gauntlet_core::{check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::checkers::jobs::JobsNotDone;
 use gauntlet_histories::checkers::jobs::{not_done, refusal};
-use gauntlet_histories::checkers::{Shortfall, TimeWindow};
-use gauntlet_histories::history::{Attempt, History, OperationGroup};
+use gauntlet_histories::history::{Attempt, OperationGroup};
 use gauntlet_lint::NoIngressAllowed;
 use std::time::Duration;
 
@@ -37,14 +33,6 @@ check_kinds! {
 findings! {
     NoSuchService = "no-such-service" => "the manifests have no such Service";
     NoAddress { host: String } = "no-address" => format!("no controller has published an address for {host}");
-    BusyMachine { every_us: u64, intended_us: u64 } = "busy-machine" => {
-        let every = milliseconds(*every_us);
-        let intended = milliseconds(*intended_us);
-        format!(
-            "the machine was too busy for a verdict: the client sent a request every {every} instead of \
-             every {intended}"
-        )
-    };
     pub LossNotJudged { store: String, is_cache: bool } = "loss-not-judged" => match is_cache {
         true => format!("{store} has no volume claim, so it is taken for a cache: lost writes are not judged"),
         false => format!("{store} does not write to disk in time for this fault, so lost writes are not judged"),
@@ -175,10 +163,6 @@ fn load_client(client: Client<'_>) -> LoadClient {
     LoadClient { name: client.name().to_owned(), model: client.model(), has_replicas }
 }
 
-/// Number of final requests that decide whether a Service responds: programs without a readiness probe may still be
-/// starting during the first.
-const LAST: usize = 50;
-
 /// Whether a responding Service failed at first: without a readiness probe, its pods are ready before they listen.
 pub fn began_late(histories: &Histories, answering: &[Endpoint]) -> bool {
     let Some(history) = histories.get(SERVICES) else { return false };
@@ -208,7 +192,9 @@ pub fn services_answer(ctx: &ScenarioContext, histories: &Histories) -> Vec<Endp
         let why = Finding::from(NoAddress { host: endpoint.host().to_owned() });
         ctx.record(check.about(Subject::client(&endpoint.name)).not_judged(why));
     }
-    let Some(history) = histories.get(SERVICES) else { return vec![] };
+    if histories.get(SERVICES).is_none() {
+        return vec![];
+    }
     let snapshot = ctx.view().snapshot();
     let stayed = ctx.endpoints.iter().filter(|endpoint| !is_gone(endpoint, &snapshot));
     let manifests = Manifest::rendered(ctx.deployed_objects());
@@ -219,7 +205,7 @@ pub fn services_answer(ctx: &ScenarioContext, histories: &Histories) -> Vec<Endp
         let port = endpoint.port().filter(|_| !endpoint.is_outside());
         port.filter(|port| closed.iter().any(|(service, closed)| is_its(service) && closed == port))
     };
-    stayed.filter(|endpoint| answers(ctx, history, endpoint, closed_port(endpoint))).cloned().collect()
+    stayed.filter(|endpoint| answers(ctx, histories, endpoint, closed_port(endpoint))).cloned().collect()
 }
 
 /// Whether the endpoint is a pod that has since been deleted, by an autoscaler or a rollout.
@@ -238,7 +224,7 @@ pub(super) fn promise_to_answer<'a>(ctx: &'a ScenarioContext, endpoint: &'a Endp
 
 /// On a `closed_port`, only a policy of the run admits its clients, so that their answers do not show
 /// that others get any.
-fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint, closed_port: Option<u64>) -> bool {
+fn answers(ctx: &ScenarioContext, histories: &Histories, endpoint: &Endpoint, closed_port: Option<u64>) -> bool {
     let check = ctx.check(SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
     let check = check.about(Subject::client(&endpoint.name));
     if let Some(why) = &endpoint.denied {
@@ -246,70 +232,19 @@ fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint, closed
         ctx.record(check.broken(RequestFailed { url: endpoint.url.clone(), message: why.clone() }));
         return false;
     }
-    let is_of_it = is_request_to(endpoint);
-    // The client may still be running: requests in flight have neither succeeded nor failed.
-    let ended = || history.attempts.iter().rev().filter(|attempt| attempt.completed.is_some());
-    let attempts = || ended().filter(|attempt| is_of_it(attempt)).take(LAST);
-    let all = attempts().count() as u64;
-    let failed = attempts().filter(|attempt| !attempt.is_ok()).count() as u64;
-    let answers = failed < all && failed * 100 <= all * FAILED_WITHOUT_FAULT_PERCENT;
-    ctx.record(if let Some(port) = closed_port.filter(|_| answers) {
-        // A port may be closed on purpose, or opened by a policy that is deployed elsewhere, unless it is promised.
-        let closed = Finding::from(NoIngressAllowed { ports: vec![port.to_string()] });
-        if endpoint.is_from_contract { check.broken(closed) } else { check.not_judged(closed) }
-    } else if answers {
-        check.held(AsExpected)
-    } else if let Some(slowness) = why_late(attempts().collect(), endpoint) {
-        check.unknown(slowness)
-    } else if failed < all {
-        let limit_percent = FAILED_WITHOUT_FAULT_PERCENT as f64;
-        let finding = Finding::from(FailedRequests { failed, of: all, limit_percent, in_short_bursts: false });
-        check.broken(finding.example(typical_failure(attempts())))
-    } else if let Some(error) = attempts().find_map(|attempt| attempt.error.clone()) {
-        check.broken(RequestFailed { url: endpoint.url.clone(), message: error })
-    } else {
-        check.unknown(Shortfall::NoHistory { client: endpoint.name.clone() })
-    });
-    answers
-}
-
-/// Minimum number of requests to compute a request rate.
-const MIN_REQUESTS: usize = 10;
-
-/// Maximum ratio of a client's actual request interval to the configured one. Beyond it, results only reflect machine
-/// load.
-const SLOWER_AT_MOST: u64 = 2;
-
-/// A busy machine can explain responses later than this, and timeouts, but not refused connections.
-const LATE_US: u64 = 1_000_000;
-
-/// An inconclusive finding if all failed requests were only delayed by a busy machine.
-pub fn why_late(attempts: Vec<&Attempt>, endpoint: &Endpoint) -> Option<Finding> {
-    let took = |attempt: &Attempt| Some(attempt.completed?.mono_us.saturating_sub(attempt.invoked.mono_us));
-    let failed: Vec<&Attempt> = attempts.iter().copied().filter(|attempt| !attempt.is_ok()).collect();
-    let all_waited = failed.iter().all(|attempt| took(attempt).is_none_or(|us| us >= LATE_US));
-    let begun_us: Vec<u64> = attempts.iter().map(|attempt| attempt.invoked.mono_us).collect();
-    let failed_us = failed.iter().map(|attempt| attempt.invoked.mono_us);
-    all_waited.then(|| slowness(&begun_us, failed_us, endpoint))?
-}
-
-/// An inconclusive finding if the client fell behind its request rate, overall or after each failed request:
-/// it was starved of CPU, and so were the servers.
-fn slowness(begun_us: &[u64], failed_us: impl Iterator<Item = u64>, endpoint: &Endpoint) -> Option<Finding> {
-    // Two workers share the requests. Without responses, too many are in flight to exceed the default rate.
-    let usual_us = PAUSE_OF_REQUESTS_MS * 1000 / 2;
-    let asked_us = endpoint.requests_per_second.and_then(|rate| 1_000_000_u64.checked_div(rate.into()));
-    let intended_us = asked_us.unwrap_or(usual_us).max(usual_us);
-    let last_us = *begun_us.iter().max()?;
-    let interval_us = |from_us: u64, to_us: u64| {
-        let requests = begun_us.iter().filter(|at_us| (from_us..to_us).contains(at_us)).count();
-        (to_us - from_us) / requests.max(1) as u64
+    // A port may be closed on purpose, or opened by a policy that is deployed elsewhere, unless it is promised.
+    let outcome = if endpoint.is_from_contract { Outcome::Broken } else { Outcome::NotJudged };
+    let input = Answers {
+        check,
+        client: SERVICES.to_owned(),
+        endpoint: endpoint.name.clone(),
+        url: endpoint.url.clone(),
+        requests_per_second: endpoint.requests_per_second,
+        closed: closed_port.map(|port| (outcome, NoIngressAllowed { ports: vec![port.to_string()] }.into())),
     };
-    let overall_us = interval_us(*begun_us.iter().min()?, last_us);
-    let in_flight_us = failed_us.map(|at_us| interval_us(at_us, last_us.min(at_us + micros(CLIENTS_WAIT.0)))).min()?;
-    let every_us = overall_us.max(in_flight_us);
-    let is_slow = begun_us.len() >= MIN_REQUESTS && every_us > intended_us * SLOWER_AT_MOST;
-    is_slow.then(|| BusyMachine { every_us, intended_us }.into())
+    let is_answered = input.is_answered(histories.get(SERVICES));
+    histories.check(ctx, CheckInput::Answers(input));
+    is_answered
 }
 
 /// Selects the requests to an endpoint.
@@ -321,37 +256,6 @@ pub fn is_request_to(endpoint: &Endpoint) -> impl Fn(&Attempt) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn lagging_client_indicates_a_busy_machine() {
-        let asked = |rate: u32| Endpoint { requests_per_second: Some(rate), ..Endpoint::default() };
-        let usual = Endpoint::default();
-        let rare = asked(5);
-        let often = asked(100);
-        for (endpoint, every_ms, requests, is_slow) in [
-            (&usual, 50, 50, false),
-            (&usual, 90, 50, false),
-            (&usual, 300, 50, true),
-            (&usual, 300, 5, false),
-            (&rare, 300, 50, false),
-            (&rare, 600, 50, true),
-            (&often, 50, 50, false),
-        ] {
-            let times: Vec<u64> = (0..requests).map(|request| request * every_ms * 1000).collect();
-            let found = slowness(&times, [0].into_iter(), endpoint);
-            assert_eq!(found.is_some(), is_slow, "{every_ms} ms, {requests} requests");
-        }
-    }
-
-    #[test]
-    fn a_stall_of_the_client_explains_only_the_requests_that_were_in_flight() {
-        let is_sent = |ms: &u64| !(10_000..16_000).contains(ms) || ms.is_multiple_of(500);
-        let times: Vec<u64> = (0..40_000).step_by(50).filter(is_sent).map(|ms| ms * 1000).collect();
-        for (failed_ms, is_explained) in [([9_900, 12_000], true), ([12_000, 30_000], false), ([39_950; 2], false)] {
-            let found = slowness(&times, failed_ms.into_iter().map(|ms| ms * 1000), &Endpoint::default());
-            assert_eq!(found.is_some(), is_explained, "{failed_ms:?}");
-        }
-    }
 
     #[test]
     fn late_and_failed_jobs_share_one_tolerance() {

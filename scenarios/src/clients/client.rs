@@ -129,9 +129,6 @@ pub struct Load {
     pub timeout: Option<Duration>,
 }
 
-/// Ten requests a second per worker, two workers per Service: enough to detect a 1% failure rate.
-pub const PAUSE_OF_REQUESTS_MS: u64 = 100;
-
 impl Load {
     /// Reads, writes and jobs, an operation of each worker every so many milliseconds.
     pub const fn every_ms(pause_ms: u64) -> Self {

@@ -1,9 +1,10 @@
 //! A client's configuration: the variables of its pod, and the settings of a session.
 //! Secrets of the system are passed by reference only.
 
-use super::client::{Client, Load, PAUSE_OF_REQUESTS_MS, Session};
+use super::client::{Client, Load, Session};
 use crate::driver::{self, client::Connection};
 use gauntlet_core::Seed;
+use gauntlet_core::checks::answers::PAUSE_OF_REQUESTS_MS;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::{CLIENTS_WAIT, Pipeline};
 use gauntlet_core::contract::records::Records;

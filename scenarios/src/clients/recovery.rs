@@ -7,20 +7,16 @@ use futures::future::join_all;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::FOLLOWS_STORE_WITHIN;
-use gauntlet_core::checks::recovery::{FAILED_WITHOUT_FAULT_PERCENT, Reading, Recovery, SAMPLE, Tally};
+use gauntlet_core::checks::new_jobs::NewJobs;
+use gauntlet_core::checks::recovery::{Reading, Recovery, SAMPLE, Tally};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::duration::micros;
-use gauntlet_core::finding::{AsExpected, TimedOut};
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, check_kinds, expectation};
+use gauntlet_core::{Check, Error, Outcome, Subject, check_kinds, expectation};
 use gauntlet_engine::ScenarioContext;
-use gauntlet_histories::checkers::jobs::last_not_done;
-use gauntlet_histories::checkers::sentences::Insufficient;
-use gauntlet_histories::history::{History, OperationGroup};
+use gauntlet_histories::history::OperationGroup;
 use serde_json::Value;
-use std::collections::BTreeMap;
-use std::fmt;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
@@ -204,13 +200,14 @@ async fn check_new_jobs(
     until: Instant,
 ) -> Result<(), Error> {
     let name = pipeline.name.as_str();
-    let failure_in = |histories: &Histories| {
-        last_not_done(histories.get(name)?, &pipeline.done_state, SAMPLE, FAILED_WITHOUT_FAULT_PERCENT)
-    };
-    let mut failure = failure_in(histories);
+    let promise = pipeline.promise.as_ref().map_or(expectation::REPLACES.id, |promise| promise.as_str());
+    let check = ctx.check(NEW_JOBS_SUCCEED, promise).about(Subject::client(name));
+    let input = NewJobs { check, client: name.to_owned(), done_state: pipeline.done_state.clone() };
+    let succeed = |histories: &Histories| input.check(histories.get(name)).outcome == Outcome::Held;
+    let mut later: Option<Histories> = None;
     let mut samples = 1;
     // The first sample may be from the first seconds, even if reading it took until the limit.
-    while failure.is_some() && (samples == 1 || Instant::now() < until) {
+    while !succeed(later.as_ref().unwrap_or(histories)) && (samples == 1 || Instant::now() < until) {
         ctx.note(format!("too few new jobs of {name} succeed (sample {samples})"));
         sleep_until(until.min(Instant::now() + FIRST_PAUSE * 2_u32.pow(samples - 1))).await;
         samples += 1;
@@ -220,15 +217,9 @@ async fn check_new_jobs(
         let is_complete = fleet.progress(SAMPLE, SHORTEST_WAIT).await?;
         let histories = fleet.finish().await?;
         if is_complete {
-            failure = failure_in(&histories);
+            later = Some(histories);
         }
     }
-    let promise = pipeline.promise.as_ref().map_or(expectation::REPLACES.id, |promise| promise.as_str());
-    let check = ctx.check(NEW_JOBS_SUCCEED, promise).about(Subject::client(name));
-    ctx.record(match failure {
-        None => check.held(AsExpected),
-        Some(finding) if finding.is::<Insufficient>() => check.unknown(finding),
-        Some(finding) => check.broken(finding),
-    });
+    later.as_ref().unwrap_or(histories).check(ctx, CheckInput::NewJobs(input));
     Ok(())
 }

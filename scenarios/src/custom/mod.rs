@@ -8,7 +8,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Finding, Info, findings, suggest};
+use gauntlet_core::{Error, Finding, Info, Subject, findings, suggest};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 
 findings! {
@@ -43,7 +43,14 @@ impl Scenario for CustomExperiments {
             .first()
             .map_or(NoExperiments.into(), |first| Finding::from(NoSubject { experiment: first.name.value.clone() }));
         let scope = Scope { is_meant: &|_| true, check_input: check_services };
-        any_of(entries.into_iter().flat_map(|entry| file::plans(deployment, entry, scope)), none)
+        let plans = entries.into_iter().flat_map(|entry| {
+            let name = move |plan: Plan<'a>| match plan.subject {
+                Some(_) => plan,
+                None => plan.about(Subject::entry(entry.name.as_str())),
+            };
+            file::plans(deployment, entry, scope).into_iter().map(name)
+        });
+        any_of(plans, none)
     }
 
     fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {

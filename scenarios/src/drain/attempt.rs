@@ -1,13 +1,14 @@
 //! Deliberate evictions: those that the budget allows must be granted, and one more must be refused.
 
 use crate::clients::now_us;
+use crate::eviction::budgets::allowed;
 use crate::eviction::budgets::selects;
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::disruption::{self, Evictions, Late};
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::object::{Budget, Disruption};
+use gauntlet_core::contract::object::Budget;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::duration::micros;
@@ -27,14 +28,6 @@ const COUNTED_WITHIN: Duration = Duration::from_secs(30);
 
 /// How long to retry while the API server is throttling.
 const SERVER_HAS_TIME_WITHIN: Duration = Duration::from_secs(60);
-
-/// How many evictions a budget allows when all `replicas` are ready.
-pub fn allowed(allows: Disruption, replicas: u32) -> u32 {
-    match allows {
-        Disruption::MinAvailable(min) => replicas.saturating_sub(min),
-        Disruption::MaxUnavailable(max) => max.min(replicas),
-    }
-}
 
 /// Evicts pods of a budget's workload one after the other, without waiting for any to come back, until one is refused
 /// or one more has been granted than the contract allows. Then waits until all are ready again.
@@ -198,6 +191,7 @@ fn broken_by<'a>(pod: &Arc<Pod>, deployment: Deployment<'a>, snapshot: &Snapshot
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_core::contract::object::Disruption;
     use serde_json::json;
 
     #[test]

@@ -6,15 +6,12 @@
 //! - `exhaustion`: uses up every disruption budget
 //! - `member_down`: the member that is down when a drain begins
 //! - [`quorum`]: the scenario about quorums and budgets
-//! - [`nodes`]: the scenario for every deployment
 
 pub mod attempt;
 mod exhaustion;
 pub mod floor;
 mod member_down;
-pub mod nodes;
 pub mod quorum;
 pub mod watch;
 
-pub use nodes::DrainNodes;
 pub use quorum::DrainQuorum;

@@ -5,12 +5,12 @@
 use super::exhaustion::exhaust_budgets;
 use super::floor::{self, QUORUM_KEPT};
 use super::member_down::{self, MEMBER_DOWN, MemberDown, NoMemberWasDown};
-use super::nodes::NODES_DRAINED;
 use super::watch::Watcher;
 use crate::clients::{Fleet, Histories, Load, StatedLimits, now_us};
 use crate::driver::survey;
 use crate::eviction::{DRAIN_COMPLETES, EMPTY_WITHIN, budgets, empty_node};
 use crate::experiment::Stage;
+use crate::experiment::nodes::DRAINED;
 use crate::lasting_pods::has_lasting_pods;
 use futures::FutureExt;
 use gauntlet_chaos::cordon::Cordon;
@@ -112,7 +112,7 @@ impl Drains<'_> {
     /// those of a healthy system, and so apply within `planned`, which ends before a member is down.
     async fn disturb(&self, fleet: &mut Fleet<'_>, planned: &mut TimeWindow) -> Result<bool, Error> {
         let ctx = self.ctx;
-        fleet.enter_with(NODES_DRAINED, self.objective.map(stated_limits).unwrap_or_default());
+        fleet.enter_with(DRAINED, self.objective.map(stated_limits).unwrap_or_default());
         ctx.phase(Phase::Inject);
         exhaust_budgets(ctx, &self.watcher).boxed().await?;
         // Pods that have not returned from their eviction are not waited for again.

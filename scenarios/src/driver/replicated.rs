@@ -87,6 +87,8 @@ pub enum Detail {
     Members,
     /// Also the settings, the quorums and the Sentinels, which take further commands.
     Full,
+    /// The members, and the value that each has for the settings that the contract promises.
+    Values,
 }
 
 /// What drivers need of the running clients.

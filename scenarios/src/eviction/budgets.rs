@@ -1,6 +1,7 @@
 //! Which disruption budgets select and block which pods.
 
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::contract::object::Disruption;
 use gauntlet_core::expectation::DRAINS;
 use gauntlet_core::manifests::selector::matches;
 use gauntlet_core::manifests::{Manifest, Manifests};
@@ -8,6 +9,14 @@ use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::ResourceExt;
 use std::sync::Arc;
+
+/// How many evictions a budget allows when all `replicas` are ready.
+pub fn allowed(allows: Disruption, replicas: u32) -> u32 {
+    match allows {
+        Disruption::MinAvailable(min) => replicas.saturating_sub(min),
+        Disruption::MaxUnavailable(max) => max.min(replicas),
+    }
+}
 
 /// Whether a budget selects the pod. Without a selector it selects none, with an empty one all of its namespace.
 pub fn selects(budget: &PodDisruptionBudget, pod: &Pod) -> bool {

@@ -1,14 +1,15 @@
 //! Plans and runs an experiment that is written in a file. Built-in experiments and those of users take this same way.
 
-use super::observer::{Observer, Record, Terms, Times};
 use super::stage::Stage;
 use super::store::{self, StoreChecks};
+use super::written::{Written, is_on_store};
 use super::{Experiment, faults, turns};
 use crate::clients::{Client, Load};
 use crate::driver::Members;
-use crate::driver::replicated;
-use crate::schedule::{Condition, Fault, Feature, Loss, Schedule, SetUp, Step, Target, without_namespace};
-use async_trait::async_trait;
+use crate::driver::{placement, replicated};
+use crate::schedule::{
+    BUSIEST_NODE, Condition, Fault, Feature, Loss, Schedule, SetUp, Step, StepCheck, Target, without_namespace,
+};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::verdict::MissingCapability;
@@ -34,21 +35,22 @@ pub struct Scope<'a> {
     /// Which of the stores that the file selects are meant.
     pub is_meant: &'a dyn Fn(&Store) -> bool,
     /// Finds mistakes in the input that show only on a cluster, before anything is disturbed.
-    pub check_input: InputCheck,
+    pub check_input: fn(&ScenarioContext) -> Result<(), Error>,
 }
-
-type InputCheck = fn(&ScenarioContext) -> Result<(), Error>;
 
 /// One plan for each subject of the experiment.
 pub fn plans<'a>(deployment: Deployment<'a>, entry: &'a Schedule, scope: Scope<'_>) -> Vec<Plan<'a>> {
     let Scope { is_meant, check_input } = scope;
     let plan = |store: Option<&'a Store>| match without_roles(deployment, entry) {
         Some(workload) => Plan::untestable(RolesUnknown { workload: workload.to_owned() }),
-        None => Plan::new(move |ctx| Box::pin(run(ctx, entry, store, check_input))),
+        None => Plan::new(move |ctx| async move {
+            check_input(ctx)?;
+            Box::pin(run(ctx, entry, store)).await
+        }),
     };
     let Some(subjects) = &entry.for_each else {
         let promises = deployment.promises_with_id(&entry.promise);
-        return vec![plan(None).about(Subject::entry(entry.name.as_str())).judges(promises)];
+        return vec![plan(None).judges(promises)];
     };
     let stores = deployment.stores().filter(|store| is_meant(store));
     let stores = stores.filter(|store| store::is_selected(deployment, store, &subjects.store));
@@ -72,16 +74,14 @@ fn without_roles<'a>(deployment: Deployment<'_>, entry: &'a Schedule) -> Option<
     })
 }
 
-async fn run(
-    ctx: &ScenarioContext,
-    entry: &Schedule,
-    store: Option<&Store>,
-    check_input: InputCheck,
-) -> Result<(), Error> {
+/// Runs the experiment for one subject.
+///
+/// # Errors
+/// As [`Experiment::run`].
+pub async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> Result<(), Error> {
     if !can_run(ctx, entry) {
         return Ok(());
     }
-    check_input(ctx)?;
     if !entry.at_start {
         ctx.sync_set_up().await?;
     }
@@ -93,6 +93,7 @@ async fn run(
     {
         return Ok(());
     }
+    let placements = if depends_on_placement(entry) { placement::all(ctx).await? } else { vec![] };
     let (load, pinned) = pinned_clients(ctx, entry);
     let Some(stage) = Stage::start_series(ctx, 1, load, pinned).await? else { return Ok(()) };
     let is_healthy = match &mut checks {
@@ -100,16 +101,25 @@ async fn run(
         None => true,
     };
     let written = members.map_or(Ok(entry.steps.clone()), |members| store::bound_steps(members, entry))?;
-    let turns = if is_healthy { turns::in_turn(&stage, &written).await? } else { vec![] };
+    let turns = if is_healthy { turns::in_turn(&stage, &written, &placements).await? } else { vec![] };
     let steps = turns.iter().map(|(_, step)| step.clone());
     let experiment = Experiment::new(promise, Situation::NoFault, steps).defined_by(store::pinned_to(store, entry));
-    experiment.run_on(stage, &mut Written { name: &entry.name, turns, checks }).await.map(drop)
+    let mut written = Written { ctx, name: &entry.name, promise, turns, store: checks, placements, nodes: vec![] };
+    experiment.run_on(stage, &mut written).await.map(drop)
 }
 
-/// Says why if it cannot. A later step with checks is left out on its own if the cluster lacks something for it.
+/// Whether it matters on which nodes the primaries of a store are.
+fn depends_on_placement(entry: &Schedule) -> bool {
+    let checks = || entry.steps.iter().flat_map(|step| &step.checks);
+    let is_busiest = |target: &Target| matches!(target, Target::Node(name) if name == BUSIEST_NODE);
+    checks().any(|check| check.value == StepCheck::SlotsServed)
+        || entry.faults().flat_map(Fault::targets).any(is_busiest)
+}
+
+/// Says why if it cannot. A later step on a store is left out on its own if the cluster lacks something for it.
 fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
     let capabilities = ctx.cluster().capabilities();
-    let essential = entry.steps.iter().enumerate().filter(|(index, step)| *index == 0 || step.checks.is_empty());
+    let essential = entry.steps.iter().enumerate().filter(|(index, step)| *index == 0 || !is_on_store(step));
     let mut needs = essential.flat_map(|(_, step)| &step.faults).filter_map(|timed| faults::needs(&timed.fault));
     if let Some(capability) = needs.find(|capability| !capabilities.contains(capability)) {
         let message = ctx.cluster().missing_reason(capability);
@@ -125,53 +135,9 @@ fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
 
 /// The two sides of a network partition among the servers of streams are told apart by a client for each server.
 fn pinned_clients<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> (Load, Vec<Client<'a>>) {
-    let is_partition = |step: &Step| !step.checks.is_empty() && step.loss().is_some_and(Loss::is_partition);
+    let is_partition = |step: &Step| is_on_store(step) && step.loss().is_some_and(Loss::is_partition);
     match entry.features().contains(&Feature::Streams) && entry.steps.iter().any(is_partition) {
         true => (WITH_PINNED_CLIENTS, Client::pinned(ctx.deployment())),
         false => (Load::USUAL, vec![]),
-    }
-}
-
-/// Names the steps in results, and runs their checks.
-struct Written<'a> {
-    name: &'a str,
-    turns: Vec<(usize, Step)>,
-    /// `None` without `forEach`.
-    checks: Option<StoreChecks<'a>>,
-}
-
-impl<'a> Written<'a> {
-    fn checks_of(&mut self, turn: usize) -> Option<&mut StoreChecks<'a>> {
-        self.checks.as_mut().filter(|_| !self.turns[turn].1.checks.is_empty())
-    }
-}
-
-#[async_trait]
-impl Observer for Written<'_> {
-    async fn before(&mut self, stage: &Stage<'_>, turn: usize, terms: &mut Terms) -> Result<bool, Error> {
-        let (index, step) = self.turns[turn].clone();
-        let place = format!("step {} of the experiment {}", index + 1, self.name);
-        terms.situation = Situation::described("experiment-step", format!("during {place}"), format!("after {place}"));
-        let Some(checks) = self.checks_of(turn) else { return Ok(true) };
-        checks.before(stage, (turn, &step), terms).await
-    }
-
-    async fn during(&mut self, stage: &Stage<'_>, turn: usize) -> Result<bool, Error> {
-        let Some(checks) = self.checks_of(turn) else { return Ok(true) };
-        checks.during(stage).await.map(|()| true)
-    }
-
-    async fn healed(&mut self, stage: &mut Stage<'_>, turn: usize, times: Times) -> Result<bool, Error> {
-        let Some(checks) = self.checks_of(turn) else { return Ok(true) };
-        checks.healed(stage, times).await
-    }
-
-    async fn after(&mut self, stage: &Stage<'_>, turn: usize, has_recovered: bool) -> Result<bool, Error> {
-        let Some(checks) = self.checks_of(turn) else { return Ok(has_recovered) };
-        Ok(checks.after(stage, has_recovered).await)
-    }
-
-    fn add_checks(&self, _: &ScenarioContext, record: &Record) {
-        self.checks.iter().for_each(|checks| checks.check_histories(&record.histories));
     }
 }

@@ -1,8 +1,8 @@
 //! The one interpreter of schedules: it runs their steps under load, checks the recovery from each, and has the
 //! histories judged.
 //!
-//! - [`file`]: plans and runs an experiment that is written in a file; `turns`: its steps for `each` pod
-//! - `store`: the stores for which such an experiment runs, and its checks of them
+//! - [`file`]: plans and runs an experiment that is written in a file; `turns`: its placeholders; `written`: its checks
+//! - `store`: the stores for which such an experiment runs, and its checks of them; [`nodes`]: those of lost nodes
 //! - `stage`: the clients and their control
 //! - `observer`: what a scenario adds to its schedule
 //! - `step`: one step, from its first fault to the recovery; `actions`: what happens meanwhile
@@ -13,12 +13,14 @@ mod actions;
 pub mod faults;
 pub mod file;
 mod injector;
+pub mod nodes;
 mod observer;
 mod stage;
 mod step;
 mod store;
 mod turns;
 pub mod victims;
+mod written;
 
 pub use observer::{Observer, Record, Terms, Times};
 pub use stage::Stage;

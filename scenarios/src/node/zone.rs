@@ -1,11 +1,10 @@
 //! `zone.loss`: all nodes of the zone whose loss has the most impact are stopped until the cluster detects it, then
 //! restarted. It needs no contract.
 
-use super::budgets;
-use super::choice::most_disruptive;
-use super::outage::lose;
-use super::pods::node_of;
-use gauntlet_chaos::outage::{NodeOutage, Outage};
+use crate::experiment::file;
+use crate::experiment::nodes::{most_disruptive, node_of};
+use crate::schedule::{Fault, Schedule, Step, StepCheck, Target};
+use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_cluster::node_loss::{ZONE, zones};
 use gauntlet_cluster::ready::{is_finished, pods_of};
 use gauntlet_cluster::startup::WorkloadRef;
@@ -14,14 +13,12 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::finding::{AsExpected, NoReadyPod};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Finding, Info, Situation, Subject, check_kinds, expectation, findings};
+use gauntlet_core::yaml::Located;
+use gauntlet_core::{Error, Finding, Info, Subject, check_kinds, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-/// All nodes of a zone were without power.
-const ZONE_LOST: Situation = Situation::unplanned("zone-lost", "while a zone is down", "after the loss of a zone");
 
 check_kinds! {
     QUORUM_IN_OTHER_ZONES = "quorum-in-other-zones", "the loss of any zone leaves a quorum of {subject}";
@@ -95,8 +92,17 @@ impl ZoneLoss {
         check_quorums(ctx, &snapshot, &zones);
         let nodes = most_disruptive(ctx, &groups)
             .ok_or_else(|| Error::harness("no zone with several nodes runs pods of the deployment"))?;
-        let situation = ZONE_LOST;
-        lose(ctx, nodes, Outage::Stop, &situation, budgets::check_used_up(ctx, nodes, &situation)).await
+        Box::pin(file::run(ctx, &loss_of(nodes), None)).await
+    }
+}
+
+fn loss_of(nodes: &[String]) -> Schedule {
+    let fault = Fault::StopNodeOf(nodes.iter().cloned().map(Target::Node).collect());
+    let checks = [StepCheck::BudgetProtectsRest, StepCheck::LostPodsAvoided, StepCheck::VolumesStayBound];
+    let step = Step { checks: checks.map(Located::nowhere).into(), ..Step::new([fault]) };
+    Schedule {
+        promise: Located::nowhere(expectation::REPLACES.id.to_owned()),
+        ..Schedule::new("zone-loss", vec![step])
     }
 }
 

@@ -3,7 +3,7 @@
 use super::effect::{Expected, Templates, has_images_of, is_complete};
 use super::groups::groups;
 use super::manifests::{self, NEW_TAG};
-use crate::node::most_disruptive;
+use crate::experiment::nodes::most_disruptive;
 use crate::procedures::section::{Effect, Procedure, RunValue};
 use crate::steps::StepFailed;
 use async_trait::async_trait;

@@ -1,5 +1,5 @@
-//! The checks that an experiment can name for its store. Those of data, availability and recovery have no name here,
-//! since every experiment has them.
+//! The checks that an experiment can name. Those of data, availability and recovery have no name here, since every
+//! experiment has them.
 
 use super::loss::Loss;
 use super::subject::Feature;
@@ -27,7 +27,7 @@ pub enum Precondition {
     StreamReplicas,
 }
 
-/// A check of the store under the fault of a step. The fault lasts until its checks are decided.
+/// A check under the fault of a step. The fault lasts until its checks are decided.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum StepCheck {
@@ -53,6 +53,18 @@ pub enum StepCheck {
     SurvivorsKeepRunning,
     /// All members have the current data again.
     MembersCatchUp,
+    /// A Redis Cluster serves all slots without the lost nodes.
+    SlotsServed,
+    /// Services stop sending clients to the pods of the lost nodes once the cluster has detected the loss.
+    LostPodsAvoided,
+    /// A PDB that the lost pods have used up refuses the eviction of another pod.
+    BudgetProtectsRest,
+    /// A volume that the contract binds to its node keeps its pod from other nodes.
+    VolumesStayBound,
+    /// The pods of the lost nodes are evicted, and their replacements are scheduled on other nodes.
+    ReplacedElsewhere,
+    /// After the recovery, no evicted pod keeps running.
+    NoneLeftOver,
 }
 
 /// The features of which a store needs one.
@@ -75,7 +87,8 @@ impl Precondition {
 impl StepCheck {
     /// Why it cannot be judged for this loss, and for stores that have these features.
     pub(super) fn problem_with(self, has: &[Feature], loss: Loss) -> Option<String> {
-        use Loss::{Freeze, FromClients, FromPeers, Member, Quorum, Replacement, Sentinels};
+        use Loss::{Freeze, FromClients, FromPeers, Member, Quorum, Replacement, Sentinels, SilentNodes, StoppedNodes};
+        let of_members = &[Member, Quorum, Replacement, FromPeers, FromClients, Freeze];
         let (needed, losses): (Features, &[Loss]) = match self {
             Self::ReplicaTakeover | Self::PrimaryRejoins => (&[Feature::Failover], &[Member, Freeze]),
             Self::ServedAgain if loss == Replacement => (&[], &[Replacement]),
@@ -85,11 +98,15 @@ impl StepCheck {
             Self::ServedAgain => (&[Feature::Failover, Feature::Voters], &[Member, Freeze, Quorum, Replacement]),
             Self::OnePrimary => (&[Feature::Failover], &[Member, FromPeers, Freeze]),
             Self::PrimaryReturns => (&[Feature::FixedPrimary], &[Replacement]),
-            Self::ReplicasInSync => (WITH_PRIMARY, &[loss]),
+            Self::ReplicasInSync => (WITH_PRIMARY, of_members),
             Self::SentinelQuorum => (&[Feature::Sentinels], &[Sentinels]),
             Self::NothingAcknowledged => (&[Feature::Voters], &[Quorum, FromPeers, FromClients]),
             Self::MajorityServed => (&[Feature::Streams], &[FromPeers, FromClients]),
-            Self::SurvivorsKeepRunning | Self::MembersCatchUp => (&[Feature::Voters], &[loss]),
+            Self::SurvivorsKeepRunning | Self::MembersCatchUp => (&[Feature::Voters], of_members),
+            Self::SlotsServed | Self::LostPodsAvoided | Self::BudgetProtectsRest => (&[], &[StoppedNodes, SilentNodes]),
+            // Elsewhere the old pod would go on writing to the volume.
+            Self::VolumesStayBound => (&[], &[StoppedNodes]),
+            Self::ReplacedElsewhere | Self::NoneLeftOver => (&[], &[StoppedNodes, SilentNodes]),
         };
         if !losses.contains(&loss) {
             let faults: Vec<&str> = losses.iter().map(|loss| loss.example()).collect();

@@ -1,4 +1,4 @@
-//! What the fault of a step takes from a store. That decides which checks make sense, and when they are judged.
+//! What the fault of a step takes from a store or the cluster. That decides which checks make sense, and when they are judged.
 
 use super::fault::Fault;
 use super::step::Step;
@@ -21,17 +21,27 @@ pub enum Loss {
     FromClients,
     /// One member stops without knowing it, and resumes later.
     Freeze,
+    /// Nodes lose their power.
+    StoppedNodes,
+    /// Nodes do not respond, and their pods survive.
+    SilentNodes,
 }
 
 impl Step {
-    /// `None` unless it has one fault with one target, which lasts for the whole step.
+    /// `None` unless it has one fault that lasts for the whole step, with one target or on named nodes.
     pub fn loss(&self) -> Option<Loss> {
         let [timed] = &self.faults[..] else { return None };
+        let names_nodes = timed.fault.targets().all(|target| matches!(target, Target::Node(_)));
+        match timed.fault {
+            _ if timed.timing != Timing::default() => return None,
+            Fault::StopNodeOf(_) if names_nodes => return Some(Loss::StoppedNodes),
+            Fault::FreezeNodeOf(_) | Fault::IsolateNodeOf(_) if names_nodes => return Some(Loss::SilentNodes),
+            _ => {}
+        }
         let [target] = &timed.fault.pods()?.0[..] else { return None };
         let is_one =
             !matches!(target, Target::All(_) | Target::Majority(_) | Target::MostSentinels(_) | Target::Node(_));
         match (&timed.fault, target) {
-            _ if timed.timing != Timing::default() => None,
             (Fault::Hold(_), Target::MostSentinels(_)) => Some(Loss::Sentinels),
             (Fault::Hold(_) | Fault::StopNodeOf(_), Target::All(_) | Target::Majority(_)) => Some(Loss::Quorum),
             (Fault::Kill(_) | Fault::Stop(_), _) => Some(Loss::Replacement),
@@ -56,7 +66,13 @@ impl Loss {
             Self::FromPeers => "`cut-from-peers` of one member",
             Self::FromClients => "`cut-from-clients` of one member",
             Self::Freeze => "`freeze-node-of` or `pause` of one member",
+            Self::StoppedNodes => "`stop-node-of` a `node`",
+            Self::SilentNodes => "`freeze-node-of` or `isolate-node-of` a `node`",
         }
+    }
+
+    pub fn is_of_nodes(self) -> bool {
+        matches!(self, Self::StoppedNodes | Self::SilentNodes)
     }
 
     pub fn is_partition(self) -> bool {

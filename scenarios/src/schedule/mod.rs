@@ -29,7 +29,7 @@ pub use printing::print;
 pub use set_up::SetUp;
 pub use step::{Action, Limits, Step};
 pub use subject::{Feature, ForEach, STORE, StoreFilter};
-pub use target::{Target, Targets};
+pub use target::{BUSIEST_NODE, EACH_NODE, Target, Targets};
 pub use timing::{Condition, TimedFault, Timing};
 
 use gauntlet_core::contract::check::Validation;

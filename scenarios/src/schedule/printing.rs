@@ -3,6 +3,7 @@
 use super::Schedule;
 use gauntlet_core::Redactor;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::expectation::PASSES_OWN_TESTS;
 use gauntlet_proposal::flow;
 use serde_json::{Value, json};
 
@@ -12,7 +13,7 @@ pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
     let mut keys = json!({
         "description": entry.description,
         "forEach": entry.for_each,
-        "promise": entry.promise.is_written().then_some(&entry.promise),
+        "promise": (entry.promise.value != PASSES_OWN_TESTS.id).then_some(&entry.promise),
         "atStart": entry.at_start.then_some(true),
         "before": entry.before,
     });

@@ -21,7 +21,7 @@ pub struct Step {
     /// Waits and tests while the faults are in effect, in order.
     #[serde(default)]
     pub meanwhile: Vec<Action>,
-    /// The checks of the store that `forEach` names. The step must then have one fault.
+    /// The checks of the store that `forEach` names, or of the lost nodes. The step must then have one fault.
     #[serde(default)]
     pub checks: Vec<Located<StepCheck>>,
     /// Limits for Services from the first fault until pods and clients have recovered.
@@ -55,10 +55,10 @@ impl Step {
         Self { recovers_within: Some(HumanDuration(time)), ..self }
     }
 
-    /// The workload for each of whose pods it is taken.
-    pub fn repeated_for(&self) -> Option<&str> {
+    /// The target of its first fault, if that is the only one and a placeholder.
+    pub fn placeholder(&self) -> Option<&Target> {
         match &self.faults.first()?.fault.pods()?.0[..] {
-            [Target::Each(workload)] => Some(workload),
+            [target] if target.is_placeholder() => Some(target),
             _ => None,
         }
     }

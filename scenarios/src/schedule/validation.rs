@@ -6,7 +6,7 @@ use super::fault::{Calls, CallsAre, Fault};
 use super::order::Moment::{Began, Ended};
 use super::step::{Action, Step};
 use super::subject::STORE;
-use super::target::Target;
+use super::target::{BUSIEST_NODE, EACH_NODE, Target};
 use super::timing::{Condition, TimedFault};
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::reference::Ref;
@@ -55,12 +55,12 @@ pub fn check_subject(entry: &Schedule, validation: &mut Validation<'_>) {
             validation.add(&entry.name, "`$store` needs `forEach`, such as `forEach: {store: {has: [failover]}}`");
         }
         for check in &step.checks {
-            let problem = match step.loss().filter(|_| step.faults.iter().all(|timed| is_on_store(timed))) {
+            let problem = match step.loss().filter(|loss| loss.is_of_nodes() || is_on_store(&step.faults[0])) {
                 Some(_) if check.value == StepCheck::PrimaryReturns && !proves_replication => {
                     Some("`primary-returns` needs `replicas-in-sync` under `before`".to_owned())
                 }
                 Some(loss) => check.problem_with(has, loss),
-                None => Some("a step with `checks` has one fault on members of `$store`, without times".to_owned()),
+                None => Some("a step with `checks` has one fault without times, on `$store` or on a `node`".to_owned()),
             };
             problem.into_iter().for_each(|problem| validation.add(check, problem));
         }
@@ -141,9 +141,13 @@ fn in_references(step: &Step, index: usize) -> Option<String> {
     if let Some(id) = timed.timing.id.as_ref().filter(|id| step.position(id) != Some(index)) {
         return Some(format!("two faults of the step have the id `{id}`"));
     }
-    let turns = timed.fault.targets().filter(|target| matches!(target, Target::Each(_))).count();
-    if turns > usize::from(index == 0 && step.repeated_for().is_some()) {
-        return Some("`each` can only be the one target of a step's first fault".to_owned());
+    let placeholders = timed.fault.targets().filter(|target| target.is_placeholder()).count();
+    if placeholders > usize::from(index == 0 && step.placeholder().is_some()) {
+        return Some("`each`, `$each` and `$busiest` can only be the one target of a step's first fault".to_owned());
+    }
+    if matches!(step.placeholder(), Some(Target::Node(name)) if index == 0 && name != BUSIEST_NODE && name != EACH_NODE)
+    {
+        return Some("a `node` is a name, `$busiest` or `$each`".to_owned());
     }
     let awaited = timed.conditions().filter_map(|condition| match condition {
         Condition::Began(id) | Condition::Ended(id) => Some(id),

@@ -4,7 +4,7 @@ use super::controller::Controller;
 use super::groups::groups;
 use super::probe::SymptomProbe;
 use super::section::{Sign, Symptom};
-use crate::node::most_disruptive;
+use crate::experiment::nodes::most_disruptive;
 use crate::procedures::follow::NodesStay;
 use futures::future::join_all;
 use gauntlet_chaos::Fault;

@@ -6,14 +6,17 @@
 //! - [`load`]: checks of client histories, and the control
 //! - [`status`]: checks of the members of a store; [`returned`]: of a primary that was replaced
 //! - [`restarts`]: checks that containers keep running; [`recovery`]: that clients are served again
+//! - [`answers`]: checks that Services answer without a fault; [`new_jobs`]: that jobs succeed after one
 //! - [`recheck`]: rechecks a scenario and compares with its recorded results
 
+pub mod answers;
 pub mod disruption;
 pub mod findings;
 pub mod input;
 pub mod judge;
 pub mod kinds;
 pub mod load;
+pub mod new_jobs;
 pub mod recheck;
 pub mod recovery;
 pub mod restarts;
@@ -73,6 +76,8 @@ pub enum CheckInput {
     Survivors(restarts::Survivors),
     Returned(returned::Returned),
     Recovery(recovery::Recovery),
+    Answers(answers::Answers),
+    NewJobs(new_jobs::NewJobs),
 }
 
 impl CheckInput {
@@ -98,6 +103,8 @@ impl CheckInput {
             Self::Control(input) => input.clients.iter().map(|client| client.name.as_str()).collect(),
             Self::Returned(input) => vec![&input.client],
             Self::Recovery(input) => vec![&input.client],
+            Self::Answers(input) => vec![&input.client],
+            Self::NewJobs(input) => vec![&input.client],
             Self::Matrix(_) | Self::Dataset(_) | Self::Status(_) | Self::Survivors(_) => vec![],
             Self::Evictions(_) | Self::Quorum(_) | Self::Drain(_) | Self::SteadyState(_) => vec![],
         }
@@ -149,6 +156,8 @@ impl CheckInput {
             Self::SteadyState(input) => Checked::one(input.check()),
             Self::Status(input) => Checked::all(input.decide().results),
             Self::Recovery(input) => Checked::all(input.check(histories(&input.client))),
+            Self::Answers(input) => Checked::one(input.check(histories(&input.client))),
+            Self::NewJobs(input) => Checked::one(input.check(histories(&input.client))),
             Self::Survivors(input) => Checked::one(input.check()),
             Self::Returned(input) => Checked::one(input.check(histories(&input.client))),
         }

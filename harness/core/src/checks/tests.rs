@@ -592,6 +592,19 @@ fn one_of_each_kind() -> Vec<CheckInput> {
             replicated_us: 1,
             is_cache: false,
         }),
+        CheckInput::Answers(super::answers::Answers {
+            check: check("service-answers"),
+            client: "services".into(),
+            endpoint: "web".into(),
+            url: "http://web".into(),
+            requests_per_second: Some(5),
+            closed: Some((Outcome::NotJudged, crate::Finding::quote("closed"))),
+        }),
+        CheckInput::NewJobs(super::new_jobs::NewJobs {
+            check: check("new-jobs-succeed"),
+            client: "jobs".into(),
+            done_state: "done".into(),
+        }),
         CheckInput::Recovery(super::recovery::Recovery {
             client: "redis".into(),
             checks: vec![(check("client-recovers"), Some(shard("a")))],
@@ -630,6 +643,8 @@ fn kind(input: &CheckInput) -> &'static str {
         CheckInput::Survivors(_) => "survivors",
         CheckInput::Returned(_) => "returned",
         CheckInput::Recovery(_) => "recovery",
+        CheckInput::Answers(_) => "answers",
+        CheckInput::NewJobs(_) => "new-jobs",
     }
 }
 
@@ -637,7 +652,7 @@ fn kind(input: &CheckInput) -> &'static str {
 fn every_kind_of_input_is_read_as_it_was_saved() {
     let inputs = one_of_each_kind();
     let kinds: std::collections::BTreeSet<&str> = inputs.iter().map(kind).collect();
-    assert_eq!(kinds.len(), 25, "{kinds:?}");
+    assert_eq!(kinds.len(), 27, "{kinds:?}");
     for input in inputs {
         let histories: BTreeMap<String, String> =
             input.clients().into_iter().map(|client| (client.to_owned(), "h.jsonl.gz".to_owned())).collect();

@@ -2,10 +2,11 @@
 
 use super::data::promise_to_recover;
 use super::servers;
-use crate::clients::checks::{SHORTEST_LIMIT, is_request_to, why_late};
+use crate::clients::checks::{SHORTEST_LIMIT, is_request_to};
 use crate::clients::client::SERVICES;
 use crate::clients::period::{Period, StatedLimits};
 use crate::clients::{Client, Fleet, Histories, allowance};
+use gauntlet_core::checks::answers::why_late;
 use gauntlet_core::checks::findings::WithoutPods;
 use gauntlet_core::checks::judge::{Demand, Excusable, Limit, UNAVAILABILITY};
 use gauntlet_core::checks::kinds::ALWAYS_A_POD;
@@ -212,7 +213,7 @@ fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> O
     let in_time =
         |attempt: &&Attempt| is_its(attempt) && (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us);
     let attempts: Vec<&Attempt> = histories.get(SERVICES)?.attempts.iter().filter(in_time).collect();
-    why_late(attempts, endpoint)
+    why_late(attempts, endpoint.requests_per_second)
 }
 
 /// Checks that a planned replacement always leaves a ready pod, however short the gap: real programs start more slowly

@@ -122,6 +122,7 @@ fn situation(fault: &Fault, loss: Loss, victims: &[String]) -> Situation {
     let pod = victims.first().cloned().unwrap_or_default();
     match loss {
         Loss::Member if fault.nodes().is_some() => Situation::NodeLost,
+        Loss::StoppedNodes | Loss::SilentNodes => Situation::NodeLost,
         Loss::Replacement if fault.targets().any(|target| matches!(target, Target::All(_) | Target::Majority(_))) => {
             Situation::PodsKilled
         }

@@ -1,7 +1,7 @@
 //! The checks of a store before the first fault.
 
 use super::StoreChecks;
-use crate::driver::replicated::Question;
+use crate::driver::replicated::{Detail, Question};
 use crate::driver::watch::{self, IN_SYNC_WITHIN, expect};
 use crate::driver::{self, Members};
 use crate::experiment::stage::Stage;
@@ -11,7 +11,7 @@ use gauntlet_core::checks::status::{
     STREAM_REPLICAS, StatusCheck,
 };
 use gauntlet_core::duration::micros;
-use gauntlet_core::status::{Holds, Sample, Status};
+use gauntlet_core::status::{Holds, Status};
 use gauntlet_core::{CheckKind, Situation, Subject, findings};
 
 findings! {
@@ -68,7 +68,7 @@ impl StoreChecks<'_> {
                 true
             }
             Precondition::SettingsAsPromised => {
-                self.check_settings(status);
+                self.check_settings().await;
                 true
             }
             Precondition::StreamReplicas => {
@@ -83,7 +83,7 @@ impl StoreChecks<'_> {
         expect(check, condition, IN_SYNC_WITHIN)
     }
 
-    fn check_settings(&self, status: &Status) {
+    async fn check_settings(&self) {
         let Members { ctx, store, workload } = self.members;
         let settings = driver::for_store(store).settings(ctx.deployment(), store).into_iter();
         let promised = settings.filter_map(|setting| {
@@ -95,9 +95,11 @@ impl StoreChecks<'_> {
                 stricter: setting.stricter.map(str::to_owned),
             })
         });
-        let expected = self.expect(REPLICAS_IN_SYNC, Condition::Values(promised.collect()));
-        let sample = Sample { asked_us: expected.from_us, answered_us: expected.from_us, status: status.clone() };
-        watch::record(ctx, StatusCheck { samples: vec![sample], ..expected });
+        let promised: Vec<PromisedValue> = promised.collect();
+        if !store.is_inferred() && !promised.is_empty() {
+            let question = Question { detail: Detail::Values, ..Question::new(self.members) };
+            question.judge(self.expect(REPLICAS_IN_SYNC, Condition::Values(promised))).await;
+        }
     }
 
     async fn check_streams(&self, question: Question<'_>, status: &Status) {

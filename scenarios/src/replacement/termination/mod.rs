@@ -17,6 +17,7 @@ use gauntlet_cluster::images::is_substitute;
 use gauntlet_cluster::ready::{is_ready, port_of};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::{Snapshot, pod_changes};
+use gauntlet_core::checks::answers::why_late;
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::manifests::certificate::ServerCertificate;
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
@@ -120,7 +121,7 @@ async fn check_requests(
         let is_its = checks::is_request_to(&direct);
         let attempts: Vec<&Attempt> = all.filter(|it| is_its(it)).collect();
         let result = requests::judge(&check, &pod.name_any(), &attempts, begun_us);
-        ctx.record(match checks::why_late(attempts, &direct).filter(|_| result.is_broken()) {
+        ctx.record(match why_late(attempts, direct.requests_per_second).filter(|_| result.is_broken()) {
             Some(slowness) => result.excused(slowness),
             None => ctx.unless_starved(result),
         });

@@ -29,9 +29,13 @@ impl Replicated for Cluster {
         let answers = join_all(pods.iter().map(|pod| ask(question, pod))).await;
         let size = self.replicas_per_primary as usize + 1;
         let mut status = from_answers(&answers, size, |node| nodes.pod_of(node));
-        if question.detail == Detail::Full && status.error.is_none() {
-            status.settings = self.live_settings(question.members).await;
-            status.quorums = vec![self.quorum(pods, &answers)];
+        match question.detail {
+            Detail::Full if status.error.is_none() => {
+                status.settings = self.live_settings(question.members, status.primaries().first()).await;
+                status.quorums = vec![self.quorum(pods, &answers)];
+            }
+            Detail::Values => status.settings.values = self.promised_values(question.members).await,
+            Detail::Full | Detail::Members => {}
         }
         status
     }
@@ -48,23 +52,29 @@ impl Replicated for Cluster {
 }
 
 impl Cluster {
-    /// An inferred cluster has told its settings before, unless `CONFIG` is disabled.
-    async fn live_settings(&self, members: Members<'_>) -> Settings {
-        let promised = self.settings(members.ctx.deployment(), members.store);
-        let names: Vec<&str> = promised.iter().map(|setting| setting.name).collect();
+    async fn promised_values(&self, members: Members<'_>) -> BTreeMap<String, BTreeMap<String, String>> {
+        let settings = self.settings(members.ctx.deployment(), members.store);
+        let names: Vec<&str> = settings.iter().map(|setting| setting.name).collect();
         let pods = members.names();
-        let mut values = BTreeMap::<String, BTreeMap<String, String>>::new();
-        for name in if members.store.is_inferred() { vec![] } else { names } {
+        let mut values = BTreeMap::new();
+        for name in names {
             let ask = async |pod: &String| Some((pod.clone(), Nodes(members).setting(pod, name).await?));
             values.insert(name.to_owned(), join_all(pods.iter().map(ask)).await.into_iter().flatten().collect());
         }
-        let timeouts = values.get(NODE_TIMEOUT).into_iter().flat_map(BTreeMap::values);
-        let longest_ms = timeouts.filter_map(|value| value.parse().ok()).max();
-        let timeout = Duration::from_millis(longest_ms.unwrap_or(self.node_timeout_ms));
+        values
+    }
+
+    /// An inferred cluster has told its node timeout before, unless `CONFIG` is disabled.
+    async fn live_settings(&self, members: Members<'_>, primary: Option<&String>) -> Settings {
+        let live = match primary.filter(|_| !members.store.is_inferred()) {
+            Some(pod) => Nodes(members).setting(pod, NODE_TIMEOUT).await,
+            None => None,
+        };
+        let timeout = Duration::from_millis(live.and_then(|ms| ms.parse().ok()).unwrap_or(self.node_timeout_ms));
         // Redis Cluster specification, "Write safety". A node suspects a peer a node timeout after its ping, which it
         // sends at the latest half a timeout after the last answer.
         let acknowledges_alone_for = Some(timeout * 3 / 2 + NOTICED_WITHIN);
-        Settings { detects_after: Some(timeout), acknowledges_alone_for, confirmation: None, values }
+        Settings { detects_after: Some(timeout), acknowledges_alone_for, ..Settings::default() }
     }
 
     fn quorum(&self, pods: Vec<String>, answers: &[Answer]) -> Quorum {

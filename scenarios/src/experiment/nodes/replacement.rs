@@ -1,20 +1,11 @@
-//! Code shared by the node loss scenarios: the outage, what is observed during it, and the checks.
-//!
-//! Stopped nodes come back before their pods are evicted, as after a reboot. Pods on frozen or partitioned nodes
-//! survive, so those nodes stay out until the cluster has replaced the pods, which shows whether old and new pods both
-//! keep running.
+//! Checks that the pods of a node that does not respond are replaced elsewhere. They survive on a frozen or partitioned
+//! node, so afterwards old and new pods might both keep running.
 
-use super::avoided::AfterNotice;
 use super::pods::node_of;
-use super::volumes::check_bound;
-use crate::experiment::{Experiment, Observer, Record, Stage};
-use crate::schedule::{Fault, Step, Target};
-use async_trait::async_trait;
-use gauntlet_chaos::outage::Outage;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{node_loss, ready};
-use gauntlet_core::{Check, CheckKind, Error, Situation, check_kinds, expectation};
+use gauntlet_core::{Check, Error, check_kinds};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -22,89 +13,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 check_kinds! {
-    NONE_LEFT_OVER = "none-left-over", "no pod is left over{after}", "evicted pods did not terminate{after}: {finding}";
-    REPLACED_ELSEWHERE = "replaced-elsewhere", "other nodes take over its pods{during}",
+    pub NONE_LEFT_OVER = "none-left-over", "no pod is left over{after}", "evicted pods did not terminate{after}: {finding}";
+    pub REPLACED_ELSEWHERE = "replaced-elsewhere", "other nodes take over its pods{during}",
         "other nodes did not take over all evicted pods: {finding}";
 }
 
-/// How long the cluster may take to mark a node unreachable: its controller waits 40 s or 50 s for a heartbeat
-/// (`--node-monitor-grace-period`), and checks every 5 s.
-const NOTICED_WITHIN: Duration = Duration::from_secs(90);
-
-/// Takes nodes out of service until the cluster detects it, restores them, and judges the deployment's behaviour.
-/// `once_noticed` makes further checks while they are out.
-pub async fn lose(
-    ctx: &ScenarioContext,
-    nodes: &[String],
-    outage: Outage,
-    situation: &Situation,
-    once_noticed: impl Future<Output = Result<(), Error>> + Send,
-) -> Result<(), Error> {
-    let targets = nodes.iter().cloned().map(Target::Node).collect();
-    let fault = match outage {
-        Outage::Stop => Fault::StopNodeOf(targets),
-        Outage::Freeze => Fault::FreezeNodeOf(targets),
-        Outage::Disconnect => Fault::IsolateNodeOf(targets),
-    };
-    let mut observer = NodesOut { nodes, outage, situation, once_noticed: Some(once_noticed), after_notice: None };
-    Experiment::new(expectation::REPLACES.id, situation.clone(), [Step::new([fault])]).run(ctx, &mut observer).await
-}
-
-struct NodesOut<'a, F> {
-    nodes: &'a [String],
-    outage: Outage,
-    situation: &'a Situation,
-    once_noticed: Option<F>,
-    /// `None` if the nodes stay out until their pods are evicted.
-    after_notice: Option<AfterNotice>,
-}
-
-impl<F> NodesOut<'_, F> {
-    fn check(&self, ctx: &ScenarioContext, kind: CheckKind) -> Check {
-        ctx.check(kind, expectation::REPLACES.id).when(self.situation.clone())
-    }
-}
-
-#[async_trait]
-impl<F: Future<Output = Result<(), Error>> + Send> Observer for NodesOut<'_, F> {
-    async fn during(&mut self, stage: &Stage<'_>, _: usize) -> Result<bool, Error> {
-        let ctx = stage.ctx;
-        let nodes = self.nodes;
-        await_noticed(ctx, nodes).await?;
-        if let Some(once_noticed) = self.once_noticed.take() {
-            once_noticed.await?;
-        }
-        if self.outage != Outage::Stop {
-            let check = self.check(ctx, REPLACED_ELSEWHERE);
-            replace_elsewhere(ctx, nodes, check, ctx.deployment().contract.steady_state.within.0).await?;
-            return Ok(true);
-        }
-        self.after_notice = Some(AfterNotice::observe(ctx, &stage.fleet, nodes).await);
-        // Last, because it removes lost pods from their Services.
-        check_bound(ctx, nodes, self.situation).await?;
-        Ok(true)
-    }
-
-    async fn after(&mut self, stage: &Stage<'_>, _: usize, has_recovered: bool) -> Result<bool, Error> {
-        let ctx = stage.ctx;
-        if has_recovered && self.outage != Outage::Stop {
-            let check = self.check(ctx, NONE_LEFT_OVER);
-            let within = ctx.deployment().contract.steady_state.within.0;
-            ctx.check_until(check, "evicted pods to terminate", within, |snapshot| left_over(&ctx.workloads, snapshot))
-                .await;
-        }
-        Ok(has_recovered)
-    }
-
-    fn add_checks(&self, ctx: &ScenarioContext, record: &Record) {
-        if let Some(after_notice) = &self.after_notice {
-            after_notice.check(ctx, &record.histories, self.situation);
-        }
-    }
-}
-
 /// Evicts the pods on these nodes, as the cluster would after five minutes, and checks that they are replaced.
-async fn replace_elsewhere(
+pub async fn replace_elsewhere(
     ctx: &ScenarioContext,
     nodes: &[String],
     check: Check,
@@ -117,15 +32,6 @@ async fn replace_elsewhere(
     let unmet = |snapshot: &Snapshot| unplaced(&movable, snapshot, nodes);
     ctx.check_until(check, "replacements for evicted pods", within, unmet).await;
     Ok(())
-}
-
-async fn await_noticed(ctx: &ScenarioContext, nodes: &[String]) -> Result<(), Error> {
-    let what = format!("{} to be marked unreachable", nodes.join(" and "));
-    let is_noticed = |snapshot: &Snapshot| match nodes.iter().find(|node| !node_loss::is_noticed(snapshot, node)) {
-        Some(node) => Err(format!("{node} is not")),
-        None => Ok(()),
-    };
-    ctx.view().until(&what, NOTICED_WITHIN, ctx.progress(), is_noticed).await
 }
 
 /// The pods of these workloads that run on these nodes.
@@ -166,7 +72,7 @@ fn unplaced(workloads: &[WorkloadRef], snapshot: &Snapshot, lost: &[String]) -> 
 }
 
 /// Pods that should have terminated, and workloads with more pods than desired.
-fn left_over(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Vec<String> {
+pub fn left_over(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Vec<String> {
     let of_workload = |workload: &WorkloadRef| {
         // A pod whose containers have exited may still be waiting for its deletion to finish.
         if let Some(pod) = workload.pods(snapshot).find(|pod| pod.metadata.deletion_timestamp.is_some()) {

@@ -10,6 +10,6 @@ pub(super) fn is_behind(endpoint: &Endpoint, pod: &Pod) -> bool {
     pod.namespace().as_ref() == Some(&endpoint.namespace) && selector::carries(pod.labels(), &endpoint.labels)
 }
 
-pub(super) fn node_of(pod: &Pod) -> Option<&String> {
+pub fn node_of(pod: &Pod) -> Option<&String> {
     pod.spec.as_ref()?.node_name.as_ref()
 }

@@ -1,7 +1,7 @@
 //! Whether disruption budgets protect the pods that an outage has left, so that a drain does not add to it.
 
 use super::pods::node_of;
-use crate::drain::attempt::allowed;
+use crate::eviction::budgets::allowed;
 use futures::future::try_join_all;
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready::{is_finished, is_ready, pods_of};

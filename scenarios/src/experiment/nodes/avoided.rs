@@ -3,9 +3,10 @@
 
 use super::pods::{is_behind, node_of};
 use crate::clients::client::SERVICES;
-use crate::clients::{Fleet, Histories, checks, now_us};
+use crate::clients::{Fleet, Histories, now_us};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checks::answers::why_late;
 use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::judge::FEW_REQUESTS_FAIL;
 use gauntlet_core::manifests::endpoint::Endpoint;
@@ -92,7 +93,7 @@ impl AfterNotice {
             let median_failure = attempts.iter().filter(|it| !it.is_ok()).nth(failed as usize / 2);
             let amid_us = median_failure.map_or(0, |attempt| attempt.invoked.wall_us);
             let example = typical_failure(attempts.iter().copied());
-            ctx.record(match checks::why_late(attempts, endpoint).filter(|_| is_too_much) {
+            ctx.record(match why_late(attempts, endpoint.requests_per_second).filter(|_| is_too_much) {
                 Some(slowness) => check.unknown(slowness),
                 None if is_too_much => check.broken(finding.example(example)).at(amid_us / 1000),
                 None => check.held(finding),

@@ -1,0 +1,165 @@
+//! Checks that a Service answers without a fault, and tells a busy machine from a Service that does not.
+
+use super::findings::FailedRequests;
+use super::recovery::FAILED_WITHOUT_FAULT_PERCENT;
+use crate::check::{Check, CheckResult, Outcome};
+use crate::contract::objective::CLIENTS_WAIT;
+use crate::duration::micros;
+use crate::finding::{AsExpected, Finding, RequestFailed};
+use crate::findings;
+use crate::timeline::typical_failure;
+use crate::words::milliseconds;
+use gauntlet_histories::checkers::Shortfall;
+use gauntlet_histories::history::{Attempt, History, OperationGroup};
+use serde::{Deserialize, Serialize};
+
+findings! {
+    BusyMachine { every_us: u64, intended_us: u64 } = "busy-machine" => {
+        let every = milliseconds(*every_us);
+        let intended = milliseconds(*intended_us);
+        format!(
+            "the machine was too busy for a verdict: the client sent a request every {every} instead of \
+             every {intended}"
+        )
+    };
+}
+
+/// Ten requests a second per worker, two workers per Service: enough to detect a 1% failure rate.
+pub const PAUSE_OF_REQUESTS_MS: u64 = 100;
+
+/// Number of final requests that decide whether a Service responds: programs without a readiness probe may still be
+/// starting during the first.
+const LAST: usize = 50;
+
+/// The last requests to one endpoint.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Answers {
+    pub check: Check,
+    pub client: String,
+    /// The name of the endpoint.
+    pub endpoint: String,
+    pub url: String,
+    /// The rate that the contract sets.
+    pub requests_per_second: Option<u32>,
+    /// The result in place of a success, if only a policy of the run admits the client.
+    pub closed: Option<(Outcome, Finding)>,
+}
+
+impl Answers {
+    /// The client may still be running: requests in flight have neither succeeded nor failed.
+    fn last_requests<'h>(&self, history: Option<&'h History>) -> Vec<&'h Attempt> {
+        let group = OperationGroup::Service(self.endpoint.clone());
+        let attempts = history.into_iter().flat_map(|history| history.attempts.iter().rev());
+        let ended = attempts.filter(|attempt| attempt.completed.is_some() && attempt.group.as_ref() == Some(&group));
+        ended.take(LAST).collect()
+    }
+
+    /// Whether so many of them have succeeded that the rest may be noise.
+    pub fn is_answered(&self, history: Option<&History>) -> bool {
+        let requests = self.last_requests(history);
+        let failed = failures(&requests);
+        let all = requests.len() as u64;
+        failed < all && failed * 100 <= all * FAILED_WITHOUT_FAULT_PERCENT
+    }
+
+    pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
+        let check = &self.check;
+        if self.is_answered(history) {
+            let (outcome, finding) = self.closed.clone().unwrap_or((Outcome::Held, AsExpected.into()));
+            return check.with_outcome(outcome, finding);
+        }
+        let requests = self.last_requests(history);
+        let failed = failures(&requests);
+        let of = requests.len() as u64;
+        if let Some(slowness) = why_late(requests.clone(), self.requests_per_second) {
+            check.unknown(slowness)
+        } else if failed < of {
+            let limit_percent = FAILED_WITHOUT_FAULT_PERCENT as f64;
+            let finding = Finding::from(FailedRequests { failed, of, limit_percent, in_short_bursts: false });
+            check.broken(finding.example(typical_failure(requests.into_iter())))
+        } else if let Some(message) = requests.iter().find_map(|attempt| attempt.error.clone()) {
+            check.broken(RequestFailed { url: self.url.clone(), message })
+        } else {
+            check.unknown(Shortfall::NoHistory { client: self.endpoint.clone() })
+        }
+    }
+}
+
+fn failures(requests: &[&Attempt]) -> u64 {
+    requests.iter().filter(|attempt| !attempt.is_ok()).count() as u64
+}
+
+/// Minimum number of requests to compute a request rate.
+const MIN_REQUESTS: usize = 10;
+
+/// Maximum ratio of a client's actual request interval to the configured one. Beyond it, results only reflect machine
+/// load.
+const SLOWER_AT_MOST: u64 = 2;
+
+/// A busy machine can explain responses later than this, and timeouts, but not refused connections.
+pub const LATE_US: u64 = 1_000_000;
+
+/// An inconclusive finding if all failed requests were only delayed by a busy machine.
+pub fn why_late(attempts: Vec<&Attempt>, requests_per_second: Option<u32>) -> Option<Finding> {
+    let took = |attempt: &Attempt| Some(attempt.completed?.mono_us.saturating_sub(attempt.invoked.mono_us));
+    let failed: Vec<&Attempt> = attempts.iter().copied().filter(|attempt| !attempt.is_ok()).collect();
+    let all_waited = failed.iter().all(|attempt| took(attempt).is_none_or(|us| us >= LATE_US));
+    let begun_us: Vec<u64> = attempts.iter().map(|attempt| attempt.invoked.mono_us).collect();
+    let failed_us = failed.iter().map(|attempt| attempt.invoked.mono_us);
+    all_waited.then(|| slowness(&begun_us, failed_us, requests_per_second))?
+}
+
+/// An inconclusive finding if the client fell behind its request rate, overall or after each failed request:
+/// it was starved of CPU, and so were the servers.
+fn slowness(
+    begun_us: &[u64],
+    failed_us: impl Iterator<Item = u64>,
+    requests_per_second: Option<u32>,
+) -> Option<Finding> {
+    // Two workers share the requests. Without responses, too many are in flight to exceed the default rate.
+    let usual_us = PAUSE_OF_REQUESTS_MS * 1000 / 2;
+    let asked_us = requests_per_second.and_then(|rate| 1_000_000_u64.checked_div(rate.into()));
+    let intended_us = asked_us.unwrap_or(usual_us).max(usual_us);
+    let last_us = *begun_us.iter().max()?;
+    let interval_us = |from_us: u64, to_us: u64| {
+        let requests = begun_us.iter().filter(|at_us| (from_us..to_us).contains(at_us)).count();
+        (to_us - from_us) / requests.max(1) as u64
+    };
+    let overall_us = interval_us(*begun_us.iter().min()?, last_us);
+    let in_flight_us = failed_us.map(|at_us| interval_us(at_us, last_us.min(at_us + micros(CLIENTS_WAIT.0)))).min()?;
+    let every_us = overall_us.max(in_flight_us);
+    let is_slow = begun_us.len() >= MIN_REQUESTS && every_us > intended_us * SLOWER_AT_MOST;
+    is_slow.then(|| BusyMachine { every_us, intended_us }.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lagging_client_indicates_a_busy_machine() {
+        for (rate, every_ms, requests, is_slow) in [
+            (None, 50, 50, false),
+            (None, 90, 50, false),
+            (None, 300, 50, true),
+            (None, 300, 5, false),
+            (Some(5), 300, 50, false),
+            (Some(5), 600, 50, true),
+            (Some(100), 50, 50, false),
+        ] {
+            let times: Vec<u64> = (0..requests).map(|request| request * every_ms * 1000).collect();
+            let found = slowness(&times, [0].into_iter(), rate);
+            assert_eq!(found.is_some(), is_slow, "{every_ms} ms, {requests} requests");
+        }
+    }
+
+    #[test]
+    fn a_stall_of_the_client_explains_only_the_requests_that_were_in_flight() {
+        let is_sent = |ms: &u64| !(10_000..16_000).contains(ms) || ms.is_multiple_of(500);
+        let times: Vec<u64> = (0..40_000).step_by(50).filter(is_sent).map(|ms| ms * 1000).collect();
+        for (failed_ms, is_explained) in [([9_900, 12_000], true), ([12_000, 30_000], false), ([39_950; 2], false)] {
+            let found = slowness(&times, failed_ms.into_iter().map(|ms| ms * 1000), None);
+            assert_eq!(found.is_some(), is_explained, "{failed_ms:?}");
+        }
+    }
+}

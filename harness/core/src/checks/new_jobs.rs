@@ -1,0 +1,30 @@
+//! Checks that new jobs succeed after a fault. The checks of their data accept any final state, so a system that lets
+//! every job fail would pass those.
+
+use super::load::no_history;
+use super::recovery::{FAILED_WITHOUT_FAULT_PERCENT, SAMPLE};
+use crate::check::{Check, CheckResult};
+use crate::finding::AsExpected;
+use gauntlet_histories::checkers::jobs::last_not_done;
+use gauntlet_histories::checkers::sentences::Insufficient;
+use gauntlet_histories::history::History;
+use serde::{Deserialize, Serialize};
+
+/// The last jobs of a history, which were accepted after a fault. A successful submission shows only that.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewJobs {
+    pub check: Check,
+    pub client: String,
+    pub done_state: String,
+}
+
+impl NewJobs {
+    pub fn check(&self, history: Option<&History>) -> CheckResult {
+        let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
+        match last_not_done(history, &self.done_state, SAMPLE, FAILED_WITHOUT_FAULT_PERCENT) {
+            None => self.check.held(AsExpected),
+            Some(finding) if finding.is::<Insufficient>() => self.check.unknown(finding),
+            Some(finding) => self.check.broken(finding),
+        }
+    }
+}

@@ -1,0 +1,139 @@
+//! The checks that a step names for the loss of nodes. The nodes stay out until the cluster has detected that.
+//!
+//! - `choice`: which nodes are lost
+//! - `avoided`: whether clients are still routed to lost pods after the cluster has detected the loss
+//! - `budgets`: whether PDBs protect the pods that are left
+//! - `volumes`: whether volumes that are bound to a lost node keep their pods from the others
+//! - `replacement`: whether the lost pods are replaced, and none is left over
+//! - `pods`: where a pod runs, and which Services lead to it
+
+mod avoided;
+mod budgets;
+mod choice;
+mod pods;
+mod replacement;
+mod volumes;
+
+pub use choice::most_disruptive;
+pub(super) use choice::most_disruptive_with;
+pub use pods::node_of;
+
+use super::stage::Stage;
+use crate::clients::Histories;
+use crate::driver::placement::Placement;
+use crate::schedule::{Fault, Step, StepCheck, Target};
+use avoided::AfterNotice;
+use gauntlet_cluster::node_loss;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::{Check, CheckKind, Error, Situation};
+use gauntlet_engine::ScenarioContext;
+use replacement::{NONE_LEFT_OVER, REPLACED_ELSEWHERE, left_over, replace_elsewhere};
+use std::time::Duration;
+
+const FROZEN: Situation = Situation::unplanned("node-frozen", "while a node is frozen", "after a node was frozen");
+const ISOLATED: Situation =
+    Situation::unplanned("node-isolated", "while a node is cut off", "after a node was cut off");
+const ZONE_LOST: Situation = Situation::unplanned("zone-lost", "while a zone is down", "after the loss of a zone");
+
+/// Nodes were drained one after the other.
+pub const DRAINED: Situation =
+    Situation::planned("nodes-drained", "while nodes are drained", "while nodes are drained");
+
+/// How long the cluster may take to mark a node unreachable: its controller waits 40 s or 50 s for a heartbeat
+/// (`--node-monitor-grace-period`), and checks every 5 s.
+const NOTICED_WITHIN: Duration = Duration::from_secs(90);
+
+/// The checks of one step.
+pub(super) struct NodeChecks<'a> {
+    ctx: &'a ScenarioContext,
+    /// The id of the promise that pods are replaced.
+    promise: &'a str,
+    checks: Vec<StepCheck>,
+    nodes: Vec<String>,
+    pub situation: Situation,
+    /// The stores that have to fail over, as they were before the fault.
+    placements: Vec<Placement<'a>>,
+    after_notice: Option<AfterNotice>,
+}
+
+/// The nodes that a step names.
+pub(super) fn named_in(step: &Step) -> Vec<String> {
+    let targets = step.faults.iter().flat_map(|timed| timed.fault.targets());
+    targets.filter_map(|target| if let Target::Node(name) = target { Some(name.clone()) } else { None }).collect()
+}
+
+impl<'a> NodeChecks<'a> {
+    pub fn new(ctx: &'a ScenarioContext, promise: &'a str, step: &Step, placements: Vec<Placement<'a>>) -> Self {
+        let nodes = named_in(step);
+        let situation = match step.faults.first().map(|timed| &timed.fault) {
+            Some(Fault::FreezeNodeOf(_)) => FROZEN,
+            Some(Fault::IsolateNodeOf(_)) => ISOLATED,
+            _ if is_zone(ctx, &nodes) => ZONE_LOST,
+            _ => Situation::NodeLost,
+        };
+        let checks = step.checks.iter().map(|check| check.value).collect();
+        Self { ctx, promise, checks, nodes, situation, placements, after_notice: None }
+    }
+
+    fn check(&self, kind: CheckKind) -> Check {
+        self.ctx.check(kind, self.promise).when(self.situation.clone())
+    }
+
+    fn within(&self) -> Duration {
+        self.ctx.deployment().contract.steady_state.within.0
+    }
+
+    /// Keeps the nodes out until the checks are decided. Those that delete pods come last.
+    pub async fn during(&mut self, stage: &Stage<'_>) -> Result<(), Error> {
+        let Self { ctx, nodes, situation, checks, .. } = &*self;
+        await_noticed(ctx, nodes).await?;
+        for placement in self.placements.iter().filter(|_| checks.contains(&StepCheck::SlotsServed)) {
+            placement.check_served(nodes, situation).await;
+        }
+        if checks.contains(&StepCheck::BudgetProtectsRest) {
+            budgets::check_used_up(ctx, nodes, situation).await?;
+        }
+        let after_notice = match checks.contains(&StepCheck::LostPodsAvoided) {
+            true => Some(AfterNotice::observe(ctx, &stage.fleet, nodes).await),
+            false => None,
+        };
+        if checks.contains(&StepCheck::VolumesStayBound) {
+            volumes::check_bound(ctx, nodes, situation).await?;
+        }
+        if checks.contains(&StepCheck::ReplacedElsewhere) {
+            replace_elsewhere(ctx, nodes, self.check(REPLACED_ELSEWHERE), self.within()).await?;
+        }
+        self.after_notice = after_notice;
+        Ok(())
+    }
+
+    /// The check after the recovery.
+    pub async fn after(&self) {
+        if self.checks.contains(&StepCheck::NoneLeftOver) {
+            let unmet = |snapshot: &Snapshot| left_over(&self.ctx.workloads, snapshot);
+            self.ctx.check_until(self.check(NONE_LEFT_OVER), "evicted pods to terminate", self.within(), unmet).await;
+        }
+    }
+
+    pub fn check_histories(&self, histories: &Histories) {
+        if let Some(after_notice) = &self.after_notice {
+            after_notice.check(self.ctx, histories, &self.situation);
+        }
+    }
+}
+
+/// Whether these are several nodes, and all workers of one zone.
+fn is_zone(ctx: &ScenarioContext, nodes: &[String]) -> bool {
+    let zones = node_loss::zones(&ctx.view().snapshot(), ctx.cluster().workers());
+    let zone = nodes.first().and_then(|node| zones.get(node));
+    nodes.len() > 1 && zone.is_some() && zones.iter().all(|(node, own)| nodes.contains(node) == (Some(own) == zone))
+}
+
+async fn await_noticed(ctx: &ScenarioContext, nodes: &[String]) -> Result<(), Error> {
+    let what = format!("{} to be marked unreachable", nodes.join(" and "));
+    let is_noticed = |snapshot: &Snapshot| match nodes.iter().find(|node| !node_loss::is_noticed(snapshot, node)) {
+        Some(node) => Err(format!("{node} is not")),
+        None => Ok(()),
+    };
+    ctx.view().until(&what, NOTICED_WITHIN, ctx.progress(), is_noticed).await
+}
