@@ -9,6 +9,7 @@ mod confinement;
 mod contract;
 mod defects;
 mod diff;
+mod experiment_files;
 mod experiments;
 mod faults;
 mod gitops;
@@ -54,6 +55,7 @@ fn main() -> std::process::ExitCode {
         diff::tests(),
         installed::tests(),
         recheck::tests(),
+        experiment_files::tests(),
         workflows::tests(),
         contract::tests(),
         tidy::tests(),

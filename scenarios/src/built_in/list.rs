@@ -161,7 +161,8 @@ pub static POSTGRES_FAILOVER: BuiltIn = BuiltIn {
 pub static POSTGRES_NODE_FAILOVER: BuiltIn = BuiltIn {
     info: Info {
         name: "postgres.node-failover",
-        summary: "the node of a database's primary is stopped: a replica takes over in time with all that was committed",
+        summary: "the node of a database's primary is stopped: a replica takes over in time with all \
+                  that was committed",
         needs: &[NodeOutage::NEEDS],
         needs_contract: false,
         // `postgres.failover` alone covers most of what the two find.

@@ -39,18 +39,7 @@ impl Scenario for CustomExperiments {
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let mut entries: Vec<&Schedule> = deployment.entries().collect();
         entries.sort_by_key(|entry| !entry.set_ups().any(SetUp::is_used_up));
-        let none = entries
-            .first()
-            .map_or(NoExperiments.into(), |first| Finding::from(NoSubject { experiment: first.name.value.clone() }));
-        let scope = Scope { is_meant: &|_| true, check_input: check_services };
-        let plans = entries.into_iter().flat_map(|entry| {
-            let name = move |plan: Plan<'a>| match plan.subject {
-                Some(_) => plan,
-                None => plan.about(Subject::entry(entry.name.as_str())),
-            };
-            file::plans(deployment, entry, scope).into_iter().map(name)
-        });
-        any_of(plans, none)
+        any_of(entries.into_iter().flat_map(|entry| plans(deployment, entry)), NoExperiments)
     }
 
     fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
@@ -73,6 +62,20 @@ impl Scenario for CustomExperiments {
     fn further_needs(&self, deployment: Deployment<'_>) -> Vec<gauntlet_core::Capability> {
         deployment.entries::<Schedule>().flat_map(Schedule::faults).filter_map(faults::needs).collect()
     }
+}
+
+/// A file may have experiments for several kinds of stores. One that names its store must find it.
+fn plans<'a>(deployment: Deployment<'a>, entry: &'a Schedule) -> Vec<Plan<'a>> {
+    let mut plans = file::plans(deployment, entry, Scope { is_meant: &|_| true, check_input: check_services });
+    if plans.is_empty() {
+        let why = NoSubject { experiment: entry.name.value.clone() };
+        let is_named = entry.for_each.as_ref().is_some_and(|subjects| subjects.store.name.is_some());
+        plans.push(if is_named { Plan::untestable(why) } else { Plan::impossible(why) }.judges([&entry.promise]));
+    }
+    for plan in &mut plans {
+        plan.subject.get_or_insert(Subject::entry(entry.name.as_str()));
+    }
+    plans
 }
 
 /// Checks those of all experiments, so that a mistake in the last does not wait for the others.

@@ -6,10 +6,8 @@ use super::written::{Written, is_on_store};
 use super::{Experiment, faults, turns};
 use crate::clients::{Client, Load};
 use crate::driver::Members;
-use crate::driver::{placement, replicated};
-use crate::schedule::{
-    BUSIEST_NODE, Condition, Fault, Feature, Loss, Schedule, SetUp, Step, StepCheck, Target, without_namespace,
-};
+use crate::driver::replicated;
+use crate::schedule::{Condition, Fault, Feature, Loss, Schedule, SetUp, Step, Target, without_namespace};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::verdict::MissingCapability;
@@ -93,7 +91,6 @@ pub async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>)
     {
         return Ok(());
     }
-    let placements = if depends_on_placement(entry) { placement::all(ctx).await? } else { vec![] };
     let (load, pinned) = pinned_clients(ctx, entry);
     let Some(stage) = Stage::start_series(ctx, 1, load, pinned).await? else { return Ok(()) };
     let is_healthy = match &mut checks {
@@ -101,19 +98,11 @@ pub async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>)
         None => true,
     };
     let written = members.map_or(Ok(entry.steps.clone()), |members| store::bound_steps(members, entry))?;
-    let turns = if is_healthy { turns::in_turn(&stage, &written, &placements).await? } else { vec![] };
+    let turns = if is_healthy { turns::in_turn(ctx, &written)? } else { vec![] };
     let steps = turns.iter().map(|(_, step)| step.clone());
     let experiment = Experiment::new(promise, Situation::NoFault, steps).defined_by(store::pinned_to(store, entry));
-    let mut written = Written { ctx, name: &entry.name, promise, turns, store: checks, placements, nodes: vec![] };
+    let mut written = Written { ctx, name: &entry.name, promise, turns, store: checks, waiting: vec![], nodes: vec![] };
     experiment.run_on(stage, &mut written).await.map(drop)
-}
-
-/// Whether it matters on which nodes the primaries of a store are.
-fn depends_on_placement(entry: &Schedule) -> bool {
-    let checks = || entry.steps.iter().flat_map(|step| &step.checks);
-    let is_busiest = |target: &Target| matches!(target, Target::Node(name) if name == BUSIEST_NODE);
-    checks().any(|check| check.value == StepCheck::SlotsServed)
-        || entry.faults().flat_map(Fault::targets).any(is_busiest)
 }
 
 /// Says why if it cannot. A later step on a store is left out on its own if the cluster lacks something for it.

@@ -3,6 +3,7 @@
 //!
 //! - [`file`]: plans and runs an experiment that is written in a file; `turns`: its placeholders; `written`: its checks
 //! - `store`: the stores for which such an experiment runs, and its checks of them; [`nodes`]: those of lost nodes
+//! - `unjudged`: the checks that had nothing to judge
 //! - `stage`: the clients and their control
 //! - `observer`: what a scenario adds to its schedule
 //! - `step`: one step, from its first fault to the recovery; `actions`: what happens meanwhile
@@ -19,6 +20,7 @@ mod stage;
 mod step;
 mod store;
 mod turns;
+mod unjudged;
 pub mod victims;
 mod written;
 

@@ -50,7 +50,7 @@ pub struct Terms {
     pub limits: Vec<StatedLimits>,
     /// By the index of a fault, the names of the pods that the observer has found in the role of its target.
     pub victims: BTreeMap<usize, Vec<String>>,
-    /// What is left of the step, if earlier results have made some of its faults pointless.
+    /// The step to take in its place: with names for its placeholders, or without faults that have become pointless.
     pub reduced: Option<Step>,
     /// A fault without a target or a proven effect ends only the step's injections, and not the experiment.
     pub may_skip_faults: bool,

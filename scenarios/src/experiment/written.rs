@@ -4,8 +4,9 @@ use super::nodes::{self, NodeChecks};
 use super::observer::{Observer, Record, Terms, Times};
 use super::stage::Stage;
 use super::store::StoreChecks;
+use super::turns;
 use crate::driver::placement::{self, Placement};
-use crate::schedule::{Fault, Loss, Step, StepCheck};
+use crate::schedule::{BUSIEST_NODE, Fault, Loss, Step, StepCheck, Target};
 use async_trait::async_trait;
 use gauntlet_core::{Error, Situation};
 use gauntlet_engine::ScenarioContext;
@@ -19,8 +20,8 @@ pub(super) struct Written<'a> {
     pub turns: Vec<(usize, Step)>,
     /// `None` without `forEach`.
     pub store: Option<StoreChecks<'a>>,
-    /// As they were before the first step.
-    pub placements: Vec<Placement<'a>>,
+    /// The targets of the remaining turns of the current written step.
+    pub waiting: Vec<Target>,
     /// One for each step on nodes that has begun.
     pub nodes: Vec<NodeChecks<'a>>,
 }
@@ -43,15 +44,26 @@ impl<'a> Written<'a> {
         self.nodes.last_mut().filter(|_| is_on_nodes(&self.turns[turn].1))
     }
 
-    /// An earlier step may have moved primaries.
-    async fn begin_on_nodes(&mut self, turn: usize, step: &Step) -> Result<Situation, Error> {
-        let is_stale = turn > 0 && step.checks.iter().any(|check| check.value == StepCheck::SlotsServed);
-        let placements = if is_stale { placement::all(self.ctx).await? } else { std::mem::take(&mut self.placements) };
-        let checks = NodeChecks::new(self.ctx, self.promise, step, placements);
-        let situation = checks.situation.clone();
-        self.nodes.push(checks);
-        Ok(situation)
+    /// Replaces the placeholder of a step. Its targets are found when its first turn begins. Returns `false` if there
+    /// are fewer of them than turns.
+    async fn aim(&mut self, stage: &Stage<'_>, turn: usize, stores: &[Placement<'_>]) -> Result<bool, Error> {
+        let (index, step) = &self.turns[turn];
+        let Some(placeholder) = step.placeholder() else { return Ok(true) };
+        if turn == 0 || self.turns[turn - 1].0 != *index {
+            self.waiting = turns::targets(stage, placeholder, stores).await?;
+        }
+        if self.waiting.is_empty() {
+            return Ok(false);
+        }
+        self.turns[turn].1 = turns::aimed_at(step, self.waiting.remove(0));
+        Ok(true)
     }
+}
+
+/// Whether it matters on which nodes the primaries of a store are.
+fn depends_on_placement(step: &Step) -> bool {
+    let is_busiest = matches!(step.placeholder(), Some(Target::Node(name)) if name == BUSIEST_NODE);
+    is_busiest || step.checks.iter().any(|check| check.value == StepCheck::SlotsServed)
 }
 
 /// The node, if the step only drains one that it names.
@@ -63,13 +75,22 @@ fn drained_node(step: &Step) -> Option<String> {
 #[async_trait]
 impl Observer for Written<'_> {
     async fn before(&mut self, stage: &Stage<'_>, turn: usize, terms: &mut Terms) -> Result<bool, Error> {
+        let placements =
+            if depends_on_placement(&self.turns[turn].1) { placement::all(self.ctx).await? } else { vec![] };
+        if !self.aim(stage, turn, &placements).await? {
+            return Ok(false);
+        }
         let (index, step) = self.turns[turn].clone();
+        terms.reduced = Some(step.clone());
         if let Some(checks) = self.of_store(turn) {
             return checks.before(stage, (turn, &step), terms).await;
         }
         terms.recovers_from = drained_node(&step).map(Situation::NodeDrained);
         terms.situation = if is_on_nodes(&step) {
-            self.begin_on_nodes(turn, &step).await?
+            let checks = NodeChecks::new(self.ctx, self.promise, &step, placements);
+            let situation = checks.situation.clone();
+            self.nodes.push(checks);
+            situation
         } else if terms.recovers_from.is_some() {
             nodes::DRAINED
         } else {

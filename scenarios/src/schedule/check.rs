@@ -102,7 +102,8 @@ impl StepCheck {
             Self::SentinelQuorum => (&[Feature::Sentinels], &[Sentinels]),
             Self::NothingAcknowledged => (&[Feature::Voters], &[Quorum, FromPeers, FromClients]),
             Self::MajorityServed => (&[Feature::Streams], &[FromPeers, FromClients]),
-            Self::SurvivorsKeepRunning | Self::MembersCatchUp => (&[Feature::Voters], of_members),
+            Self::SurvivorsKeepRunning => (&[Feature::Voters], &[Member, Quorum, FromPeers, FromClients]),
+            Self::MembersCatchUp => (&[Feature::Voters], of_members),
             Self::SlotsServed | Self::LostPodsAvoided | Self::BudgetProtectsRest => (&[], &[StoppedNodes, SilentNodes]),
             // Elsewhere the old pod would go on writing to the volume.
             Self::VolumesStayBound => (&[], &[StoppedNodes]),
@@ -125,6 +126,6 @@ fn lacking(check: &str, needed: Features, has: &[Feature]) -> Option<String> {
 }
 
 /// The word for a check or a feature in a file.
-fn name(variant: impl Serialize) -> String {
+pub fn name(variant: impl Serialize) -> String {
     json!(variant).as_str().unwrap_or_default().to_owned()
 }

@@ -1,9 +1,9 @@
-//! What the fault of a step takes from a store or the cluster. That decides which checks make sense, and when they are judged.
+//! What the fault of a step takes from a store or the cluster. That decides which checks make sense, and when they are
+//! judged.
 
 use super::fault::Fault;
-use super::step::Step;
 use super::target::Target;
-use super::timing::Timing;
+use super::timing::{TimedFault, Timing};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Loss {
@@ -27,35 +27,44 @@ pub enum Loss {
     SilentNodes,
 }
 
-impl Step {
-    /// `None` unless it has one fault that lasts for the whole step, with one target or on named nodes.
-    pub fn loss(&self) -> Option<Loss> {
-        let [timed] = &self.faults[..] else { return None };
+impl Loss {
+    pub(super) const ALL: [Self; 9] = [
+        Self::Member,
+        Self::Quorum,
+        Self::Sentinels,
+        Self::Replacement,
+        Self::FromPeers,
+        Self::FromClients,
+        Self::Freeze,
+        Self::StoppedNodes,
+        Self::SilentNodes,
+    ];
+
+    /// `None` unless the fault lasts for its whole step, and has one target or is on named nodes.
+    pub(super) fn of(timed: &TimedFault) -> Option<Self> {
         let names_nodes = timed.fault.targets().all(|target| matches!(target, Target::Node(_)));
         match timed.fault {
             _ if timed.timing != Timing::default() => return None,
-            Fault::StopNodeOf(_) if names_nodes => return Some(Loss::StoppedNodes),
-            Fault::FreezeNodeOf(_) | Fault::IsolateNodeOf(_) if names_nodes => return Some(Loss::SilentNodes),
+            Fault::StopNodeOf(_) if names_nodes => return Some(Self::StoppedNodes),
+            Fault::FreezeNodeOf(_) | Fault::IsolateNodeOf(_) if names_nodes => return Some(Self::SilentNodes),
             _ => {}
         }
         let [target] = &timed.fault.pods()?.0[..] else { return None };
         let is_one =
             !matches!(target, Target::All(_) | Target::Majority(_) | Target::MostSentinels(_) | Target::Node(_));
         match (&timed.fault, target) {
-            (Fault::Hold(_), Target::MostSentinels(_)) => Some(Loss::Sentinels),
-            (Fault::Hold(_) | Fault::StopNodeOf(_), Target::All(_) | Target::Majority(_)) => Some(Loss::Quorum),
-            (Fault::Kill(_) | Fault::Stop(_), _) => Some(Loss::Replacement),
+            (Fault::Hold(_), Target::MostSentinels(_)) => Some(Self::Sentinels),
+            (Fault::Hold(_) | Fault::StopNodeOf(_), Target::All(_) | Target::Majority(_)) => Some(Self::Quorum),
+            (Fault::Kill(_) | Fault::Stop(_), _) => Some(Self::Replacement),
             _ if !is_one => None,
-            (Fault::Hold(_) | Fault::StopNodeOf(_), _) => Some(Loss::Member),
-            (Fault::CutFromPeers(_), _) => Some(Loss::FromPeers),
-            (Fault::CutFromClients(_), _) => Some(Loss::FromClients),
-            (Fault::FreezeNodeOf(_) | Fault::Pause(_), _) => Some(Loss::Freeze),
+            (Fault::Hold(_) | Fault::StopNodeOf(_), _) => Some(Self::Member),
+            (Fault::CutFromPeers(_), _) => Some(Self::FromPeers),
+            (Fault::CutFromClients(_), _) => Some(Self::FromClients),
+            (Fault::FreezeNodeOf(_) | Fault::Pause(_), _) => Some(Self::Freeze),
             _ => None,
         }
     }
-}
 
-impl Loss {
     /// The faults that cause it, for messages.
     pub(super) fn example(self) -> &'static str {
         match self {

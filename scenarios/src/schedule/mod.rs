@@ -4,13 +4,14 @@
 //! - `fault`, `target`, `timing`: what is done, to whom, and when
 //! - `step`: faults that overlap, and what happens meanwhile
 //! - `subject`: the stores for which it runs; `check`: what is checked of them; `loss`: what a step takes from them
-//! - `order`: which moments of a step precede which; `validation`: what cannot be run
+//! - `order`: which moments of a step precede which; `validation`, `fit`: what cannot be run or judged
 //! - `set_up`: what an experiment needs of its cluster
 //! - `printing`: a schedule as YAML
 //! - [`timeline`]: begins and ends the faults of a step, on any cluster
 
 mod check;
 mod fault;
+mod fit;
 mod loss;
 mod order;
 mod printing;
@@ -22,7 +23,7 @@ pub mod timeline;
 mod timing;
 mod validation;
 
-pub use check::{Precondition, StepCheck};
+pub use check::{Precondition, StepCheck, name as name_of_check};
 pub use fault::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Fault, Pause, Sidecar};
 pub use loss::Loss;
 pub use printing::print;
@@ -128,11 +129,7 @@ impl Entry for Schedule {
             names.extend(step.meanwhile.iter().filter_map(Action::workload).map(|name| workload_name(name, name)));
             names.extend(step.services.iter().map(|limits| ManifestName::Endpoint(limits.name.clone())));
         }
-        // It is no name in the manifests.
-        names.retain(|name| {
-            !matches!(name, ManifestName::Workload(name) | ManifestName::Replicated(name) | ManifestName::WithClaims(name)
-                if name.value == STORE)
-        });
+        names.retain(|name| !is_of_subject(name));
         names
     }
 
@@ -142,9 +139,15 @@ impl Entry for Schedule {
             validation.add(&self.name, "an experiment needs steps, each with a fault");
         }
         self.steps.iter().for_each(|step| validation::check(step, &self.name, validation));
-        validation::check_subject(self, validation);
+        fit::check(self, validation);
         set_up::check(self, validation);
     }
+}
+
+/// Whether it is `$store`, which is no name in the manifests.
+fn is_of_subject(name: &ManifestName) -> bool {
+    use ManifestName::{Replicated, WithClaims, Workload};
+    matches!(name, Workload(name) | Replicated(name) | WithClaims(name) if name.value == STORE)
 }
 
 fn workload_name<T>(written: &str, place: &Located<T>) -> ManifestName {

@@ -1,6 +1,7 @@
 //! One step of a schedule: faults that may overlap, what happens while they last, and what must hold.
 
 use super::check::StepCheck;
+use super::loss::Loss;
 use super::target::Target;
 use super::timing::TimedFault;
 use gauntlet_core::contract::objective::Percent;
@@ -53,6 +54,11 @@ impl Step {
     #[must_use]
     pub fn recovering_within(self, time: Duration) -> Self {
         Self { recovers_within: Some(HumanDuration(time)), ..self }
+    }
+
+    /// What its fault takes, if it has only one.
+    pub fn loss(&self) -> Option<Loss> {
+        if let [only] = &self.faults[..] { Loss::of(only) } else { None }
     }
 
     /// The target of its first fault, if that is the only one and a placeholder.

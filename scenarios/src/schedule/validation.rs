@@ -1,11 +1,8 @@
 //! Finds what cannot be run in a step, before a cluster starts.
 
-use super::Schedule;
-use super::check::{Precondition, StepCheck};
 use super::fault::{Calls, CallsAre, Fault};
 use super::order::Moment::{Began, Ended};
 use super::step::{Action, Step};
-use super::subject::STORE;
 use super::target::{BUSIEST_NODE, EACH_NODE, Target};
 use super::timing::{Condition, TimedFault};
 use gauntlet_core::contract::check::Validation;
@@ -38,32 +35,6 @@ pub fn check(step: &Step, name: &Ref, validation: &mut Validation<'_>) {
     }
     for limits in step.services.iter().filter(|it| it.errors_at_most.is_none() && it.unavailable_at_most.is_none()) {
         validation.add(&limits.name, "the Service needs `errorsAtMost` or `unavailableAtMost`");
-    }
-}
-
-/// Reports checks that the stores or the faults do not allow, and a `$store` without a store.
-pub fn check_subject(entry: &Schedule, validation: &mut Validation<'_>) {
-    let has = entry.features();
-    for check in &entry.before {
-        check.problem_with(has).into_iter().for_each(|problem| validation.add(check, problem));
-    }
-    let proves_replication = entry.before.iter().any(|check| check.value == Precondition::ReplicasInSync);
-    for step in &entry.steps {
-        let awaits_store = step.meanwhile.iter().filter_map(Action::workload).any(|name| name.value == STORE);
-        let is_on_store = |timed: &TimedFault| timed.workloads().contains(&STORE);
-        if entry.for_each.is_none() && (awaits_store || step.faults.iter().any(|timed| is_on_store(timed))) {
-            validation.add(&entry.name, "`$store` needs `forEach`, such as `forEach: {store: {has: [failover]}}`");
-        }
-        for check in &step.checks {
-            let problem = match step.loss().filter(|loss| loss.is_of_nodes() || is_on_store(&step.faults[0])) {
-                Some(_) if check.value == StepCheck::PrimaryReturns && !proves_replication => {
-                    Some("`primary-returns` needs `replicas-in-sync` under `before`".to_owned())
-                }
-                Some(loss) => check.problem_with(has, loss),
-                None => Some("a step with `checks` has one fault without times, on `$store` or on a `node`".to_owned()),
-            };
-            problem.into_iter().for_each(|problem| validation.add(check, problem));
-        }
     }
 }
 

@@ -76,7 +76,7 @@ impl Answers {
         } else if failed < of {
             let limit_percent = FAILED_WITHOUT_FAULT_PERCENT as f64;
             let finding = Finding::from(FailedRequests { failed, of, limit_percent, in_short_bursts: false });
-            check.broken(finding.example(typical_failure(requests.into_iter())))
+            check.broken(finding.example(typical_failure(requests)))
         } else if let Some(message) = requests.iter().find_map(|attempt| attempt.error.clone()) {
             check.broken(RequestFailed { url: self.url.clone(), message })
         } else {

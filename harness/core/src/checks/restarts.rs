@@ -11,6 +11,7 @@ check_kinds! {
 }
 
 findings! {
+    NoSurvivor = "no-survivor" => "the fault left no member running";
     pub Restarted { pods: Vec<String>, restarted: Vec<Restart> } = "restarted"
         => {
             let restarts = restarted.iter().map(|restart| match restart.now {
@@ -73,6 +74,9 @@ pub struct Survivors {
 
 impl Survivors {
     pub fn check(&self) -> CheckResult {
+        if self.before.is_empty() {
+            return self.check.unknown(NoSurvivor);
+        }
         let restarted = restarts(&self.before, &self.after);
         let at_ms = first_ms(&restarted, &self.after).unwrap_or(self.at_us / 1000);
         let are_kept = restarted.is_empty();

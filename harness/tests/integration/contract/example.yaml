@@ -166,6 +166,14 @@ experiments:
       - faults: [{api-outage, id: a, for: 30s}, {api-outage-after-kill: web, after: {ended: a}}]
     promise: availability
     overlays: [production]
+  - name: sentinels-then-every-server
+    description: Most Sentinels are down. Then each server is replaced in turn.
+    forEach: {store: {name: carts, has: [failover, sentinels], lacks: [streams]}}
+    before: [replicas-in-sync, sentinel-quorum]
+    steps:
+      - faults: [{hold: {most-sentinels: $store}}]
+        checks: [sentinel-quorum]
+      - faults: [{kill: {each: $store}}]
   - name: bad-upgrade
     steps:
       - faults: [{dns-outage, for: 5s}, {upgrade, plus: 1s}, {reapply, after: {ready: web}}]

@@ -19,10 +19,12 @@ pub(super) use choice::most_disruptive_with;
 pub use pods::node_of;
 
 use super::stage::Stage;
+use super::unjudged::noted;
 use crate::clients::Histories;
 use crate::driver::placement::Placement;
 use crate::schedule::{Fault, Step, StepCheck, Target};
 use avoided::AfterNotice;
+use futures::future::join_all;
 use gauntlet_cluster::node_loss;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::{Check, CheckKind, Error, Situation};
@@ -87,18 +89,19 @@ impl<'a> NodeChecks<'a> {
     pub async fn during(&mut self, stage: &Stage<'_>) -> Result<(), Error> {
         let Self { ctx, nodes, situation, checks, .. } = &*self;
         await_noticed(ctx, nodes).await?;
-        for placement in self.placements.iter().filter(|_| checks.contains(&StepCheck::SlotsServed)) {
-            placement.check_served(nodes, situation).await;
+        if checks.contains(&StepCheck::SlotsServed) {
+            let waits: Vec<_> = self.placements.iter().map(|store| store.check_served(nodes, situation)).collect();
+            noted(ctx, StepCheck::SlotsServed, join_all(waits)).await;
         }
         if checks.contains(&StepCheck::BudgetProtectsRest) {
-            budgets::check_used_up(ctx, nodes, situation).await?;
+            noted(ctx, StepCheck::BudgetProtectsRest, budgets::check_used_up(ctx, nodes, situation)).await?;
         }
         let after_notice = match checks.contains(&StepCheck::LostPodsAvoided) {
             true => Some(AfterNotice::observe(ctx, &stage.fleet, nodes).await),
             false => None,
         };
         if checks.contains(&StepCheck::VolumesStayBound) {
-            volumes::check_bound(ctx, nodes, situation).await?;
+            noted(ctx, StepCheck::VolumesStayBound, volumes::check_bound(ctx, nodes, situation)).await?;
         }
         if checks.contains(&StepCheck::ReplacedElsewhere) {
             replace_elsewhere(ctx, nodes, self.check(REPLACED_ELSEWHERE), self.within()).await?;

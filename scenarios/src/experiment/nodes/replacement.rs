@@ -13,7 +13,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 check_kinds! {
-    pub NONE_LEFT_OVER = "none-left-over", "no pod is left over{after}", "evicted pods did not terminate{after}: {finding}";
+    pub NONE_LEFT_OVER = "none-left-over", "no pod is left over{after}",
+        "evicted pods did not terminate{after}: {finding}";
     pub REPLACED_ELSEWHERE = "replaced-elsewhere", "other nodes take over its pods{during}",
         "other nodes did not take over all evicted pods: {finding}";
 }

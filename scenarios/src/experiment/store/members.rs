@@ -12,9 +12,10 @@ use gauntlet_core::checks::status::{
     Condition, MEMBERS_CATCH_UP, ONE_PRIMARY, PRIMARY_REJOINS, PRIMARY_RETURNS, REPLICA_TAKEOVER, REPLICAS_CURRENT,
     REPLICAS_IN_SYNC, SENTINEL_QUORUM, State, StatusCheck,
 };
-use gauntlet_core::status::{Group, Holds};
+use gauntlet_core::status::{Group, Holds, Sample};
 use gauntlet_core::{Check, CheckKind, Subject, findings};
 use kube::ResourceExt;
+use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
@@ -27,6 +28,8 @@ findings! {
 
 /// How long the nodes of a cluster may take to learn of a promotion, which its node broadcasts at once.
 const GOSSIP_DELAY: Duration = Duration::from_secs(3);
+
+const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How long a fault goes on once the old primary should have stopped accepting writes, so that it shows if it has not.
 const BEYOND_LIMIT: Duration = Duration::from_secs(5);
@@ -53,7 +56,7 @@ impl StoreChecks<'_> {
         for check in turn.checks.clone() {
             is_whole &= match check {
                 StepCheck::PrimaryRejoins if !turn.lacks_successor => self.check_rejoins(stage, turn).await,
-                StepCheck::OnePrimary => self.check_one_primary(stage, turn).await,
+                StepCheck::OnePrimary if turn.aim.loss != Loss::Member => self.check_one_primary(stage, turn).await,
                 StepCheck::PrimaryReturns => self.await_primary(stage, turn).await,
                 StepCheck::SentinelQuorum => self.check_sentinels(stage, turn, Condition::SentinelsAgree).await,
                 StepCheck::MembersCatchUp => self.check_catch_up(stage, turn).await,
@@ -63,10 +66,28 @@ impl StoreChecks<'_> {
         is_whole
     }
 
-    /// The check of the status after the recovery. Returns whether it was met.
-    pub(super) async fn check_replicas(&self, stage: &Stage<'_>, turn: &Turn<'_>) -> bool {
+    /// The checks of the status after the recovery. Returns whether they were met, and the store has recovered.
+    pub(super) async fn check_end(&self, stage: &Stage<'_>, turn: &Turn<'_>, has_recovered: bool) -> bool {
+        let is_due = turn.has(StepCheck::OnePrimary) && turn.aim.loss == Loss::Member;
+        let has_one_primary = !is_due || self.check_one_primary(stage, turn).await;
         let expected = expect(self.check(REPLICAS_IN_SYNC, turn), Condition::WritesArrive, IN_SYNC_WITHIN);
-        !turn.has(StepCheck::ReplicasInSync) || self.question(stage).judge(expected).await
+        let is_fit = has_recovered && has_one_primary;
+        is_fit && (!turn.has(StepCheck::ReplicasInSync) || self.question(stage).judge(expected).await)
+    }
+
+    /// Samples the status until the future is dropped, if the samples can show that two primaries have overlapped.
+    pub(super) async fn sample_primaries(
+        &self,
+        stage: &Stage<'_>,
+        turn: &Turn<'_>,
+        samples: &mut Vec<Sample>,
+    ) -> Infallible {
+        let can_show = turn.aim.before.loaded().flat_map(|group| &group.members).any(|it| it.started.is_some());
+        while can_show && turn.has(StepCheck::OnePrimary) {
+            samples.push(self.question(stage).without(turn.aim.silent()).sample().await);
+            tokio::time::sleep(SAMPLE_INTERVAL).await;
+        }
+        std::future::pending().await
     }
 
     /// A check that is about the pod that the step hits.

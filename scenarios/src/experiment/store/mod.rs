@@ -119,7 +119,12 @@ impl<'a> StoreChecks<'a> {
         let Some(mut turn) = self.current.take() else { return Ok(()) };
         turn.times.injected_us = self.ctx().fault_intervals().last().map_or_else(now_us, |fault| fault.window.from_us);
         self.watch_members(stage, &mut turn).await;
-        self.await_service(stage, &turn).await?;
+        let mut samples = Vec::new();
+        tokio::select! {
+            served = self.await_service(stage, &turn) => served?,
+            never = self.sample_primaries(stage, &turn, &mut samples) => match never {},
+        }
+        turn.samples.extend(samples);
         if turn.lacks_quorum() && turn.has(StepCheck::SurvivorsKeepRunning) {
             self.ctx().note(format!("the fault lasts {}", HumanDuration(turn.survivors.liveness_timeout())));
             turn.survivors.await_restart().await;
@@ -150,7 +155,7 @@ impl<'a> StoreChecks<'a> {
         if turn.lacks_quorum() && turn.has(StepCheck::SurvivorsKeepRunning) {
             turn.survivors.check(self.check(SURVIVORS_KEEP_RUNNING, &turn));
         }
-        let is_fit = has_recovered && self.check_replicas(stage, &turn).await;
+        let is_fit = self.check_end(stage, &turn, has_recovered).await;
         self.taken.push(turn);
         is_fit
     }

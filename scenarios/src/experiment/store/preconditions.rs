@@ -5,6 +5,7 @@ use crate::driver::replicated::{Detail, Question};
 use crate::driver::watch::{self, IN_SYNC_WITHIN, expect};
 use crate::driver::{self, Members};
 use crate::experiment::stage::Stage;
+use crate::experiment::unjudged::noted;
 use crate::schedule::Precondition;
 use gauntlet_core::checks::status::{
     COMMITS_CONFIRMED, Condition, MEMBERS_AGREE, ONE_PRIMARY, PromisedValue, REPLICAS_IN_SYNC, SENTINEL_QUORUM,
@@ -33,7 +34,7 @@ impl StoreChecks<'_> {
         let status = stage.fleet.surveyed(&self.members.store.name).cloned().unwrap_or_default();
         self.learn_budget(&status);
         for check in &self.entry.before {
-            if !self.is_met(stage, check.value, &status).await {
+            if !noted(self.ctx(), check.value, self.is_met(stage, check.value, &status)).await {
                 return false;
             }
         }

@@ -13,7 +13,7 @@ const POSTGRES_FAILOVER: &str = "--only postgres.failover";
 fn an_empty_primary_that_wipes_its_replica_fails() {
     live_test::require_root();
     let broken = VALKEY.replace("--dir /data", "--dir /tmp").replace("valkey/valkey:9", "redis:7");
-    let says = ["cart-0 lacks a write that all its replicas had"];
+    let says = ["that all its replicas had"];
     assert_ends(&broken.replace("valkey", "redis"), REDIS_FAILOVER, 1, &says);
 }
 
@@ -41,14 +41,14 @@ fn sentinels_in_a_workload_of_their_own_must_promote_a_replica() {
     live_test::require_root();
     assert_ends(SENTINEL, REDIS_FAILOVER, 0, &["failover time"]);
     let broken = SENTINEL.replace("--replicaof", "--replica-priority 0 --replicaof");
-    assert_ends(&broken, REDIS_FAILOVER, 1, &["Sentinel has promoted no replica"]);
+    assert_ends(&broken, REDIS_FAILOVER, 1, &["no replica took over"]);
 }
 
 fn a_postgres_without_a_manager_must_replicate_and_return_with_its_data() {
     live_test::require_root();
     assert_ends(POSTGRES, POSTGRES_FAILOVER, 0, &["not tested: a failover of orders"]);
     for (right, wrong, says) in [
-        ("/data/primary", "/tmp/primary", "orders-0 lacks a write that all its replicas had"),
+        ("/data/primary", "/tmp/primary", "that all its replicas had"),
         ("hot_standby=on", "primary_slot_name=missing", "orders-replica-0 does not replicate"),
     ] {
         assert_ends(&POSTGRES.replace(right, wrong), POSTGRES_FAILOVER, 1, &[says]);

@@ -1,0 +1,18 @@
+//! Tells the reader of a log that a check which a file names had nothing to judge.
+
+use crate::schedule::name_of_check;
+use gauntlet_engine::ScenarioContext;
+use serde::Serialize;
+
+/// Runs a check, and adds a note if it has recorded no result.
+pub(super) async fn noted<T>(ctx: &ScenarioContext, check: impl Serialize, judgement: impl Future<Output = T>) -> T {
+    let before = ctx.results().len();
+    let outcome = judgement.await;
+    if ctx.results().len() == before {
+        ctx.note(format!(
+            "`{}` is not judged, since this deployment has nothing that it is about",
+            name_of_check(check)
+        ));
+    }
+    outcome
+}

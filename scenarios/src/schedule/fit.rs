@@ -1,0 +1,97 @@
+//! Finds checks and placeholders that do not fit their experiment, before a cluster starts.
+
+use super::Schedule;
+use super::check::{Precondition, StepCheck};
+use super::fault::Fault;
+use super::loss::Loss;
+use super::step::{Action, Step};
+use super::subject::{Feature, STORE, StoreFilter};
+use super::target::Target;
+use super::timing::TimedFault;
+use gauntlet_core::contract::check::Validation;
+
+pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
+    if entry.for_each.as_ref().is_some_and(|subjects| is_contradictory(&subjects.store)) {
+        validation.add(&entry.name, "no store can fit this `forEach`, since its features exclude each other");
+    }
+    for check in &entry.before {
+        check.problem_with(entry.features()).into_iter().for_each(|problem| validation.add(check, problem));
+    }
+    for step in &entry.steps {
+        let mut awaited = step.meanwhile.iter().filter_map(Action::workload);
+        if let Some(name) = awaited.find(|name| entry.for_each.is_none() && name.value == STORE) {
+            validation.add(name, NEEDS_FOR_EACH);
+        }
+        for timed in &step.faults {
+            in_placeholders(entry, timed).into_iter().for_each(|problem| validation.add(timed, problem));
+        }
+        for check in &step.checks {
+            in_check(entry, step, check.value).into_iter().for_each(|problem| validation.add(check, problem));
+        }
+    }
+}
+
+const NEEDS_FOR_EACH: &str = "`$store` needs `forEach`, such as `forEach: {store: {has: [failover]}}`";
+
+fn is_contradictory(filter: &StoreFilter) -> bool {
+    let has = |features: &[Feature]| features.iter().any(|feature| filter.has.contains(feature));
+    let kinds = [has(&[Feature::Failover, Feature::Sentinels]), has(&[Feature::FixedPrimary]), has(&[Feature::Voters])];
+    has(&filter.lacks) || kinds.into_iter().filter(|is_wanted| *is_wanted).count() > 1
+}
+
+fn in_placeholders(entry: &Schedule, timed: &TimedFault) -> Option<&'static str> {
+    let workloads = timed.workloads();
+    let is_stray = |target: &Target| matches!(target, Target::Pod(name) if name.contains('$'));
+    let of_sentinels = Target::MostSentinels(STORE.to_owned());
+    if timed.fault.targets().any(is_stray)
+        || workloads.iter().any(|name| name.contains('$') && *name != STORE)
+        || matches!(&timed.fault, Fault::StartCronJob(name) if name == STORE)
+    {
+        Some("`$store` stands for the whole name of a store's workload, and no other placeholder fits here")
+    } else if entry.for_each.is_none() && workloads.contains(&STORE) {
+        Some(NEEDS_FOR_EACH)
+    } else if timed.fault.targets().any(|it| *it == of_sentinels) && !entry.features().contains(&Feature::Sentinels) {
+        Some("`most-sentinels` needs `sentinels` under `forEach.store.has`")
+    } else {
+        None
+    }
+}
+
+fn in_check(entry: &Schedule, step: &Step, check: StepCheck) -> Option<String> {
+    let [timed] = &step.faults[..] else { return Some("a step with `checks` has one fault".to_owned()) };
+    let Some(loss) = step.loss() else {
+        let fault = timed.fault.key();
+        return Some(format!(
+            "`checks` need a fault without `id` or times, and with one target. This `{fault}` is none of those that \
+             they can judge: {}",
+            Loss::ALL.map(Loss::example).join("; ")
+        ));
+    };
+    if !loss.is_of_nodes() && !timed.workloads().contains(&STORE) {
+        return Some("a step with `checks` has its fault on `$store` or on a `node`".to_owned());
+    }
+    check.problem_with(entry.features(), loss).or(lacking_evidence(entry, step, check).map(str::to_owned))
+}
+
+/// Some checks would hold without testing anything unless the fault hits a primary, or another check makes it last.
+fn lacking_evidence(entry: &Schedule, step: &Step, check: StepCheck) -> Option<&'static str> {
+    use StepCheck::{OnePrimary, PrimaryRejoins, PrimaryReturns, ReplicaTakeover, ServedAgain, SurvivorsKeepRunning};
+    let has = |wanted: StepCheck| step.checks.iter().any(|check| check.value == wanted);
+    let hits_primary = step.faults[0].fault.targets().all(|target| matches!(target, Target::Primary(_)));
+    let is_kept_down = step.loss() == Some(Loss::Member);
+    match check {
+        ReplicaTakeover | PrimaryRejoins | PrimaryReturns | OnePrimary if !hits_primary => {
+            Some("this check needs the target `{primary: $store}`")
+        }
+        PrimaryRejoins | OnePrimary if !has(ReplicaTakeover) && (is_kept_down || check == PrimaryRejoins) => {
+            Some("this check needs `replica-takeover` beside it, which lets the fault last until there is a successor")
+        }
+        SurvivorsKeepRunning if is_kept_down && !has(ServedAgain) => {
+            Some("this check needs `served-again` beside it, which lets the fault last until the election is over")
+        }
+        PrimaryReturns if entry.before.iter().all(|check| check.value != Precondition::ReplicasInSync) => {
+            Some("`primary-returns` needs `replicas-in-sync` under `before`")
+        }
+        _ => None,
+    }
+}
