@@ -51,11 +51,6 @@ impl Step {
         self.meanwhile(Action::Wait(HumanDuration(time)))
     }
 
-    #[must_use]
-    pub fn recovering_within(self, time: Duration) -> Self {
-        Self { recovers_within: Some(HumanDuration(time)), ..self }
-    }
-
     /// What its fault takes, if it has only one.
     pub fn loss(&self) -> Option<Loss> {
         if let [only] = &self.faults[..] { Loss::of(only) } else { None }
