@@ -6,7 +6,6 @@
 //! leader keeps confirming until it notices. The caller supplies those time windows.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -15,11 +14,6 @@ use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
 use super::order::Clock;
 use crate::history::{Attempt, Dump, History, Observation, Operation, Reply};
 use crate::item::Item;
-
-/// How long a server that has just restarted may answer with its pre-crash state: until heartbeats of the current
-/// leaders reach it, which are sent once a second (`hbInterval` in nats-server's `server/raft.go`). An answer is
-/// trusted once it has persisted for longer.
-pub const STALE_ANSWERS: Duration = Duration::from_secs(2);
 
 /// The result of checking one consumer.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -158,8 +152,8 @@ impl Report {
         self.forgotten = forgotten.len() as u64;
     }
 
-    /// A floor must not stay below what was confirmed before it was queried, nor below a previously reported floor. A
-    /// single low answer is not a loss: see [`STALE_ANSWERS`]. `last` is the floor after the final drain.
+    /// A floor must not stay below what was confirmed before it was queried, nor below a previously reported floor.
+    /// `last` is the floor after the final drain.
     fn judge_floors(&mut self, floors: &[Floor], prefixes: &[(u64, u64)], excused: &[TimeWindow], last: Option<u64>) {
         for (index, answer) in floors.iter().enumerate() {
             let known = prefixes[..prefixes.partition_point(|(since, _)| *since < answer.asked_us)].last();
@@ -221,13 +215,14 @@ fn floors(clock: &Clock<'_>, attempts: &[&Attempt]) -> Vec<Floor> {
     floors
 }
 
-/// Whether a floor below `before` was still there more than [`STALE_ANSWERS`] later, or at the end.
+/// Whether a floor below `before` never rose to it again.
+///
+/// A low floor that rises again was a stale answer, however long it lasted: a leader that was frozen reports its old
+/// state until it learns of its successor. If the acknowledgements were really lost, the floor rises only through
+/// redeliveries, which are anomalies of their own.
 fn stays_below(before: u64, low: &Floor, later: &[Floor], last: Option<u64>) -> bool {
-    let asked_again = || later.iter().filter(|answer| answer.asked_us >= low.answered_us);
-    let still_low = asked_again().take_while(|answer| answer.floor < before).last();
-    let low_for_us = still_low.map_or(0, |answer| answer.answered_us - low.answered_us);
-    let caught_up = asked_again().any(|answer| answer.floor >= before);
-    u128::from(low_for_us) > STALE_ANSWERS.as_micros() || !caught_up && last.is_some_and(|last| last < before)
+    let caught_up = later.iter().any(|answer| answer.asked_us >= low.answered_us && answer.floor >= before);
+    !caught_up && last.is_some_and(|last| last < before)
 }
 
 /// A consumer's floor after all messages were delivered and acknowledged.

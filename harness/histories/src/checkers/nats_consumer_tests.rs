@@ -98,18 +98,24 @@ fn floor_below_confirmed_or_reported_floor_is_a_regression() {
 }
 
 #[test]
-fn floor_that_is_right_again_soon_was_a_stale_answer() {
+fn floor_that_is_right_again_was_a_stale_answer() {
     let second = 1_000_000;
     let acks = || vec![ack(1, 0, Outcome::Ok), ack(2, 10, Outcome::Ok)];
     for (later, is_stale) in [
         (vec![floor(0, second), floor(2, second + 100_000)], true),
         (vec![floor(0, second), floor(0, 2 * second), floor(2, 2 * second + 100_000)], true),
-        (vec![floor(0, second), floor(1, 4 * second), floor(2, 5 * second)], false),
+        (vec![floor(0, second), floor(1, 4 * second), floor(2, 9 * second)], true),
         (vec![floor(0, second), floor(0, 2 * second)], false),
     ] {
         let report = judge(acks().into_iter().chain(later.clone()).collect(), 2, end(0, 0));
         assert_eq!(report.floors.is_empty(), is_stale, "{later:?}");
     }
+}
+
+#[test]
+fn floor_that_rises_again_through_redeliveries_was_a_loss() {
+    let lost = vec![ack(1, 0, Outcome::Ok), floor(0, 10), ack(1, 20, Outcome::Ok), floor(1, 30)];
+    assert!(matches!(judge(lost, 1, end(0, 0)).conclude(), Conclusion::Found(_)));
 }
 
 #[test]

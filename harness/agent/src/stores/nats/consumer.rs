@@ -14,11 +14,11 @@ use async_nats::jetstream::Message;
 use async_nats::jetstream::consumer::{self, AckPolicy, PullConsumer, pull};
 use futures::StreamExt;
 use futures::future::join_all;
-use gauntlet_histories::checkers::nats_consumer::STALE_ANSWERS;
 use gauntlet_histories::history::{Observation, Operation, OperationGroup, Reply};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::STALE_ANSWERS;
 use crate::client::recorder::{Completion, Recorder};
 
 /// Messages per fetch. They are acknowledged concurrently.

@@ -10,6 +10,8 @@ mod peers;
 mod rights;
 mod supply;
 
+use std::time::Duration;
+
 use anyhow::Result;
 use clap::Subcommand;
 
@@ -17,6 +19,11 @@ use crate::output;
 
 pub(super) use client::NatsClient as Client;
 pub(super) use rights::LoginTrial;
+
+/// How long a server that has just restarted may answer with its pre-crash state: until heartbeats of the current
+/// leaders reach it, which are sent once a second (`hbInterval` in nats-server's `server/raft.go`). An answer is
+/// trusted once it has persisted for longer.
+const STALE_ANSWERS: Duration = Duration::from_secs(2);
 
 #[derive(Subcommand)]
 pub enum Command {

@@ -107,7 +107,7 @@ fn a_consumer_gets_each_message_until_its_acknowledgement_is_kept() {
 }
 
 #[test]
-fn a_floor_is_too_low_only_for_a_moment() {
+fn a_floor_that_is_too_low_rises_again() {
     compare(|dice| {
         let acks = [delivery(dice, 1), delivery(dice, 2)];
         let times: Vec<u64> = (0..16).filter(|_| dice.one_in(3)).map(|second| second * SECOND).collect();
@@ -120,15 +120,12 @@ fn a_floor_is_too_low_only_for_a_moment() {
         let history = consumed(floors.iter().map(query).chain(acks.clone()).collect(), last);
         let keeps = |level: u64| {
             let mut is_reached = false;
-            let mut low_since = None;
+            let mut is_low = false;
             for &(now, floor) in &floors {
                 is_reached |= floor >= level || acks[..level as usize].iter().all(|ack| ack.is_ok() && end(ack) < now);
-                low_since = low_since.or(Some(now)).filter(|_| is_reached && floor < level);
-                if low_since.is_some_and(|since| now - since > 2 * SECOND) {
-                    return false;
-                }
+                is_low = is_reached && floor < level;
             }
-            low_since.is_none() || last >= level
+            !is_low || last >= level
         };
         let report = nats_consumer::check(&dice.with_other_clocks(&history), "S", "C", 0, &[]);
         agree(keeps(1) && keeps(2), &report.floors, &history)

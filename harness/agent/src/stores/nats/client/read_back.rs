@@ -9,12 +9,12 @@ use async_nats::jetstream::ErrorCode;
 use async_nats::jetstream::context::{GetStreamError, GetStreamErrorKind};
 use async_nats::jetstream::stream::{RawMessageErrorKind, Stream};
 use futures::{StreamExt, stream};
-use gauntlet_histories::checkers::nats_consumer::STALE_ANSWERS;
 use gauntlet_histories::history::{Dump, Observation};
 use tokio::time::Instant;
 
 use super::NatsClient;
 use crate::client::recorder::Recorder;
+use crate::stores::nats::STALE_ANSWERS;
 
 /// Number of concurrent message requests.
 const CONCURRENCY: usize = 16;
