@@ -14,7 +14,7 @@ fn an_application_that_knows_every_server_passes() {
 }
 
 fn an_application_that_knows_one_server_fails_while_that_is_down() {
-    assert_run(&with_servers("nats-1"), OPTIONS, 1, &["nats.peer-loss/unavailability", "while nats-1 is down"]);
+    assert_run(&with_servers("nats-1"), OPTIONS, 1, &["requests to orders failed while nats-1 is down"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {
