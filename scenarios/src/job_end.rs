@@ -2,12 +2,12 @@
 
 use gauntlet_cluster::jobs::{self, Ended};
 use gauntlet_core::Error;
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::DeploymentContext;
 use std::time::Duration;
 
 /// # Errors
 /// It did not end in time: what was last seen.
-pub async fn await_end(ctx: &ScenarioContext, namespace: &str, name: &str, within: Duration) -> Result<Ended, Error> {
+pub async fn await_end(ctx: &DeploymentContext, namespace: &str, name: &str, within: Duration) -> Result<Ended, Error> {
     let ended = |snapshot: &gauntlet_cluster::view::Snapshot| jobs::ended(snapshot, namespace, name);
     ctx.view().until(&format!("the job {name} to end"), within, ctx.progress(), ended).await
 }

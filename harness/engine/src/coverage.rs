@@ -1,7 +1,7 @@
 //! What a scenario has tested of each workload, from the clients that ran, the faults and the results.
 
 use crate::confirmed::Confirmed;
-use crate::context::ScenarioContext;
+use crate::context::{DeploymentContext, ResultContext};
 use gauntlet_cluster::images;
 use gauntlet_core::checks::kinds::CLAIM_USED;
 use gauntlet_core::contract::Deployment;
@@ -44,7 +44,7 @@ const INTEGRITY: [&str; 8] = [
 ];
 
 /// An entry for each workload of the scenario's cluster.
-pub(crate) fn of_scenario(ctx: &ScenarioContext, seen: &Observations) -> Vec<Coverage> {
+pub(crate) fn of_scenario(ctx: &ResultContext, seen: &Observations) -> Vec<Coverage> {
     let rendered = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&rendered);
     let running = ctx.confirmed.get().map(Confirmed::with_unusable);
@@ -68,7 +68,7 @@ pub(crate) fn of_scenario(ctx: &ScenarioContext, seen: &Observations) -> Vec<Cov
         .collect()
 }
 
-fn program(ctx: &ScenarioContext, container: &Value) -> Program {
+fn program(ctx: &DeploymentContext, container: &Value) -> Program {
     match ctx.deployed_release().system.supplies.get(container["image"].as_str().unwrap_or_default()) {
         _ if images::is_substitute(container, &ctx.release.system.contract.images) => Program::StandIn,
         Some(Supply::Packaged { .. }) => Program::Packaged,

@@ -147,7 +147,7 @@ impl ScenarioContext {
     /// Judges the time without a fault. Pods that restart or are replaced from now on may have been disturbed.
     async fn end_undisturbed(&self) {
         self.check_undisturbed().await;
-        self.is_disturbed.store(true, Ordering::Relaxed);
+        self.faults.is_disturbed.store(true, Ordering::Relaxed);
     }
 
     /// Journals and injects a fault. The verdict is inconclusive unless its effect and its healing are proven.
@@ -157,7 +157,7 @@ impl ScenarioContext {
     pub async fn inject<F: Fault>(&self, fault: F, control: Control) -> Result<Ongoing<F>, Error> {
         self.end_undisturbed().await;
         let disturbance = fault.disturbance();
-        self.disturbances.lock().unwrap_or_else(PoisonError::into_inner).push(disturbance.clone());
+        self.faults.injected.lock().unwrap_or_else(PoisonError::into_inner).push(disturbance.clone());
         let scenario = self.name.clone();
         let description = disturbance.description();
         let snapshot = self.view().snapshot();

@@ -1,8 +1,8 @@
 //! Runs scenarios: one run from its contract to its reports, with every fault journalled and everything cleaned up.
 //!
 //! - [`rerun`]: the commands that repeat a run or a part of it
-//! - [`scenario`]: the scenario trait; [`context`]: the scenario context
-//! - `experiment`: faults, from injection to recovery; `results`: recording check results
+//! - [`scenario`]: the scenario trait; [`context`]: what a scenario may do, and its results
+//! - `experiment`: faults, from injection to recovery
 //! - `rollout`: waiting for pods to be replaced
 //! - `overload`: whether the machine was too busy for probes to be answered in time
 //! - `outside`: addresses of Ingress and Gateway hosts
@@ -71,7 +71,6 @@ pub mod release;
 mod removal;
 mod replicas;
 pub mod rerun;
-mod results;
 pub mod retained;
 mod reuse;
 mod rollout;
@@ -90,7 +89,7 @@ mod untested;
 mod updates;
 pub mod worker;
 
-pub use context::ScenarioContext;
+pub use context::{DeploymentContext, InspectionContext, ResultContext, ScenarioContext};
 pub use header::redactor;
 pub use options::{Options, Schedule};
 pub use rerun::RerunCommand;

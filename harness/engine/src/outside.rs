@@ -91,8 +91,8 @@ impl ScenarioContext {
                 }
             }
         }
-        self.endpoints = reached.into();
-        self.endpoints_without_address = without_address.into();
+        self.deployed_mut().endpoints = reached.into();
+        self.deployed_mut().endpoints_without_address = without_address.into();
         Ok(())
     }
 

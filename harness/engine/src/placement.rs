@@ -1,6 +1,6 @@
 //! Records where a scenario's pods are when it begins, and compares that with the run that is repeated.
 
-use crate::context::ScenarioContext;
+use crate::context::ResultContext;
 use crate::shared::Shared;
 use gauntlet_core::event::Event;
 use gauntlet_core::findings;
@@ -19,7 +19,7 @@ findings! {
     };
 }
 
-pub(crate) fn record(shared: &Shared, ctx: &ScenarioContext) {
+pub(crate) fn record(shared: &Shared, ctx: &ResultContext) {
     let snapshot = ctx.view().snapshot();
     let workers = ctx.cluster().workers();
     let placed = ctx.workloads.iter().filter(|workload| workload.is_serving()).map(|workload| {

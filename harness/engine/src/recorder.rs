@@ -1,8 +1,8 @@
 //! Records pod changes and Kubernetes Events as run events, and saves the logs of terminating pods.
 
 use crate::bus::{Emitter, now_us};
-use crate::context::ScenarioContext;
-use crate::context::noticed::Warnings;
+use crate::context::InspectionContext;
+use crate::context::inspection::noticed::{Noticed, Warnings};
 use crate::diagnostics_session::DiagnosticsSession;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
@@ -30,13 +30,13 @@ pub(crate) struct Recorder {
 
 impl Recorder {
     /// Starts recording for the current scenario.
-    pub fn start(ctx: &ScenarioContext, namespaces: BTreeSet<String>) -> Self {
+    pub fn start(ctx: &InspectionContext, namespaces: BTreeSet<String>) -> Self {
         let mut tasks = JoinSet::new();
         let emitter = ctx.emitter.clone();
         let access = ctx.access().clone();
-        let view = ctx.fault_context.view.clone();
+        let view = ctx.view.clone();
         let run_namespaces = || RunNamespaces::new(access.clone(), ctx.run.clone());
-        let warnings = ctx.warnings.clone();
+        let warnings = ctx.noticed.warnings.clone();
         tasks.spawn(record_events(
             emitter.clone(),
             access.client.clone(),
@@ -75,7 +75,8 @@ async fn record_pods(emitter: Emitter, view: Arc<View>, mut run_namespaces: RunN
     }
 }
 
-async fn follow_pods(ctx: ScenarioContext) {
+async fn follow_pods(ctx: InspectionContext) {
+    let Noticed { serving_pods, pod_addresses, .. } = &ctx.noticed;
     let view = ctx.view();
     let mut changes = view.changes();
     view.complete().await;
@@ -83,8 +84,8 @@ async fn follow_pods(ctx: ScenarioContext) {
         changes.mark_unchanged();
         let snapshot = view.snapshot();
         let at_us = now_us();
-        ctx.serving_pods.lock().unwrap_or_else(PoisonError::into_inner).observe(&ctx.endpoints, &snapshot, at_us);
-        ctx.pod_addresses.lock().unwrap_or_else(PoisonError::into_inner).observe(&snapshot, at_us);
+        serving_pods.lock().unwrap_or_else(PoisonError::into_inner).observe(&ctx.endpoints, &snapshot, at_us);
+        pod_addresses.lock().unwrap_or_else(PoisonError::into_inner).observe(&snapshot, at_us);
         ctx.intervals().observe(&ctx.current_workloads(), &snapshot, at_us);
         if changes.changed().await.is_err() {
             return;

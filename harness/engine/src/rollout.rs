@@ -1,6 +1,6 @@
 //! Waits for a rollout, and fails early when a new pod is permanently unschedulable.
 
-use crate::context::ScenarioContext;
+use crate::context::InspectionContext;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::kinds::STEADY_STATE;
@@ -14,7 +14,7 @@ use tokio::time::{Instant, timeout_at};
 /// Time for controllers and the scheduler to free capacity before a pod counts as stuck.
 const STUCK_AFTER: Duration = Duration::from_secs(30);
 
-impl ScenarioContext {
+impl InspectionContext {
     /// Like [`Self::check_steady_state`], after a rollout was triggered. Fails early only on simulated clusters,
     /// because real clusters may add nodes.
     pub async fn check_rollout(&self, check: &Check, within: Duration) -> bool {

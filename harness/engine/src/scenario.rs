@@ -1,7 +1,7 @@
 //! The [`Scenario`] trait, and the [`Plan`]s that a scenario makes for a deployment.
 
 use crate::confirmed::Confirmed;
-use crate::context::ScenarioContext;
+use crate::context::{InspectionContext, ScenarioContext};
 use crate::trials::Trials;
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
@@ -87,7 +87,7 @@ pub trait Scenario: Send + Sync {
 }
 
 /// Finds out which inferred stores clients can use on the context's cluster.
-pub type ConfirmStores = fn(&ScenarioContext) -> BoxFuture<'_, Result<Confirmed, Error>>;
+pub type ConfirmStores = fn(&InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error>>;
 
 type Work<'a> = Box<dyn FnOnce(&'a ScenarioContext) -> BoxFuture<'a, Result<(), Error>> + Send + 'a>;
 
@@ -117,7 +117,15 @@ impl<'a> Plan<'a> {
         }
     }
 
-    /// A subject that has what the scenario is about, and cannot be tested: see [`ScenarioContext::cannot_test`].
+    /// As [`Self::new`], for `work` that injects no fault and rolls out no release.
+    pub fn inspection<F>(work: impl FnOnce(&'a InspectionContext) -> F + Send + 'a) -> Self
+    where
+        F: Future<Output = Result<(), Error>> + Send + 'a,
+    {
+        Self::new(|ctx| work(ctx))
+    }
+
+    /// A subject that has what the scenario is about, and cannot be tested: see [`crate::ResultContext::cannot_test`].
     pub fn untestable(why: impl Into<Finding>) -> Self {
         Self { is_untestable: true, ..Self::impossible(why) }
     }

@@ -1,7 +1,7 @@
 //! Runs the plans of one scenario, subject after subject, on one cluster.
 
 use crate::confirmed::Unusable;
-use crate::context::ScenarioContext;
+use crate::context::{DeploymentContext, InspectionContext, ResultContext, ScenarioContext};
 use crate::scenario::{ConfirmStores, Plan, Scenario};
 use crate::untested::TESTED;
 use crate::{coverage, startup};
@@ -38,7 +38,7 @@ async fn with_stores(mut ctx: ScenarioContext, confirm: ConfirmStores) -> Result
         return Ok(ctx);
     }
     if ctx.info.name == startup::SCENARIO {
-        Arc::make_mut(&mut ctx.contract).stores.retain(|store| !store.is_inferred());
+        Arc::make_mut(&mut ctx.deployed_mut().contract).stores.retain(|store| !store.is_inferred());
         return Ok(ctx);
     }
     let find = || async {
@@ -48,7 +48,7 @@ async fn with_stores(mut ctx: ScenarioContext, confirm: ConfirmStores) -> Result
     };
     let confirmed =
         ctx.confirmed.get_or_try_init(find).await.map_err(|error| error.doing("cannot confirm the stores"))?;
-    ctx.contract = confirmed.contract.clone();
+    ctx.deployed_mut().contract = confirmed.contract.clone();
     Ok(ctx)
 }
 
@@ -76,7 +76,7 @@ pub(crate) async fn run(
 }
 
 /// A model knows workloads by their names alone, and so lacks the second one of a name.
-fn record_namesakes(ctx: &ScenarioContext) {
+fn record_namesakes(ctx: &ResultContext) {
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
     for (own, _) in manifests.unusable.iter().filter(|(it, _)| it.is_serving()) {
@@ -94,7 +94,7 @@ fn record_namesakes(ctx: &ScenarioContext) {
 
 /// Records the unusable stores that the scenario would have tested: those for which it had a plan,
 /// and those that its faults have met.
-fn record_unusable_stores(scenario: &dyn Scenario, planned: &ScenarioContext, ctx: &ScenarioContext) {
+fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, ctx: &InspectionContext) {
     let plans = scenario.plan(planned.deployment()).unwrap_or_default();
     let has_no_plan_left = scenario.plan(ctx.deployment()).is_err();
     for (store, unusable) in ctx.unusable_stores() {
@@ -126,7 +126,7 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &ScenarioContext, ct
 }
 
 /// Whether the scenario awaits the answers of this store and of the others of its kind that cannot be tested.
-fn might_be_subject(scenario: &dyn Scenario, ctx: &ScenarioContext, store: &Store) -> bool {
+fn might_be_subject(scenario: &dyn Scenario, ctx: &InspectionContext, store: &Store) -> bool {
     let open = ctx.unusable_stores().iter().filter(|(other, why)| {
         let counts = match why {
             Unusable::Untestable(_) => !other.is_cache(),
@@ -206,11 +206,11 @@ async fn prepare(ctx: &mut ScenarioContext) -> Result<bool, Error> {
     // Addresses of pods that an earlier scenario replaced must not disturb this one's control.
     ctx.cluster().flush_dns_cache().await?;
     ctx.find_ways_in().await?;
-    ctx.begin();
+    ctx.inspection.begin();
     Ok(true)
 }
 
-fn record_untested(ctx: &ScenarioContext, subject: Option<Subject>, promises: &BTreeSet<String>, why: &Finding) {
+fn record_untested(ctx: &ResultContext, subject: Option<Subject>, promises: &BTreeSet<String>, why: &Finding) {
     ctx.note(format!("{} is not tested: {why}", subject.as_ref().and_then(Subject::name).unwrap_or("a subject")));
     for promise in promises {
         ctx.record(Check { subject: subject.clone(), ..ctx.check(TESTED, promise) }.not_judged(why.clone()));

@@ -1,6 +1,6 @@
 //! Subjects that a scenario has and cannot test. They make it inconclusive, unless the user accepts the gap.
 
-use crate::context::ScenarioContext;
+use crate::context::ResultContext;
 use gauntlet_core::coverage::is_untested;
 use gauntlet_core::expectation::COMPLETE;
 use gauntlet_core::verdict::Reason;
@@ -17,7 +17,7 @@ findings! {
     };
 }
 
-impl ScenarioContext {
+impl ResultContext {
     /// Records that the deployment has this subject, and that it cannot be tested. Unless the user has accepted that,
     /// the scenario does not pass.
     pub fn cannot_test(&self, subject: Subject, why: impl Into<Finding>) {
@@ -47,7 +47,7 @@ impl ScenarioContext {
     }
 
     fn acceptance(&self, check: &Check) -> Option<String> {
-        self.accepted.iter().find(|accepted| accepted.covers(check)).map(|accepted| accepted.reason.clone())
+        self.grading.accepted.iter().find(|accepted| accepted.covers(check)).map(|accepted| accepted.reason.clone())
     }
 }
 

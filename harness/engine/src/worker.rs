@@ -1,6 +1,8 @@
 //! A worker runs scenarios sequentially. It reuses a cluster while that stays healthy, and otherwise creates a new one.
 
-use crate::context::ScenarioContext;
+use crate::context::inspection::noticed::Noticed;
+use crate::context::results::Grading;
+use crate::context::{DeploymentContext, InspectionContext, ResultContext, ScenarioContext};
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::failure::{self, Facts};
 use crate::folder::Folder;
@@ -37,7 +39,7 @@ use k8s_openapi::api::core::v1::Pod;
 use std::collections::BTreeSet;
 use std::num::NonZeroU8;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
 findings! {
@@ -245,7 +247,8 @@ async fn leftover(shared: &Shared, queued: Queued, deployed: &Deployed) -> Optio
         return Some(format!("earlier faults have gathered the pods of {workload} on one node"));
     }
     let contract = deployed.confirmed.get().map_or(&shared.options.system.contract, |it| &it.contract).clone();
-    let ctx = ScenarioContext { contract, ..context(shared, planned, deployed).muted() };
+    let mut ctx = context(shared, planned, deployed).muted();
+    ctx.deployed_mut().contract = contract;
     planned.scenario.leftover(&ctx).await
 }
 
@@ -504,7 +507,7 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     if let Some(text) = deployed.cluster.access().retry_stats.take_summary() {
         shared.emitter.emit(Event::Note { scenario: Some(name.clone()), text });
     }
-    let mut observations = ctx.observations.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let mut observations = ctx.observe(|observations| observations.clone());
     observations.errors = result.err().iter().chain(&unhealed).map(|error| error.message.clone()).collect();
     if let Some(reuse) = &shared.reuse {
         reuse.used(deployed.cluster.id(), info, observations.errors.is_empty());
@@ -583,7 +586,7 @@ fn check_runtime(ctx: &ScenarioContext, observations: &Observations) -> Result<(
     let snapshot = ctx.view().snapshot();
     let pods = ctx.release.workloads.iter().flat_map(|workload| workload.pods(&snapshot));
     let mut current = pods.filter(|pod| !ready::is_finished(pod) && pod.metadata.deletion_timestamp.is_none());
-    current.find_map(|pod| runtime_error::of_node_since(pod, ctx.begun)).map_or(Ok(()), Err)
+    current.find_map(|pod| runtime_error::of_node_since(pod, ctx.noticed.begun)).map_or(Ok(()), Err)
 }
 
 /// Collects diagnostics after a scenario, if they are due. Returns their folder, and what may explain a failure.
@@ -599,7 +602,7 @@ async fn diagnose(
     }
     let after = ctx.view().snapshot().pods;
     let folder = ctx.diagnostics.collect_after_scenario(ctx.cluster(), &after).await;
-    let events = failure::events(ctx.access(), &namespaces(shared, ctx), ctx.begun).await;
+    let events = failure::events(ctx.access(), &namespaces(shared, ctx), ctx.noticed.begun).await;
     let files = shared.collector.files(Path::new(&folder));
     (Some(folder), Facts { before, after, events, calls: calls.unwrap_or_default(), files })
 }
@@ -648,17 +651,64 @@ fn has_open_faults(shared: &Shared, deployed: &Deployed) -> bool {
 }
 
 fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioContext {
+    let options = &shared.options;
+    let inspection = InspectionContext {
+        reporting: result_context(shared, planned, deployed),
+        noticed: Noticed { begun: ready::now(), ..Noticed::default() },
+        faults: Default::default(),
+        run: run_of(deployed.cluster.id()).to_owned(),
+        earlier_runs: deployed.earlier_runs,
+        subject: 0,
+        seed: planned.seed(options.seed),
+        is_smoke_test: options.is_smoke_test,
+    };
+    ScenarioContext {
+        fault_context: FaultContext {
+            cluster: deployed.cluster.clone(),
+            view: deployed.view.clone(),
+            journal: shared.journal.clone(),
+            progress: inspection.progress.clone(),
+        },
+        inspection,
+        provider: options.provider.clone(),
+        rolled_out: Arc::default(),
+        controls: shared.controls(planned),
+        testing: Arc::default(),
+        has_given_nodes: options.workers.is_some(),
+        is_selected: !options.system.selection.is_empty(),
+        is_named: options.system.selection.iter().any(|it| it == planned.scenario.info().name),
+    }
+}
+
+fn result_context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ResultContext {
     let name = planned.name();
-    let progress = EventProgress { emitter: shared.emitter.clone(), scenario: Some(name.clone()) };
+    ResultContext {
+        deployed: deployment_context(shared, planned, deployed),
+        info: planned.scenario.info(),
+        grading: Arc::new(Grading {
+            is_strict: shared.options.system.is_strict,
+            accepted: shared.options.system.accepted.clone(),
+            processors: Processors::from_cluster(deployed.cluster.as_ref()),
+            late_rules: LateRules::watch(deployed.cluster.clone()),
+        }),
+        observations: Arc::default(),
+        clients: Arc::default(),
+        diagnostics: Arc::new(DiagnosticsSession::new(&name, shared.collector.with_stores(&deployed.confirmed))),
+        emitter: shared.emitter.clone(),
+        omitted_phases: &[],
+        is_muted: false,
+        folder: shared.options.folder.scenario(&name),
+        redactor: shared.collector.redactor().clone(),
+        name,
+    }
+}
+
+fn deployment_context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> DeploymentContext {
     let release = &deployed.release;
     let (_, next) = releases(shared, planned);
-    ScenarioContext {
-        info: planned.scenario.info(),
+    DeploymentContext {
         contract: shared.options.system.contract.clone(),
         overlay: shared.options.system.overlay.clone(),
-        accepted: shared.options.system.accepted.clone(),
-        is_strict: shared.options.system.is_strict,
-        has_given_nodes: shared.options.workers.is_some(),
         workloads: release.workloads_of_scenarios(),
         endpoints: match next {
             Some(next) => release::kept(&release.endpoints, &next.endpoints),
@@ -667,45 +717,12 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         endpoints_without_address: Arc::default(),
         release: release.clone(),
         next: next.cloned(),
-        connections: deployed.connections.clone(),
         upgraded: Arc::default(),
-        rolled_out: Arc::default(),
-        provider: shared.options.provider.clone(),
-        begun: ready::now(),
-        ready_pods: Arc::default(),
-        warnings: Arc::default(),
-        processors: Arc::new(Processors::from_cluster(deployed.cluster.as_ref())),
-        late_rules: Arc::new(LateRules::watch(deployed.cluster.clone())),
-        serving_pods: Arc::default(),
-        pod_addresses: Arc::default(),
-        is_disturbed: Arc::default(),
-        disturbances: Arc::default(),
-        intervals: Arc::default(),
-        omitted_phases: &[],
-        subject: 0,
-        fault_context: FaultContext {
-            cluster: deployed.cluster.clone(),
-            view: deployed.view.clone(),
-            journal: shared.journal.clone(),
-            progress: Arc::new(progress),
-        },
-        emitter: shared.emitter.clone(),
-        redactor: shared.collector.redactor().clone(),
-        diagnostics: Arc::new(DiagnosticsSession::new(&name, shared.collector.with_stores(&deployed.confirmed))),
-        observations: Arc::new(Mutex::new(Observations::default())),
-        clients: Arc::default(),
+        cluster: deployed.cluster.clone(),
+        view: deployed.view.clone(),
+        progress: Arc::new(EventProgress { emitter: shared.emitter.clone(), scenario: Some(planned.name()) }),
+        connections: deployed.connections.clone(),
         confirmed: deployed.confirmed.clone(),
-        controls: shared.controls(planned),
-        is_muted: false,
-        is_smoke_test: shared.options.is_smoke_test,
-        is_selected: !shared.options.system.selection.is_empty(),
-        is_named: shared.options.system.selection.iter().any(|it| it == planned.scenario.info().name),
-        testing: Arc::default(),
-        seed: planned.seed(shared.options.seed),
-        folder: shared.options.folder.scenario(&name),
-        run: run_of(deployed.cluster.id()).to_owned(),
-        earlier_runs: deployed.earlier_runs,
-        name,
     }
 }
 

@@ -8,7 +8,7 @@ use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, ListParams};
@@ -19,7 +19,7 @@ use std::time::Duration;
 ///
 /// # Errors
 /// Policies could not be read or created.
-pub async fn admit(ctx: &ScenarioContext, clients: &[Client<'_>], mut asked: Vec<Endpoint>) -> Result<(), Error> {
+pub async fn admit(ctx: &InspectionContext, clients: &[Client<'_>], mut asked: Vec<Endpoint>) -> Result<(), Error> {
     if clients.iter().filter_map(Client::store).any(|store| store.is_inferred()) {
         asked.extend(inferred::targets(ctx.deployment(), ctx.deployed_objects()));
     }
@@ -32,7 +32,7 @@ pub async fn admit(ctx: &ScenarioContext, clients: &[Client<'_>], mut asked: Vec
 }
 
 /// All NetworkPolicies of the cluster except Gauntlet's.
-async fn policies(ctx: &ScenarioContext) -> Result<Vec<Value>, Error> {
+async fn policies(ctx: &InspectionContext) -> Result<Vec<Value>, Error> {
     let api: Api<NetworkPolicy> = Api::all(ctx.access().client.clone());
     let others = ListParams::default().labels(&format!("!{}", AGENT_LABEL));
     let list = api.list(&others).await.with_context(|| "cannot list network policies")?;
@@ -44,7 +44,7 @@ async fn policies(ctx: &ScenarioContext) -> Result<Vec<Value>, Error> {
 ///
 /// # Errors
 /// They could not be removed.
-pub async fn remove_policies(ctx: &ScenarioContext) -> Result<(), Error> {
+pub async fn remove_policies(ctx: &InspectionContext) -> Result<(), Error> {
     let doing = || "cannot remove the policies of earlier clients";
     let list = ListParams::default().labels(&format!("{}=clients,{RUN_LABEL}={}", AGENT_LABEL, ctx.run));
     let api: Api<NetworkPolicy> = Api::all(ctx.access().client.clone());

@@ -6,7 +6,7 @@ use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::{Situation, expectation};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::DeploymentContext;
 use gauntlet_proposal::services_of_stores;
 
 /// What answers the requests to an endpoint.
@@ -21,7 +21,7 @@ pub enum Server {
 }
 
 impl Server {
-    pub fn for_endpoint(ctx: &ScenarioContext, endpoint: &Endpoint) -> Self {
+    pub fn for_endpoint(ctx: &DeploymentContext, endpoint: &Endpoint) -> Self {
         let deployment = ctx.deployment();
         let rendered = Manifest::rendered(ctx.deployed_objects());
         if services_of_stores(ctx.deployed_objects()).contains(&(endpoint.namespace.clone(), endpoint.service.clone()))
@@ -54,7 +54,7 @@ impl Server {
 
 /// The contract's limit for the endpoint, if it has one.
 pub fn promised_errors(
-    ctx: &ScenarioContext,
+    ctx: &DeploymentContext,
     endpoint: &Endpoint,
     situation: &Situation,
     is_planned: bool,
@@ -65,12 +65,12 @@ pub fn promised_errors(
 }
 
 /// The limit for planned disruptions if the contract has none. A headless Service has no endpoint.
-pub fn default_errors(ctx: &ScenarioContext, endpoint: Option<&Endpoint>) -> Percent {
+pub fn default_errors(ctx: &DeploymentContext, endpoint: Option<&Endpoint>) -> Percent {
     endpoint.map_or(Server::Other, |endpoint| Server::for_endpoint(ctx, endpoint)).allowance()
 }
 
 /// The promise that checks of the endpoint count for in this situation.
-pub fn promise<'a>(ctx: &'a ScenarioContext, endpoint: &Endpoint, situation: &Situation) -> &'a str {
+pub fn promise<'a>(ctx: &'a DeploymentContext, endpoint: &Endpoint, situation: &Situation) -> &'a str {
     let objective = ctx.deployment().serving(endpoint);
     let promise =
         objective.and_then(|it| it.rollout_limit(situation).map(|limit| &limit.promise).or(it.promise.as_ref()));

@@ -16,7 +16,7 @@ use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::{Check, Control, Finding, Outcome, Proof, Situation, Subject, expectation};
 use gauntlet_core::{check_kinds, findings};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::checkers::jobs::JobsNotDone;
 use gauntlet_histories::checkers::jobs::{not_done, refusal};
@@ -42,7 +42,7 @@ findings! {
 
 /// Whether every accepted job has ended once and in the promised state, without a time limit.
 /// Results have the situation of `check`.
-pub fn jobs_done_after(ctx: &ScenarioContext, histories: &Histories, check: &Check) -> bool {
+pub fn jobs_done_after(ctx: &InspectionContext, histories: &Histories, check: &Check) -> bool {
     let mut are_done = !histories.is_broken;
     for pipeline in ctx.deployment().pipelines() {
         let client = pipeline.name.value.clone();
@@ -58,13 +58,13 @@ pub fn jobs_done_after(ctx: &ScenarioContext, histories: &Histories, check: &Che
 
 /// Checks that jobs were accepted and completed as promised without a fault. Other checks accept any final state, so a
 /// system that refuses every job would pass them.
-pub fn jobs_done_without_fault(ctx: &ScenarioContext, histories: &Histories) {
+pub fn jobs_done_without_fault(ctx: &InspectionContext, histories: &Histories) {
     jobs_done(ctx, histories, &Situation::NoFault, 0);
 }
 
 /// Checks that jobs were accepted, and that at most `tolerated_percent` of them were late or ended in another state
 /// than promised. Records only a broken result.
-pub fn jobs_done(ctx: &ScenarioContext, histories: &Histories, situation: &Situation, tolerated_percent: u64) {
+pub fn jobs_done(ctx: &InspectionContext, histories: &Histories, situation: &Situation, tolerated_percent: u64) {
     for pipeline in ctx.deployment().pipelines() {
         let Some(history) = histories.get(&pipeline.name.value) else { continue };
         let url = pipeline.submit.target().1.to_owned();
@@ -85,7 +85,7 @@ fn is_tolerated(finding: &Finding, percent: u64) -> bool {
 
 /// Checks that no request of a group succeeded while there was no quorum for it.
 pub fn needs_quorum(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     histories: &Histories,
     client: &str,
     check: Check,
@@ -95,7 +95,7 @@ pub fn needs_quorum(
 }
 
 /// Checks that no publish of a client was acknowledged while there was no quorum for it.
-pub fn refusals(ctx: &ScenarioContext, histories: &Histories, client: &str, check: Check, window: TimeWindow) {
+pub fn refusals(ctx: &InspectionContext, histories: &Histories, client: &str, check: Check, window: TimeWindow) {
     let client = client.to_owned();
     let stream = histories.stream.clone();
     histories.check(ctx, CheckInput::Refusals(Refusals { check, client, stream, window }));
@@ -113,7 +113,7 @@ pub struct Served<'a> {
 }
 
 /// Checks that a client was never without success for longer than is allowed.
-pub fn served(ctx: &ScenarioContext, histories: &Histories, check: Check, served: Served<'_>) {
+pub fn served(ctx: &InspectionContext, histories: &Histories, check: Check, served: Served<'_>) {
     let is_pipeline = ctx.deployment().pipelines().any(|pipeline| pipeline.name.value == served.client);
     let stores = ctx.deployment().stores().map(|store| store.name.value.clone());
     let input = input::Unavailability {
@@ -134,7 +134,7 @@ pub fn served(ctx: &ScenarioContext, histories: &Histories, check: Check, served
 pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
 
 /// Evaluates the control: whether the same clients, without a fault, saw nothing that could be blamed on one.
-pub fn control(ctx: &ScenarioContext, histories: &Histories) -> Control {
+pub fn control(ctx: &InspectionContext, histories: &Histories) -> Control {
     let mut clients =
         [Client::for_data(ctx.deployment()), Client::pinned(ctx.deployment()), vec![Client::Services]].concat();
     clients.retain(|client| histories.get(client.name()).is_some());
@@ -152,7 +152,7 @@ pub fn control(ctx: &ScenarioContext, histories: &Histories) -> Control {
 
 /// The pause that the control tolerates: half of the shortest unavailability limit, so that a busy machine's short
 /// pauses do not count.
-fn pause(ctx: &ScenarioContext) -> Duration {
+fn pause(ctx: &InspectionContext) -> Duration {
     let objectives = ctx.endpoints.iter().filter_map(|endpoint| ctx.deployment().serving(endpoint));
     let promised = objectives.filter_map(|objective| objective.unavailable_at_most).map(|limit| limit.0);
     promised.fold(SHORTEST_LIMIT, Duration::min) / 2
@@ -175,7 +175,7 @@ pub fn began_late(histories: &Histories, answering: &[Endpoint]) -> bool {
 
 /// Checks that each Service responded without a fault, and returns those that did. A Service that exists only in the
 /// contract is unknown: the contract may be wrong.
-pub fn services_answer(ctx: &ScenarioContext, histories: &Histories) -> Vec<Endpoint> {
+pub fn services_answer(ctx: &InspectionContext, histories: &Histories) -> Vec<Endpoint> {
     let is_there = |name: &str| {
         let mut services = ctx.deployed_objects().iter().filter(|object| object["kind"] == "Service");
         services.any(|service| service["metadata"]["name"] == name)
@@ -216,7 +216,7 @@ fn is_gone(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
 }
 
 /// The promise that the endpoint answers. An objective's promise applies if the objective names a URL.
-pub(super) fn promise_to_answer<'a>(ctx: &'a ScenarioContext, endpoint: &'a Endpoint) -> &'a str {
+pub(super) fn promise_to_answer<'a>(ctx: &'a InspectionContext, endpoint: &'a Endpoint) -> &'a str {
     let objective = ctx.deployment().serving(endpoint).filter(|objective| objective.url.is_some());
     let promise = objective.and_then(|it| it.promise.as_ref()).map(|it| it.as_str());
     promise.or(endpoint.promise.as_deref()).unwrap_or(expectation::ANSWERS.id)
@@ -224,7 +224,7 @@ pub(super) fn promise_to_answer<'a>(ctx: &'a ScenarioContext, endpoint: &'a Endp
 
 /// On a `closed_port`, only a policy of the run admits its clients, so that their answers do not show
 /// that others get any.
-fn answers(ctx: &ScenarioContext, histories: &Histories, endpoint: &Endpoint, closed_port: Option<u64>) -> bool {
+fn answers(ctx: &InspectionContext, histories: &Histories, endpoint: &Endpoint, closed_port: Option<u64>) -> bool {
     let check = ctx.check(SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
     let check = check.about(Subject::client(&endpoint.name));
     if let Some(why) = &endpoint.denied {

@@ -9,7 +9,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{agent_pod, apply, namespaces};
 use gauntlet_core::Error;
 use gauntlet_core::manifests::selector::Labels;
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde::de::DeserializeOwned;
@@ -33,7 +33,7 @@ pub struct PodIdentity {
 
 /// A running pod in place of a cluster component, such as Prometheus or an ingress controller.
 pub struct ComponentPod<'a> {
-    ctx: &'a ScenarioContext,
+    ctx: &'a InspectionContext,
     namespace: String,
     name: String,
     objects: Vec<Value>,
@@ -46,7 +46,7 @@ impl<'a> ComponentPod<'a> {
     /// # Errors
     /// An API request failed, or the namespace's quota has no room for the pod.
     pub async fn start(
-        ctx: &'a ScenarioContext,
+        ctx: &'a InspectionContext,
         identity: PodIdentity,
         settings: Value,
         containers: Vec<Value>,
@@ -60,7 +60,7 @@ impl<'a> ComponentPod<'a> {
     /// # Errors
     /// As [`ComponentPod::start`].
     pub async fn start_with_keys(
-        ctx: &'a ScenarioContext,
+        ctx: &'a InspectionContext,
         PodIdentity { namespace, labels }: PodIdentity,
         settings: Value,
         keys: Option<Value>,

@@ -16,7 +16,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::status::Status;
 use gauntlet_core::{CheckResult, Error, Situation};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use gauntlet_engine::bus::now_us;
 use gauntlet_engine::histories::{self, ClientHistories};
 use gauntlet_histories::history::{History, OperationGroup};
@@ -44,7 +44,7 @@ const STATUS_WITHIN: Duration = Duration::from_secs(10);
 
 /// A set of running clients.
 pub struct Fleet<'a> {
-    pub(super) ctx: &'a ScenarioContext,
+    pub(super) ctx: &'a InspectionContext,
     pub(super) clients: Vec<Client<'a>>,
     /// By the names of the clients.
     pods: BTreeMap<&'a str, ToolPod<'a>>,
@@ -84,7 +84,7 @@ impl Histories {
     }
 
     /// Runs a checker on the histories and records the results.
-    pub fn check(&self, ctx: &ScenarioContext, input: CheckInput) -> Checked {
+    pub fn check(&self, ctx: &InspectionContext, input: CheckInput) -> Checked {
         ctx.check_histories(&self.by_client, input)
     }
 
@@ -103,7 +103,7 @@ impl<'a> Fleet<'a> {
     /// # Errors
     /// The client did not start.
     pub async fn requesting(
-        ctx: &'a ScenarioContext,
+        ctx: &'a InspectionContext,
         part: &str,
         load: Load,
         endpoints: Vec<Endpoint>,
@@ -137,7 +137,7 @@ impl<'a> Fleet<'a> {
     /// # Errors
     /// As [`Fleet::add`].
     pub async fn writing(
-        ctx: &'a ScenarioContext,
+        ctx: &'a InspectionContext,
         part: &str,
         load: Load,
         clients: Vec<Client<'a>>,
@@ -485,7 +485,7 @@ fn refusal(response: &str) -> String {
 }
 
 /// The header with a valid token and its value, for each entry of the contract's `tokens`.
-async fn valid_tokens(ctx: &ScenarioContext) -> Result<BTreeMap<String, (String, String)>, Error> {
+async fn valid_tokens(ctx: &InspectionContext) -> Result<BTreeMap<String, (String, String)>, Error> {
     let mut tokens = BTreeMap::new();
     for check in ctx.deployment().tokens() {
         let value = Signer::load(ctx.access(), ctx.deployment(), check).await?.header_value(TokenFlaw::None)?;
@@ -495,7 +495,7 @@ async fn valid_tokens(ctx: &ScenarioContext) -> Result<BTreeMap<String, (String,
 }
 
 /// The address of each Service endpoint, by name: DNS is not part of a deployment. Endpoints that need DNS are omitted.
-async fn addresses(ctx: &ScenarioContext, endpoints: &[Endpoint]) -> Result<BTreeMap<String, String>, Error> {
+async fn addresses(ctx: &InspectionContext, endpoints: &[Endpoint]) -> Result<BTreeMap<String, String>, Error> {
     let mut addresses = BTreeMap::new();
     for endpoint in endpoints {
         if endpoint.address.is_some() || endpoint.is_outside() || endpoint.is_headless {

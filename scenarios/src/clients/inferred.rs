@@ -8,14 +8,14 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::DeploymentContext;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod, Secret};
 use kube::api::{Api, ListParams};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
 /// The pods of the store in the release that runs, the newest first.
-pub fn pods(ctx: &ScenarioContext, store: &Store) -> Vec<Arc<Pod>> {
+pub fn pods(ctx: &DeploymentContext, store: &Store) -> Vec<Arc<Pod>> {
     let snapshot = ctx.view().snapshot();
     let namespace = namespace(ctx.deployment(), store);
     let workloads = ctx
@@ -44,7 +44,7 @@ pub fn server<'a>(manifests: &'a Manifests<'a>, store: &Store) -> Option<Contain
 ///
 /// # Errors
 /// They cannot be read.
-pub async fn live_manifests(ctx: &ScenarioContext, store: &Store) -> Result<Vec<Manifest>, Error> {
+pub async fn live_manifests(ctx: &DeploymentContext, store: &Store) -> Result<Vec<Manifest>, Error> {
     let client = &ctx.access().client;
     let namespace = namespace(ctx.deployment(), store);
     let doing = || format!("cannot read the settings of {namespace}/{}", store.name.value);

@@ -6,7 +6,7 @@ use gauntlet_core::contract::records::Records;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::{Error, dns, suggest};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::DeploymentContext;
 use k8s_openapi::api::core::v1::{Secret, Service};
 use kube::Api;
 use serde_json::Value;
@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 ///
 /// # Errors
 /// A host is neither a Service of the deployment nor that of an endpoint.
-pub async fn hosts(ctx: &ScenarioContext, records: &Records) -> Result<Vec<Endpoint>, Error> {
+pub async fn hosts(ctx: &DeploymentContext, records: &Records) -> Result<Vec<Endpoint>, Error> {
     let mut hosts: Vec<Endpoint> = Vec::new();
     for host in records.requests().map(|request| request.host()) {
         if hosts.iter().all(|known| known.name != host) {
@@ -27,7 +27,7 @@ pub async fn hosts(ctx: &ScenarioContext, records: &Records) -> Result<Vec<Endpo
     Ok(hosts)
 }
 
-async fn resolve(ctx: &ScenarioContext, host: &str) -> Result<Endpoint, Error> {
+async fn resolve(ctx: &DeploymentContext, host: &str) -> Result<Endpoint, Error> {
     if let Some(outside) = ctx.endpoints.iter().find(|it| it.is_outside() && it.host() == host && it.address.is_some())
     {
         return Ok(Endpoint { name: host.to_owned(), ..outside.clone() });
@@ -82,7 +82,7 @@ fn service_of<'a>(host: &str, services: &[(&'a str, &'a str)]) -> Result<(&'a st
 /// # Errors
 /// A Secret cannot be read, or lacks its key.
 pub async fn login(
-    ctx: &ScenarioContext,
+    ctx: &DeploymentContext,
     records: &Records,
     namespace: &str,
 ) -> Result<BTreeMap<String, String>, Error> {

@@ -14,7 +14,7 @@ use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::duration::micros;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::{Check, Error, Outcome, Subject, check_kinds, expectation};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use gauntlet_histories::history::OperationGroup;
 use serde_json::Value;
 use std::sync::{Mutex, PoisonError};
@@ -175,7 +175,7 @@ fn time_to_recover(deployment: Deployment<'_>, client: Client<'_>) -> Duration {
 
 /// The checks of a client, each with the group of operations that it covers; `None` stands for all.
 fn checks_of(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     client: Client<'_>,
     endpoints: &[Endpoint],
 ) -> Vec<(Check, Option<OperationGroup>)> {
@@ -193,7 +193,7 @@ fn checks_of(
 /// Checks that new jobs succeed: a successful submission only shows that a job was accepted. Workers may recover
 /// later than the gateway, so a bad sample is followed by others `until` the limit. `part` names the finished fleet.
 async fn check_new_jobs(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     pipeline: &Pipeline,
     histories: &Histories,
     part: &str,

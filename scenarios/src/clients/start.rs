@@ -10,7 +10,7 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::words::count;
 use gauntlet_core::{Control, Error, Proof, findings};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::{InspectionContext, ScenarioContext};
 use std::time::Duration;
 
 findings! {
@@ -51,7 +51,7 @@ pub async fn start_all<'a>(
         ctx.note("no client writes to a store, so this does not test whether data is kept");
         return Ok(Some((of_requests, fleet)));
     }
-    let of_writers = add_writers(&mut fleet, &part("control"), load, writers).await?;
+    let of_writers = add_writers(ctx, &mut fleet, &part("control"), load, writers).await?;
     Ok(Some((if of_requests.is_clean() { of_writers } else { of_requests }, fleet)))
 }
 
@@ -94,7 +94,7 @@ fn is_new(store: &Store, after: Deployment<'_>, before: Deployment<'_>, workload
 /// Starts the requests to every Service, and returns their control. A Service that fails without a fault gets its own
 /// result, and the client is started again for the others.
 async fn start_requests(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     part: impl Fn(&str) -> String,
     load: Load,
 ) -> Result<(Control, Fleet<'_>), Error> {
@@ -119,7 +119,7 @@ async fn start_requests(
 
 /// Nothing has to be read back from Services, so that the same client can go on after its control.
 async fn request_without_fault<'a>(
-    ctx: &'a ScenarioContext,
+    ctx: &'a InspectionContext,
     part: &str,
     load: Load,
     endpoints: Vec<Endpoint>,
@@ -134,12 +134,12 @@ async fn request_without_fault<'a>(
 /// Adds the clients that write, and returns their control. Once in a run, a load without any fault is also read back
 /// beforehand, under the name `control`: a fault could excuse what that loses.
 async fn add_writers<'a>(
+    ctx: &'a ScenarioContext,
     fleet: &mut Fleet<'a>,
     control: &str,
     load: Load,
     writers: Vec<Client<'a>>,
 ) -> Result<Control, Error> {
-    let ctx = fleet.ctx;
     let names: Vec<&str> = writers.iter().map(Client::name).collect();
     let objection =
         ctx.read_back_once(names.join(" "), Box::pin(read_back(ctx, control, load, writers.clone()))).await?;
@@ -159,14 +159,14 @@ async fn add_writers<'a>(
 }
 
 /// Records may be written slowly, and are read only after their delay.
-fn progress_timeout(ctx: &ScenarioContext) -> Duration {
+fn progress_timeout(ctx: &InspectionContext) -> Duration {
     let time_needed =
         |it: &Records| it.visible_within.0 + Duration::from_secs(MIN_SUCCESSES) / it.writes_per_second.max(1);
     MIN_SUCCESSES_WITHIN + ctx.deployment().records().map(time_needed).max().unwrap_or_default()
 }
 
 async fn read_back<'a>(
-    ctx: &'a ScenarioContext,
+    ctx: &'a InspectionContext,
     part: &str,
     load: Load,
     writers: Vec<Client<'a>>,
@@ -186,7 +186,7 @@ async fn read_back<'a>(
 ///
 /// # Errors
 /// The client could not be started, or its history could not be fetched.
-pub async fn probe_endpoints(ctx: &ScenarioContext) -> Result<(), Error> {
+pub async fn probe_endpoints(ctx: &InspectionContext) -> Result<(), Error> {
     if ctx.endpoints.is_empty() {
         return Ok(());
     }

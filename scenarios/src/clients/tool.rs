@@ -10,7 +10,7 @@ use gauntlet_cluster::{ownership, ready};
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, login};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::api::{Api, DeleteParams};
 use serde_json::{Value, json};
@@ -21,7 +21,7 @@ const RUNNING_WITHIN: Duration = Duration::from_secs(90);
 
 /// A running pod of the agent.
 pub struct ToolPod<'a> {
-    ctx: &'a ScenarioContext,
+    ctx: &'a InspectionContext,
     namespace: String,
     name: String,
 }
@@ -31,7 +31,7 @@ impl<'a> ToolPod<'a> {
     ///
     /// # Errors
     /// The pod does not start.
-    pub async fn client(ctx: &'a ScenarioContext, client: &Client<'a>) -> Result<Self, Error> {
+    pub async fn client(ctx: &'a InspectionContext, client: &Client<'a>) -> Result<Self, Error> {
         admission::admit(ctx, std::slice::from_ref(client), vec![]).await?;
         Self::find_or_start(ctx, client).await
     }
@@ -40,13 +40,13 @@ impl<'a> ToolPod<'a> {
     ///
     /// # Errors
     /// The pod does not start.
-    pub async fn without_login(ctx: &'a ScenarioContext, store: &Store) -> Result<Self, Error> {
+    pub async fn without_login(ctx: &'a InspectionContext, store: &Store) -> Result<Self, Error> {
         admission::admit(ctx, &[Client::Store(store)], vec![]).await?;
         Self::find_or_start(ctx, &Client::Services).await
     }
 
     /// The pod of a client with the Secrets that the system has now.
-    pub(super) async fn find_or_start(ctx: &'a ScenarioContext, client: &Client<'a>) -> Result<Self, Error> {
+    pub(super) async fn find_or_start(ctx: &'a InspectionContext, client: &Client<'a>) -> Result<Self, Error> {
         let mut objects = secrets(ctx, client).await?;
         objects.push(pods::pod(ctx.deployment(), client, ctx.cluster().agent_image(), ctx.cluster().reserved_node()));
         let namespace = pods::add_namespace(&ctx.run, client, &mut objects);
@@ -64,7 +64,7 @@ impl<'a> ToolPod<'a> {
     ///
     /// # Errors
     /// The pod does not start.
-    pub async fn on_node(ctx: &'a ScenarioContext, node: &str) -> Result<Self, Error> {
+    pub async fn on_node(ctx: &'a InspectionContext, node: &str) -> Result<Self, Error> {
         let namespace = ownership::name(&ctx.run, &format!("{}-tool", ctx.slug()));
         let name = "gauntlet-witness";
         let mut container = agent_pod::container("agent", ctx.cluster().agent_image());
@@ -135,7 +135,7 @@ impl<'a> ToolPod<'a> {
 }
 
 /// The Secrets that a client needs: its login, and copies of those of the system.
-async fn secrets(ctx: &ScenarioContext, client: &Client<'_>) -> Result<Vec<Value>, Error> {
+async fn secrets(ctx: &InspectionContext, client: &Client<'_>) -> Result<Vec<Value>, Error> {
     let mut objects = match client {
         Client::Store(store) | Client::Pinned(store, _) => {
             let logins = crate::logins::current(ctx, store).await?;

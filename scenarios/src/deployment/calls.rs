@@ -7,10 +7,10 @@ use gauntlet_core::connections::declared::CallBlocked;
 use gauntlet_core::connections::{Graph, Peer};
 use gauntlet_core::manifests::{Manifest, Manifests, list, replacement};
 use gauntlet_core::{Finding, Situation, expectation};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use std::collections::BTreeMap;
 
-pub(super) async fn check(ctx: &ScenarioContext) {
+pub(super) async fn check(ctx: &ResultContext) {
     let check = ctx.check(MANIFESTS_CONSISTENT, expectation::ANSWERS.id).when(Situation::NoFault);
     let calls = match ctx.recent_calls().await {
         Ok(calls) => calls,

@@ -7,7 +7,7 @@ use gauntlet_core::admission::Answers;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{CheckResult, Error, Finding, Info, findings};
-use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use serde_json::Value;
 
 findings! {
@@ -43,7 +43,7 @@ impl Scenario for Conformance {
         let contexts = contexts.chain(deployment.security_of_unlisted()).flat_map(|context| &context.promise);
         let sized =
             deployment.workloads().filter(|workload| workload.replicas_in.contains_key(deployment.overlay_name));
-        let plan = Plan::new(|ctx| self.run(ctx)).judges(compared.iter().map(|result| &result.check.promise));
+        let plan = Plan::inspection(|ctx| self.run(ctx)).judges(compared.iter().map(|result| &result.check.promise));
         Ok(vec![plan.judges(contexts).judges(sized.flat_map(|workload| &workload.replicas_promise))])
     }
 
@@ -64,7 +64,7 @@ impl Scenario for Conformance {
 }
 
 impl Conformance {
-    async fn run(&self, _ctx: &ScenarioContext) -> Result<(), Error> {
+    async fn run(&self, _ctx: &InspectionContext) -> Result<(), Error> {
         Err(Error::harness("this scenario is decided by the manifests alone"))
     }
 }

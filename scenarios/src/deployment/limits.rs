@@ -6,7 +6,7 @@ use gauntlet_cluster::agent_pod::{self, AGENT_LABEL};
 use gauntlet_conformance::admitted_resources;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, check_kinds, findings};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, PostParams};
 use serde_json::{Value, json};
@@ -31,7 +31,7 @@ const OF_LIMIT_RANGER: [&str; 2] = [" usage per Container ", " ratio per Contain
 ///
 /// # Errors
 /// The API server could not be reached.
-pub async fn check(ctx: &ScenarioContext) -> Result<(), Error> {
+pub async fn check(ctx: &ResultContext) -> Result<(), Error> {
     for promised in ctx.deployment().default_resources().collect::<Vec<_>>() {
         let check = ctx.check(LIMITS_APPLIED, promised.promise.as_str()).when(Situation::NoFault);
         let admitted = dry_run(ctx, promised.namespace).await?;
@@ -41,7 +41,7 @@ pub async fn check(ctx: &ScenarioContext) -> Result<(), Error> {
 }
 
 /// The `resources` that the container would get, or why the pod would be refused.
-async fn dry_run(ctx: &ScenarioContext, namespace: &str) -> Result<Result<Value, String>, Error> {
+async fn dry_run(ctx: &ResultContext, namespace: &str) -> Result<Result<Value, String>, Error> {
     let container = agent_pod::container(NAME, ctx.cluster().agent_image());
     let pod = json!({
         "metadata": {"name": NAME, "labels": {AGENT_LABEL: "limits"}},

@@ -8,7 +8,7 @@ use gauntlet_core::expectation::{self, ACCEPTED, Expectation, REFERS};
 use gauntlet_core::finding::{AsExpected, by_name};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
-use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use gauntlet_lint::{EncryptedValues, Findings, Mistake, acceptance, twins};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -41,7 +41,7 @@ impl Scenario for Manifests {
     }
 
     fn plan<'a>(&'a self, _: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        Ok(vec![Plan::new(|ctx| self.run(ctx))])
+        Ok(vec![Plan::inspection(|ctx| self.run(ctx))])
     }
 
     fn asks_api_server(&self, _: Deployment<'_>, _: &[Value]) -> bool {
@@ -95,7 +95,7 @@ impl Scenario for Manifests {
 }
 
 impl Manifests {
-    async fn run(&self, _ctx: &ScenarioContext) -> Result<(), Error> {
+    async fn run(&self, _ctx: &InspectionContext) -> Result<(), Error> {
         Err(Error::harness("this scenario is decided by the manifests alone"))
     }
 }

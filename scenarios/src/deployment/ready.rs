@@ -34,7 +34,7 @@ use gauntlet_core::words::human_duration;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, expectation, findings};
 use gauntlet_engine::invented::unless_invented;
 use gauntlet_engine::startup::{self, last_lines, not_started};
-use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use k8s_openapi::api::core::v1::{Event, Pod, PodSpec, Probe};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
@@ -100,7 +100,7 @@ impl Scenario for Ready {
         let promises = listening.map(|workload| &workload.promise);
         let promises = promises.chain(deployment.endpoints().map(|endpoint| &endpoint.promise)).flatten();
         let promises = promises.chain(deployment.default_resources().map(|defaults| defaults.promise));
-        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(promises).judges(deployment.promises_of(&[
+        Ok(vec![Plan::inspection(|ctx| self.run(ctx)).judges(promises).judges(deployment.promises_of(&[
             expectation::ACCEPTED,
             expectation::REFERS,
             expectation::STARTS,
@@ -119,7 +119,7 @@ impl Scenario for Ready {
 }
 
 impl Ready {
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+    async fn run(&self, ctx: &InspectionContext) -> Result<(), Error> {
         ctx.without_fault();
         ctx.phase(Phase::Observe);
         // First, since the clients' pods may fill a quota.
@@ -191,7 +191,7 @@ impl Ready {
 
 /// A program may look ready before it rejects a value that Gauntlet invented.
 async fn unless_crashed_with_invented(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     workload: &WorkloadRef,
     result: CheckResult,
 ) -> CheckResult {
@@ -210,7 +210,7 @@ async fn unless_crashed_with_invented(
 }
 
 /// A scenario begins only once the API has accepted every object and every workload that serves is ready.
-fn confirm_start(ctx: &ScenarioContext) {
+fn confirm_start(ctx: &InspectionContext) {
     let held = |name, promise| ctx.check(name, promise).when(Situation::NoFault).held(AsExpected);
     ctx.record(held(MANIFESTS_ACCEPTED, expectation::ACCEPTED.id));
     if ctx.workloads.iter().any(WorkloadRef::is_serving) {
@@ -220,7 +220,7 @@ fn confirm_start(ctx: &ScenarioContext) {
 
 /// Names the custom resources for which nothing was created. Unless an operator has at least written a status,
 /// a part of the deployment has not run.
-fn record_unserved_resources(ctx: &ScenarioContext) {
+fn record_unserved_resources(ctx: &InspectionContext) {
     for resource in ctx.unfinished_resources() {
         let check = ctx.check(WORKLOAD_STARTS, expectation::STARTS.id).when(Situation::NoFault);
         ctx.record(check.about(Subject::object(resource)).unknown(NotDone { resource: resource.clone() }));
@@ -236,7 +236,7 @@ fn record_unserved_resources(ctx: &ScenarioContext) {
 }
 
 /// A workload may become ready without what an absent operator would create for it.
-fn record_dependents(ctx: &ScenarioContext) {
+fn record_dependents(ctx: &InspectionContext) {
     let check = ctx.check(WORKLOAD_STARTS, expectation::STARTS.id).when(Situation::NoFault);
     for (workload, reason) in ctx.dependents() {
         ctx.record(check.clone().about(Subject::workload(workload.name)).unknown(reason));
@@ -245,7 +245,7 @@ fn record_dependents(ctx: &ScenarioContext) {
 
 /// A stand-in may answer probes on a port that no container declares. Whether the real program does, so that its pods
 /// become ready, is recorded as not judged.
-fn record_undeclared_probes(ctx: &ScenarioContext) {
+fn record_undeclared_probes(ctx: &InspectionContext) {
     let ports = ctx.undeclared_ports().iter().filter(|port| port.named_by == NamedBy::Probe);
     let ports: Vec<UndeclaredPort> = ports.cloned().collect();
     let workloads: BTreeSet<&str> = ports.iter().map(|port| port.workload.as_str()).collect();
@@ -259,7 +259,7 @@ fn record_undeclared_probes(ctx: &ScenarioContext) {
 
 /// Checks for Services that NetworkPolicies close to all clients. Gauntlet's clients would not notice: the run's own
 /// policies admit them.
-fn check_admission(ctx: &ScenarioContext) {
+fn check_admission(ctx: &InspectionContext) {
     // Objects that were left out may admit clients too.
     let manifests = Manifest::rendered(&[ctx.deployed_objects(), ctx.left_out()].concat());
     let check = ctx.check(MANIFESTS_CONSISTENT, expectation::ANSWERS.id).when(Situation::NoFault);
@@ -269,7 +269,7 @@ fn check_admission(ctx: &ScenarioContext) {
 }
 
 /// Jobs whose end was not awaited must not have failed meanwhile.
-async fn check_running_jobs(ctx: &ScenarioContext) {
+async fn check_running_jobs(ctx: &InspectionContext) {
     /// Enough for a pod that takes the place of one that failed.
     const WITHIN: Duration = Duration::from_secs(10);
     let snapshot = ctx.view().snapshot();
@@ -389,7 +389,7 @@ fn reached(members: &Members, snapshot: &Snapshot) -> Vec<Endpoint> {
 
 impl Ready {
     /// Checks that the objects that CronJobs refer to exist, since their pods may not start during the run.
-    async fn check_cron_jobs(&self, ctx: &ScenarioContext) {
+    async fn check_cron_jobs(&self, ctx: &InspectionContext) {
         let job_template = |object: &Value| {
             let template = Place::CronJob.template(object)["spec"].clone();
             let namespace = object["metadata"]["namespace"].as_str().unwrap_or("default").to_owned();
@@ -462,7 +462,7 @@ fn running_since(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Since {
 type ProbeFailures = BTreeMap<(String, String), String>;
 
 /// Those of the `failed` probes that fail again. The kubelet tolerates a single failure, and so does this scenario.
-async fn failing_liveness(ctx: &ScenarioContext, failed: ProbeFailures) -> Result<ProbeFailures, Error> {
+async fn failing_liveness(ctx: &InspectionContext, failed: ProbeFailures) -> Result<ProbeFailures, Error> {
     let from = ready::now();
     let snapshot = ctx.view().snapshot();
     let has_failed = |pod: &&Arc<Pod>| failed.contains_key(&(pod.namespace().unwrap_or_default(), pod.name_any()));
@@ -494,7 +494,7 @@ fn decided_after(probe: &Probe) -> Duration {
 }
 
 /// The failures since `from`, and earlier ones for a container that still runs and is about to be restarted.
-async fn failed_liveness(ctx: &ScenarioContext, from: Timestamp) -> Result<ProbeFailures, Error> {
+async fn failed_liveness(ctx: &InspectionContext, from: Timestamp) -> Result<ProbeFailures, Error> {
     let since = running_since(&ctx.workloads, &ctx.view().snapshot());
     let namespaces: BTreeSet<&str> = ctx.workloads.iter().map(|workload| workload.namespace.as_str()).collect();
     let mut failed = BTreeMap::new();
@@ -578,7 +578,7 @@ impl<'a> Watched<'a> {
     }
 
     /// `None` if no container of the workload was seen. `failed` are the liveness probes that failed meanwhile.
-    fn result(self, ctx: &ScenarioContext, failed: &ProbeFailures) -> Option<CheckResult> {
+    fn result(self, ctx: &InspectionContext, failed: &ProbeFailures) -> Option<CheckResult> {
         if self.first.is_empty() {
             return None;
         }

@@ -6,7 +6,7 @@ use gauntlet_cluster::ready;
 use gauntlet_core::Error;
 use gauntlet_core::contract::store::{Part, Store};
 use gauntlet_core::contract::workload::WorkloadEntry;
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use k8s_openapi::api::core::v1::{Pod, Service};
 use kube::ResourceExt;
 use serde::Deserialize;
@@ -16,7 +16,7 @@ use std::time::Duration;
 /// The members of one store.
 #[derive(Clone, Copy)]
 pub struct Members<'a> {
-    pub ctx: &'a ScenarioContext,
+    pub ctx: &'a InspectionContext,
     pub store: &'a Store,
     /// The first of its workloads.
     pub workload: &'a WorkloadEntry,
@@ -25,7 +25,7 @@ pub struct Members<'a> {
 impl<'a> Members<'a> {
     /// # Errors
     /// The store has no workload in this overlay.
-    pub fn new(ctx: &'a ScenarioContext, store: &'a Store) -> Result<Self, Error> {
+    pub fn new(ctx: &'a InspectionContext, store: &'a Store) -> Result<Self, Error> {
         let workload = ctx.deployment().workload(&store.workload.value);
         let workload = workload.ok_or_else(|| Error::harness(format!("{} has no workload", store.name.value)))?;
         Ok(Self { ctx, store, workload })

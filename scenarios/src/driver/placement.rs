@@ -10,7 +10,7 @@ use gauntlet_core::checks::kinds::SLOTS_SERVED;
 use gauntlet_core::checks::status::Condition;
 use gauntlet_core::status::{Group, Status};
 use gauntlet_core::{CheckKind, Error, Situation};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ pub struct Placement<'a> {
 ///
 /// # Errors
 /// Such a store has no workload.
-pub async fn all(ctx: &ScenarioContext) -> Result<Vec<Placement<'_>>, Error> {
+pub async fn all(ctx: &InspectionContext) -> Result<Vec<Placement<'_>>, Error> {
     let deployment = ctx.deployment();
     let mut placements = Vec::new();
     let has_nodes = ctx.cluster().workers().len() >= MIN_NODES;
@@ -49,7 +49,7 @@ pub async fn all(ctx: &ScenarioContext) -> Result<Vec<Placement<'_>>, Error> {
 }
 
 /// Names a node without which such a store cannot fail over. Earlier failovers may have gathered its primaries there.
-pub async fn why_node_is_needed(ctx: &ScenarioContext) -> Option<String> {
+pub async fn why_node_is_needed(ctx: &InspectionContext) -> Option<String> {
     let stores = match all(ctx).await {
         Ok(stores) => stores,
         Err(error) => return Some(error.message),

@@ -9,7 +9,7 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::micros;
 use gauntlet_core::status::{Sample, Status};
 use gauntlet_core::{Check, CheckKind, Error, Situation, Subject};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use gauntlet_engine::bus::now_us;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -98,7 +98,7 @@ impl<'a> Question<'a> {
 }
 
 /// Saves the samples of a wait, records its results, and returns whether its condition was met.
-pub fn record(ctx: &ScenarioContext, sampled: StatusCheck) -> bool {
+pub fn record(ctx: &InspectionContext, sampled: StatusCheck) -> bool {
     let is_met = sampled.decide().state == State::Met;
     ctx.check_input(CheckInput::Status(sampled));
     is_met
@@ -109,7 +109,7 @@ pub fn record(ctx: &ScenarioContext, sampled: StatusCheck) -> bool {
 ///
 /// # Errors
 /// Such a store has no workload.
-pub async fn check_replication(ctx: &ScenarioContext) -> Result<(), Error> {
+pub async fn check_replication(ctx: &InspectionContext) -> Result<(), Error> {
     let deployment = ctx.deployment();
     // Without a failover, only members that were seen to follow each other are meant to.
     let is_meant = |store: &Store| deployment.failover(&store.name).is_some() || store.has_observed_members();
@@ -125,7 +125,7 @@ pub async fn check_replication(ctx: &ScenarioContext) -> Result<(), Error> {
 ///
 /// # Errors
 /// Such a store has no workload.
-pub async fn primaries(ctx: &ScenarioContext) -> Result<Vec<String>, Error> {
+pub async fn primaries(ctx: &InspectionContext) -> Result<Vec<String>, Error> {
     let mut primaries = Vec::new();
     for store in replicated::stores(ctx.deployment(), |election| election != Election::ByMembers) {
         primaries.extend(Question::new(Members::new(ctx, store)?).status().await.primaries());

@@ -1,11 +1,11 @@
 //! Tells the reader of a log that a check which a file names had nothing to judge.
 
 use crate::schedule::name_of_check;
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use serde::Serialize;
 
 /// Runs a check, and adds a note if it has recorded no result.
-pub(super) async fn noted<T>(ctx: &ScenarioContext, check: impl Serialize, judgement: impl Future<Output = T>) -> T {
+pub(super) async fn noted<T>(ctx: &ResultContext, check: impl Serialize, judgement: impl Future<Output = T>) -> T {
     let before = ctx.results().len();
     let outcome = judgement.await;
     if ctx.results().len() == before {

@@ -8,7 +8,7 @@ use gauntlet_cluster::ready::{is_finished, is_ready};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::{Error, Seed};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::{DeploymentContext, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ impl Victim {
 }
 
 /// The name of a workload in a schedule. It has the namespace only if another one has a workload of that name.
-pub fn name_in(ctx: &ScenarioContext, namespace: &str, name: &str) -> String {
+pub fn name_in(ctx: &DeploymentContext, namespace: &str, name: &str) -> String {
     let is_ambiguous = ctx.workloads.iter().any(|other| other.name == name && other.namespace != namespace);
     if is_ambiguous { format!("{namespace}/{name}") } else { name.to_owned() }
 }

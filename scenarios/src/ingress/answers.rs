@@ -4,7 +4,7 @@ use super::proxy::{Proxy, Response};
 use super::table::Route;
 use gauntlet_core::manifests::undeclared::UndeclaredPorts;
 use gauntlet_core::{Finding, findings};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::DeploymentContext;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -24,7 +24,7 @@ findings! {
 const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 
 /// Routes with a backend on which no pod answers: the last error for each URL.
-pub async fn silent(ctx: &ScenarioContext, proxy: &Proxy<'_>, routes: &[&Route]) -> BTreeMap<String, String> {
+pub async fn silent(ctx: &DeploymentContext, proxy: &Proxy<'_>, routes: &[&Route]) -> BTreeMap<String, String> {
     let mut silent = BTreeMap::new();
     let led = routes.iter().filter(|route| route.backend.is_ok());
     for url in led.map(|route| route.url()).collect::<BTreeSet<String>>() {
@@ -42,7 +42,7 @@ pub async fn silent(ctx: &ScenarioContext, proxy: &Proxy<'_>, routes: &[&Route])
 
 /// Why an answer proves nothing about the real program: a route leads to a port on which only its stand-in is known to
 /// listen.
-pub fn undeclared(ctx: &ScenarioContext, routes: &[&Route]) -> Option<Finding> {
+pub fn undeclared(ctx: &DeploymentContext, routes: &[&Route]) -> Option<Finding> {
     let mut addresses = routes.iter().filter_map(|route| route.backend.as_ref().ok());
     let port = addresses.find_map(|to| ctx.undeclared_ports().iter().find(|port| port.is_behind_address(to)))?;
     Some(Finding::from(UndeclaredPorts { ports: vec![port.clone()] }))

@@ -4,7 +4,7 @@
 use super::table::{Annotations, Route};
 use gauntlet_cluster::access::error_message;
 use gauntlet_core::{Finding, findings};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use gauntlet_lint::DENIED;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
@@ -20,7 +20,7 @@ findings! {
 }
 
 /// Marks routes as denied if the cluster lacks their credentials.
-pub async fn deny_without(ctx: &ScenarioContext, routes: &mut [Route]) {
+pub async fn deny_without(ctx: &ResultContext, routes: &mut [Route]) {
     let secret = |route: &Route| Some((route.namespace.clone(), route.secret.clone()?));
     let secrets: BTreeSet<(String, String)> = routes.iter().filter_map(secret).collect();
     for (namespace, name) in secrets {

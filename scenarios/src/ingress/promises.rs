@@ -12,7 +12,7 @@ use super::{nginx, redirect, timeouts, tls_versions};
 use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::finding::{NoReadyPod, OneReadyPod, RequestFailed};
 use gauntlet_core::{Check, CheckKind, CheckResult, Finding, findings};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -31,7 +31,7 @@ const RETURNS: usize = 10;
 
 /// An Ingress, and its routes on which pods answer.
 pub struct Promises<'a> {
-    pub ctx: &'a ScenarioContext,
+    pub ctx: &'a ResultContext,
     pub proxy: &'a Proxy<'a>,
     pub ingress: Owner<'a>,
     pub routes: &'a [&'a Route],

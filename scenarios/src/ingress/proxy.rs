@@ -5,7 +5,7 @@ use crate::clients::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_core::Error;
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::fmt::{self, Display, Formatter};
@@ -98,7 +98,7 @@ impl<'a> Proxy<'a> {
     /// # Errors
     /// The outer error: nginx could not be run. The inner one: nginx's message if it rejects the configuration.
     pub async fn start(
-        ctx: &'a ScenarioContext,
+        ctx: &'a InspectionContext,
         configuration: String,
         keys: Value,
     ) -> Result<Result<Self, String>, Error> {
@@ -126,7 +126,7 @@ impl<'a> Proxy<'a> {
     /// # Errors
     /// It does not run.
     pub async fn start_traefik(
-        ctx: &'a ScenarioContext,
+        ctx: &'a InspectionContext,
         identity: PodIdentity,
         settings: String,
     ) -> Result<Self, Error> {
@@ -155,7 +155,7 @@ impl<'a> Proxy<'a> {
     }
 
     /// Deletes a proxy that did not start. A failure must not hide why it did not; the run's cleanup tries again.
-    async fn remove_after_failure(&self, ctx: &ScenarioContext) {
+    async fn remove_after_failure(&self, ctx: &InspectionContext) {
         if let Err(error) = self.remove().await {
             ctx.note(format!("the ingress proxy could not be removed: {}", error.message));
         }

@@ -7,7 +7,7 @@ use crate::unimplemented::{self, Setting};
 use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::finding::{AsExpected, by_name};
 use gauntlet_core::{Check, CheckKind, CheckResult, Finding, Outcome, Situation, expectation, findings};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use std::collections::BTreeMap;
 
 findings! {
@@ -18,12 +18,12 @@ findings! {
 }
 
 /// The entries of the contract for an Ingress.
-pub fn entries<'a>(ctx: &'a ScenarioContext, ingress: Owner<'_>) -> Vec<&'a Ingress> {
+pub fn entries<'a>(ctx: &'a ResultContext, ingress: Owner<'_>) -> Vec<&'a Ingress> {
     ctx.deployment().ingresses().filter(|entry| is_about(entry, ctx.deployed_objects(), ingress)).collect()
 }
 
 pub fn check(
-    ctx: &ScenarioContext,
+    ctx: &ResultContext,
     ingress: Owner<'_>,
     name: CheckKind,
     is_promised: impl Fn(&Ingress) -> bool,
@@ -48,7 +48,7 @@ pub fn as_set(check: &Check, mistakes: BTreeMap<String, Vec<Finding>>) -> CheckR
 }
 
 /// Records a result that was seen through nginx, unless a setting that it leaves out could change it.
-pub fn record(ctx: &ScenarioContext, ingress: Owner<'_>, result: CheckResult) {
+pub fn record(ctx: &ResultContext, ingress: Owner<'_>, result: CheckResult) {
     let settings = left_out::affecting(ctx.deployed_objects(), ingress, result.check.id.name());
     ctx.record(qualified(result, "the ingress controller", settings));
 }

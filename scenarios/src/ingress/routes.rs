@@ -19,7 +19,7 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{AsExpected, RequestFailed};
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, Subject, expectation, findings};
-use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
@@ -63,7 +63,7 @@ impl Scenario for IngressRoutes {
         let of_traefik = deployment.objects().filter(|it| ["IngressRoute", "Middleware"].contains(&it.kind.as_str()));
         let promises = deployment.ingresses().flat_map(|it| &it.promise).chain(of_traefik.map(|it| &it.promise));
         Ok(vec![
-            Plan::new(|ctx| self.run(ctx))
+            Plan::inspection(|ctx| self.run(ctx))
                 .judges(promises)
                 .judges(deployment.promises_of(&[expectation::INGRESS_ROUTES, expectation::INGRESS_SETTINGS])),
         ])
@@ -71,7 +71,7 @@ impl Scenario for IngressRoutes {
 }
 
 impl IngressRoutes {
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+    async fn run(&self, ctx: &InspectionContext) -> Result<(), Error> {
         let is_judged = traefik::judge(ctx).await?;
         let (outward, mut routes): (Vec<Route>, Vec<Route>) =
             routes(ctx.deployed_objects()).into_iter().partition(|route| route.leads_out);
@@ -149,7 +149,7 @@ impl IngressRoutes {
 
 /// Requests the routes that a controller of the deployment serves, and takes them out of `routes`.
 /// Returns whether there were any. Routes that lead nowhere stay, and are reported like others.
-async fn through_own_controller(ctx: &ScenarioContext, routes: &mut Vec<Route>) -> Result<bool, Error> {
+async fn through_own_controller(ctx: &InspectionContext, routes: &mut Vec<Route>) -> Result<bool, Error> {
     let own: Vec<Endpoint> = ctx.endpoints.iter().filter(|endpoint| endpoint.entrance.is_some()).cloned().collect();
     if own.is_empty() {
         return Ok(false);
@@ -165,7 +165,7 @@ async fn through_own_controller(ctx: &ScenarioContext, routes: &mut Vec<Route>) 
 }
 
 /// Breaks the promises about Ingresses that have no route.
-fn record_absent(ctx: &ScenarioContext, routes: &[Route]) {
+fn record_absent(ctx: &InspectionContext, routes: &[Route]) {
     // A route that the entry of its own Ingress describes does not stand for a missing Ingress too.
     let is_described = |route: &Route| {
         let own = ctx.deployment().ingresses().filter(|entry| entry.name.value == route.ingress);
@@ -184,7 +184,7 @@ fn record_absent(ctx: &ScenarioContext, routes: &[Route]) {
     }
 }
 
-fn check(ctx: &ScenarioContext, ingress: Owner<'_>, name: CheckKind) -> Check {
+fn check(ctx: &InspectionContext, ingress: Owner<'_>, name: CheckKind) -> Check {
     let promised = results::entries(ctx, ingress).first().copied();
     let promise = promised.and_then(|ingress| ingress.promise.as_ref());
     let check = ctx.check(name, promise.map_or(expectation::INGRESS_ROUTES.id, |promise| promise.as_str()));
@@ -192,7 +192,7 @@ fn check(ctx: &ScenarioContext, ingress: Owner<'_>, name: CheckKind) -> Check {
 }
 
 /// Checks that idle WebSockets stay open on the contract's WebSocket routes. Returns whether there were any.
-async fn stays_open(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner<'_>, routes: &[&Route]) -> bool {
+async fn stays_open(ctx: &InspectionContext, proxy: &Proxy<'_>, ingress: Owner<'_>, routes: &[&Route]) -> bool {
     let promised = results::entries(ctx, ingress).into_iter();
     let mut is_tried = false;
     let paths: Vec<&String> =
@@ -215,7 +215,7 @@ async fn stays_open(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner<'_>
 }
 
 /// Checks that nginx waits for a delayed response on the routes where the contract says that responses may be slow.
-async fn slow_responses(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner<'_>, routes: &[&Route]) {
+async fn slow_responses(ctx: &InspectionContext, proxy: &Proxy<'_>, ingress: Owner<'_>, routes: &[&Route]) {
     let promised = results::entries(ctx, ingress).into_iter();
     let paths: Vec<&String> = promised
         .flat_map(|ingress| &ingress.routes)

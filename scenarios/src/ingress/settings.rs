@@ -14,7 +14,7 @@ use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::finding::RequestFailed;
 use gauntlet_core::words::list;
 use gauntlet_core::{Check, CheckResult, Finding, findings, pattern};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use rustls::pki_types::UnixTime;
@@ -50,7 +50,7 @@ const FORGOTTEN_WITHIN: Duration = Duration::from_secs(20);
 /// Judges the annotations of an Ingress on routes where pods answer. `no_silence` is why no connection is to be left
 /// silent for more than a minute.
 pub async fn annotations(
-    ctx: &ScenarioContext,
+    ctx: &ResultContext,
     proxy: &Proxy<'_>,
     ingress: Owner<'_>,
     routes: &[&Route],
@@ -91,7 +91,7 @@ pub async fn annotations(
 }
 
 /// How many requests each second a contract has clients send to the host of a route.
-fn load(ctx: &ScenarioContext, route: &Route) -> Option<u32> {
+fn load(ctx: &ResultContext, route: &Route) -> Option<u32> {
     let deployment = ctx.deployment();
     let asked =
         deployment.endpoints().filter_map(|it| Some((it.url.as_ref()?.value.as_str(), it.requests_per_second?)));
@@ -139,7 +139,7 @@ pub async fn answers_preflights(
 }
 
 /// Sends a burst below the rate limit, then one above it.
-pub async fn limits(ctx: &ScenarioContext, proxy: &Proxy<'_>, check: &Check, limit: Limit, url: &str) -> CheckResult {
+pub async fn limits(ctx: &ResultContext, proxy: &Proxy<'_>, check: &Check, limit: Limit, url: &str) -> CheckResult {
     let count = limit.below();
     let look = async || match proxy.burst(url, count).await {
         Ok(Burst { refused: 0, .. }) => Ok(Ok(())),
@@ -162,7 +162,7 @@ pub async fn limits(ctx: &ScenarioContext, proxy: &Proxy<'_>, check: &Check, lim
 }
 
 /// Judges the certificates that the cluster has for the hosts of all Ingresses.
-pub async fn certificates(ctx: &ScenarioContext) {
+pub async fn certificates(ctx: &ResultContext) {
     let mut judged = Vec::new();
     let mut hosts = certificates::hosts(ctx.deployed_objects());
     let all = certificates::all_hosts(ctx.deployed_objects());
@@ -189,7 +189,7 @@ pub async fn certificates(ctx: &ScenarioContext) {
 }
 
 /// Breaks the promise that an Ingress has a certificate. Returns whether there is one.
-fn record_absent_certificate(ctx: &ScenarioContext, ingress: Owner<'_>) -> bool {
+fn record_absent_certificate(ctx: &ResultContext, ingress: Owner<'_>) -> bool {
     let is_promised = |entry: &Ingress| entry.tls.is_some() && entry.promise.is_some();
     let has_promise = entries(ctx, ingress).into_iter().any(is_promised);
     if has_promise {
@@ -231,7 +231,7 @@ fn by_ingress(judged: Vec<(&Host, Option<Vec<Finding>>)>) -> BTreeMap<Owner<'_>,
 }
 
 /// Certificates that the run generated are judged only if the contract promises TLS for the Ingress.
-pub fn is_judged(ctx: &ScenarioContext, host: &Host) -> bool {
+pub fn is_judged(ctx: &ResultContext, host: &Host) -> bool {
     let deployment = ctx.deployment();
     let mut promised = entries(ctx, host.owner()).into_iter().filter(|it| it.tls.is_some());
     if !host.is_named {
@@ -246,7 +246,7 @@ pub fn is_judged(ctx: &ScenarioContext, host: &Host) -> bool {
 ///
 /// # Errors
 /// The name of a Secret, and why its certificate could not be read.
-async fn mistakes(ctx: &ScenarioContext, host: &Host) -> Result<Vec<Finding>, Finding> {
+async fn mistakes(ctx: &ResultContext, host: &Host) -> Result<Vec<Finding>, Finding> {
     let api: Api<Secret> = Api::namespaced(ctx.access().client.clone(), &host.namespace);
     let mut mistakes = Vec::new();
     for name in &host.secrets {

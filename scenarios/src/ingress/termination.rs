@@ -12,7 +12,7 @@ use super::table::{Owner, Route};
 use super::tls_versions;
 use gauntlet_core::finding::RequestFailed;
 use gauntlet_core::{CheckResult, Error};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use rustls::pki_types::UnixTime;
@@ -38,7 +38,7 @@ impl Termination {
     ///
     /// # Errors
     /// The default certificate could not be generated.
-    pub async fn load(ctx: &ScenarioContext) -> Result<Self, Error> {
+    pub async fn load(ctx: &ResultContext) -> Result<Self, Error> {
         let hosts = certificates::all_hosts(ctx.deployed_objects());
         let mut own = BTreeMap::new();
         let mut unknown = BTreeSet::new();
@@ -78,7 +78,7 @@ impl Termination {
     /// Judges the certificates that clients get from the hosts of an Ingress; `None` if there is no host to judge.
     pub async fn judge(
         &self,
-        ctx: &ScenarioContext,
+        ctx: &ResultContext,
         proxy: &Proxy<'_>,
         ingress: Owner<'_>,
         routes: &[&Route],
@@ -104,7 +104,7 @@ impl Termination {
     }
 
     /// The hosts of these routes for which the Ingress or the contract names a Secret.
-    fn judged(&self, ctx: &ScenarioContext, ingress: Owner<'_>, routes: &[&Route]) -> Vec<String> {
+    fn judged(&self, ctx: &ResultContext, ingress: Owner<'_>, routes: &[&Route]) -> Vec<String> {
         let is_to_judge = |host: &&Host| {
             host.owner() == ingress
                 && routes.iter().any(|route| route.host.as_ref() == Some(&host.name))
@@ -123,7 +123,7 @@ enum Served {
 }
 
 /// `settings::certificates` reports Secrets that are absent or unreadable.
-async fn read(ctx: &ScenarioContext, host: &Host, name: &str) -> Served {
+async fn read(ctx: &ResultContext, host: &Host, name: &str) -> Served {
     let api: Api<Secret> = Api::namespaced(ctx.access().client.clone(), &host.namespace);
     let data = match api.get_opt(name).await {
         Ok(Some(secret)) => secret.data.unwrap_or_default(),
@@ -143,7 +143,7 @@ async fn read(ctx: &ScenarioContext, host: &Host, name: &str) -> Served {
 }
 
 /// The Secret that the contract names for a host.
-fn promised(ctx: &ScenarioContext, host: &Host) -> Option<String> {
+fn promised(ctx: &ResultContext, host: &Host) -> Option<String> {
     let entries = entries(ctx, host.owner()).into_iter();
     let mut of_host = entries.filter(|entry| entry.host.as_ref() == Some(&host.name));
     of_host.find_map(|entry| entry.tls.as_ref()).map(|secret| secret.as_str().to_owned())

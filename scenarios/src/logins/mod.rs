@@ -19,13 +19,13 @@ pub use sources::Sources;
 use gauntlet_core::Error;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::login::Logins;
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 
 /// The logins of a client that starts now. An upgrade may have changed their values since they were tried.
 ///
 /// # Errors
 /// The settings cannot be read.
-pub async fn current(ctx: &ScenarioContext, store: &Store) -> Result<Logins, Error> {
+pub async fn current(ctx: &ResultContext, store: &Store) -> Result<Logins, Error> {
     let Some((inferred, granted)) = store.inferred.as_ref().and_then(|it| Some((it, it.login.as_ref()?))) else {
         let client = section::read(ctx, &store.workload).await?.into_iter().next().unwrap_or_default();
         return Ok(Logins { client, ..Logins::default() });

@@ -7,7 +7,7 @@ use gauntlet_core::contract::section::Entry;
 use gauntlet_core::contract::store::SecretKey;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::login::{Identity, Login, Tls};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use serde::Deserialize;
@@ -59,7 +59,7 @@ pub fn line(workload: &str) -> String {
 }
 
 /// The contract's logins for a workload, with the values that their Secrets have now.
-pub(super) async fn read(ctx: &ScenarioContext, workload: &str) -> Result<Vec<Login>, Error> {
+pub(super) async fn read(ctx: &ResultContext, workload: &str) -> Result<Vec<Login>, Error> {
     let deployment = ctx.deployment();
     let namespace = deployment.workload(workload).map_or("default", |it| it.namespace.as_str());
     let entries: Vec<&StoreLogin> = deployment.entries::<StoreLogin>().filter(|it| *it.workload == workload).collect();
@@ -80,7 +80,7 @@ pub(super) async fn read(ctx: &ScenarioContext, workload: &str) -> Result<Vec<Lo
     Ok(logins)
 }
 
-async fn value(ctx: &ScenarioContext, namespace: &str, name: &str, key: &str) -> Result<String, Error> {
+async fn value(ctx: &ResultContext, namespace: &str, name: &str, key: &str) -> Result<String, Error> {
     let api = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace);
     let secret =
         api.get(name).await.with_context(|| format!("cannot read {namespace}/{name}, which `logins` names"))?;

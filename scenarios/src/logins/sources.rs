@@ -15,7 +15,7 @@ use gauntlet_core::login::{Candidates, Login};
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, list, replacement};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::api::{Api, ListParams};
 use serde_json::{Value, json};
@@ -38,7 +38,7 @@ printf '\0command\0'; tr '\0' ' ' < /proc/1/cmdline"#;
 
 /// The places in which logins for one server may be.
 pub struct Sources<'a> {
-    ctx: &'a ScenarioContext,
+    ctx: &'a ResultContext,
     rules: &'a dyn LoginRules,
     /// Those of the contract, and the one that the server was set up with.
     first: Vec<Login>,
@@ -61,7 +61,7 @@ impl<'a> Sources<'a> {
     /// # Errors
     /// They cannot be read.
     pub async fn read(
-        ctx: &'a ScenarioContext,
+        ctx: &'a ResultContext,
         store: &'a Store,
         workload: &str,
         container: &str,
@@ -152,7 +152,7 @@ impl Running {
         Self { namespace: pod.namespace.to_owned(), pod: pod.name.to_owned(), container, paths }
     }
 
-    async fn add_files(self, ctx: &ScenarioContext, given: &mut Given) {
+    async fn add_files(self, ctx: &ResultContext, given: &mut Given) {
         let place = ContainerRef { namespace: &self.namespace, pod: &self.pod, container: &self.container };
         let mut command = vec!["sh", "-c", READ, "sh"];
         command.extend(self.paths.iter().map(String::as_str));
@@ -164,7 +164,7 @@ impl Running {
 }
 
 /// One pod of each workload, by the workload's name.
-fn newest_pods(ctx: &ScenarioContext) -> Vec<(&str, Manifest)> {
+fn newest_pods(ctx: &ResultContext) -> Vec<(&str, Manifest)> {
     let snapshot = ctx.view().snapshot();
     let newest = ctx.deployment().workloads().filter_map(|workload| {
         let pods = ready::pods_of(workload, &snapshot);
@@ -175,7 +175,7 @@ fn newest_pods(ctx: &ScenarioContext) -> Vec<(&str, Manifest)> {
 }
 
 /// The deployed objects, with the Secrets and ConfigMaps that the cluster has now.
-async fn live_objects(ctx: &ScenarioContext) -> Result<Vec<Manifest>, Error> {
+async fn live_objects(ctx: &ResultContext) -> Result<Vec<Manifest>, Error> {
     let mut objects = ctx.deployed_objects().to_vec();
     objects.retain(|it| it["kind"] != "Secret" && it["kind"] != "ConfigMap");
     let namespaces: BTreeSet<&str> = ctx.deployment().workloads().map(|it| it.namespace.as_str()).collect();

@@ -3,14 +3,14 @@
 use super::excuses::Excuses;
 use gauntlet_core::contract::policy::Monitoring;
 use gauntlet_core::{Check, CheckKind, Situation, Subject};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use std::time::Duration;
 
 /// Targets are scraped and rules evaluated every 5 s; network policies apply to a new pod with a delay.
 pub(super) const SEEN_WITHIN: Duration = Duration::from_secs(45);
 
 pub(super) struct Judge<'a> {
-    pub ctx: &'a ScenarioContext,
+    pub ctx: &'a ResultContext,
     pub monitoring: &'a Monitoring,
     pub excuses: Excuses,
 }

@@ -6,7 +6,7 @@ use crate::clients::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
 use gauntlet_core::Error;
 use gauntlet_core::manifests::list;
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -106,7 +106,7 @@ impl Settings {
 }
 
 pub struct Prometheus<'a> {
-    ctx: &'a ScenarioContext,
+    ctx: &'a InspectionContext,
     component: ComponentPod<'a>,
 }
 
@@ -116,7 +116,7 @@ impl<'a> Prometheus<'a> {
     /// # Errors
     /// Inner error: Prometheus rejected the rules, with its message. Outer error: it could not be run.
     pub async fn start(
-        ctx: &'a ScenarioContext,
+        ctx: &'a InspectionContext,
         identity: PodIdentity,
         settings: &Settings,
     ) -> Result<Result<Self, String>, Error> {

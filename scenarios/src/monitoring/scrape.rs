@@ -25,7 +25,7 @@ use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::selector::Labels;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, check_kinds, findings};
-use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::Api;
 use kube::api::ListParams;
@@ -65,12 +65,12 @@ impl Scenario for MonitoringScrape {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let monitoring = deployment.monitoring().ok_or(NoMonitoringPromised)?;
-        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(&monitoring.promise)])
+        Ok(vec![Plan::inspection(|ctx| self.run(ctx)).judges(&monitoring.promise)])
     }
 }
 
 impl MonitoringScrape {
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+    async fn run(&self, ctx: &InspectionContext) -> Result<(), Error> {
         ctx.without_fault();
         let deployment = ctx.deployment();
         let monitoring = deployment.monitoring().ok_or_else(|| Error::harness("no monitoring"))?;
@@ -113,7 +113,7 @@ impl MonitoringScrape {
 }
 
 /// The harness Prometheus's configuration for the deployment's current state.
-async fn settings(ctx: &ScenarioContext, monitoring: &Monitoring, rules: &Value) -> Result<Settings, Error> {
+async fn settings(ctx: &InspectionContext, monitoring: &Monitoring, rules: &Value) -> Result<Settings, Error> {
     let slices: Api<EndpointSlice> = Api::all(ctx.access().client.clone());
     let slices = slices.list(&ListParams::default()).await.with_context(|| "cannot list EndpointSlices")?;
     let deployment = ctx.deployment();

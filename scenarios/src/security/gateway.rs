@@ -14,7 +14,7 @@ use gauntlet_core::contract::tokens::TokenCheck;
 use gauntlet_core::contract::workload::OwnProgram;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::list;
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use k8s_openapi::api::core::v1::Service;
 use kube::api::ListParams;
 use kube::{Api, ResourceExt};
@@ -76,7 +76,7 @@ impl Gateway<'_> {
     /// The outer error: the proxy could not be run. The inner one: a setting that it cannot reproduce.
     pub async fn start<'c>(
         self,
-        ctx: &'c ScenarioContext,
+        ctx: &'c InspectionContext,
         promised: &[&TokenCheck],
         published: &str,
     ) -> Result<Result<ComponentPod<'c>, String>, Error> {

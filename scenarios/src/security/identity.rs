@@ -7,7 +7,7 @@ use gauntlet_core::contract::tokens::{AUTHORIZATION, ECHO_HEADER, ECHOED_HEADER,
 use gauntlet_core::finding::RequestFailed;
 use gauntlet_core::property::{ABSENT, Compared, PropertyDifference};
 use gauntlet_core::{Check, CheckResult, Error, Situation, Subject, check_kinds, findings};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use http::{HeaderMap, Request};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -33,7 +33,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 /// # Errors
 /// No token could be signed.
 pub async fn check(
-    ctx: &ScenarioContext,
+    ctx: &ResultContext,
     signer: &Signer<'_>,
     promised: &TokenCheck,
     ports: &[Port<'_>],

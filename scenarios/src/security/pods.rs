@@ -21,7 +21,7 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NoReadyPod;
 use gauntlet_core::property::Compared;
 use gauntlet_core::{Capability, Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
-use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use jobs::IdlePod;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, SecurityContext, Volume};
 use kube::ResourceExt;
@@ -104,12 +104,12 @@ impl Scenario for SecurityPods {
         let named = deployment.workloads().flat_map(|workload| &workload.security);
         let contexts =
             named.filter_map(|name| deployment.contract.security.iter().find(|it| it.name.value == name.value));
-        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(contexts.flat_map(|context| &context.promise))])
+        Ok(vec![Plan::inspection(|ctx| self.run(ctx)).judges(contexts.flat_map(|context| &context.promise))])
     }
 }
 
 impl SecurityPods {
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+    async fn run(&self, ctx: &InspectionContext) -> Result<(), Error> {
         ctx.without_fault();
         ctx.phase(Phase::Observe);
         ctx.view().complete().await;
@@ -131,7 +131,7 @@ impl SecurityPods {
 
 /// The result for a workload, and whether the pod that was created for it, if any, is gone.
 async fn look_at_workload(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     promised: Promised<'_>,
     snapshot: &Snapshot,
 ) -> (CheckResult, Result<(), Error>) {
@@ -153,14 +153,14 @@ async fn look_at_workload(
 }
 
 /// One of the workload's pods, which all have the same template.
-fn choose(ctx: &ScenarioContext, workload: &WorkloadEntry, snapshot: &Snapshot) -> Option<Arc<Pod>> {
+fn choose(ctx: &InspectionContext, workload: &WorkloadEntry, snapshot: &Snapshot) -> Option<Arc<Pod>> {
     let mut pods = ready::pods_of(workload, snapshot);
     pods.retain(|pod| ready::is_ready(pod));
     pods.sort_by_key(|pod| pod.name_any());
     ctx.seed.choose(&format!("pod of {}", workload.name.value), &pods).cloned()
 }
 
-async fn look_at(ctx: &ScenarioContext, check: &Check, promised: Promised<'_>, pod: Option<Arc<Pod>>) -> CheckResult {
+async fn look_at(ctx: &InspectionContext, check: &Check, promised: Promised<'_>, pod: Option<Arc<Pod>>) -> CheckResult {
     let Some(pod) = pod else {
         return check.unknown(NoReadyPod);
     };
@@ -297,13 +297,13 @@ fn token(pod: &Pod, container: &str) -> Option<String> {
 }
 
 /// Inspects a container, and returns its name and confinement.
-async fn look(ctx: &ScenarioContext, inspected: InspectedContainer) -> (String, Result<Confinement, String>) {
+async fn look(ctx: &InspectionContext, inspected: InspectedContainer) -> (String, Result<Confinement, String>) {
     let found = read_and_attempt(ctx, &inspected).await;
     let found = found.map(|found| Confinement { token: found.token.or(inspected.token), ..found });
     (inspected.container, found)
 }
 
-async fn read_and_attempt(ctx: &ScenarioContext, inspected: &InspectedContainer) -> Result<Confinement, String> {
+async fn read_and_attempt(ctx: &InspectionContext, inspected: &InspectedContainer) -> Result<Confinement, String> {
     let InspectedContainer { namespace, pod, container, beside, security, .. } = inspected;
     let reader = ContainerRef { namespace, pod, container: beside };
     enter(ctx, reader, container, None).await?;
@@ -321,7 +321,7 @@ async fn read_and_attempt(ctx: &ScenarioContext, inspected: &InspectedContainer)
 
 /// Adds an ephemeral container beside another one, and waits until it runs.
 async fn enter(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     beside: ContainerRef<'_>,
     container: &str,
     security: Option<Value>,

@@ -25,7 +25,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NoReadyPod;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
-use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use probes::{Probe, encrypted_ports, probes, route_probes};
@@ -94,12 +94,12 @@ impl Scenario for SecurityTls {
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let stores = promised(deployment);
         stores.first().ok_or(NoClientCertificatesPromised)?;
-        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(stores.iter().map(|store| store.promise))])
+        Ok(vec![Plan::inspection(|ctx| self.run(ctx)).judges(stores.iter().map(|store| store.promise))])
     }
 }
 
 impl SecurityTls {
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+    async fn run(&self, ctx: &InspectionContext) -> Result<(), Error> {
         ctx.without_fault();
         ctx.phase(Phase::Observe);
         ctx.view().complete().await;
@@ -119,7 +119,7 @@ impl SecurityTls {
     }
 }
 
-async fn look_at(ctx: &ScenarioContext, promised: Promised<'_>, pods: Vec<Arc<Pod>>) -> Vec<CheckResult> {
+async fn look_at(ctx: &InspectionContext, promised: Promised<'_>, pods: Vec<Arc<Pod>>) -> Vec<CheckResult> {
     let check = ctx.check(MUTUAL_TLS, promised.promise);
     let check = check.about(Subject::store(&promised.store.name.value)).when(Situation::NoFault);
     if pods.is_empty() {
@@ -172,7 +172,7 @@ struct Served {
 }
 
 async fn served(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     clients: &Clients,
     free: &Semaphore,
     pod: &Pod,
@@ -196,7 +196,7 @@ struct Exchange {
     reply: Result<Reply, String>,
 }
 
-async fn run_probe(ctx: &ScenarioContext, clients: &Clients, free: &Semaphore, pod: &Pod, probe: Probe) -> Exchange {
+async fn run_probe(ctx: &InspectionContext, clients: &Clients, free: &Semaphore, pod: &Pod, probe: Probe) -> Exchange {
     // The semaphore is never closed.
     let _place = free.acquire().await;
     let namespace = pod.namespace().unwrap_or_default();

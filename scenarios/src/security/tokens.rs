@@ -19,7 +19,7 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NoReadyPod;
 use gauntlet_core::property::{Compared, PropertyDifference};
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
-use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use kube::ResourceExt;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -70,12 +70,14 @@ impl Scenario for SecurityTokens {
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         deployment.tokens().next().ok_or(NoTokensPromised)?;
         let identities = deployment.tokens().flat_map(|it| &it.identity).map(|identity| &identity.promise);
-        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(deployment.tokens().map(|it| &it.promise).chain(identities))])
+        Ok(vec![
+            Plan::inspection(|ctx| self.run(ctx)).judges(deployment.tokens().map(|it| &it.promise).chain(identities)),
+        ])
     }
 }
 
 impl SecurityTokens {
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+    async fn run(&self, ctx: &InspectionContext) -> Result<(), Error> {
         let promised: Vec<&TokenCheck> = tokens::checked(ctx.deployment()).collect();
         let gateways = gateway::promised(ctx.deployment());
         if promised.is_empty() && gateways.is_empty() {
@@ -111,12 +113,12 @@ struct Exchange {
     status: Result<u16, String>,
 }
 
-fn check_of(ctx: &ScenarioContext, promised: &TokenCheck) -> Check {
+fn check_of(ctx: &InspectionContext, promised: &TokenCheck) -> Check {
     let check = ctx.check(TOKENS_REQUIRED, promised.promise.as_str());
     check.about(Subject::workload(promised.workload.as_str())).when(Situation::NoFault)
 }
 
-async fn check_tokens(ctx: &ScenarioContext, keys: &Keys, promised: &TokenCheck) -> Result<Vec<CheckResult>, Error> {
+async fn check_tokens(ctx: &InspectionContext, keys: &Keys, promised: &TokenCheck) -> Result<Vec<CheckResult>, Error> {
     let check = check_of(ctx, promised);
     let Some(workload) = ctx.deployment().workload(promised.workload.as_str()) else {
         return Ok(vec![check.unknown(NoReadyPod)]);
@@ -138,7 +140,7 @@ async fn check_tokens(ctx: &ScenarioContext, keys: &Keys, promised: &TokenCheck)
 
 /// Tests the entries of one Gateway through an Envoy in its place.
 async fn check_gateway(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     keys: &Keys,
     gateway: Gateway<'_>,
     promised: &[&TokenCheck],
@@ -173,7 +175,7 @@ async fn check_gateway(
 
 /// Requests every path at every port, without a token and with each of [`flaws`].
 async fn probe_all(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     signer: &Signer<'_>,
     promised: &TokenCheck,
     has_key: bool,
@@ -215,7 +217,7 @@ fn flaws(promised: &TokenCheck, has_key: bool) -> Vec<TokenFlaw> {
 }
 
 async fn probe_path(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     free: &Semaphore,
     port: Port<'_>,
     path: &str,

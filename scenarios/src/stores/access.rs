@@ -8,7 +8,7 @@ use crate::logins::{Sources, section};
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::login::{Candidates, Granted};
 use gauntlet_core::{Error, Finding, findings};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use kube::ResourceExt;
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -39,7 +39,7 @@ impl fmt::Display for Refused {
 }
 
 /// The candidate with its best login, and a `cli` that uses it. That login may be unable to write: replicas need not.
-pub async fn log_in(ctx: &ScenarioContext, candidate: &Store) -> Result<Result<Store, Finding>, Error> {
+pub async fn log_in(ctx: &InspectionContext, candidate: &Store) -> Result<Result<Store, Finding>, Error> {
     let container = candidate.inferred.as_ref().map_or("", |it| &it.container);
     let mut sources = Sources::read(ctx, candidate, &candidate.workload, container).await?;
     let tool = ToolPod::without_login(ctx, candidate).await?;
@@ -63,7 +63,7 @@ pub async fn log_in(ctx: &ScenarioContext, candidate: &Store) -> Result<Result<S
 }
 
 async fn attempt(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     tool: &ToolPod<'_>,
     store: &Store,
     all: &Candidates,
@@ -83,7 +83,7 @@ async fn attempt(
 
 /// The store with the first of its driver's commands that works. If none does, the first one will show why.
 async fn with_cli(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     candidate: &Store,
     sources: &Sources<'_>,
     granted: Granted,

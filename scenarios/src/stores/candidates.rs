@@ -10,7 +10,7 @@ use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, custom, stores};
 use gauntlet_core::words::list;
 use gauntlet_core::{Contract, Error, Finding, findings};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use gauntlet_engine::confirmed::Unusable;
 use gauntlet_proposal::{infer_stores, unlisted_entry};
 use k8s_openapi::api::core::v1::Pod;
@@ -46,7 +46,7 @@ pub(super) fn is_same_protocol(one: &Store, other: &Store) -> bool {
 }
 
 /// The model with a store for each candidate, and with their workloads.
-pub(super) fn all(ctx: &ScenarioContext) -> Result<Contract, Error> {
+pub(super) fn all(ctx: &ResultContext) -> Result<Contract, Error> {
     let planned = ctx.deployment();
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
@@ -72,7 +72,7 @@ pub(super) fn all(ctx: &ScenarioContext) -> Result<Contract, Error> {
 }
 
 fn add<'a>(
-    ctx: &ScenarioContext,
+    ctx: &ResultContext,
     contract: &mut Contract,
     mut candidate: Store,
     workload: &Workload<'a>,
@@ -92,14 +92,14 @@ fn add<'a>(
     Ok(())
 }
 
-fn recognised(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Result<Vec<Store>, Error> {
+fn recognised(ctx: &ResultContext, manifests: &Manifests<'_>) -> Result<Vec<Store>, Error> {
     let mut contract = ctx.deployment().contract.clone();
     infer_stores(&mut contract, manifests, &[SECTION]).map_err(|it| Error::harness(it.to_string()))?;
     Ok(contract.stores)
 }
 
 /// The host of the server that a candidate's manifests say to replicate.
-pub(super) fn followed_host(ctx: &ScenarioContext, candidate: &Store) -> Option<String> {
+pub(super) fn followed_host(ctx: &ResultContext, candidate: &Store) -> Option<String> {
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
     let (host, _) = driver::for_store(candidate).needs(&inferred::server(&manifests, candidate)?)?.follows?;
@@ -107,7 +107,7 @@ pub(super) fn followed_host(ctx: &ScenarioContext, candidate: &Store) -> Option<
 }
 
 /// Names the servers in pods of operators that are no workloads.
-pub(super) fn remark_on_transient(ctx: &ScenarioContext) {
+pub(super) fn remark_on_transient(ctx: &ResultContext) {
     let namespaces = &ctx.deployment().contract.prerequisites.namespaces;
     let is_server = |pod: &Pod| {
         let object = json!(pod);
@@ -125,7 +125,7 @@ pub(super) fn remark_on_transient(ctx: &ScenarioContext) {
 }
 
 /// The candidate with the settings that it has on the cluster, if its server runs there.
-pub(super) async fn running(ctx: &ScenarioContext, planned: &Store) -> Result<Result<Store, Unusable>, Error> {
+pub(super) async fn running(ctx: &ResultContext, planned: &Store) -> Result<Result<Store, Unusable>, Error> {
     let Some(signs) = &planned.inferred else { return Ok(Ok(planned.clone())) };
     if is_replaced(ctx, planned).await? {
         return Ok(Err(Unusable::Absent(StoreReplaced.into())));
@@ -139,7 +139,7 @@ pub(super) async fn running(ctx: &ScenarioContext, planned: &Store) -> Result<Re
     Ok(with_live_settings(ctx, planned).await?.ok_or_else(|| Unusable::Untestable(StoreMoved.into())))
 }
 
-async fn is_replaced(ctx: &ScenarioContext, store: &Store) -> Result<bool, Error> {
+async fn is_replaced(ctx: &ResultContext, store: &Store) -> Result<bool, Error> {
     let all = Manifest::rendered(ctx.rendered_objects().await?);
     let manifests = Manifests::new(&all);
     let image = inferred::server(&manifests, store).and_then(|server| server.spec["image"].as_str());
@@ -147,7 +147,7 @@ async fn is_replaced(ctx: &ScenarioContext, store: &Store) -> Result<bool, Error
 }
 
 /// The store as it is recognised with the cluster's Secrets, which may hold the names of its user and its database.
-async fn with_live_settings(ctx: &ScenarioContext, planned: &Store) -> Result<Option<Store>, Error> {
+async fn with_live_settings(ctx: &ResultContext, planned: &Store) -> Result<Option<Store>, Error> {
     let all = inferred::live_manifests(ctx, planned).await?;
     // During an upgrade, the planned store is that of the next release.
     let stays = |endpoint: &str| ctx.next_release().is_err() || planned.endpoints.iter().any(|it| it.value == endpoint);
@@ -162,7 +162,7 @@ async fn with_live_settings(ctx: &ScenarioContext, planned: &Store) -> Result<Op
 
 /// A proxy speaks the protocol too, and may lead to a store that the run has not deployed. In an image without a shell,
 /// the command or the image has to name the server.
-async fn runs_server(ctx: &ScenarioContext, pod: &Pod, signs: &Inferred) -> Result<(), String> {
+async fn runs_server(ctx: &ResultContext, pod: &Pod, signs: &Inferred) -> Result<(), String> {
     let namespace = pod.namespace().unwrap_or_default();
     let name = pod.name_any();
     let place = ContainerRef { namespace: &namespace, pod: &name, container: &signs.container };

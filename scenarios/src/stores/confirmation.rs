@@ -15,7 +15,7 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::yaml::Located;
 use gauntlet_core::{Error, Finding, findings};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use gauntlet_engine::confirmed::{Confirmed, Unusable};
 use gauntlet_proposal::add_default_objective;
 use k8s_openapi::api::core::v1::Service;
@@ -38,7 +38,7 @@ findings! {
 type Described = (Store, Option<Redundancy>);
 
 /// The model with the stores as they run.
-pub fn confirm(ctx: &ScenarioContext) -> BoxFuture<'_, Result<Confirmed, Error>> {
+pub fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error>> {
     Box::pin(async move {
         candidates::remark_on_transient(ctx);
         let mut contract = candidates::all(ctx)?;
@@ -76,7 +76,7 @@ pub fn confirm(ctx: &ScenarioContext) -> BoxFuture<'_, Result<Confirmed, Error>>
 }
 
 /// Whether the servers follow a store that the contract lists as a single server.
-fn are_replicas(ctx: &ScenarioContext, group: &[Server], listed: &Store, services: &[Service]) -> bool {
+fn are_replicas(ctx: &InspectionContext, group: &[Server], listed: &Store, services: &[Service]) -> bool {
     let own = Members::new(ctx, listed).map(|members| members.pods());
     let is_replica = |it: &Server| it.answer.role == Role::Replica && is_same_protocol(&it.store, listed);
     ctx.deployment().listed_stores().any(|it| it.name == listed.name)
@@ -93,12 +93,12 @@ fn or_replica(why: Unusable, store: &Store, usable: &[Store]) -> Unusable {
     }
 }
 
-fn namespace<'a>(ctx: &'a ScenarioContext, store: &Store) -> Option<&'a str> {
+fn namespace<'a>(ctx: &'a InspectionContext, store: &Store) -> Option<&'a str> {
     ctx.deployment().workload(&store.workload).map(|workload| workload.namespace.as_str())
 }
 
 /// The Services in the namespaces of the candidates.
-async fn services(ctx: &ScenarioContext, candidates: &[Store]) -> Result<Vec<Service>, Error> {
+async fn services(ctx: &InspectionContext, candidates: &[Store]) -> Result<Vec<Service>, Error> {
     let namespaces: BTreeSet<&str> = candidates.iter().filter_map(|store| namespace(ctx, store)).collect();
     let mut services = Vec::new();
     for namespace in namespaces {
@@ -111,7 +111,7 @@ async fn services(ctx: &ScenarioContext, candidates: &[Store]) -> Result<Vec<Ser
 
 /// The servers that answer, and the candidates of the others.
 async fn survey(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     candidates: Vec<Store>,
     services: &[Service],
 ) -> Result<(Vec<Server>, Vec<(Store, Unusable)>), Error> {
@@ -129,7 +129,7 @@ async fn survey(
 }
 
 async fn servers_of(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     planned: &Store,
     services: &[Service],
 ) -> Result<Result<Vec<Server>, Unusable>, Error> {
@@ -159,7 +159,7 @@ async fn servers_of(
 }
 
 /// The candidate with its login. Replicas need none if they have the users of their primary.
-async fn logged_in(ctx: &ScenarioContext, candidate: Store) -> Result<Result<Store, Unusable>, Error> {
+async fn logged_in(ctx: &InspectionContext, candidate: Store) -> Result<Result<Store, Unusable>, Error> {
     let why = match log_in(ctx, &candidate).await? {
         Ok(store) => return Ok(Ok(store)),
         Err(why) => why,
@@ -176,7 +176,7 @@ async fn logged_in(ctx: &ScenarioContext, candidate: Store) -> Result<Result<Sto
 }
 
 /// A candidate for which the manifests show no endpoint is asked at its pods.
-fn with_addresses(ctx: &ScenarioContext, mut candidate: Store, services: &[Service]) -> Store {
+fn with_addresses(ctx: &InspectionContext, mut candidate: Store, services: &[Service]) -> Store {
     let is_near = |service: &&Service| service.namespace().as_deref() == namespace(ctx, &candidate);
     let near: Vec<Service> = services.iter().filter(is_near).cloned().collect();
     if candidate.endpoints.is_empty() {
@@ -191,7 +191,7 @@ fn with_addresses(ctx: &ScenarioContext, mut candidate: Store, services: &[Servi
 
 /// The store that a group of servers is, or why clients cannot use it. `silent` are the candidates without answers.
 async fn confirmed(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     group: &[Server],
     services: &[Service],
     silent: &[(Store, Unusable)],
@@ -219,7 +219,7 @@ async fn confirmed(
 }
 
 /// A failover by a manager that is not known would look like the loss of the primary.
-fn silent_manager(ctx: &ScenarioContext, group: &[Server], silent: &[(Store, Unusable)]) -> Option<Finding> {
+fn silent_manager(ctx: &InspectionContext, group: &[Server], silent: &[(Store, Unusable)]) -> Option<Finding> {
     let has = |role: Role| group.iter().any(|server| server.answer.role == role);
     let own = &group.first().filter(|_| has(Role::Replica) && !has(Role::Manager))?.store;
     let is_near = |it: &Store| is_same_protocol(it, own) && namespace(ctx, it) == namespace(ctx, own);
@@ -231,7 +231,11 @@ fn silent_manager(ctx: &ScenarioContext, group: &[Server], silent: &[(Store, Unu
     })
 }
 
-async fn describe_again(ctx: &ScenarioContext, group: &[Server], services: &[Service]) -> Result<Described, Unusable> {
+async fn describe_again(
+    ctx: &InspectionContext,
+    group: &[Server],
+    services: &[Service],
+) -> Result<Described, Unusable> {
     let mut servers = group.to_vec();
     for Server { store, pod, answer } in &mut servers {
         let members = Members::new(ctx, store).map_err(|error| untestable(error.message))?;
@@ -245,7 +249,7 @@ async fn describe_again(ctx: &ScenarioContext, group: &[Server], services: &[Ser
 }
 
 /// The store, if it accepts a write.
-async fn written(ctx: &ScenarioContext, store: Store) -> Result<Result<Store, Unusable>, Error> {
+async fn written(ctx: &InspectionContext, store: Store) -> Result<Result<Store, Unusable>, Error> {
     let driver = driver::for_store(&store);
     let protocol = driver.protocol();
     let tool = ToolPod::client(ctx, &Client::Store(&store)).await?;

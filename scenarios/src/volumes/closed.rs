@@ -13,7 +13,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::selector::Labels;
 use gauntlet_core::property::Compared;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, findings};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::DeploymentContext;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
 use kube::api::{Api, DynamicObject, PostParams};
@@ -46,7 +46,7 @@ enum Engine {
 }
 
 pub async fn judge(
-    ctx: &ScenarioContext,
+    ctx: &DeploymentContext,
     check: &Check,
     claims: &[PersistentVolumeClaim],
     closed: &ClosedVolume,
@@ -100,7 +100,7 @@ fn is_denial(message: &str) -> bool {
 /// Why the API server or `offline` would refuse a pod with these labels that mounts the claim;
 /// `None` if it is admitted.
 async fn refusal(
-    ctx: &ScenarioContext,
+    ctx: &DeploymentContext,
     offline: Option<&Kyverno<'_>>,
     claim: &PersistentVolumeClaim,
     labels: &Labels,
@@ -133,7 +133,7 @@ fn is(policy: &Policy, object: &Value) -> bool {
 }
 
 /// Whether an engine enforces the policy: engines write its status once they have processed it.
-async fn engine(ctx: &ScenarioContext, policy: &Policy, is_written: bool) -> Result<Engine, Error> {
+async fn engine(ctx: &DeploymentContext, policy: &Policy, is_written: bool) -> Result<Engine, Error> {
     let Some(deployed) = ctx.deployed_objects().iter().find(|object| is(policy, object)) else {
         // Objects that would have no effect on this cluster are not deployed.
         return Ok(if is_written { Engine::Absent } else { Engine::WithoutPolicy });

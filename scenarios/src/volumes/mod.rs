@@ -27,7 +27,7 @@ use gauntlet_core::property::{Compared, PropertyDifference};
 use gauntlet_core::{
     Capability, Check, CheckKind, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings, pattern,
 };
-use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
@@ -73,12 +73,12 @@ impl Scenario for VolumesPromises {
         if deployment.entries::<VolumePromise>().next().is_none() {
             return Err(NoVolumesPromised.into());
         }
-        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(promises)])
+        Ok(vec![Plan::inspection(|ctx| self.run(ctx)).judges(promises)])
     }
 }
 
 impl VolumesPromises {
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+    async fn run(&self, ctx: &InspectionContext) -> Result<(), Error> {
         ctx.without_fault();
         ctx.phase(Phase::Observe);
         let own = OwnVolumes::begin(ctx).await?;
@@ -90,7 +90,7 @@ impl VolumesPromises {
     }
 }
 
-async fn look(ctx: &ScenarioContext, own: &OwnVolumes<'_>) -> Result<Vec<CheckResult>, Error> {
+async fn look(ctx: &InspectionContext, own: &OwnVolumes<'_>) -> Result<Vec<CheckResult>, Error> {
     let mut results = Vec::new();
     for (number, promised) in ctx.deployment().entries::<VolumePromise>().enumerate() {
         let claims = claims(ctx, promised).await?;
@@ -132,7 +132,7 @@ fn checks(promised: &VolumePromise) -> impl Iterator<Item = CheckKind> {
 }
 
 /// The claims that a promise is about, as they are now.
-async fn claims(ctx: &ScenarioContext, promised: &VolumePromise) -> Result<Vec<PersistentVolumeClaim>, Error> {
+async fn claims(ctx: &InspectionContext, promised: &VolumePromise) -> Result<Vec<PersistentVolumeClaim>, Error> {
     let namespace = promised.namespace.as_str();
     let api: Api<PersistentVolumeClaim> = Api::namespaced(ctx.access().client.clone(), namespace);
     let found = api.list(&ListParams::default()).await;

@@ -8,7 +8,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{agent_pod, apply, namespaces, ownership, ready, retained_volumes, volumes};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use k8s_openapi::api::core::v1::{Namespace, PersistentVolume, PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, Patch, PatchParams};
@@ -32,12 +32,12 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(45);
 
 /// The claims and pods that are created to test volumes.
 pub struct OwnVolumes<'a> {
-    pub ctx: &'a ScenarioContext,
+    pub ctx: &'a InspectionContext,
     pub namespace: String,
 }
 
 impl<'a> OwnVolumes<'a> {
-    pub async fn begin(ctx: &'a ScenarioContext) -> Result<Self, Error> {
+    pub async fn begin(ctx: &'a InspectionContext) -> Result<Self, Error> {
         let namespace = ownership::name(&ctx.run, &ctx.slug());
         namespaces::ensure(ctx.access(), &ctx.run, &namespace).await?;
         Ok(Self { ctx, namespace })

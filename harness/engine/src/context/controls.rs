@@ -22,7 +22,8 @@ impl ScenarioContext {
         read_back: impl Future<Output = Result<Control, Error>>,
     ) -> Result<Option<Control>, Error> {
         // After a fault, the system may no longer be the one that the control has seen.
-        let shared = self.controls.clone().filter(|_| !self.is_disturbed.load(Ordering::Relaxed)).unwrap_or_default();
+        let shared =
+            self.controls.clone().filter(|_| !self.faults.is_disturbed.load(Ordering::Relaxed)).unwrap_or_default();
         let clean = || shared.0.lock().unwrap_or_else(PoisonError::into_inner);
         if clean().contains(&clients) {
             return Ok(None);

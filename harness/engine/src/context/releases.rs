@@ -1,11 +1,10 @@
-//! What scenarios can do with the deployed release, and with the one to upgrade to.
+//! Rolls out releases, rolls them back, and records how that has ended.
 
 use super::ScenarioContext;
 use crate::diagnostics;
 use crate::phase_run::PhaseRun;
 use crate::release::{InProgress, Release, adapted};
-use crate::startup::{HelmRun, Start, StartupFailure};
-use crate::system::System;
+use crate::startup::{HelmRun, StartupFailure};
 use crate::{phases, updates};
 use futures::FutureExt;
 use gauntlet_chaos::upgrade::Upgrade;
@@ -14,15 +13,12 @@ use gauntlet_cluster::chart::Package;
 use gauntlet_cluster::chart::command::Step;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::prerequisites;
-use gauntlet_cluster::startup::{WorkloadRef, workloads};
+use gauntlet_cluster::startup::workloads;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::sync;
-use gauntlet_core::manifests::undeclared::UndeclaredPort;
 use gauntlet_core::{Check, CheckResult, Error};
 use serde_json::Value;
-use std::collections::BTreeSet;
-use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
@@ -34,8 +30,10 @@ impl ScenarioContext {
     /// A copy of the context with the contract and overlay of the release that was deployed first.
     #[must_use]
     pub fn before_release(&self) -> Self {
-        let System { contract, overlay, .. } = &self.release.system;
-        Self { contract: contract.clone(), overlay: overlay.clone(), ..self.clone() }
+        let mut ctx = self.clone();
+        ctx.deployed_mut().contract = self.release.system.contract.clone();
+        ctx.deployed_mut().overlay = self.release.system.overlay.clone();
+        ctx
     }
 
     /// The objects that a contract step applies: the manifests at a path relative to the contract, adapted to the
@@ -54,59 +52,14 @@ impl ScenarioContext {
         Ok(as_released(adapted(self.provider.as_ref(), objects, &release.system), &release.objects))
     }
 
-    /// The folder of the contract, to which paths in it and in commands of the document are relative.
-    pub fn contract_folder(&self) -> &Path {
-        &self.release.system.folder
-    }
-
-    /// The mutant's folder, if one is deployed in place of the overlay at `path`, which is relative to the contract.
-    pub fn mutant_of(&self, path: &str) -> Option<&Path> {
-        let system = &self.release.system;
-        let is_overlay = system.deployment().is_some_and(|it| it.overlay.path.value == path);
-        system.mutant.as_deref().filter(|_| is_overlay)
-    }
-
-    /// Ports of the deployment on which stand-ins answer and the real programs may not: nothing is judged of them.
-    pub fn undeclared_ports(&self) -> &[UndeclaredPort] {
-        &self.release.undeclared_ports
-    }
-
-    /// The custom resources for which nothing was created, as `Kind namespace/name`, and whether each has a status.
-    pub fn unserved_resources(&self) -> &[(String, bool)] {
-        &self.release.created.unserved
-    }
-
-    /// The custom resources whose status still said that they are not done, as `Kind namespace/name`.
-    pub fn unfinished_resources(&self) -> &[String] {
-        &self.release.created.unfinished
-    }
-
-    /// The release that is deployed.
-    pub fn deployed_release(&self) -> &Arc<Release> {
-        self.upgraded.get().unwrap_or(&self.release)
-    }
-
     /// Lets the next release count as the deployed one for the rest of the scenario, once it is applied.
     ///
     /// # Errors
-    /// As [`Self::next_release`].
+    /// The scenario does not start from a previous release.
     pub fn adopt_next_release(&self) -> Result<(), Error> {
         let next = self.next_release()?;
         self.upgraded.get_or_init(|| Arc::new(next.over(&self.release)));
         Ok(())
-    }
-
-    /// As [`Self::workloads`], also within the plan that has adopted the next release.
-    pub fn current_workloads(&self) -> Arc<[WorkloadRef]> {
-        self.upgraded.get().map_or_else(|| self.workloads.clone(), |release| release.workloads_of_scenarios())
-    }
-
-    /// The release that is to take the place of the deployed one.
-    ///
-    /// # Errors
-    /// The scenario does not start from a previous release.
-    pub fn next_release(&self) -> Result<&Arc<Release>, Error> {
-        self.next.as_ref().ok_or_else(|| Error::harness("there is no release to upgrade to"))
     }
 
     /// Creates the release's missing prerequisites.
@@ -242,7 +195,7 @@ impl ScenarioContext {
     /// # Errors
     /// The cluster or the harness keeps it from succeeding.
     pub async fn check_helm(&self, step: Step, chart: &Package) -> Result<(), Error> {
-        self.is_disturbed.store(true, Ordering::Relaxed);
+        self.faults.is_disturbed.store(true, Ordering::Relaxed);
         match self.helm(&self.release, step, chart).await {
             Ok(_) => {}
             Err(StartupFailure::Error(error)) => return Err(error),
@@ -261,19 +214,6 @@ impl ScenarioContext {
         let rendered = helm.finish().boxed().await?;
         self.record(helm.check().held(AsExpected));
         Ok(rendered)
-    }
-
-    pub(super) fn start<'a>(&'a self, release: &'a Release, namespaces: &'a BTreeSet<String>) -> Start<'a> {
-        Start {
-            scenario: self.info.name,
-            system: &release.system,
-            workloads: &release.workloads,
-            namespaces,
-            has_given_size: false,
-            cluster: self.cluster(),
-            view: self.view(),
-            redactor: &self.redactor,
-        }
     }
 
     /// Waits until a release that was rolled out is up, and records whether it is, or why it will not be.

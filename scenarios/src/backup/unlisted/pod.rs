@@ -7,7 +7,7 @@ use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, DeleteParams};
 use serde_json::{Value, json};
@@ -19,7 +19,7 @@ pub const WITHIN: Duration = Duration::from_secs(120);
 pub const AGENT: &str = "agent";
 
 pub struct OwnPod<'a> {
-    pub ctx: &'a ScenarioContext,
+    pub ctx: &'a InspectionContext,
     namespace: &'a str,
     name: String,
 }
@@ -33,7 +33,7 @@ pub fn container(name: &str, image: &str, mounts: &Value) -> Value {
     container
 }
 
-pub fn idle_agent(ctx: &ScenarioContext, mounts: &Value) -> Value {
+pub fn idle_agent(ctx: &InspectionContext, mounts: &Value) -> Value {
     let mut agent = container(AGENT, ctx.cluster().agent_image(), mounts);
     agent["args"] = json!(["idle"]);
     agent["resources"]["limits"]["cpu"] = json!("500m");
@@ -41,7 +41,7 @@ pub fn idle_agent(ctx: &ScenarioContext, mounts: &Value) -> Value {
 }
 
 impl<'a> OwnPod<'a> {
-    pub fn new(ctx: &'a ScenarioContext, namespace: &'a str) -> Self {
+    pub fn new(ctx: &'a InspectionContext, namespace: &'a str) -> Self {
         Self { ctx, namespace, name: format!("gauntlet-backup-{:x}", crate::clients::now_us()) }
     }
 

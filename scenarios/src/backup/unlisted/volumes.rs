@@ -8,7 +8,7 @@ use gauntlet_cluster::images::PROGRAM;
 use gauntlet_cluster::{agent_pod, exec};
 use gauntlet_core::Error;
 use gauntlet_core::manifests::list;
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::{Value, json};
@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 const TRANSIENT: [&str; 7] = ["emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI", "image"];
 
 /// The files on the volumes of a Job's pod, each below the name of its volume. `since` is in seconds since 1970.
-pub async fn of_job(ctx: &ScenarioContext, pod: &Pod, stores: &[Members<'_>], since: i64) -> Result<Files, Error> {
+pub async fn of_job(ctx: &InspectionContext, pod: &Pod, stores: &[Members<'_>], since: i64) -> Result<Files, Error> {
     let spec = json!(pod.spec);
     let volumes = writable(&spec, |_| true);
     let mut files = fetch(ctx, pod, &volumes, since).await?;
@@ -63,7 +63,7 @@ fn writable(spec: &Value, is_meant: impl Fn(&Value) -> bool) -> Vec<Value> {
     lasting.filter(is_written).cloned().collect()
 }
 
-async fn fetch(ctx: &ScenarioContext, writer: &Pod, volumes: &[Value], since: i64) -> Result<Files, Error> {
+async fn fetch(ctx: &InspectionContext, writer: &Pod, volumes: &[Value], since: i64) -> Result<Files, Error> {
     if volumes.is_empty() {
         return Ok(Files::new());
     }
@@ -78,7 +78,7 @@ async fn fetch(ctx: &ScenarioContext, writer: &Pod, volumes: &[Value], since: i6
 
 /// A pod on the node of the one with this `spec`, and with its user and groups: another `fsGroup` would change who may
 /// write to the volumes.
-fn reader(ctx: &ScenarioContext, spec: &Value, volumes: &[Value]) -> Value {
+fn reader(ctx: &InspectionContext, spec: &Value, volumes: &[Value]) -> Value {
     let names = volumes.iter().filter_map(|it| it["name"].as_str());
     let mounts = names.map(|name| json!({"name": name, "mountPath": format!("/volumes/{name}"), "readOnly": true}));
     let mut agent = pod::idle_agent(ctx, &mounts.collect());

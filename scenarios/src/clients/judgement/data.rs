@@ -10,7 +10,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::interval::FaultInterval;
 use gauntlet_core::{Check, Situation, Subject, expectation};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use std::time::Duration;
 
 /// The kind of the fault under which a node is drained.
@@ -18,7 +18,7 @@ const DRAIN: &str = "cordon";
 
 /// Every client of the fleet that writes. Stores that may have lost everything get a remark.
 pub(super) fn writers(
-    ctx: &ScenarioContext,
+    ctx: &ResultContext,
     fleet: &Fleet<'_>,
     histories: &Histories,
     faults: &[FaultInterval],
@@ -58,7 +58,7 @@ pub(super) fn writers(
 }
 
 /// How the jobs of these clients have to end.
-pub(super) fn completions(ctx: &ScenarioContext, clients: &[Client<'_>]) -> Vec<Completion> {
+pub(super) fn completions(ctx: &ResultContext, clients: &[Client<'_>]) -> Vec<Completion> {
     let completion = |client: &Client<'_>| {
         let Client::Jobs(pipeline) = client else { return None };
         let promise = pipeline.promise.as_ref().map_or(expectation::SERVES.id, |promise| promise.as_str());

@@ -15,7 +15,7 @@ use gauntlet_core::finding::AsExpected;
 use gauntlet_core::interval::{FaultInterval, Impact};
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::{Check, Finding, Situation, Subject, expectation, findings};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::{Attempt, OperationGroup};
 use std::collections::BTreeSet;
@@ -85,7 +85,7 @@ impl Part<'_> {
     }
 
     /// Only the default limit of unavailability, for a client of this name.
-    fn usual(&self, ctx: &ScenarioContext, name: &str, promise: &str, excusable: Excusable) -> Demand {
+    fn usual(&self, ctx: &InspectionContext, name: &str, promise: &str, excusable: Excusable) -> Demand {
         let is_silent = self.impacts().into_iter().any(|it| it.is_of_node() || it == Impact::Paused);
         let limit = if is_silent { LIMIT_WITH_SILENT_PODS } else { SHORTEST_LIMIT };
         Demand {
@@ -104,7 +104,7 @@ impl Part<'_> {
         }
     }
 
-    fn for_store(&self, ctx: &ScenarioContext, client: Client<'_>) -> Demand {
+    fn for_store(&self, ctx: &InspectionContext, client: Client<'_>) -> Demand {
         let is_pinned = matches!(client, Client::Pinned(..));
         let excusable = if is_pinned { Excusable::LossOfMember } else { Excusable::Failover };
         let usual = self.usual(ctx, client.name(), &promise_to_recover(ctx.deployment(), client), excusable);
@@ -112,7 +112,7 @@ impl Part<'_> {
     }
 
     /// Real requests have the limits of their Service, also if that has one replica.
-    fn for_application(&self, ctx: &ScenarioContext, client: Client<'_>) -> Demand {
+    fn for_application(&self, ctx: &InspectionContext, client: Client<'_>) -> Demand {
         let excusable = Excusable::Downtime;
         let situation = self.situation();
         let endpoint = servers::hosts(client).first().and_then(|host| servers::endpoint_of(ctx, host));
@@ -133,7 +133,7 @@ impl Part<'_> {
     }
 
     /// `None` if a result says that the machine was too busy.
-    fn for_endpoint(&self, ctx: &ScenarioContext, endpoint: &Endpoint, histories: &Histories) -> Option<Demand> {
+    fn for_endpoint(&self, ctx: &InspectionContext, endpoint: &Endpoint, histories: &Histories) -> Option<Demand> {
         let is_replicated = endpoint.replicas > 1;
         let excusable = match is_replicated {
             false => Excusable::LossOfMember,
@@ -174,7 +174,7 @@ impl Part<'_> {
         Some(demand)
     }
 
-    fn failures_at(&self, ctx: &ScenarioContext, endpoint: &Endpoint) -> Option<Limit<f64>> {
+    fn failures_at(&self, ctx: &InspectionContext, endpoint: &Endpoint) -> Option<Limit<f64>> {
         if let Some(share) = allowance::promised_errors(ctx, endpoint, &self.situation(), self.is_planned()) {
             return Some(Limit { at_most: share.0, excusable: Excusable::Impairment });
         }
@@ -194,7 +194,7 @@ impl Part<'_> {
         self.is_planned() && self.stated(subject).is_none()
     }
 
-    fn apply_stated_limits(&self, ctx: &ScenarioContext, demand: &mut Demand) {
+    fn apply_stated_limits(&self, ctx: &InspectionContext, demand: &mut Demand) {
         let Some(stated) = self.stated(demand.check.subject_name()) else { return };
         let excusable = Excusable::Nothing;
         demand.check.promise = ctx.deployment().contract.promise_of(&stated.promise).to_owned();
@@ -218,7 +218,7 @@ fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> O
 
 /// Checks that a planned replacement always leaves a ready pod, however short the gap: real programs start more slowly
 /// than their stand-ins.
-fn always_a_pod(ctx: &ScenarioContext, endpoint: &Endpoint, check: Check, window: TimeWindow) {
+fn always_a_pod(ctx: &InspectionContext, endpoint: &Endpoint, check: Check, window: TimeWindow) {
     ctx.record(match ctx.longest_without_pods(endpoint, window) {
         Some(gap) if gap.to_us == gap.from_us => check.held(AsExpected),
         Some(gap) => check.broken(WithoutPods { us: gap.to_us - gap.from_us }).at(gap.from_us / 1000),

@@ -4,12 +4,12 @@ use crate::clients::{Client, Histories};
 use gauntlet_core::checks::judge::Demand;
 use gauntlet_core::quantile::quantile;
 use gauntlet_core::{Metric, Unit, names};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use gauntlet_histories::checkers::latency;
 use gauntlet_histories::history::{Attempt, Operation, Reply};
 
 /// Reports them for the requests of a demand. Operations of stores have none, since some fail or wait by design.
-pub(super) fn report(ctx: &ScenarioContext, histories: &Histories, demand: &Demand) {
+pub(super) fn report(ctx: &ResultContext, histories: &Histories, demand: &Demand) {
     let is_application = Client::for_application(ctx.deployment()).iter().any(|it| it.name() == demand.client);
     let Some(history) = histories.get(&demand.client).filter(|_| is_application || demand.group.is_some()) else {
         return;

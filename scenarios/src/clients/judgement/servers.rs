@@ -11,7 +11,7 @@ use gauntlet_core::dns;
 use gauntlet_core::interval::workload_key;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::selector;
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::ResultContext;
 use kube::ResourceExt;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,7 +46,7 @@ fn of_store(deployment: Deployment<'_>, store: &Store) -> BTreeSet<String> {
 }
 
 /// Whether a store answers at an endpoint.
-pub fn is_of_store(ctx: &ScenarioContext, endpoint: &Endpoint) -> bool {
+pub fn is_of_store(ctx: &ResultContext, endpoint: &Endpoint) -> bool {
     !behind_endpoint(ctx, endpoint).is_disjoint(&of_stores(ctx.deployment()))
 }
 
@@ -66,7 +66,7 @@ fn add_store(roles: &mut BTreeMap<String, Role>, deployment: Deployment<'_>, sto
 }
 
 /// The calls of each workload, by its settings and as observed, and how it stands the loss of a pod.
-pub(super) async fn roles(ctx: &ScenarioContext) -> BTreeMap<String, Role> {
+pub(super) async fn roles(ctx: &ResultContext) -> BTreeMap<String, Role> {
     let deployment = ctx.deployment();
     // Without a driver it is unknown which member of a StatefulSet the others can do without.
     let role =
@@ -86,7 +86,7 @@ pub(super) async fn roles(ctx: &ScenarioContext) -> BTreeMap<String, Role> {
     roles
 }
 
-fn behind_peer(ctx: &ScenarioContext, peer: &Peer) -> BTreeSet<String> {
+fn behind_peer(ctx: &ResultContext, peer: &Peer) -> BTreeSet<String> {
     if peer.kind == "Service" {
         return behind_service(ctx, &peer.name, Some(&peer.namespace));
     }
@@ -95,7 +95,7 @@ fn behind_peer(ctx: &ScenarioContext, peer: &Peer) -> BTreeSet<String> {
 
 /// The workloads whose pods a Service selects. One without a selector may lead to any store of its namespace, as that
 /// of Patroni does.
-fn behind_service(ctx: &ScenarioContext, name: &str, namespace: Option<&str>) -> BTreeSet<String> {
+fn behind_service(ctx: &ResultContext, name: &str, namespace: Option<&str>) -> BTreeSet<String> {
     let is_named = |object: &&Value| object["kind"] == "Service" && object["metadata"]["name"] == name;
     let snapshot = ctx.view().snapshot();
     let mut servers = BTreeSet::new();
@@ -113,7 +113,7 @@ fn behind_service(ctx: &ScenarioContext, name: &str, namespace: Option<&str>) ->
 }
 
 /// The workloads that answer at an endpoint, with the deployment's controller in front of them.
-pub(super) fn behind_endpoint(ctx: &ScenarioContext, endpoint: &Endpoint) -> BTreeSet<String> {
+pub(super) fn behind_endpoint(ctx: &ResultContext, endpoint: &Endpoint) -> BTreeSet<String> {
     let mut servers = behind_service(ctx, &endpoint.service, Some(&endpoint.namespace));
     if let Some((namespace, name)) = endpoint.entrance.as_ref().map(|entrance| &entrance.service) {
         servers.extend(behind_service(ctx, name, Some(namespace)));
@@ -122,7 +122,7 @@ pub(super) fn behind_endpoint(ctx: &ScenarioContext, endpoint: &Endpoint) -> BTr
 }
 
 /// The endpoint with this host, or that of the Service which it names.
-pub(super) fn endpoint_of<'a>(ctx: &'a ScenarioContext, host: &str) -> Option<&'a Endpoint> {
+pub(super) fn endpoint_of<'a>(ctx: &'a ResultContext, host: &str) -> Option<&'a Endpoint> {
     ctx.endpoints.iter().find(|endpoint| endpoint.is_outside() && endpoint.host() == host).or_else(|| {
         let (name, namespace) = dns::service_of(host)?;
         ctx.endpoints.iter().find(|it| it.service == name && namespace.is_none_or(|own| own == it.namespace))
@@ -142,7 +142,7 @@ pub(super) fn hosts(client: Client<'_>) -> Vec<&str> {
 }
 
 /// The workloads that answer a client of data. A pooler or Sentinels may stand in front of a store.
-pub(super) fn behind_client(ctx: &ScenarioContext, client: Client<'_>) -> BTreeSet<String> {
+pub(super) fn behind_client(ctx: &ResultContext, client: Client<'_>) -> BTreeSet<String> {
     let behind_host = |host| match (endpoint_of(ctx, host), dns::service_of(host)) {
         (Some(endpoint), _) => behind_endpoint(ctx, endpoint),
         (None, Some((name, namespace))) => behind_service(ctx, name, namespace),

@@ -27,7 +27,7 @@ use gauntlet_core::checks::restarts::SURVIVORS_KEEP_RUNNING;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::status::{Sample, Status};
 use gauntlet_core::{Check, CheckKind, Error};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use survivors::Survivors;
 
 /// The checks of one store in one experiment.
@@ -75,7 +75,7 @@ impl<'a> StoreChecks<'a> {
         Self { members, entry, promise, budget, replicated_us: 0, current: None, taken: vec![] }
     }
 
-    fn ctx(&self) -> &'a ScenarioContext {
+    fn ctx(&self) -> &'a InspectionContext {
         self.members.ctx
     }
 

@@ -27,7 +27,7 @@ use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::{
     Check, CheckKind, CheckResult, Error, Finding, Outcome, Situation, Subject, expectation, findings,
 };
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use instance::Instance;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -73,7 +73,7 @@ fn promised<'a>(deployment: Deployment<'a>, kind: &str, object: Option<(&str, &s
 ///
 /// # Errors
 /// An API request failed.
-pub async fn judge(ctx: &ScenarioContext) -> Result<bool, Error> {
+pub async fn judge(ctx: &InspectionContext) -> Result<bool, Error> {
     let rendered = ctx.rendered_objects().await?;
     let objects = Manifest::rendered(rendered);
     let manifests = Manifests::new(&objects);
@@ -117,7 +117,7 @@ fn is_running(pods: &[Arc<Pod>], namespace: &str, selector: &Value) -> bool {
     pods.iter().any(is_it)
 }
 
-fn remark_on_untested(ctx: &ScenarioContext, rules: &[Rule]) {
+fn remark_on_untested(ctx: &InspectionContext, rules: &[Rule]) {
     for rule in rules {
         if let RuleStatus::Untested(why) = &rule.status {
             ctx.remark(RouteNotRequested { ingress_route: rule.route.ingress.clone(), reason: why.clone() });
@@ -126,12 +126,12 @@ fn remark_on_untested(ctx: &ScenarioContext, rules: &[Rule]) {
 }
 
 /// A check of an IngressRoute, under the promise that the contract has for it.
-fn check(ctx: &ScenarioContext, route: Owner<'_>, subject: &Subject, name: CheckKind) -> Check {
+fn check(ctx: &InspectionContext, route: Owner<'_>, subject: &Subject, name: CheckKind) -> Check {
     object_check(ctx, (ROUTE, route), subject, name, expectation::INGRESS_ROUTES)
 }
 
 fn object_check(
-    ctx: &ScenarioContext,
+    ctx: &InspectionContext,
     (kind, object): (&str, (&str, &str)),
     subject: &Subject,
     name: CheckKind,
@@ -142,7 +142,7 @@ fn object_check(
 }
 
 struct IngressRoute<'a> {
-    ctx: &'a ScenarioContext,
+    ctx: &'a InspectionContext,
     proxy: &'a Proxy<'a>,
     manifests: &'a Manifests<'a>,
     owner: Owner<'a>,

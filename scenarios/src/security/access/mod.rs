@@ -15,7 +15,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::property::{Compared, PropertyDifference};
 use gauntlet_core::{Capability, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
-use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use k8s_openapi::api::core::v1::ServiceAccount;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
@@ -61,12 +61,12 @@ impl Scenario for SecurityAccess {
         if deployment.entries::<AccountAccess>().next().is_none() {
             return Err(NoAccessPromised.into());
         }
-        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(promises)])
+        Ok(vec![Plan::inspection(|ctx| self.run(ctx)).judges(promises)])
     }
 }
 
 impl SecurityAccess {
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+    async fn run(&self, ctx: &InspectionContext) -> Result<(), Error> {
         ctx.without_fault();
         ctx.phase(Phase::Observe);
         let anything = Request::new("delete", "secrets", "");
@@ -84,7 +84,7 @@ impl SecurityAccess {
     }
 }
 
-async fn look_at(ctx: &ScenarioContext, promised: &AccountAccess) -> Result<CheckResult, Error> {
+async fn look_at(ctx: &InspectionContext, promised: &AccountAccess) -> Result<CheckResult, Error> {
     let namespace = promised.namespace.as_str();
     let name = promised.account.as_str();
     let check = ctx.check(PERMISSIONS, promised.promise.as_str());
@@ -102,7 +102,7 @@ async fn look_at(ctx: &ScenarioContext, promised: &AccountAccess) -> Result<Chec
     Ok(permissions::judge(&check, &answers))
 }
 
-async fn exists(ctx: &ScenarioContext, namespace: &str, name: &str) -> Result<bool, Error> {
+async fn exists(ctx: &InspectionContext, namespace: &str, name: &str) -> Result<bool, Error> {
     let api: Api<ServiceAccount> = Api::namespaced(ctx.access().client.clone(), namespace);
     let found = api.list(&ListParams::default()).await;
     let found = found.with_context(|| format!("cannot list the ServiceAccounts of {namespace}"))?;

@@ -10,7 +10,7 @@ use gauntlet_cluster::{apply, ownership, ready};
 use gauntlet_core::Error;
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::manifests::{self, Manifest, list};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::InspectionContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::{Map, Value, json};
@@ -36,13 +36,13 @@ const COPIED: [&str; 11] = [
 
 /// The idle pod of one workload.
 pub(super) struct IdlePod<'a> {
-    ctx: &'a ScenarioContext,
+    ctx: &'a InspectionContext,
     object: Value,
 }
 
 impl<'a> IdlePod<'a> {
     /// Describes the pod; `None` if the workload is not deployed.
-    pub(super) fn for_workload(ctx: &'a ScenarioContext, workload: &WorkloadEntry) -> Option<Self> {
+    pub(super) fn for_workload(ctx: &'a InspectionContext, workload: &WorkloadEntry) -> Option<Self> {
         let name = workload.name.value.as_str();
         let namespace = workload.namespace.value.as_str();
         let all = Manifest::rendered(ctx.deployed_objects());

@@ -14,7 +14,7 @@ use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, check_kinds, findings};
-use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use gauntlet_engine::{InspectionContext, Plan, Scenario, any_of};
 use needed::needed;
 use section::Connections;
 use std::time::Duration;
@@ -53,7 +53,7 @@ impl Scenario for PostgresConnections {
         let plans = deployment.entries::<Connections>().filter_map(|entry| {
             let store = deployment.store(&entry.store).filter(|store| driver::is::<Postgres>(store))?;
             Some(
-                Plan::new(move |ctx| run(ctx, entry, store))
+                Plan::inspection(move |ctx| run(ctx, entry, store))
                     .about(Subject::store(&store.name.value))
                     .judges([&entry.promise]),
             )
@@ -62,7 +62,7 @@ impl Scenario for PostgresConnections {
     }
 }
 
-async fn run(ctx: &ScenarioContext, entry: &Connections, store: &Store) -> Result<(), Error> {
+async fn run(ctx: &InspectionContext, entry: &Connections, store: &Store) -> Result<(), Error> {
     ctx.without_fault();
     let name = &store.name.value;
     let check = ctx.check(CONNECTIONS_SUFFICE, &entry.promise).when(Situation::NoFault).about(Subject::store(name));

@@ -1,23 +1,68 @@
-//! Recording of a scenario's results: each is emitted as an event at once, and kept for the verdict.
+//! What a scenario reports: results, notes and remarks. Each is emitted as an event at once, and results are kept for
+//! the verdict.
 
-use crate::bus::now_us;
-use crate::context::ScenarioContext;
+mod dependents;
+
+use super::DeploymentContext;
+use crate::bus::{Emitter, now_us};
+use crate::diagnostics_session::DiagnosticsSession;
 use crate::histories::{self, ClientHistories};
-use gauntlet_cluster::ready;
-use gauntlet_cluster::startup::unmet_conditions;
-use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::accepted;
-use gauntlet_core::checks::disruption::{SteadyState, UnmetCondition};
-use gauntlet_core::checks::kinds::{ALWAYS_A_POD, STEADY_STATE};
+use crate::overload::{LateRules, Processors};
+use gauntlet_core::accepted::{self, Accepted};
+use gauntlet_core::checks::kinds::ALWAYS_A_POD;
 use gauntlet_core::checks::{CheckInput, Checked, SavedInput};
-use gauntlet_core::duration::micros;
-use gauntlet_core::event::Event;
+use gauntlet_core::event::{Event, Phase};
 use gauntlet_core::manifests::undeclared::UndeclaredPorts;
 use gauntlet_core::matrix::Matrix;
 use gauntlet_core::{Capability, Check, CheckKind, CheckResult, Finding, Metric, Outcome, Situation, Subject};
-use std::time::Duration;
+use gauntlet_core::{Info, Observations, Redactor, timeline};
+use gauntlet_histories::history::{History, OperationGroup};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Deref;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
 
-impl ScenarioContext {
+/// The context of code that reads the deployment, and records results and notes about it.
+#[derive(Clone)]
+pub struct ResultContext {
+    pub(crate) deployed: DeploymentContext,
+    pub(crate) info: Info,
+    /// The scenario's name in this run, with the repetition number appended from the second repetition on.
+    pub(crate) name: String,
+    pub(crate) grading: Arc<Grading>,
+    pub(crate) observations: Arc<Mutex<Observations>>,
+    /// The clients that have run, with the groups of their operations.
+    pub(crate) clients: Arc<Mutex<BTreeMap<String, BTreeSet<OperationGroup>>>>,
+    pub(crate) diagnostics: Arc<DiagnosticsSession>,
+    pub(crate) emitter: Emitter,
+    /// Phases whose beginning is not reported.
+    pub(crate) omitted_phases: &'static [Phase],
+    /// Nothing that it records is saved.
+    pub(crate) is_muted: bool,
+    /// The scenario's output folder, for histories and the like.
+    pub folder: PathBuf,
+    /// Redacts what the scenario writes to files.
+    pub redactor: Redactor,
+}
+
+/// The choices of the user and the state of the machine that decide how much a result counts.
+pub(crate) struct Grading {
+    pub is_strict: bool,
+    pub accepted: Arc<[Accepted]>,
+    /// CPU pressure readings, if the cluster runs on this machine.
+    pub processors: Processors,
+    pub late_rules: LateRules,
+}
+
+impl Deref for ResultContext {
+    type Target = DeploymentContext;
+
+    fn deref(&self) -> &DeploymentContext {
+        &self.deployed
+    }
+}
+
+impl ResultContext {
     /// Creates a check of this scenario. An expectation is attributed to the contract's equivalent promise,
     /// if there is one.
     pub fn check(&self, kind: impl Into<CheckKind>, promise: &str) -> Check {
@@ -28,14 +73,15 @@ impl ScenarioContext {
     /// on an undeclared port are not judged, and a limit narrowly exceeded on an overloaded machine, or while Service
     /// rules were late, is unknown.
     pub fn record(&self, result: CheckResult) {
-        let result = self.unless_operator_absent(result.strict(self.is_strict));
+        let Grading { is_strict, accepted, processors, late_rules } = &*self.grading;
+        let result = self.unless_operator_absent(result.strict(*is_strict));
         let result = match self.answered_by_stand_in(&result) {
             Some(finding) => CheckResult { outcome: Outcome::NotJudged, finding, ..result },
             None => result,
         };
         let result = if self.is_unconfirmed(&result.check.promise) { result.unconfirmed() } else { result };
-        let result = self.processors.unless_overloaded(accepted::counted(&self.accepted, result));
-        let result = self.late_rules.unless_late(result);
+        let result = processors.unless_overloaded(accepted::counted(accepted, result));
+        let result = late_rules.unless_late(result);
         let result = CheckResult { recorded_ms: result.is_broken().then(|| now_us() / 1000), ..result };
         self.emitter.emit(Event::Checked { scenario: self.name.clone(), result: result.clone() });
         if result.is_broken() {
@@ -88,7 +134,7 @@ impl ScenarioContext {
         self.check_histories(&ClientHistories::new(), input)
     }
 
-    /// As [`ScenarioContext::check_input`], with the histories that the input is about among `histories`.
+    /// As [`Self::check_input`], with the histories that the input is about among `histories`.
     pub fn check_histories(&self, histories: &ClientHistories, input: CheckInput) -> Checked {
         let checked = input.check(|client| histories.get(client).map(|(_, history)| history));
         let files = input.clients().into_iter().filter_map(|client| {
@@ -110,34 +156,53 @@ impl ScenarioContext {
         self.emitter.emit(Event::NetworkMatrix { scenario: self.name.clone(), matrix });
     }
 
-    /// Waits until the system is in its steady state, and records whether it was in time. The check's kind is
-    /// [`STEADY_STATE`], whatever that of `check` is.
-    pub async fn check_steady_state(&self, check: &Check, within: Duration) -> bool {
-        let workloads = self.long_running_workloads();
-        let unmet = |snapshot: &Snapshot| unmet_conditions(&workloads, snapshot, ready::now());
-        self.check_until(check.named(STEADY_STATE), "the steady state", within, unmet).await
+    /// Reports a client's per-second statistics from its history.
+    pub fn client_series(&self, client: &str, part: &str, history: &History) {
+        let groups = history.attempts.iter().filter_map(|attempt| attempt.group.clone());
+        self.clients
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .entry(client.to_owned())
+            .or_default()
+            .extend(groups);
+        for series in timeline::series(history, client, part) {
+            self.emitter.emit(Event::ClientSeries { scenario: self.name.clone(), series });
+        }
     }
 
-    /// Waits until nothing is unmet any more, and records whether that was in time.
-    pub async fn check_until(
-        &self,
-        check: Check,
-        what: &str,
-        within: Duration,
-        unmet: impl Fn(&Snapshot) -> Vec<String> + Send + Sync,
-    ) -> bool {
-        let from_us = now_us();
-        let mut seen: Vec<UnmetCondition> = Vec::new();
-        let condition = |snapshot: &Snapshot| {
-            let what = unmet(snapshot).join("; ");
-            if seen.last().is_none_or(|last| last.what != what) {
-                seen.push(UnmetCondition { at_us: now_us(), what: what.clone() });
-            }
-            if what.is_empty() { Ok(()) } else { Err(what) }
-        };
-        let met = self.await_recovery(what, within, condition).await;
-        let limit_us = micros(met.as_ref().err().map_or(within, |late| late.after));
-        self.check_input(CheckInput::SteadyState(SteadyState { check, from_us, limit_us, seen }));
-        met.is_ok()
+    /// Reports which part of the scenario begins.
+    pub fn phase(&self, phase: Phase) {
+        if !self.omitted_phases.contains(&phase) {
+            self.emitter.emit(Event::PhaseStarted { scenario: self.name.clone(), phase });
+        }
+    }
+
+    /// Adds an informational note to the scenario timeline.
+    pub fn note(&self, text: impl Into<String>) {
+        self.emitter.emit(Event::Note { scenario: Some(self.name.clone()), text: text.into() });
+    }
+
+    /// Adds a remark that readers of the results need to see.
+    pub fn remark(&self, remark: impl Into<Finding>) {
+        self.emitter.emit(Event::Remark { remark: remark.into() });
+    }
+
+    /// Whether limits of availability apply while the scenario's faults last.
+    pub fn judges_availability(&self) -> bool {
+        !self.info.suspends_availability
+    }
+
+    /// The scenario injects no fault by design, so its checks decide alone.
+    pub fn without_fault(&self) {
+        self.observe(|observations| observations.without_fault = true);
+    }
+
+    /// What the scenario has recorded so far, also for earlier subjects.
+    pub fn results(&self) -> Vec<CheckResult> {
+        self.observe(|seen| seen.checks.clone())
+    }
+
+    pub(crate) fn observe<T>(&self, change: impl FnOnce(&mut Observations) -> T) -> T {
+        change(&mut self.observations.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }

@@ -1,8 +1,6 @@
 //! Records faults as intervals. A fault says which pods it hits; pods that are stopped in order, and the return of
 //! every workload, are observed.
 
-use super::ScenarioContext;
-use crate::bus::now_us;
 use gauntlet_chaos::Disturbance;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -12,7 +10,6 @@ use gauntlet_histories::checkers::TimeWindow;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{MutexGuard, PoisonError};
 
 /// The end of a window that has not ended.
 pub(super) const OPEN: u64 = u64::MAX;
@@ -128,7 +125,7 @@ impl Intervals {
     }
 
     /// The intervals as they are known now. A stop before any fault belongs to the first.
-    fn until(&self, now_us: u64) -> Vec<FaultInterval> {
+    pub(super) fn until(&self, now_us: u64) -> Vec<FaultInterval> {
         let mut faults = self.faults.clone();
         for fault in &mut faults {
             fault.window.to_us = fault.window.to_us.min(now_us);
@@ -202,27 +199,6 @@ impl Intervals {
             if is_own { end_us.max(absence.to_us) } else { end_us }
         };
         self.absences(target).fold(earliest_us, extend)
-    }
-}
-
-impl ScenarioContext {
-    pub(crate) fn intervals(&self) -> MutexGuard<'_, Intervals> {
-        self.intervals.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// The scenario's faults so far. What has not ended yet ends now.
-    pub fn fault_intervals(&self) -> Vec<FaultInterval> {
-        self.intervals().until(now_us())
-    }
-
-    /// Writes the intervals into the records of the faults.
-    pub(crate) fn record_intervals(&self) {
-        let intervals = self.fault_intervals();
-        self.observe(|observations| {
-            for (record, interval) in observations.faults.iter_mut().zip(intervals) {
-                record.interval = Some(interval);
-            }
-        });
     }
 }
 

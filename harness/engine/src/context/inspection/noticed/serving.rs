@@ -1,7 +1,7 @@
 //! The number of serving pods of each Service over the course of a scenario. Stand-ins start instantly and real
 //! programs do not, so any time without a serving pod matters, not only the unavailability that clients saw.
 
-use crate::context::ScenarioContext;
+use crate::context::InspectionContext;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::selector;
@@ -41,11 +41,11 @@ impl ServingPods {
     }
 }
 
-impl ScenarioContext {
+impl InspectionContext {
     /// The longest time without a serving pod for a Service; empty if there always was one, `None` if it was not
     /// observed.
     pub fn longest_without_pods(&self, endpoint: &Endpoint, window: TimeWindow) -> Option<TimeWindow> {
-        let serving = self.serving_pods.lock().unwrap_or_else(PoisonError::into_inner);
+        let serving = self.noticed.serving_pods.lock().unwrap_or_else(PoisonError::into_inner);
         serving.longest_without(&endpoint.name, window)
     }
 }

@@ -8,29 +8,29 @@ mod pods;
 mod serving;
 mod warnings;
 
-pub(crate) use addresses::PodAddresses;
+pub(crate) use warnings::Warnings;
+
+use crate::containers::terminated;
+use crate::context::InspectionContext;
+use crate::killed;
+use addresses::PodAddresses;
+use gauntlet_cluster::ready;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::findings::NoLongerReady;
 use gauntlet_core::checks::kinds::STAYS_READY;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::words::list;
-pub(crate) use pods::ReadyPods;
-pub(crate) use serving::ServingPods;
-use warnings::Repeated;
-pub(crate) use warnings::Warnings;
-
-use crate::containers::terminated;
-use crate::context::ScenarioContext;
-use crate::killed;
-use gauntlet_cluster::ready;
-use gauntlet_cluster::startup::WorkloadRef;
-use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::{Check, CheckKind, CheckResult, Finding, Situation, Subject, check_kinds, expectation, findings};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
+use pods::ReadyPods;
+use serving::ServingPods;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex, PoisonError};
+use warnings::Repeated;
 
 check_kinds! {
     ENOUGH_MEMORY = "enough-memory", "no container of {subject} is OOM-killed{during}";
@@ -53,19 +53,32 @@ findings! {
 /// The termination reason of a container killed by its memory limit or by its node running out of memory.
 const OUT_OF_MEMORY: &str = "OOMKilled";
 
-impl ScenarioContext {
+/// What is noticed in the background while a scenario runs.
+#[derive(Clone, Default)]
+pub(crate) struct Noticed {
+    /// When the system was first in its steady state.
+    pub begun: Timestamp,
+    /// Each workload's pods that were ready at `begun`.
+    pub ready_pods: Arc<[ReadyPods]>,
+    pub warnings: Arc<Mutex<Warnings>>,
+    pub serving_pods: Arc<Mutex<ServingPods>>,
+    pub pod_addresses: Arc<Mutex<PodAddresses>>,
+}
+
+impl InspectionContext {
     /// Records the steady state that later checks compare against.
     pub(crate) fn begin(&mut self) {
         let snapshot = self.view().snapshot();
-        self.begun = ready::now();
-        self.ready_pods = self.workloads.iter().map(|workload| ReadyPods::from_snapshot(workload, &snapshot)).collect();
+        let ready_pods = |workload| ReadyPods::from_snapshot(workload, &snapshot);
+        self.noticed.begun = ready::now();
+        self.noticed.ready_pods = self.workloads.iter().map(ready_pods).collect();
     }
 
     /// Records each workload with a container that was OOM-killed since the scenario began. No fault causes that.
     pub(crate) fn check_memory(&self) {
         let snapshot = self.view().snapshot();
         for workload in self.workloads.iter() {
-            let Some(ended) = first_end(workload, &snapshot, self.begun, is_oom_killed) else { continue };
+            let Some(ended) = first_end(workload, &snapshot, self.noticed.begun, is_oom_killed) else { continue };
             let check = self.check(ENOUGH_MEMORY, expectation::HAS_MEMORY.id);
             let result = check.about(Subject::workload(&workload.name)).broken(ended.finding(Some(OUT_OF_MEMORY)));
             let pod = workload.pods(&snapshot).find(|pod| pod.name_any() == ended.pod);
@@ -77,7 +90,7 @@ impl ScenarioContext {
     /// long enough; otherwise these checks are recorded only when broken.
     pub fn confirm_unremarkable(&self) {
         let snapshot = self.view().snapshot();
-        let lacks_memory = |workload| first_end(workload, &snapshot, self.begun, is_oom_killed).is_some();
+        let lacks_memory = |workload| first_end(workload, &snapshot, self.noticed.begun, is_oom_killed).is_some();
         for (name, expected, holds) in [
             (ENOUGH_MEMORY, expectation::HAS_MEMORY, !self.workloads.iter().any(lacks_memory)),
             (NO_REPEATED_WARNINGS, expectation::NO_WARNING_EVENTS, self.repeated_warnings(&snapshot).is_empty()),
@@ -94,13 +107,15 @@ impl ScenarioContext {
     /// Records changes since the scenario began, provided that the system has not been disturbed. Changes caused only
     /// by an overloaded machine break no promise.
     pub(crate) async fn check_undisturbed(&self) {
-        if self.is_disturbed.load(Ordering::Relaxed) {
+        if self.faults.is_disturbed.load(Ordering::Relaxed) {
             return;
         }
         let is_looked_at = self.observe(|seen| seen.checks.iter().any(|result| result.check.is(STAYS_READY)));
         let snapshot = self.view().snapshot();
         let mut changes = self.repeated_warnings(&snapshot);
-        for (workload, ready) in self.workloads.iter().zip(self.ready_pods.iter()).filter(|(it, _)| it.is_serving()) {
+        for (workload, ready) in
+            self.workloads.iter().zip(self.noticed.ready_pods.iter()).filter(|(it, _)| it.is_serving())
+        {
             changes.extend(self.moved(workload, ready, &snapshot));
             if !is_looked_at {
                 changes.extend(self.not_kept_ready(workload, ready, &snapshot));
@@ -122,7 +137,7 @@ impl ScenarioContext {
     fn not_kept_ready(&self, workload: &WorkloadRef, ready: &ReadyPods, snapshot: &Snapshot) -> Option<Change> {
         let check = self.undisturbed(STAYS_READY, expectation::STAYS_READY.id, Subject::workload(&workload.name));
         let unready = ready.unready(workload, snapshot);
-        let ended = first_end(workload, snapshot, self.begun, |pod, _| ready.has_restarted(pod));
+        let ended = first_end(workload, snapshot, self.noticed.begun, |pod, _| ready.has_restarted(pod));
         let result = match &ended {
             Some(ended) => ended.dated(check.broken(ended.finding(None))),
             None if unready.is_empty() => return None,
@@ -136,8 +151,9 @@ impl ScenarioContext {
     }
 
     fn repeated_warnings(&self, snapshot: &Snapshot) -> Vec<Change> {
-        let warnings = self.warnings.lock().unwrap_or_else(PoisonError::into_inner);
-        let repeated = warnings.repeated(&self.workloads, &self.ready_pods, snapshot, self.begun).into_iter();
+        let Noticed { begun, ready_pods, warnings, .. } = &self.noticed;
+        let warnings = warnings.lock().unwrap_or_else(PoisonError::into_inner);
+        let repeated = warnings.repeated(&self.workloads, ready_pods, snapshot, *begun).into_iter();
         let change = |(about, repeated): (String, Repeated)| {
             let Repeated { namespace, messages, pods, is_of_others, is_of_workload } = repeated;
             let about = if is_of_workload { Subject::workload(about) } else { Subject::object(about) };
@@ -208,7 +224,6 @@ fn is_oom_killed(_: &Pod, end: &ContainerStateTerminated) -> bool {
 mod tests {
     use super::*;
     use serde_json::json;
-    use std::sync::Arc;
 
     #[test]
     fn a_container_that_has_ended_is_found_in_either_state() {

@@ -1,10 +1,9 @@
 //! Causes of a failure that are not the system's: an overloaded machine, and values that Gauntlet invented.
 
-use super::ScenarioContext;
+use super::InspectionContext;
 use crate::killed;
 use crate::startup::{Start, StartupFailure};
-use gauntlet_cluster::startup::{Problem, WorkloadRef};
-use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::{Check, CheckResult, Finding, Outcome};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -12,7 +11,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-impl ScenarioContext {
+impl InspectionContext {
     /// Changes the outcome to unknown if the check is broken only because these pods' probes timed out on an overloaded
     /// machine since the scenario began, or after a minute of extreme pressure.
     /// Otherwise adds why a container was killed.
@@ -39,31 +38,23 @@ impl ScenarioContext {
                 break;
             }
         }
-        match self.processors.why_late(self.access(), namespace, &present, self.begun).await {
+        match self.grading.processors.why_late(self.access(), namespace, &present, self.noticed.begun).await {
             Some(finding) => CheckResult { outcome: Outcome::Unknown, finding, ..result },
-            None => self.processors.unless_pods_starved(killed::explained(result, kill)),
+            None => self.grading.processors.unless_pods_starved(killed::explained(result, kill)),
         }
     }
 
     /// Changes the outcome to unknown if the check has broken after a minute of extreme pressure.
     pub fn unless_starved(&self, result: CheckResult) -> CheckResult {
-        if result.is_broken() { self.processors.unless_pods_starved(result) } else { result }
+        if result.is_broken() { self.grading.processors.unless_pods_starved(result) } else { result }
     }
 
     /// The result for a Job that has not succeeded `within` its time: broken, with its cause and log. It is unknown
     /// if the Job might succeed elsewhere: with its real image and Secrets, or with hosts outside of the cluster.
     pub async fn judge_failed_job(&self, check: &Check, job: &WorkloadRef, within: Duration) -> CheckResult {
-        let start = Start {
-            scenario: self.info.name,
-            system: &self.release.system,
-            workloads: std::slice::from_ref(job),
-            namespaces: &BTreeSet::from([job.namespace.clone()]),
-            has_given_size: false,
-            cluster: self.cluster(),
-            view: self.view(),
-            redactor: &self.redactor,
-        };
-        match start.explain(self.deployment(), within, &self.processors).await {
+        let namespaces = BTreeSet::from([job.namespace.clone()]);
+        let start = Start { workloads: std::slice::from_ref(job), ..self.start(&self.release, &namespaces) };
+        match start.explain(self.deployment(), within, &self.grading.processors).await {
             StartupFailure::Error(error) => check.unknown(error),
             StartupFailure::Broken(results) => match results.into_iter().next() {
                 Some(result) if result.is_broken() => check.broken(result.finding),
@@ -71,11 +62,5 @@ impl ScenarioContext {
                 None => check.unknown(Finding::quote(format!("the job {} succeeded late", job.name))),
             },
         }
-    }
-
-    /// The values that Gauntlet invented and that may be the cause of a problem:
-    /// see [`crate::invented::unless_invented`].
-    pub fn invented_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
-        self.release.system.invented_values(problem, snapshot)
     }
 }

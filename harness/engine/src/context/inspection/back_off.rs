@@ -1,7 +1,7 @@
 //! Waits for a recovery without counting the back-off that faults have caused. A container that exits while its
 //! database is away may not start again for minutes after that is back, and no deployment can change this.
 
-use super::ScenarioContext;
+use super::InspectionContext;
 use super::intervals::{Intervals, OPEN};
 use crate::bus::now_us;
 use gauntlet_cluster::poll::TimedOut;
@@ -92,7 +92,7 @@ impl BackOffs {
     }
 }
 
-impl ScenarioContext {
+impl InspectionContext {
     /// Waits until `condition` holds. The limit grows by the longest back-off that has outlasted the fault that
     /// caused it.
     ///

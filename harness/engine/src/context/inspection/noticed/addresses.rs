@@ -1,6 +1,6 @@
 //! The addresses of ready pods with DNS names, over the course of a scenario.
 
-use crate::context::ScenarioContext;
+use crate::context::InspectionContext;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_histories::checkers::dns::PodAddress;
@@ -25,10 +25,10 @@ impl PodAddresses {
     }
 }
 
-impl ScenarioContext {
+impl InspectionContext {
     /// The addresses of ready StatefulSet pods since the scenario began, in chronological order.
     pub fn pod_addresses(&self) -> Vec<PodAddress> {
-        self.pod_addresses.lock().unwrap_or_else(PoisonError::into_inner).0.clone()
+        self.noticed.pod_addresses.lock().unwrap_or_else(PoisonError::into_inner).0.clone()
     }
 }
 

@@ -2,7 +2,7 @@
 //! target, which cannot be determined, so they are reported as remarks and break no promise.
 
 use super::{OUT_OF_MEMORY, first_end};
-use crate::context::ScenarioContext;
+use crate::context::InspectionContext;
 use crate::killed;
 use gauntlet_core::findings;
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
@@ -16,15 +16,15 @@ findings! {
         );
 }
 
-impl ScenarioContext {
+impl InspectionContext {
     /// Reports the first such container of each workload since the scenario began. OOM kills have their own check.
     pub(crate) async fn report_bystanders(&self) {
-        let disturbances = self.disturbances.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let disturbances = self.faults.injected.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if disturbances.is_empty() {
             return;
         }
         let snapshot = self.view().snapshot();
-        for (workload, ready) in self.workloads.iter().zip(self.ready_pods.iter()) {
+        for (workload, ready) in self.workloads.iter().zip(self.noticed.ready_pods.iter()) {
             if !workload.is_serving() {
                 continue;
             }
@@ -34,7 +34,7 @@ impl ScenarioContext {
                     && ready.has_stayed_and_restarted(pod)
                     && !disturbances.iter().any(|disturbance| disturbance.may_end(pod))
             };
-            let Some(ended) = first_end(workload, &snapshot, self.begun, is_bystander) else { continue };
+            let Some(ended) = first_end(workload, &snapshot, self.noticed.begun, is_bystander) else { continue };
             let Some(pod) = workload.pods(&snapshot).find(|pod| pod.name_any() == ended.pod) else { continue };
             let exited = BystanderExited { pod: ended.pod, exit_code: ended.exit_code, scenario: self.name.clone() };
             self.remark(killed::with_cause(exited.into(), killed::why(self.access(), pod, None).await));

@@ -1,14 +1,14 @@
 //! Results about running workloads that depend on an absent operator. Neither a pass nor a failure says how they
 //! behave with it.
 
-use super::ScenarioContext;
+use super::ResultContext;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::connections::Peer;
 use gauntlet_core::{CheckResult, Finding, Outcome, Subject};
 use gauntlet_proposal::{Dependents, OperatorAbsent};
 use kube::ResourceExt;
 
-impl ScenarioContext {
+impl ResultContext {
     /// The workloads that depend on an absent operator, by their manifests and the calls that have been recorded.
     pub fn dependents(&self) -> Dependents {
         let absent = &self.release.system.absent_operators;
@@ -16,7 +16,7 @@ impl ScenarioContext {
     }
 
     /// Changes the outcome to unknown if the check is about dependents only, their pods or their Services.
-    pub(crate) fn unless_operator_absent(&self, result: CheckResult) -> CheckResult {
+    pub(super) fn unless_operator_absent(&self, result: CheckResult) -> CheckResult {
         let is_judged = matches!(result.outcome, Outcome::Held | Outcome::Broken);
         if !is_judged || self.release.system.absent_operators.is_empty() {
             return result;

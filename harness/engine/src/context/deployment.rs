@@ -1,0 +1,198 @@
+//! What a scenario can read about the deployment and its cluster.
+
+use crate::confirmed::{Confirmed, Unusable};
+use crate::connections::Connections;
+use crate::release::Release;
+use gauntlet_cluster::poll::{TimedOut, poll_until};
+use gauntlet_cluster::startup::{Problem, WorkloadRef};
+use gauntlet_cluster::view::{Snapshot, View};
+use gauntlet_cluster::{Access, Cluster, Progress};
+use gauntlet_core::connections::Graph;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::manifests::undeclared::UndeclaredPort;
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::{Contract, Error};
+use serde_json::Value;
+use std::fmt::Display;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use tokio::sync::OnceCell;
+
+/// The context of code that reads the contract, the releases and the cluster.
+#[derive(Clone)]
+pub struct DeploymentContext {
+    pub(crate) contract: Arc<Contract>,
+    pub(crate) overlay: String,
+    /// All workloads of the deployment, including those that the manifests do not create directly.
+    pub workloads: Arc<[WorkloadRef]>,
+    /// The deployment's Services, as clients reach them.
+    pub endpoints: Arc<[Endpoint]>,
+    /// Endpoints that get no requests, because no controller has published an address for their host.
+    pub endpoints_without_address: Arc<[Endpoint]>,
+    /// The release that is deployed when the plan begins.
+    pub(crate) release: Arc<Release>,
+    /// The release to upgrade to.
+    pub(crate) next: Option<Arc<Release>>,
+    /// The next release, once it counts as the deployed one; or the deployed one with its latecomers.
+    pub(crate) upgraded: Arc<OnceLock<Arc<Release>>>,
+    pub(crate) cluster: Arc<dyn Cluster>,
+    pub(crate) view: Arc<View>,
+    pub(crate) progress: Arc<dyn Progress>,
+    pub(crate) connections: Arc<Connections>,
+    /// Set by the first scenario on the cluster that may use inferred stores.
+    pub(crate) confirmed: Arc<OnceCell<Confirmed>>,
+}
+
+impl DeploymentContext {
+    /// The contract, resolved for the run's overlay.
+    pub fn deployment(&self) -> Deployment<'_> {
+        let overlay = self.contract.overlays.get_key_value(&self.overlay);
+        // The run was planned with this very overlay of this very contract.
+        let (overlay_name, overlay) = overlay.expect("the overlay of the run is in its contract");
+        Deployment { contract: &self.contract, overlay_name, overlay }
+    }
+
+    /// Whether the promise is unconfirmed, so that its results do not affect the verdict.
+    pub fn is_unconfirmed(&self, promise: &str) -> bool {
+        self.contract.is_unconfirmed(promise)
+    }
+
+    /// The inferred stores that [`Self::deployment`] lacks, because clients cannot use them on this cluster.
+    pub fn unusable_stores(&self) -> &[(Store, Unusable)] {
+        self.confirmed.get().map_or(&[], |confirmed| &confirmed.unusable)
+    }
+
+    /// The cluster, with what it can do beyond the Kubernetes API.
+    pub fn cluster(&self) -> &dyn Cluster {
+        self.cluster.as_ref()
+    }
+
+    /// The client of the Kubernetes API.
+    pub fn access(&self) -> &Access {
+        self.cluster.access()
+    }
+
+    /// The watch cache of the cluster's objects.
+    pub fn view(&self) -> &View {
+        &self.view
+    }
+
+    /// The receiver of progress reports during waits.
+    pub fn progress(&self) -> &dyn Progress {
+        self.progress.as_ref()
+    }
+
+    /// Polls every half second for a condition that cannot be watched, and reports the current state as progress. Use
+    /// [`View::until`] for conditions that can be watched.
+    ///
+    /// # Errors
+    /// `within` elapsed; the error has the last observed state.
+    pub async fn poll_until<T, E, F>(
+        &self,
+        what: &str,
+        within: Duration,
+        look: impl FnMut() -> F + Send,
+    ) -> Result<T, TimedOut<E>>
+    where
+        E: Display + Send,
+        F: Future<Output = Result<T, E>> + Send,
+    {
+        poll_until(self.progress(), what, within, look).await
+    }
+
+    /// Who calls whom: by the settings, and as seen on this cluster at the start and in scenarios without a fault.
+    pub fn connections(&self) -> Graph {
+        self.connections.graph()
+    }
+
+    /// The calls that pods have tried since the previous scenario on this cluster ended, or else since they started.
+    ///
+    /// # Errors
+    /// The cluster does not answer.
+    pub async fn recent_calls(&self) -> Result<Graph, Error> {
+        self.connections.observed().await
+    }
+
+    /// The release that is deployed.
+    pub fn deployed_release(&self) -> &Arc<Release> {
+        self.upgraded.get().unwrap_or(&self.release)
+    }
+
+    /// The release that is to take the place of the deployed one.
+    ///
+    /// # Errors
+    /// The scenario does not start from a previous release.
+    pub fn next_release(&self) -> Result<&Arc<Release>, Error> {
+        self.next.as_ref().ok_or_else(|| Error::harness("there is no release to upgrade to"))
+    }
+
+    /// The objects of the deployment that runs, as they were applied, and those that operators have created for them.
+    pub fn deployed_objects(&self) -> &[Value] {
+        &self.deployed_release().deployed
+    }
+
+    /// Whether an operator has created this workload of the deployed objects.
+    pub fn is_created(&self, workload: &Workload<'_>) -> bool {
+        !self.deployed_release().objects.contains(&workload.manifest.object)
+    }
+
+    /// The deployed objects as rendered from the manifests, before stand-ins replace images and arguments.
+    ///
+    /// # Errors
+    /// The manifests do not render.
+    pub async fn rendered_objects(&self) -> Result<&[Value], Error> {
+        Ok(&self.release.system.render().await?.objects)
+    }
+
+    /// Custom resources that were not deployed because their CRD is missing.
+    pub fn left_out(&self) -> &[Value] {
+        &self.release.system.left_out
+    }
+
+    /// As [`Self::workloads`], also within the plan that has adopted the next release.
+    pub fn current_workloads(&self) -> Arc<[WorkloadRef]> {
+        self.upgraded.get().map_or_else(|| self.workloads.clone(), |release| release.workloads_of_scenarios())
+    }
+
+    /// The workloads of the steady state. Excludes Jobs that may still be running: they finish eventually, and a fault
+    /// may terminate them.
+    pub fn long_running_workloads(&self) -> Vec<WorkloadRef> {
+        self.current_workloads().iter().filter(|workload| !workload.may_run_on).cloned().collect()
+    }
+
+    /// The folder of the contract, to which paths in it and in commands of the document are relative.
+    pub fn contract_folder(&self) -> &Path {
+        &self.release.system.folder
+    }
+
+    /// The mutant's folder, if one is deployed in place of the overlay at `path`, which is relative to the contract.
+    pub fn mutant_of(&self, path: &str) -> Option<&Path> {
+        let system = &self.release.system;
+        let is_overlay = system.deployment().is_some_and(|it| it.overlay.path.value == path);
+        system.mutant.as_deref().filter(|_| is_overlay)
+    }
+
+    /// Ports of the deployment on which stand-ins answer and the real programs may not: nothing is judged of them.
+    pub fn undeclared_ports(&self) -> &[UndeclaredPort] {
+        &self.release.undeclared_ports
+    }
+
+    /// The custom resources for which nothing was created, as `Kind namespace/name`, and whether each has a status.
+    pub fn unserved_resources(&self) -> &[(String, bool)] {
+        &self.release.created.unserved
+    }
+
+    /// The custom resources whose status still said that they are not done, as `Kind namespace/name`.
+    pub fn unfinished_resources(&self) -> &[String] {
+        &self.release.created.unfinished
+    }
+
+    /// The values that Gauntlet invented and that may be the cause of a problem:
+    /// see [`crate::invented::unless_invented`].
+    pub fn invented_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
+        self.release.system.invented_values(problem, snapshot)
+    }
+}

@@ -1,0 +1,40 @@
+//! The faults of a scenario so far. Clients are judged by them, and only a `ScenarioContext` adds to them.
+
+use super::InspectionContext;
+use super::intervals::Intervals;
+use crate::bus::now_us;
+use gauntlet_chaos::Disturbance;
+use gauntlet_core::interval::FaultInterval;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+#[derive(Clone, Default)]
+pub(crate) struct Faults {
+    /// Set once a fault or an action of this plan has affected the system.
+    pub is_disturbed: Arc<AtomicBool>,
+    /// The faults that this plan has injected.
+    pub injected: Arc<Mutex<Vec<Arc<dyn Disturbance>>>>,
+    /// The faults of all plans of the scenario.
+    intervals: Arc<Mutex<Intervals>>,
+}
+
+impl InspectionContext {
+    pub(crate) fn intervals(&self) -> MutexGuard<'_, Intervals> {
+        self.faults.intervals.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The scenario's faults so far. What has not ended yet ends now.
+    pub fn fault_intervals(&self) -> Vec<FaultInterval> {
+        self.intervals().until(now_us())
+    }
+
+    /// Writes the intervals into the records of the faults.
+    pub(crate) fn record_intervals(&self) {
+        let intervals = self.fault_intervals();
+        self.observe(|observations| {
+            for (record, interval) in observations.faults.iter_mut().zip(intervals) {
+                record.interval = Some(interval);
+            }
+        });
+    }
+}

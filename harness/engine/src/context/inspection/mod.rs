@@ -1,0 +1,102 @@
+//! What a scenario without faults can do: start Gauntlet's own pods, wait, and use what is noticed in the background.
+//!
+//! - `noticed`: background checks that run in every scenario
+//! - `faults`: the faults so far; `intervals`: when they were in place, and what they hit
+//! - `steady_state`: waits for it; `back_off`: waits that do not count the back-off that faults have caused
+//! - `excuses`: causes of a failure that are not the system's
+
+mod back_off;
+mod excuses;
+mod faults;
+mod intervals;
+pub(crate) mod noticed;
+mod steady_state;
+
+use super::ResultContext;
+use crate::release::Release;
+use crate::startup::Start;
+use faults::Faults;
+use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::{Contract, Seed};
+use noticed::Noticed;
+use std::collections::BTreeSet;
+use std::ops::Deref;
+use std::sync::Arc;
+
+/// The context of an inspection, and of the clients of any scenario. It cannot inject faults or roll out releases.
+#[derive(Clone)]
+pub struct InspectionContext {
+    pub(crate) reporting: ResultContext,
+    pub(crate) noticed: Noticed,
+    pub(crate) faults: Faults,
+    /// The id of the run that has made the cluster, with which all objects on it are labelled.
+    pub run: String,
+    /// How many runs have used the cluster before this one.
+    pub(crate) earlier_runs: u32,
+    /// The number of the scenario's plan that runs, counted from 0.
+    pub(crate) subject: usize,
+    /// The seed of all random choices.
+    pub seed: Seed,
+    /// Whether this is a smoke test, which runs only the most important part of the scenario.
+    pub is_smoke_test: bool,
+}
+
+impl Deref for InspectionContext {
+    type Target = ResultContext;
+
+    fn deref(&self) -> &ResultContext {
+        &self.reporting
+    }
+}
+
+impl InspectionContext {
+    /// A copy of the context with another model of the same overlay.
+    #[must_use]
+    pub fn with_contract(&self, contract: Contract) -> Self {
+        let mut ctx = self.clone();
+        ctx.reporting.deployed.contract = Arc::new(contract);
+        ctx
+    }
+
+    /// A copy of the context whose clients use these endpoints.
+    #[must_use]
+    pub fn with_endpoints(&self, endpoints: Vec<Endpoint>) -> Self {
+        let mut ctx = self.clone();
+        ctx.reporting.deployed.endpoints = endpoints.into();
+        ctx
+    }
+
+    /// The scenario's name in a form that is valid in object names. Unique on the cluster, also for each subject.
+    pub fn slug(&self) -> String {
+        let slug = self.name.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+        let slug = if self.earlier_runs == 0 { slug } else { format!("{slug}-r{}", self.earlier_runs + 1) };
+        if self.subject == 0 { slug } else { format!("{slug}-s{}", self.subject + 1) }
+    }
+
+    /// Picks one of `candidates` using the seed. Candidates depend on the live system, so they are reported with the
+    /// choice: another run may pick differently.
+    pub fn choose<'a, T>(&self, label: &str, candidates: &'a [T], name: impl Fn(&T) -> String) -> Option<&'a T> {
+        let chosen = self.seed.choose(label, candidates)?;
+        let names: Vec<String> = candidates.iter().map(&name).collect();
+        self.report_choice(&name(chosen), &names);
+        Some(chosen)
+    }
+
+    /// Reports a seeded choice and its candidates.
+    pub fn report_choice(&self, chosen: &str, candidates: &[String]) {
+        self.note(format!("chosen by the seed: {chosen} of {}", candidates.join(", ")));
+    }
+
+    pub(super) fn start<'a>(&'a self, release: &'a Release, namespaces: &'a BTreeSet<String>) -> Start<'a> {
+        Start {
+            scenario: self.info.name,
+            system: &release.system,
+            workloads: &release.workloads,
+            namespaces,
+            has_given_size: false,
+            cluster: self.cluster(),
+            view: self.view(),
+            redactor: &self.redactor,
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! Waits for the steady state of the deployment, and records whether it was reached in time.
+
+use super::InspectionContext;
+use crate::bus::now_us;
+use gauntlet_cluster::poll::TimedOut;
+use gauntlet_cluster::ready;
+use gauntlet_cluster::startup::unmet_conditions;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checks::CheckInput;
+use gauntlet_core::checks::disruption::{SteadyState, UnmetCondition};
+use gauntlet_core::checks::kinds::STEADY_STATE;
+use gauntlet_core::duration::micros;
+use gauntlet_core::{Check, Error};
+use std::time::Duration;
+
+impl InspectionContext {
+    /// Waits until everything that was deployed is up.
+    ///
+    /// # Errors
+    /// The conditions still unmet at the deadline, or a Job that has failed permanently.
+    pub(crate) async fn steady_state(&self, deadline: Duration) -> Result<(), Error> {
+        self.wait_for_steady_state(deadline).await.map_err(|late| Error::harness(late.to_string()))?
+    }
+
+    /// Waits for the steady state, for callers that record the timeout as a result. The inner error names a failed Job.
+    ///
+    /// # Errors
+    /// The deadline passed.
+    pub async fn wait_for_steady_state(&self, deadline: Duration) -> Result<Result<(), Error>, TimedOut<String>> {
+        let workloads = self.long_running_workloads();
+        let condition = |snapshot: &Snapshot| match unmet_conditions(&workloads, snapshot, ready::now()) {
+            lacking if lacking.is_empty() => Ok(None),
+            lacking => match workloads.iter().find(|workload| workload.has_failed(snapshot)) {
+                Some(job) => Ok(Some(job.name.clone())),
+                None => Err(lacking.join("; ")),
+            },
+        };
+        Ok(match self.await_recovery("the steady state", deadline, condition).await? {
+            None => Ok(()),
+            Some(job) => Err(Error::harness(format!("there will be no steady state: the job {job} has failed"))),
+        })
+    }
+
+    /// Waits until the system is in its steady state, and records whether it was in time. The check's kind is
+    /// [`STEADY_STATE`], whatever that of `check` is.
+    pub async fn check_steady_state(&self, check: &Check, within: Duration) -> bool {
+        let workloads = self.long_running_workloads();
+        let unmet = |snapshot: &Snapshot| unmet_conditions(&workloads, snapshot, ready::now());
+        self.check_until(check.named(STEADY_STATE), "the steady state", within, unmet).await
+    }
+
+    /// Waits until nothing is unmet any more, and records whether that was in time.
+    pub async fn check_until(
+        &self,
+        check: Check,
+        what: &str,
+        within: Duration,
+        unmet: impl Fn(&Snapshot) -> Vec<String> + Send + Sync,
+    ) -> bool {
+        let from_us = now_us();
+        let mut seen: Vec<UnmetCondition> = Vec::new();
+        let condition = |snapshot: &Snapshot| {
+            let what = unmet(snapshot).join("; ");
+            if seen.last().is_none_or(|last| last.what != what) {
+                seen.push(UnmetCondition { at_us: now_us(), what: what.clone() });
+            }
+            if what.is_empty() { Ok(()) } else { Err(what) }
+        };
+        let met = self.await_recovery(what, within, condition).await;
+        let limit_us = micros(met.as_ref().err().map_or(within, |late| late.after));
+        self.check_input(CheckInput::SteadyState(SteadyState { check, from_us, limit_us, seen }));
+        met.is_ok()
+    }
+}
