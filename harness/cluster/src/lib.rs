@@ -8,7 +8,7 @@
 //! - [`images`]: replacing a system's images with stand-ins; [`agent_pod`]: harness pods
 //! - [`ownership`]: which objects belong to the run on a shared cluster; [`retained_volumes`]: those without its label
 //! - [`prerequisites`], [`tls`]: objects that must exist before the overlay is applied
-//! - [`view`], [`ready`]: the live state of the cluster, and which pods are ready
+//! - [`view`], [`ready`]: the live state of the cluster, and which pods are ready; [`running`]: which containers run
 //! - [`startup`]: whether a deployment is in its steady state, and why it does not come up
 //! - [`self_test`]: a pod that proves a new cluster; [`runtime_error`]: containers that a node could not create
 //! - [`validation`]: which objects an API server refuses
@@ -64,6 +64,7 @@ pub mod ready;
 pub mod remote;
 pub mod render;
 pub mod retained_volumes;
+pub mod running;
 pub mod runtime_error;
 pub mod s3;
 pub mod self_test;

@@ -56,7 +56,7 @@ pub struct RunArgs {
         value_name = "FILTER",
         value_delimiter = ',',
         value_parser = clap::builder::NonEmptyStringValueParser::new(),
-        default_value_if("schedule", clap::builder::ArgPredicate::IsPresent, scenarios::custom::NAME)
+        default_value_if("schedule", clap::builder::ArgPredicate::IsPresent, gauntlet_experiments::custom::NAME)
     )]
     pub only: Vec<String>,
 

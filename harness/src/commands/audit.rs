@@ -25,12 +25,12 @@ use gauntlet_core::shard::Inputs;
 use gauntlet_core::{Error, ExitCode, digest};
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::{Scenario, listing, plan};
+use gauntlet_experiments::replacement::overlay_before;
 use gauntlet_provider_embedded::clusters_at_once;
 use gauntlet_report::RunModel;
 use gauntlet_report::audit::{AuditShard, Audited, exit_code, junit, matrix};
+use gauntlet_scenarios::registry;
 use gauntlet_systems::{self as systems, Found};
-use scenarios::registry;
-use scenarios::replacement::overlay_before;
 use std::path::Path;
 use std::time::{Duration, Instant};
 use tokio::process::Command;
@@ -41,7 +41,7 @@ use tries::{Effort, Target, Try};
 /// # Errors
 /// The system has no such mutants, this program cannot be started, or the results cannot be written.
 pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
-    let found = systems::load(&arguments.system, &scenarios::registry::sections())?;
+    let found = systems::load(&arguments.system, &gauntlet_scenarios::registry::sections())?;
     let deployment = found.contract.deployment(None);
     let effort = |name: &str| scenario(name).and_then(|scenario| effort(scenario, deployment));
     let mut mutants = systems::mutants(&found.folder)?;
@@ -214,7 +214,7 @@ mod tests {
 
     #[test]
     fn each_scenario_gets_the_least_effort_that_it_needs() {
-        let found = systems::load("cordum", &scenarios::registry::sections()).unwrap();
+        let found = systems::load("cordum", &gauntlet_scenarios::registry::sections()).unwrap();
         for (name, expected) in [
             ("deployment.conformance", Some(Effort::Manifests)),
             ("deployment.manifests", Some(Effort::Manifests)),

@@ -28,7 +28,7 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
                 ideal,
                 ..provider
             };
-            let contract = systems::load(systems::DEFAULT, &scenarios::registry::sections())?.contract;
+            let contract = systems::load(systems::DEFAULT, &gauntlet_scenarios::registry::sections())?.contract;
             let settings = images.settings(false)?;
             host::ensure_cluster(no_install).await?;
             match host::ensure(&contract, &[], &Tool::ALL, &[], no_install).await {

@@ -21,7 +21,7 @@ use std::fmt::Display;
 /// The default system cannot be read.
 pub async fn doctor(arguments: &DoctorArgs) -> Result<ExitCode, Error> {
     let system = systems::DEFAULT;
-    let contract = systems::load(system, &scenarios::registry::sections())?.contract;
+    let contract = systems::load(system, &gauntlet_scenarios::registry::sections())?.contract;
     let works = check_programs() && check_cluster(arguments.no_install).await;
     match render::find_renderer().await {
         Ok(renderer) => print("ok", "renderer", renderer),

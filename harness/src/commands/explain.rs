@@ -4,7 +4,8 @@ use crate::cli::ExplainArgs;
 use crate::console::print_line;
 use gauntlet_core::{Error, ExitCode, suggest};
 use gauntlet_engine::Scenario;
-use scenarios::{built_in, registry};
+use gauntlet_experiments::built_in;
+use gauntlet_scenarios::registry;
 
 /// # Errors
 /// No scenario has the name, or that scenario is not a file.

@@ -9,8 +9,8 @@ use gauntlet_confinement::grants::check_output;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Contract, Error, ExitCode};
 use gauntlet_proposal::{LeftOut, SCHEMA_FILE, Source, propose};
+use gauntlet_scenarios::registry;
 use gauntlet_systems::{CONTRACT, SCHEMA};
-use scenarios::registry;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -55,7 +55,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
         definitions: DEFINITIONS,
         restrictor: read.restrictor,
     };
-    let proposal = propose(source, &read.manifests, &scenarios::registry::sections());
+    let proposal = propose(source, &read.manifests, &gauntlet_scenarios::registry::sections());
     let contract = registry::parse(CONTRACT, &proposal.text).map_err(|problems| {
         Error::harness(format!("the proposed contract is invalid, and nothing was written:\n{problems}"))
             .hint("this is a bug in gauntlet: please report it with these manifests")

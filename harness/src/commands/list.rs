@@ -8,8 +8,8 @@ use gauntlet_core::expectation::{self, Expectation};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::plan;
 use gauntlet_engine::system::System;
+use gauntlet_scenarios::registry;
 use gauntlet_systems as systems;
-use scenarios::registry;
 
 /// # Errors
 /// The system does not exist.
@@ -24,7 +24,7 @@ pub async fn list(arguments: &ListArgs) -> Result<ExitCode, Error> {
     }
     print_line("\nsystems:");
     for name in systems::names()? {
-        let overlays = match systems::load(&name, &scenarios::registry::sections()) {
+        let overlays = match systems::load(&name, &gauntlet_scenarios::registry::sections()) {
             Ok(found) => found.contract.overlays.keys().cloned().collect::<Vec<_>>().join(", "),
             Err(error) => error.message,
         };
@@ -40,7 +40,7 @@ fn explained(expected: Expectation) -> String {
 }
 
 async fn list_system(system: &str) -> Result<(), Error> {
-    let found = systems::load(system, &scenarios::registry::sections())?;
+    let found = systems::load(system, &gauntlet_scenarios::registry::sections())?;
     let overlay = deployment::overlay(&found.contract, None)?.overlay_name;
     let system = System::new(found.contract.clone(), found.folder, overlay.to_owned(), None);
     let system = deployment::overlays::renderable(system, true).await?.modelled(true, &registry::sections()).await?;
@@ -64,7 +64,7 @@ async fn list_system(system: &str) -> Result<(), Error> {
 fn list_all() -> Result<(), Error> {
     let systems: Vec<_> = systems::names()?
         .into_iter()
-        .filter_map(|name| Some((systems::load(&name, &scenarios::registry::sections()).ok()?, name)))
+        .filter_map(|name| Some((systems::load(&name, &gauntlet_scenarios::registry::sections()).ok()?, name)))
         .collect();
     print_line("scenarios:");
     for scenario in registry::all() {

@@ -9,8 +9,8 @@ use gauntlet_cluster::notice::notice;
 use gauntlet_core::{Error, Finding, Info, Selection, findings};
 use gauntlet_engine::plan::{self, Planned};
 use gauntlet_engine::system::System;
-use scenarios::registry;
-use scenarios::search::{Search, Settings};
+use gauntlet_experiments::search::{Search, Settings};
+use gauntlet_scenarios::registry;
 use std::collections::BTreeSet;
 
 findings! {
@@ -50,7 +50,7 @@ impl RunPlan {
         let mut system = deployment::images::replaced(system, &arguments.image).await?;
         // Only there can no pod reach a real bucket.
         if arguments.cluster.cluster != "embedded" {
-            scenarios::backup::suspend_schedules(&mut system).await?;
+            gauntlet_backups::suspend_schedules(&mut system).await?;
         }
         let of_all_shards = planned.iter().map(Planned::name).collect();
         let scenarios = schedule::select_shard(arguments.shard, planned, &system);
@@ -99,7 +99,9 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
     if arguments.exact && arguments.only.is_empty() && arguments.skip.is_empty() {
         return Err(Error::input("--exact requires --only or --skip"));
     }
-    if arguments.schedule.is_some() && planned.iter().any(|it| it.scenario.info().name != scenarios::custom::NAME) {
+    if arguments.schedule.is_some()
+        && planned.iter().any(|it| it.scenario.info().name != gauntlet_experiments::custom::NAME)
+    {
         return Err(Error::input("--schedule runs only the experiments in its file").hint("leave out --only"));
     }
     if arguments.from.is_some() && !planned.iter().any(|it| it.scenario.may_upgrade()) {

@@ -11,7 +11,7 @@ use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::{Error, Seed, Subject, yaml};
 use gauntlet_engine::plan::Planned;
 use gauntlet_proposal::{Source, propose};
-use scenarios::registry;
+use gauntlet_scenarios::registry;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -3,7 +3,7 @@
 use crate::cli::{KeepClusters, RunArgs};
 use gauntlet_core::Redactor;
 use gauntlet_engine::RerunCommand;
-use scenarios::search::Settings;
+use gauntlet_experiments::search::Settings;
 use serde_json::Value;
 use std::fmt::Display;
 use std::path::Path;

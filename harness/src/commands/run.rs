@@ -14,12 +14,12 @@ use gauntlet_engine::folder::Folder;
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
 use gauntlet_engine::{Options, RerunCommand, run as engine_run};
+use gauntlet_experiments::search::Settings;
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::stream::Stream;
 use gauntlet_report::terminal::{Style, Terminal};
 use gauntlet_report::{Reporter, Reporters, junit, markdown, page};
-use scenarios::registry;
-use scenarios::search::Settings;
+use gauntlet_scenarios::registry;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -99,7 +99,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     let validator = Arc::new(ControlPlane { version, no_install: arguments.no_install });
     let options = Options {
         known_scenarios: registry::all(),
-        confirm_stores: scenarios::stores::confirm,
+        confirm_stores: gauntlet_stores::stores::confirm,
         run: id,
         rerun,
         expected: arguments.expect_digest.clone().unwrap_or_default(),
@@ -107,7 +107,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         system,
         schedule,
         part_of,
-        explain: scenarios::causes::explain,
+        explain: gauntlet_scenarios::causes::explain,
         fail_fast: arguments.fail_fast,
         provider,
         validator,

@@ -3,7 +3,7 @@
 use super::run;
 use crate::cli::SearchArgs;
 use gauntlet_core::{Error, ExitCode};
-use scenarios::search::Settings;
+use gauntlet_experiments::search::Settings;
 use std::time::Duration;
 
 /// How long smaller schedules are tried for each finding.

@@ -39,9 +39,9 @@ use gauntlet_core::manifests::apart;
 use gauntlet_core::{Contract, Error, expectation, findings, suggest};
 use gauntlet_engine::system::System;
 use gauntlet_lint::acceptance::Acceptance;
+use gauntlet_scenarios::registry;
 use gauntlet_systems as systems;
 use manifests::STANDARD_INPUT;
-use scenarios::registry;
 use std::path::Path;
 use std::sync::Arc;
 

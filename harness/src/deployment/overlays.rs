@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 /// The system with the contract of that name, at the overlay or the mutant that the arguments select.
 pub async fn load(name: &str, arguments: &RunArgs) -> Result<System, Error> {
-    let found = systems::load(name, &scenarios::registry::sections())?;
+    let found = systems::load(name, &gauntlet_scenarios::registry::sections())?;
     let mutant = arguments.mutant.as_deref().map(|id| systems::mutant(&found.folder, id)).transpose()?;
     let of_mutant = mutant.as_ref().and_then(|mutant| mutant.overlay.as_deref());
     let overlay = overlay(&found.contract, arguments.overlay.as_deref().or(of_mutant))?.overlay_name.to_owned();

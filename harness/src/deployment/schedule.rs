@@ -3,7 +3,7 @@
 use super::overlay;
 use gauntlet_core::{Contract, Error};
 use gauntlet_engine::system::System;
-use scenarios::schedule::Schedule;
+use gauntlet_experiments::schedule::Schedule;
 use std::path::Path;
 
 /// The model of the system with the experiments of this file.

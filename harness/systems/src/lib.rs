@@ -12,6 +12,7 @@ use gauntlet_confinement::grants;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::{Contract, Error, suggest};
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 /// The file that makes a folder a system.
 pub const CONTRACT: &str = "system.yaml";
@@ -92,6 +93,14 @@ pub fn load(system: &str, sections: &[Section]) -> Result<Found, Error> {
         overlay.has_chart = folder.join(path).join("Chart.yaml").is_file() || path.ends_with(".tgz");
     }
     Ok(Found { contract, folder })
+}
+
+/// As [`load`], but passes over all other sections. It is for the tests of crates that know only some.
+pub fn load_only(system: &str, sections: &[Section]) -> Result<Found, Error> {
+    static PARSED: LazyLock<serde_json::Value> = LazyLock::new(|| SCHEMA.parse().expect("the schema is JSON"));
+    let unread = Section { key: "", read: |_, _| Ok(()), validate: |_| {}, schema: |_| None, recognise: |_| vec![] };
+    let keys = PARSED["properties"].as_object().into_iter().flat_map(serde_json::Map::keys);
+    load(system, &keys.map(|key| Section { key, ..unread }).chain(sections.iter().copied()).collect::<Vec<_>>())
 }
 
 /// Whether there is a system of that name, or one whose contract lies in that folder.

@@ -1,5 +1,5 @@
 //! What the servers of stores need from their manifests. The kinds of stores say that; these rules know none of them.
-//! Their tests are with the kinds, in `scenarios/src/stores/needs_tests.rs`.
+//! Their tests are with the kinds, in `harness/stores/src/stores/needs_tests.rs`.
 
 pub(super) mod folders;
 pub(super) mod peers;

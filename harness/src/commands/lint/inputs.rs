@@ -156,7 +156,7 @@ impl Input {
             // Objects without a name are among the mistakes.
             let named = read.manifests.iter().filter(|manifest| !manifest.name().is_empty());
             let system = system.with_objects(named.map(|manifest| manifest.object.clone()).collect(), read.by.clone());
-            check_names(&system.modelled(false, &scenarios::registry::sections()).await?).await?;
+            check_names(&system.modelled(false, &gauntlet_scenarios::registry::sections()).await?).await?;
         }
         if let Some(found) = repository::follow(&self.path, &read, &options).await? {
             return Ok(found.applications);
@@ -208,7 +208,7 @@ fn contract_in(folder: &Path, name: Option<&str>) -> Result<Option<System>, Erro
         return if name.is_some() { Err(Error::input(message)) } else { Ok(None) };
     }
     // With a slash it is never the name of a bundled system.
-    let found = gauntlet_systems::load(&folder.join("").to_string_lossy(), &scenarios::registry::sections())?;
+    let found = gauntlet_systems::load(&folder.join("").to_string_lossy(), &gauntlet_scenarios::registry::sections())?;
     let name = overlay(&found.contract, name)?.overlay_name.to_owned();
     Ok(Some(System::new(found.contract, found.folder, name, None)))
 }

@@ -56,7 +56,7 @@ pub async fn locate(overlay: &Path, here: &Path, settings: Settings<'_>, found: 
 type Settings<'a> = (Option<&'a str>, Option<ControlPlane>);
 
 async fn mistakes(manifests: &[Manifest], server: Option<ControlPlane>) -> Result<Vec<Located>, Error> {
-    let found = gauntlet_lint::check(manifests, &ask(server, manifests).await?, scenarios::stores::needs);
+    let found = gauntlet_lint::check(manifests, &ask(server, manifests).await?, gauntlet_stores::stores::needs);
     let mut lines = Lines::default();
     Ok(found.mistakes.iter().chain(&found.unchecked).map(|mistake| lines.locate(mistake, "")).collect())
 }

@@ -11,7 +11,7 @@ use gauntlet_core::{Finding, findings, yaml};
 use gauntlet_lint::{Findings, Mistake, Unread, twins};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::{Located, Report};
-use scenarios::stores::needs;
+use gauntlet_stores::stores::needs;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 

@@ -18,7 +18,7 @@ use gauntlet_engine::retained;
 use gauntlet_engine::system::System;
 use gauntlet_provider_embedded::default_state_dir;
 use gauntlet_provider_kubeconfig::{Kubeconfig, default_file};
-use scenarios::procedures::section::Procedure;
+use gauntlet_scenarios::procedures::section::Procedure;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! Clients with and without certificates, at real servers.
 
 use gauntlet_cluster::mutual_tls::{Attempt, Clients, Credentials, Identity, Protocol, Reply};
-use scenarios::stores::{nats, redis};
+use gauntlet_stores::stores::{nats, redis};
 use std::time::Duration;
 use test_servers::Pki;
 use test_servers::nats::Nats;

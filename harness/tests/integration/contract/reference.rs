@@ -5,7 +5,7 @@
 use super::schema::{assert_published, bundled, in_repository, schema};
 use gauntlet_core::yaml;
 use gauntlet_proposal::flow;
-use scenarios::registry;
+use gauntlet_scenarios::registry;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 

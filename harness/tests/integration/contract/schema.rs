@@ -6,7 +6,7 @@ use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Contract, yaml};
 use gauntlet_proposal::SCHEMA_FILE;
-use scenarios::registry;
+use gauntlet_scenarios::registry;
 use schemars::Schema;
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;

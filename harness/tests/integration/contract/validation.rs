@@ -5,7 +5,7 @@ const CORDUM: &str = include_str!("../../../../scenarios/systems/cordum/system.y
 /// The validation errors for Cordum's contract with `from` replaced by `to`.
 fn mistakes(from: &str, to: &str) -> String {
     assert!(CORDUM.contains(from), "the contract no longer contains {from:?}");
-    match scenarios::registry::parse("system.yaml", &CORDUM.replacen(from, to, 1)) {
+    match gauntlet_scenarios::registry::parse("system.yaml", &CORDUM.replacen(from, to, 1)) {
         Ok(_) => panic!("{to:?} was accepted"),
         Err(problems) => problems.to_string(),
     }
@@ -17,7 +17,7 @@ fn line_of(text: &str) -> usize {
 }
 
 fn the_bundled_contract_is_accepted() {
-    if let Err(problems) = scenarios::registry::parse("system.yaml", CORDUM) {
+    if let Err(problems) = gauntlet_scenarios::registry::parse("system.yaml", CORDUM) {
         panic!("{problems}");
     }
 }
@@ -35,7 +35,7 @@ fn document_anchor_must_be_a_fragment_of_a_known_url() {
         let promise = format!("{from}    at: {at}\n");
         let text =
             CORDUM.replacen(from, &promise, 1).replacen("document:", "documentUrl: https://d.example\ndocument:", 1);
-        let parsed = scenarios::registry::parse("system.yaml", &text);
+        let parsed = gauntlet_scenarios::registry::parse("system.yaml", &text);
         assert_eq!(parsed.is_ok(), accepted, "{at}");
         if let Err(problems) = parsed {
             assert!(problems.to_string().contains("is not a valid URL fragment"), "{problems}");
@@ -44,7 +44,7 @@ fn document_anchor_must_be_a_fragment_of_a_known_url() {
 }
 
 fn overlays_resolve_what_they_override_and_leave_out() {
-    let contract = scenarios::registry::parse("system.yaml", CORDUM).unwrap();
+    let contract = gauntlet_scenarios::registry::parse("system.yaml", CORDUM).unwrap();
     let production = contract.deployment(None).unwrap();
     assert_eq!(production.overlay_name, "production");
     assert_eq!(production.replicas(production.workload("cordum-scheduler").unwrap()), 2);
@@ -144,7 +144,7 @@ fn procedures_that_cannot_be_tested_are_refused() {
         ("expect: drained", "expect: {reloaded: hermes}", "`each-node` is for procedures with"),
     ] {
         let problems =
-            scenarios::registry::parse("system.yaml", &kosmos.replacen(from, to, 1)).unwrap_err().to_string();
+            gauntlet_scenarios::registry::parse("system.yaml", &kosmos.replacen(from, to, 1)).unwrap_err().to_string();
         assert!(problems.contains(expected), "{problems}");
     }
 }
@@ -156,7 +156,7 @@ fn stand_ins_and_volumes_that_cannot_be_tested_are_refused() {
         ("shared: true", "shared: true, boundToNode: true", "both `shared` by nodes and `boundToNode`"),
     ] {
         let problems =
-            scenarios::registry::parse("system.yaml", &volundr.replacen(from, to, 1)).unwrap_err().to_string();
+            gauntlet_scenarios::registry::parse("system.yaml", &volundr.replacen(from, to, 1)).unwrap_err().to_string();
         assert!(problems.contains(expected), "{problems}");
     }
 }
@@ -169,7 +169,7 @@ fn dangling_reference_is_reported_with_its_position() {
 
 fn every_mistake_is_reported_at_once() {
     let broken = CORDUM.replacen("promise: quota", "promise: a", 1).replacen("promise: limits", "promise: b", 1);
-    let problems = scenarios::registry::parse("system.yaml", &broken).unwrap_err();
+    let problems = gauntlet_scenarios::registry::parse("system.yaml", &broken).unwrap_err();
     assert_eq!(problems.0.len(), 2, "{problems}");
 }
 
@@ -194,7 +194,7 @@ fn records_tests_and_experiments_that_would_verify_nothing_are_refused() {
         ("wait: 6s", "wait: 5h", "at most 30m"),
         ("[kubectl rollout restart statefulset/bus -n pinboard]", "[]", "needs `commands`"),
     ] {
-        let parsed = scenarios::registry::parse("system.yaml", &pinboard.replacen(from, to, 1));
+        let parsed = gauntlet_scenarios::registry::parse("system.yaml", &pinboard.replacen(from, to, 1));
         let errors = parsed.err().map(|problems| problems.to_string()).unwrap_or_default();
         assert!(errors.contains(expected), "{to}: {errors}");
     }

@@ -5,8 +5,8 @@ use gauntlet_core::Error;
 use gauntlet_core::contract::Deployment;
 use gauntlet_engine::system::System;
 use gauntlet_engine::{RerunCommand, Scenario};
+use gauntlet_scenarios::registry;
 use gauntlet_systems::{Found, Mutant};
-use scenarios::registry;
 
 pub struct Case {
     /// The name of a bundled system, or a directory.

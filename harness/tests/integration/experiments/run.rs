@@ -11,8 +11,8 @@ use gauntlet_engine::plan::Planned;
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
 use gauntlet_engine::{Options, RerunCommand, Scenario, Schedule};
+use gauntlet_scenarios::registry;
 use live_test::Failed;
-use scenarios::registry;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, mpsc};
@@ -69,7 +69,7 @@ fn options(
     let redactor = gauntlet_engine::redactor(&system.contract, &rerun, &planned);
     Ok(Options {
         known_scenarios: registry::all(),
-        confirm_stores: scenarios::stores::confirm,
+        confirm_stores: gauntlet_stores::stores::confirm,
         run: id,
         system,
         provider,
@@ -79,7 +79,7 @@ fn options(
         seed: Seed(1),
         schedule: Schedule { parallel: 1, ..Schedule::default() },
         part_of: None,
-        explain: scenarios::causes::explain,
+        explain: gauntlet_scenarios::causes::explain,
         fail_fast: false,
         workers: None,
         keep: Keep::Never,

@@ -12,7 +12,7 @@ use gauntlet_engine::system::OverlayNote;
 use gauntlet_engine::{Scenario, plan};
 use gauntlet_report::terminal::{Style, Terminal};
 use gauntlet_report::{RunModel, table};
-use scenarios::registry;
+use gauntlet_scenarios::registry;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -120,7 +120,7 @@ fn finished(scenario: &str, verdict: Verdict, observations: Observations) -> Eve
 
 /// The log lines of a run of Cordum. `failures` are the messages of broken checks, one in each of the first scenarios.
 fn log(failures: &[String]) -> Vec<String> {
-    let contract = gauntlet_systems::load("cordum", &scenarios::registry::sections()).unwrap().contract;
+    let contract = gauntlet_systems::load("cordum", &gauntlet_scenarios::registry::sections()).unwrap().contract;
     let deployment = contract.deployment(Some("production")).unwrap();
     // Long optional scenarios are in a run only if they judge a promise.
     let judges = |scenario: &dyn Scenario| scenario.plan(deployment).iter().flatten().any(|it| !it.promises.is_empty());

@@ -2,8 +2,8 @@
 //! `gauntlet audit` detects each mutant that needs no cluster.
 
 use crate::support::{Ended, Place, releases};
+use gauntlet_scenarios::registry;
 use gauntlet_systems::Found;
-use scenarios::registry;
 
 /// The scenarios that need only the manifests and a lone API server.
 const WITHOUT_CLUSTER: [&str; 2] = ["deployment.conformance", "deployment.manifests"];

@@ -16,7 +16,7 @@ async fn rendered_copies_are_current() {
     for system in systems::names().unwrap() {
         // By its name, a system would be unpacked into the cache.
         let folder = format!("{}/../scenarios/systems/{system}", env!("CARGO_MANIFEST_DIR"));
-        let found = systems::load(&folder, &scenarios::registry::sections()).unwrap();
+        let found = systems::load(&folder, &gauntlet_scenarios::registry::sections()).unwrap();
         for (name, overlay) in &found.contract.overlays {
             let Some(copy) = overlay.rendered.as_ref().map(|copy| found.folder.join(&copy.value)) else {
                 let is_file = found.folder.join(&overlay.path.value).is_file();

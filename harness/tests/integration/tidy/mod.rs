@@ -29,10 +29,17 @@ const PURE_CRATES: [&str; 9] = [
     "harness/proposal",
 ];
 
+/// The crates of the scenarios, and of what only they use.
+const SCENARIO_CRATES: [&str; 6] = ["stores", "clients", "backups", "experiments", "inspections", "scenarios"];
+
+fn scenario_files() -> Vec<PathBuf> {
+    SCENARIO_CRATES.iter().flat_map(|name| rust_files(&root().join("harness").join(name).join("src"))).collect()
+}
+
 /// Names of our own crates that a manifest, or a part of it, depends on.
 fn own_dependencies(manifest: &str) -> Vec<String> {
     let is_own = |name: &&str| {
-        let is_listed = ["gauntlet", "scenarios", "test-servers"].contains(name);
+        let is_listed = ["gauntlet", "test-servers"].contains(name);
         is_listed
             || ["gauntlet-", "embedded-"].iter().any(|start| name.starts_with(start))
             || name.ends_with("-standins")
@@ -47,6 +54,21 @@ fn manifest(crate_folder: &str) -> String {
 }
 
 fn crates_depend_only_on_what_the_architecture_allows() {
+    let for_stores = [
+        "gauntlet-core",
+        "gauntlet-histories",
+        "gauntlet-lint",
+        "gauntlet-confinement",
+        "gauntlet-conformance",
+        "gauntlet-proposal",
+        "gauntlet-cluster",
+        "gauntlet-chaos",
+        "gauntlet-engine",
+    ];
+    let for_clients = [&for_stores[..], &["gauntlet-stores"]].concat();
+    let with_clients = [&for_clients[..], &["gauntlet-clients"]].concat();
+    let for_experiments = [&with_clients[..], &["gauntlet-backups"]].concat();
+    let for_scenarios = [&for_experiments[..], &["gauntlet-experiments", "gauntlet-inspections"]].concat();
     let allowed: BTreeMap<&str, &[&str]> = BTreeMap::from([
         // Network faults are the same data everywhere; that crate is pure and depends on no workspace crate.
         ("harness/embedded/traffic", &["gauntlet-api-formats"][..]),
@@ -103,20 +125,12 @@ fn crates_depend_only_on_what_the_architecture_allows() {
             ],
         ),
         ("harness/agent", &["gauntlet-core", "gauntlet-histories", "embedded-processes", "embedded-traffic"]),
-        (
-            "scenarios",
-            &[
-                "gauntlet-core",
-                "gauntlet-histories",
-                "gauntlet-lint",
-                "gauntlet-confinement",
-                "gauntlet-conformance",
-                "gauntlet-proposal",
-                "gauntlet-cluster",
-                "gauntlet-chaos",
-                "gauntlet-engine",
-            ],
-        ),
+        ("harness/stores", &for_stores),
+        ("harness/clients", &for_clients),
+        ("harness/backups", &with_clients),
+        ("harness/inspections", &with_clients),
+        ("harness/experiments", &for_experiments),
+        ("harness/scenarios", &for_scenarios),
         (
             "scenarios/standins",
             &[
@@ -207,7 +221,7 @@ fn code_of(file: &Path) -> String {
 }
 
 fn scenarios_name_no_provider() {
-    let files = rust_files(&root().join("scenarios/src"));
+    let files = scenario_files();
     assert!(!files.is_empty());
     for file in files {
         let code = code_of(&file);
@@ -221,8 +235,7 @@ fn harness_and_scenarios_name_no_system() {
     // The names of the other bundled systems are ordinary words.
     const SYSTEMS: [&str; 5] = ["cordum", "gorax", "kosmos", "nexus", "volundr"];
     let root = root();
-    let files: Vec<PathBuf> =
-        ["harness", "scenarios/src"].iter().flat_map(|folder| rust_files(&root.join(folder))).collect();
+    let files = rust_files(&root.join("harness"));
     assert!(files.len() > 50, "the sources were not found");
     for file in files {
         let path = file.strip_prefix(&root).unwrap().display().to_string();
@@ -239,8 +252,8 @@ fn only_the_modules_that_escape_control_characters_print() {
     const PRINTING: [&str; 1] = ["report/src/terminal/mod.rs"];
     let crates = ["harness", "harness/chaos", "harness/cluster", "harness/engine", "harness/report"];
     let providers = ["harness/providers/embedded", "harness/providers/kind", "harness/providers/kubeconfig"];
-    let folders = crates.into_iter().chain(PURE_CRATES).chain(providers).chain(["harness/programs", "scenarios"]);
-    for file in folders.flat_map(|folder| rust_files(&root().join(folder).join("src"))) {
+    let folders = crates.into_iter().chain(PURE_CRATES).chain(providers).chain(["harness/programs"]);
+    for file in folders.flat_map(|folder| rust_files(&root().join(folder).join("src"))).chain(scenario_files()) {
         let prints = ["print!(", "println!("].iter().any(|call| code_of(&file).contains(call));
         let is_allowed = PRINTING.iter().any(|allowed| file.ends_with(allowed));
         assert!(!prints || is_allowed, "{} prints: use `console::print_line` or `notice::notice`", file.display());
@@ -249,9 +262,9 @@ fn only_the_modules_that_escape_control_characters_print() {
 
 /// The engine and the interpreter of schedules need these functions, so visibility cannot keep them from scenarios.
 fn scenarios_leave_injecting_and_healing_to_the_engine() {
-    let files = rust_files(&root().join("scenarios/src"));
+    let files = scenario_files();
     assert!(!files.is_empty());
-    let interpreter = ["experiment", "schedule"].map(|folder| root().join("scenarios/src").join(folder));
+    let interpreter = ["experiment", "schedule"].map(|folder| root().join("harness/experiments/src").join(folder));
     for file in files.into_iter().filter(|file| !interpreter.iter().any(|folder| file.starts_with(folder))) {
         let text = std::fs::read_to_string(&file).unwrap();
         for call in ["inject(", "heal(", "heal_all(", "_unproven("] {

@@ -18,7 +18,7 @@ fn every_system_is_audited_and_every_overlay_runs() {
     let runs = matrix("overlays", "include");
     for system in gauntlet_systems::names().unwrap() {
         assert!(audits.iter().all(|audited| audited.contains(&json!(system))), "{system} is not audited");
-        let contract = gauntlet_systems::load(&system, &scenarios::registry::sections()).unwrap().contract;
+        let contract = gauntlet_systems::load(&system, &gauntlet_scenarios::registry::sections()).unwrap().contract;
         for overlay in contract.overlays.keys() {
             let name = format!("{system}/{overlay}");
             let is_run = runs.iter().any(|run| run["system"] == system && run["overlay"] == *overlay);

@@ -28,9 +28,9 @@ fn pages() -> Vec<Page> {
     let files = markdown_files();
     let page_of = |info: Info| {
         let name = info.name;
-        let sources = root().join("scenarios/src");
+        let sources = root().join("harness");
         let file = files.iter().find(|file| file.starts_with(&sources) && file.ends_with(format!("{name}.md")));
-        let file = file.unwrap_or_else(|| panic!("write {name}.md in the scenario's folder below scenarios/src"));
+        let file = file.unwrap_or_else(|| panic!("write {name}.md in the scenario's folder"));
         let path = file.strip_prefix(root()).unwrap().display().to_string();
         let text = std::fs::read_to_string(file).unwrap();
         let headings: Vec<&str> = text.lines().filter_map(|line| line.strip_prefix("## ")).collect();
@@ -40,7 +40,7 @@ fn pages() -> Vec<Page> {
         let (summary, body) = parts.unwrap_or_else(|| panic!("{path} must begin with `# {name}` and a sentence"));
         Page { info, path, summary: summary.replace('\n', " "), body: body.to_owned() }
     };
-    scenarios::registry::all().into_iter().map(|scenario| page_of(scenario.info())).collect()
+    gauntlet_scenarios::registry::all().into_iter().map(|scenario| page_of(scenario.info())).collect()
 }
 
 /// Turns links from the root of the repository into links from the reference's folder.

@@ -1,0 +1,36 @@
+//! The agent's clients inside the cluster, their sessions, and what they recorded.
+//!
+//! - `start`: starts all clients of an experiment, with their control
+//! - [`fleet`]: starts, monitors and stops a fleet
+//! - `judgement`: hands every history to the judge; `period`: the situations that a scenario names
+//! - [`checks`]: the control, and checks that scenarios add; [`allowance`]: how many requests may fail
+//! - [`recovery`]: checks that clients are served again after a fault
+//! - [`redundancy`]: checks that stores have all their members in sync again
+//! - [`component_pod`]: a harness pod in place of a cluster component
+
+pub mod allowance;
+pub mod checks;
+pub mod component_pod;
+pub mod fleet;
+mod judgement;
+mod period;
+pub mod recovery;
+pub mod redundancy;
+mod start;
+
+pub use fleet::{Fleet, Histories, SERVED, SERVED_WITHIN};
+pub use gauntlet_engine::bus::now_us;
+pub use gauntlet_stores::clients::{Client, Load, admission, client, environment, inferred, pods, record_hosts, tool};
+pub use period::StatedLimits;
+pub use start::{ClientsStalled, probe_endpoints, start_all};
+
+use crate as clients; // Temporary.
+use gauntlet_stores::driver; // Temporary.
+
+/// The bundled systems, with the sections that the tests of this crate read.
+#[cfg(test)]
+mod systems {
+    pub fn load(system: &str) -> Result<gauntlet_systems::Found, gauntlet_core::Error> {
+        gauntlet_systems::load_only(system, &[gauntlet_stores::stores::SECTION])
+    }
+}

@@ -1,0 +1,148 @@
+//! What the loss of a node means for volumes that are promised to be bound to it: their pods run nowhere else, even
+//! after an operator has force-deleted them.
+
+use super::pods::node_of;
+use crate::volumes::section::VolumePromise;
+use crate::volumes::{VOLUMES_BOUND_TO_NODE, VolumeMoved, is_scheduled};
+use futures::future::try_join_all;
+use gauntlet_cluster::node_loss;
+use gauntlet_cluster::nodes::is_controlled;
+use gauntlet_cluster::ready::is_finished;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::{CheckKind, Error, Finding, Situation, Subject, pattern};
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How long a controller may take to create a replacement, and the scheduler to decide on it.
+const DECIDED_WITHIN: Duration = Duration::from_secs(60);
+
+/// The pods with a volume that is promised to be bound to its node, each with that promise and the claim.
+pub fn bound_pods<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<(&'a VolumePromise, String, Arc<Pod>)> {
+    let mut found = Vec::new();
+    for promised in deployment.entries::<VolumePromise>().filter(|promised| promised.bound_to_node) {
+        let is_meant = |claim: &&str| promised.claims.iter().any(|it| pattern::matches(it.as_str(), claim));
+        let pods = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&promised.namespace.value));
+        for pod in pods.filter(|pod| is_replaced_when_deleted(pod)) {
+            found.extend(claims_of(pod).find(is_meant).map(|claim| (promised, claim.to_owned(), pod.clone())));
+        }
+    }
+    found
+}
+
+/// Force-deletes these pods on the `lost` nodes, and checks that their volumes keep the replacements from other nodes.
+/// The nodes must be stopped: elsewhere the old pod would go on writing to the volume.
+///
+/// # Errors
+/// A pod could not be deleted.
+pub async fn check_bound(ctx: &ScenarioContext, lost: &[String], situation: &Situation) -> Result<(), Error> {
+    let before = ctx.view().snapshot();
+    let mut pods = bound_pods(ctx.deployment(), &before);
+    let is_promised = !pods.is_empty();
+    pods.retain(|(.., pod)| node_of(pod).is_some_and(|node| lost.contains(node)));
+    if is_promised && pods.is_empty() {
+        ctx.note("the lost node has none of the volumes that are bound to a node");
+    }
+    let judge = async |(promised, claim, pod): &(&VolumePromise, String, Arc<Pod>)| {
+        let kind =
+            CheckKind { title: "the volume {subject} keeps its pod from other nodes{during}", ..VOLUMES_BOUND_TO_NODE };
+        let check = ctx.check(kind, promised.promise.as_str());
+        let check = check.about(Subject::object(claim.as_str())).when(situation.clone());
+        ctx.note(format!("force-deleting {}, which has the volume of {claim}", pod.name_any()));
+        node_loss::force_delete(ctx.access(), pod).await?;
+        let what = format!("the scheduler to decide on the replacement of {}", pod.name_any());
+        let look = |snapshot: &Snapshot| replacement(&before, snapshot, pod, claim, lost);
+        ctx.record(match ctx.view().wait_for(&what, DECIDED_WITHIN, ctx.progress(), look).await {
+            Ok(Replacement::KeptByVolume) => check.held(AsExpected),
+            Ok(Replacement::Moved(node)) => check.broken(VolumeMoved { node }),
+            Ok(Replacement::KeptOtherwise(why)) => check.not_judged(Finding::quote(&why)),
+            Err(late) => check.unknown(late.finding(None)),
+        });
+        Ok::<_, Error>(())
+    };
+    try_join_all(pods.iter().map(judge)).await.map(drop)
+}
+
+/// DaemonSets create no pod for another node.
+fn is_replaced_when_deleted(pod: &Pod) -> bool {
+    is_controlled(pod) && !is_finished(pod) && pod.owner_references().iter().all(|owner| owner.kind != "DaemonSet")
+}
+
+fn claims_of(pod: &Pod) -> impl Iterator<Item = &str> {
+    let volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
+    volumes.filter_map(|volume| Some(volume.persistent_volume_claim.as_ref()?.claim_name.as_str()))
+}
+
+/// The scheduler's decision on the pod that has a claim in place of a deleted one.
+#[derive(Debug, PartialEq, Eq)]
+enum Replacement {
+    KeptByVolume,
+    /// To this node.
+    Moved(String),
+    /// It is on no other node for this reason, which says nothing about the volume.
+    KeptOtherwise(String),
+}
+
+/// Pods of `before` are other replicas, and no replacement. The error is the state before a decision.
+fn replacement(
+    before: &Snapshot,
+    snapshot: &Snapshot,
+    old: &Pod,
+    claim: &str,
+    lost: &[String],
+) -> Result<Replacement, String> {
+    let is_new = |pod: &&Arc<Pod>| {
+        before.pods.iter().all(|known| known.uid() != pod.uid())
+            && pod.owner_references() == old.owner_references()
+            && claims_of(pod).any(|it| it == claim)
+    };
+    let new = snapshot.pods.iter().filter(is_new).max_by_key(|pod| pod.creation_timestamp()).ok_or("there is none")?;
+    let mut conditions = new.status.iter().flat_map(|status| status.conditions.iter().flatten());
+    match (node_of(new), is_scheduled(new)) {
+        (Some(node), _) if !lost.contains(node) => Ok(Replacement::Moved(node.clone())),
+        (Some(node), _) => Ok(Replacement::KeptOtherwise(format!("its replacement tolerates the lost node {node}"))),
+        (None, Ok(_)) => Ok(Replacement::KeptByVolume),
+        (None, Err(why)) if conditions.any(|it| it.type_ == "PodScheduled") => {
+            Ok(Replacement::KeptOtherwise(format!("its replacement has no node for another reason: {why}")))
+        }
+        (None, Err(_)) => Err("it is pending".to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn pod(claim: &str, node: Option<&str>, message: &str) -> Arc<Pod> {
+        let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": claim}}]);
+        let conditions = json!([{"type": "PodScheduled", "status": "False", "message": message}]);
+        let spec = json!({"nodeName": node, "containers": [], "volumes": volumes});
+        Arc::new(serde_json::from_value(json!({"spec": spec, "status": {"conditions": conditions}})).unwrap())
+    }
+
+    #[test]
+    fn only_a_replacement_that_its_volume_keeps_pending_shows_that_the_volume_is_bound() {
+        let mut old = Pod::clone(&pod("data", Some("lost"), ""));
+        old.metadata.uid = Some("old".to_owned());
+        let mut other_replica = old.clone();
+        other_replica.metadata.uid = Some("other".to_owned());
+        let before = Snapshot { pods: vec![Arc::new(old.clone()), Arc::new(other_replica)], ..Snapshot::default() };
+        let conflict = "2 node(s) had volume node affinity conflict";
+        for (new, expected) in [
+            (pod("data", None, conflict), "Ok(KeptByVolume"),
+            (pod("data", Some("b"), ""), "Ok(Moved"),
+            (pod("data", Some("lost"), ""), "Ok(KeptOtherwise"),
+            (pod("data", None, "2 Insufficient cpu"), "Ok(KeptOtherwise"),
+            (pod("logs", None, conflict), "Err"),
+        ] {
+            let snapshot = Snapshot { pods: [before.pods.clone(), vec![new]].concat(), ..Snapshot::default() };
+            let found = format!("{:?}", replacement(&before, &snapshot, &old, "data", &["lost".to_owned()]));
+            assert!(found.starts_with(expected), "{found} in place of {expected}");
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! Experiments: faults under load, and the scenarios that are made of them.
+//!
+//! - [`schedule`]: faults with targets and times, as a value; [`experiment`]: runs one under load
+//! - [`built_in`]: the scenarios that are files in `scenarios/experiments`
+//! - [`custom`]: the experiments that a contract describes
+//! - [`search`]: draws schedules, and shrinks those that show a failure
+//! - `calls`: which workloads call which; [`eviction`]: empties a node; [`mistake`]: wrong values in one object
+//! - [`replacement`]: pod replacement, by restart or pod loss
+//! - [`drain`]: draining nodes without losing a quorum
+//! - [`node`]: losing zones, and the power of all stores
+//! - [`dependency`]: workloads or DNS that others depend on fail
+//! - [`certificate`]: renewing certificates; [`disk`]: full volumes
+//! - [`api`]: losing the API server
+//! - [`autoscaler`]: scaling under overload
+//! - [`worker`]: losing the workers that process clients' jobs
+
+pub mod api;
+pub mod autoscaler;
+pub mod built_in;
+mod calls;
+pub mod certificate;
+pub mod custom;
+pub mod dependency;
+pub mod disk;
+pub mod drain;
+pub mod eviction;
+pub mod experiment;
+mod lasting_pods;
+pub mod mistake;
+pub mod node;
+pub mod replacement;
+pub mod schedule;
+pub mod search;
+pub mod worker;
+
+#[cfg(test)]
+use crate::systems as registry; // Temporary.
+use gauntlet_backups as backup; // Temporary.
+use gauntlet_backups::{job_end, steps}; // Temporary.
+use gauntlet_clients as clients; // Temporary.
+use gauntlet_cluster::running; // Temporary.
+use gauntlet_stores::{driver, stores, volumes}; // Temporary.
+
+/// Contracts with the sections that the tests of this crate read.
+#[cfg(test)]
+mod systems {
+    use gauntlet_core::contract::section::Section;
+    use gauntlet_core::problem::Problems;
+    use gauntlet_core::{Contract, Error};
+
+    const SECTIONS: &[Section] = &[gauntlet_stores::stores::SECTION, Section::new::<crate::schedule::Schedule>()];
+
+    pub fn load(system: &str) -> Result<gauntlet_systems::Found, Error> {
+        gauntlet_systems::load_only(system, SECTIONS)
+    }
+
+    pub fn parse(file: &str, text: &str) -> Result<Contract, Problems> {
+        Contract::parse_with(file, text, SECTIONS)
+    }
+}

@@ -1,0 +1,131 @@
+//! `deployment.conformance`: the manifests are compared with everything that the contract says of them.
+//! It needs no cluster.
+
+use super::store_settings;
+use crate::driver;
+use gauntlet_core::admission::Answers;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::{CheckResult, Error, Finding, Info, findings};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use serde_json::Value;
+
+findings! {
+    NothingToCompare = "nothing-to-compare" => "the contract promises nothing that manifests alone show";
+}
+
+pub struct Conformance;
+
+impl Scenario for Conformance {
+    fn info(&self) -> Info {
+        Info {
+            name: "deployment.conformance",
+            summary: "the manifests are what the contract says: replicas, resources, security, budgets, \
+                      quotas, monitoring",
+            deadline: HumanDuration::from_secs(60),
+            is_smoke_test: true,
+            expected: HumanDuration::from_secs(1),
+            ..Info::USUAL
+        }
+    }
+
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        // Without any object, each entry that can be compared is missing.
+        let compared = gauntlet_conformance::check(self.info().name, deployment, &[], &Ok(vec![]));
+        let settings =
+            deployment.listed_stores().flat_map(|store| driver::for_store(store).settings(deployment, store));
+        if compared.is_empty() && settings.filter_map(|setting| setting.promise).next().is_none() {
+            return Err(NothingToCompare.into());
+        }
+        let contexts = deployment.workloads().flat_map(|workload| &workload.security);
+        let contexts =
+            contexts.filter_map(|name| deployment.contract.security.iter().find(|it| it.name.value == name.value));
+        let contexts = contexts.chain(deployment.security_of_unlisted()).flat_map(|context| &context.promise);
+        let sized =
+            deployment.workloads().filter(|workload| workload.replicas_in.contains_key(deployment.overlay_name));
+        let plan = Plan::new(|ctx| self.run(ctx)).judges(compared.iter().map(|result| &result.check.promise));
+        Ok(vec![plan.judges(contexts).judges(sized.flat_map(|workload| &workload.replicas_promise))])
+    }
+
+    fn asks_api_server(&self, deployment: Deployment<'_>, objects: &[Value]) -> bool {
+        gauntlet_conformance::depends_on_defaults(deployment, objects)
+    }
+
+    fn check_manifests(
+        &self,
+        deployment: Deployment<'_>,
+        objects: &[Value],
+        answers: &Answers,
+    ) -> Option<Vec<CheckResult>> {
+        let name = self.info().name;
+        let compared = gauntlet_conformance::check(name, deployment, objects, answers);
+        Some([compared, store_settings::check(name, deployment, objects)].concat())
+    }
+}
+
+impl Conformance {
+    async fn run(&self, _ctx: &ScenarioContext) -> Result<(), Error> {
+        Err(Error::harness("this scenario is decided by the manifests alone"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::systems;
+    use gauntlet_core::accepted::counted;
+    use gauntlet_core::{Outcome, yaml};
+    use std::collections::BTreeMap;
+
+    /// The worst outcome, the object, and the changes.
+    type Variant = (String, String, BTreeMap<String, Value>);
+
+    /// Applies a change as the head of `variants.yaml` describes it.
+    fn change(object: &mut Value, original: &Value, path: &str, value: &Value) {
+        let pointer =
+            |path: &str| format!("/{path}").replace("/C/", "/P/containers/0/").replace("/P/", "/spec/template/spec/");
+        let copied = value.as_str().and_then(|it| original.pointer(&pointer(it.strip_prefix('=')?)));
+        let path = pointer(path);
+        let (parent, key) = path.rsplit_once('/').unwrap();
+        match (object.pointer_mut(parent).expect(&path), copied.unwrap_or(value).clone()) {
+            (Value::Array(items), Value::Null) => drop(items.remove(key.parse().unwrap())),
+            (Value::Array(items), value) => items.insert(key.parse().unwrap(), value),
+            (Value::Object(fields), Value::Null) => drop(fields.remove(&key.replace("~1", "/")).expect(&path)),
+            (parent, value) => parent[key.replace("~1", "/")] = value,
+        }
+    }
+
+    #[test]
+    fn variants_are_judged_by_their_meaning() {
+        let table: BTreeMap<String, Vec<Variant>> =
+            yaml::parse("variants.yaml", include_str!("../../../../scenarios/tests/variants.yaml")).unwrap();
+        for (of, variants) in table {
+            let (system, overlay) = of.split_once('/').unwrap();
+            let system = systems::load(system).unwrap();
+            let deployment = system.contract.deployment(Some(overlay)).unwrap();
+            let text = std::fs::read_to_string(system.folder.join(format!("rendered/{overlay}.yaml"))).unwrap();
+            let rendered = yaml::parse_all(&of, &text).unwrap();
+            let accepted = deployment.accepted();
+            for (expected, object, changes) in variants {
+                let (kind, name) = object.trim_start_matches('+').split_once('/').unwrap();
+                let at = rendered.iter().position(|it| it["kind"] == kind && it["metadata"]["name"] == name).unwrap();
+                let mut objects = rendered.clone();
+                objects.extend(object.starts_with('+').then(|| rendered[at].clone()));
+                changes.iter().for_each(|(path, value)| change(&mut objects[at], &rendered[at], path, value));
+                let results = Conformance.check_manifests(deployment, &objects, &Err(Error::harness("none"))).unwrap();
+                let mut results: Vec<_> = results.into_iter().map(|it| counted(&accepted, it)).collect();
+                results.retain(|it| it.outcome != Outcome::Held);
+                let has = |outcome| results.iter().any(|it| it.outcome == outcome);
+                let found = if has(Outcome::Broken) {
+                    "broken"
+                } else if has(Outcome::Unknown) {
+                    "default"
+                } else {
+                    "right"
+                };
+                assert_eq!(found, expected, "{of} {object} {changes:?}: {results:#?}");
+                assert_eq!(Conformance.asks_api_server(deployment, &objects), has(Outcome::Unknown), "{changes:?}");
+            }
+        }
+    }
+}

@@ -1,0 +1,28 @@
+//! The scenarios that only look at a deployment, and inject no fault.
+//!
+//! - [`deployment`]: the deployment itself
+//! - [`security`]: privileges of pods and their service accounts
+//! - [`volumes`]: volume sharing, and retention after a claim is deleted
+//! - [`monitoring`]: Prometheus targets, metrics and alerts
+//! - [`ingress`]: routing of external traffic
+//! - [`connections`]: whether PostgreSQL has enough connections for all pods
+
+pub mod connections;
+pub mod deployment;
+pub mod ingress;
+pub mod monitoring;
+pub mod security;
+mod unimplemented;
+pub mod volumes;
+
+use gauntlet_clients as clients; // Temporary.
+use gauntlet_cluster::running; // Temporary.
+use gauntlet_stores::{driver, stores}; // Temporary.
+
+/// The bundled systems, with the sections that the tests of this crate read.
+#[cfg(test)]
+mod systems {
+    pub fn load(system: &str) -> Result<gauntlet_systems::Found, gauntlet_core::Error> {
+        gauntlet_systems::load_only(system, &[gauntlet_stores::stores::SECTION])
+    }
+}

@@ -1,0 +1,39 @@
+//! The list of all scenarios, and those that are neither experiments, inspections nor backups.
+//!
+//! - [`registry`]: the list of all scenarios
+//! - [`causes`]: what led to a failure
+//! - [`network`]: connectivity between pods
+//! - [`troubleshooting`]: documented symptoms and their causes
+//! - [`procedures`]: documented commands, run verbatim
+//!
+//! No scenario names a system: everything specific to one comes from the contract.
+
+pub mod causes;
+pub mod network;
+pub mod procedures;
+pub mod registry;
+pub mod troubleshooting;
+
+use gauntlet_backups::steps; // Temporary.
+use gauntlet_clients as clients; // Temporary.
+use gauntlet_experiments::{drain, eviction, experiment, mistake, replacement}; // Temporary.
+use gauntlet_inspections::{deployment, ingress, monitoring}; // Temporary.
+use gauntlet_stores::{driver, stores}; // Temporary.
+
+#[cfg(test)]
+mod mutants;
+
+/// The bundled systems, with all sections.
+#[cfg(test)]
+mod systems {
+    pub use gauntlet_systems::*;
+
+    pub fn load(system: &str) -> Result<Found, gauntlet_core::Error> {
+        gauntlet_systems::load(system, &crate::registry::sections())
+    }
+}
+
+/// Compiles the example in `docs/contributing/adding-a-scenario.md`.
+#[cfg(doctest)]
+#[doc = include_str!("../../../docs/contributing/adding-a-scenario.md")]
+pub struct AddingAScenario;

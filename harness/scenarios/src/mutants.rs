@@ -1,0 +1,156 @@
+//! Tests of the bundled mutants: each scenario, promise and check has one, which proves that it can fail. Failures
+//! that are accepted link to their findings.
+
+use crate::registry;
+use crate::systems;
+use gauntlet_core::contract::model::Promise;
+use gauntlet_core::{Contract, expectation};
+use gauntlet_engine::plan;
+use gauntlet_systems::Mutant;
+use regex::Regex;
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::LazyLock;
+
+fn bundled() -> Vec<(Contract, Vec<Mutant>)> {
+    let names = systems::names().unwrap();
+    assert!(!names.is_empty());
+    let read = |name: &String| {
+        let found = systems::load(name).unwrap_or_else(|error| panic!("{error}"));
+        let mutants = systems::mutants(&found.folder).unwrap_or_else(|error| panic!("{error}"));
+        (found.contract, mutants)
+    };
+    names.iter().map(read).collect()
+}
+
+/// Whether no mutant could fail on a promise: no scenario of this system judges it, or all of its failures are
+/// accepted.
+fn cannot_fail(contract: &Contract, promise: &Promise) -> bool {
+    let id = promise.id.value.as_str();
+    let mut accepted = contract.accepted.iter().filter(|it| it.overlays.is_empty());
+    let mut deployments = contract.overlays.keys().filter_map(|overlay| contract.deployment(Some(overlay)));
+    let mut has_judge = || deployments.any(|deployment| plan::judges(&registry::all(), deployment).contains_key(id));
+    promise.judged_in.is_some()
+        || (contract.absent_program(promise).is_some() && !has_judge())
+        || accepted.any(|it| it.promise.value == id && it.subject.is_none() && it.check.is_none())
+}
+
+#[test]
+fn every_scenario_has_a_mutant() {
+    let bundled = bundled();
+    let tried: BTreeSet<&str> =
+        bundled.iter().flat_map(|(_, mutants)| mutants).map(|mutant| mutant.scenario.as_str()).collect();
+    let known: BTreeSet<&str> = registry::all().into_iter().map(|scenario| scenario.info().name).collect();
+    let without: Vec<&&str> = known.difference(&tried).collect();
+    assert!(without.is_empty(), "add a mutant below scenarios/systems/NAME/mutants/ for {without:?}");
+    let unknown: Vec<&&str> = tried.difference(&known).collect();
+    assert!(unknown.is_empty(), "there are mutants of scenarios that do not exist: {unknown:?}");
+}
+
+#[test]
+fn every_promise_has_a_mutant() {
+    let mut without = Vec::new();
+    for (contract, mutants) in bundled() {
+        let broken: BTreeSet<&str> =
+            mutants.iter().filter_map(|mutant| mutant.promise.as_deref()).map(|id| contract.promise_of(id)).collect();
+        let promises = contract.promises.iter().filter(|promise| !cannot_fail(&contract, promise));
+        let open = promises.map(|promise| promise.id.value.as_str()).filter(|id| !broken.contains(id));
+        without.extend(open.map(|id| format!("{}: {id}", contract.name.value)));
+    }
+    assert!(without.is_empty(), "name them in `gauntlet.test/breaks` of a mutant:\n{}", without.join("\n"));
+}
+
+/// Checks that never break: three controls, which hold or are unknown, those that only warn,
+/// and the one that names an untested subject.
+const NEVER_BROKEN: [&str; 11] = [
+    "needs-no-spare-node",
+    "claim-used",
+    "likely-calls",
+    "stays-restricted",
+    "store-closed",
+    "stops-in-time",
+    "nothing-changes",
+    "backup-with-room",
+    "data-unreadable",
+    "intact-backup-restores",
+    "tested",
+];
+
+/// The names that `check_kinds!` declares in the sources below a path.
+fn declared_checks(path: &Path) -> Vec<String> {
+    static DECLARATION: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"(?m)^    (?:pub )?[A-Z_]+ = "([a-z-]+)",\s+""#).unwrap());
+    match std::fs::read_dir(path) {
+        Ok(entries) => entries.flat_map(|entry| declared_checks(&entry.unwrap().path())).collect(),
+        Err(_) if path.extension().is_none_or(|extension| extension != "rs") => vec![],
+        Err(_) => {
+            DECLARATION.captures_iter(&std::fs::read_to_string(path).unwrap()).map(|it| it[1].to_owned()).collect()
+        }
+    }
+}
+
+#[test]
+fn every_check_has_a_mutant() {
+    let bundled = bundled();
+    let ids = bundled.iter().flat_map(|(_, mutants)| mutants).filter_map(|mutant| mutant.check.as_deref());
+    let tried: BTreeSet<&str> = ids.filter_map(|id| Some(id.split_once('/')?.1)).collect();
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let crates = "backups clients conformance core engine experiments inspections scenarios stores".split(' ');
+    let checks: Vec<String> = crates.flat_map(|name| declared_checks(&root.join(name).join("src"))).collect();
+    let without: BTreeSet<&str> = checks.iter().map(String::as_str).filter(|name| !tried.contains(name)).collect();
+    let known: BTreeSet<&str> = NEVER_BROKEN.into();
+    let wrong: Vec<&&str> = without.symmetric_difference(&known).collect();
+    assert!(wrong.is_empty(), "name them in `gauntlet.test/check` of a mutant, or take them off the list: {wrong:?}");
+}
+
+#[test]
+fn mutants_name_promises_checks_and_overlays_that_exist() {
+    let mut wrong = Vec::new();
+    for (contract, mutants) in bundled() {
+        for mutant in mutants {
+            let is_promise =
+                |id: &String| contract.promise(id).is_some() || expectation::ALL.iter().any(|known| known.id == id);
+            let is_of_scenario = |id: &String| id.split_once('/').is_some_and(|(of, _)| of == mutant.scenario);
+            let is_right = mutant.promise.as_ref().is_none_or(is_promise)
+                && mutant.check.as_ref().is_none_or(is_of_scenario)
+                && mutant.overlay.as_ref().is_none_or(|overlay| contract.overlays.contains_key(overlay));
+            if !is_right {
+                wrong.push(format!("{}: {}", contract.name.value, mutant.id()));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn every_accepted_failure_links_to_its_finding() {
+    let mut wrong = Vec::new();
+    for name in systems::names().unwrap() {
+        let found = systems::load(&name).unwrap_or_else(|error| panic!("{error}"));
+        let findings = std::fs::read_to_string(found.folder.join("FINDINGS.md")).unwrap();
+        for entry in &found.contract.accepted {
+            let anchor = entry.link.as_deref().and_then(|link| link.strip_prefix("FINDINGS.md#"));
+            if anchor.is_none_or(|anchor| !findings.contains(&format!("<a id=\"{anchor}\">"))) {
+                wrong.push(format!("{name}: {}", entry.promise.value));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "`link` must name an anchor in FINDINGS.md:\n{}", wrong.join("\n"));
+}
+
+#[test]
+fn recorded_runs_break_the_checks_that_they_list_and_no_others() {
+    let recordings =
+        std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/tests/recordings")).unwrap();
+    for folder in recordings.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()) {
+        let (inputs, histories) = gauntlet_engine::histories::saved_inputs(&folder).unwrap().unwrap();
+        let judged = inputs.iter().map(|saved| saved.input.check(|client| histories.get(saved.histories.get(client)?)));
+        let results: Vec<_> = judged.flat_map(|checked| checked.results).collect();
+        let others = results.iter().filter(|result| result.outcome != gauntlet_core::Outcome::Held);
+        let found: BTreeSet<String> =
+            others.map(|it| format!("{:?} {} {}", it.outcome, it.check.id, it.check.subject_name())).collect();
+        let listed = std::fs::read_to_string(folder.join("not-held.txt")).unwrap();
+        assert!(!results.is_empty(), "{}", folder.display());
+        assert_eq!(found, listed.lines().map(str::to_owned).collect(), "{}", folder.display());
+    }
+}

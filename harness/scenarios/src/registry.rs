@@ -1,0 +1,243 @@
+//! The list of all scenarios, and the only source of them and of their sections for the command line and the tests.
+
+use crate::{network, procedures, troubleshooting};
+use gauntlet_backups::{BackupFaulty, BackupJobs, OF_STORES};
+use gauntlet_core::Contract;
+use gauntlet_core::contract::section::Section;
+use gauntlet_core::problem::Problems;
+use gauntlet_engine::Scenario;
+use gauntlet_experiments::{
+    api, autoscaler, built_in, certificate, custom, dependency, disk, drain, node, replacement, worker,
+};
+use gauntlet_inspections::{connections, deployment, ingress, monitoring, security, volumes};
+use gauntlet_stores::{logins, stores};
+
+/// The scenarios that only look at the deployment.
+const INSPECTIONS: &[&dyn Scenario] = &[
+    &deployment::Conformance,
+    &deployment::Manifests,
+    &deployment::Ready,
+    &security::SecurityPods,
+    &security::SecurityAccess,
+    &security::SecurityTls,
+    &security::SecurityTokens,
+    &volumes::VolumesPromises,
+    &ingress::IngressRoutes,
+    &monitoring::MonitoringScrape,
+    &network::NetworkMatrix,
+    &connections::PostgresConnections,
+];
+
+/// They judge where pods and primaries are, and so come before the faults that move those.
+static OF_PLACEMENT: &[&dyn Scenario] = &[&built_in::NODE_LOSS, &built_in::STORE_PARTITION, &node::StorePowerLoss];
+
+/// They find many of the defects in the track record.
+const REPLACEMENTS: &[&dyn Scenario] =
+    &[&replacement::ReleaseReapply, &replacement::ReleaseRestart, &replacement::PodKill];
+
+/// They leave a node empty.
+static EVICTIONS: &[&dyn Scenario] =
+    &[&built_in::NODE_FREEZE, &built_in::NODE_ISOLATION, &drain::DrainQuorum, &built_in::DRAIN_NODES];
+
+/// Those that need a particular cluster come last.
+const OTHERS: &[&dyn Scenario] = &[
+    &BackupFaulty,
+    &BackupJobs,
+    &custom::CustomExperiments,
+    &worker::WorkerLoss,
+    &replacement::ReleaseRollback,
+    &dependency::DependencyOutage,
+    &dependency::DependencySlow,
+    &dependency::DnsOutage,
+    &api::ApiServerOutage,
+    &procedures::ProceduresPrinted,
+    &troubleshooting::TroubleshootingSymptoms,
+    &certificate::CertificateRenewal,
+    &autoscaler::AutoscalerLoad,
+    &autoscaler::AutoscalerScaleDown,
+    &replacement::ReleaseHelm,
+    &disk::DiskFull,
+    &node::ZoneLoss,
+    &replacement::ReleaseUpgrade,
+    &replacement::ReleaseMigrate,
+];
+
+/// All scenarios, in the order in which they can follow each other on one deployment.
+pub fn all() -> Vec<&'static dyn Scenario> {
+    let of_members = built_in::OF_MEMBERS.map(|scenario| scenario as &dyn Scenario);
+    [INSPECTIONS, OF_PLACEMENT, REPLACEMENTS, &of_members, EVICTIONS, OF_STORES, OTHERS].concat()
+}
+
+/// The sections of the contract beside its kernel.
+pub fn sections() -> Vec<Section> {
+    let mut sections = vec![stores::SECTION, Section::new::<logins::section::StoreLogin>()];
+    for section in all().into_iter().filter_map(Scenario::section) {
+        if sections.iter().all(|known| known.key != section.key) {
+            sections.push(section);
+        }
+    }
+    sections
+}
+
+/// Parses and checks a contract with all of its sections. `file` is its name in messages.
+///
+/// # Errors
+/// The first syntax or schema error, or else every dangling reference and contradiction.
+pub fn parse(file: &str, text: &str) -> Result<Contract, Problems> {
+    Contract::parse_with(file, text, &sections())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::systems;
+    use gauntlet_core::verdict::{MissingCapability, SkipReason};
+    use gauntlet_core::{Capability, Selection};
+    use gauntlet_engine::plan;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn a_run_needs_the_capabilities_of_its_applicable_scenarios() {
+        use Capability::{
+            DrainNodes, EnterPods, HoldContainer, LoadPods, RestoreData, ReviewAccess, ShapeNetwork, StopApi, StopNode,
+        };
+        for (system, filter, needs) in [
+            ("cordum", "backup", &[HoldContainer, RestoreData][..]),
+            ("cordum", "drain", &[DrainNodes, HoldContainer]),
+            ("nexus", "", &[StopNode, StopApi, ShapeNetwork, DrainNodes, EnterPods, LoadPods, ReviewAccess]),
+        ] {
+            let contract = systems::load(system).unwrap().contract;
+            let selection = Selection { filters: vec![filter.to_owned()], ..Selection::default() };
+            let planned = plan::plan(&all(), &selection, 1).unwrap();
+            let found = plan::needs(&planned, contract.deployment(None).unwrap());
+            assert_eq!(found, needs.iter().copied().collect(), "{system} {filter}");
+        }
+    }
+
+    /// Reports rely on this to explain why a promise was not judged.
+    #[test]
+    fn every_promise_of_a_bundled_system_has_a_judge() {
+        let mut need_the_real_program = BTreeSet::new();
+        for system in systems::names().unwrap() {
+            let contract = systems::load(&system).unwrap().contract;
+            for deployment in contract.overlays.keys().filter_map(|overlay| contract.deployment(Some(overlay))) {
+                let judges = plan::judges(&all(), deployment);
+                for promise in deployment.promises() {
+                    let elsewhere = promise.judged_in.as_deref().is_some_and(systems::is_known);
+                    if elsewhere || judges.contains_key(promise.id.as_str()) {
+                        continue;
+                    }
+                    let name = format!("{} of {system} {}", promise.id.value, deployment.overlay_name);
+                    assert!(contract.absent_program(promise).is_some(), "nothing judges {name}");
+                    need_the_real_program.insert(name);
+                }
+            }
+        }
+        let expected = ["cluster.backup of kosmos-control-plane etcd", "cluster.members of kosmos-control-plane etcd"];
+        assert_eq!(need_the_real_program, expected.map(str::to_owned).into());
+    }
+
+    #[test]
+    fn every_bundled_system_has_the_name_of_its_folder() {
+        let names = systems::names().unwrap();
+        assert!(names.iter().any(|name| name == systems::DEFAULT), "{names:?}");
+        for name in names {
+            assert_eq!(systems::load(&name).unwrap().contract.name.value, name);
+        }
+    }
+
+    #[test]
+    fn a_scenario_that_does_not_apply_to_an_overlay_judges_nothing_there() {
+        let contract = systems::load("cordum").unwrap().contract;
+        let judges = plan::judges(&all(), contract.deployment(Some("helm")).unwrap());
+        assert_eq!(
+            judges["helm.persistence"].iter().filter(|name| name.contains("failover") || name.contains("peer")).count(),
+            0
+        );
+        assert!(judges["helm.persistence"].contains("store.power-loss"));
+    }
+
+    #[test]
+    fn every_store_of_a_kind_has_a_plan_and_one_that_cannot_be_tested_says_why() {
+        let text = "
+name: shop
+overlays: {production: {path: deploy}}
+promises: [{id: keeps, says: data is kept}]
+workloads:
+  - {name: db, kind: StatefulSet, namespace: shop, labels: {app: db}, replicas: 3, ports: [{name: sql, port: 1}]}
+stores:
+  - &db {name: orders, kind: {postgres: {database: a, user: a}}, workload: db, port: 1, endpoints: ['db:1'], promise: keeps}
+  - {<<: *db, name: users}
+  - {<<: *db, name: locks, kind: etcd}
+  - {<<: *db, name: leases, kind: etcd, endpoints: ['a:1', 'b:1', 'c:1']}
+";
+        let contract = parse("system.yaml", text).unwrap();
+        for (name, expected) in [
+            ("postgres.restart", &[("orders", true), ("users", true)][..]),
+            ("backup.postgres", &[("orders", true), ("users", true)]),
+            ("etcd.member-loss", &[("locks", false), ("leases", true), ("locks", false), ("leases", true)]),
+        ] {
+            let scenario = all().into_iter().find(|scenario| scenario.info().name == name).unwrap();
+            let plans = scenario.plan(contract.deployment(None).unwrap()).unwrap();
+            let subjects =
+                plans.iter().map(|it| (it.subject.as_ref().unwrap().name().unwrap(), it.obstacle().is_none()));
+            assert_eq!(subjects.collect::<Vec<_>>(), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn durability_needs_a_power_loss_and_scaling_a_scale_down() {
+        let contract = systems::load("cordum").unwrap().contract;
+        let judges = plan::judges(&all(), contract.deployment(None).unwrap());
+        for (promise, scenario) in [
+            ("nats.durability", "store.power-loss"),
+            ("redis.cluster", "store.power-loss"),
+            ("scaling", "autoscaler.scale-down"),
+        ] {
+            assert!(judges[promise].contains(scenario), "{promise}: {:?}", judges[promise]);
+        }
+    }
+
+    #[test]
+    fn the_pace_of_an_autoscaler_is_not_judged_by_its_manifest_alone() {
+        let contract = systems::load("kosmos").unwrap().contract;
+        let judges = plan::judges(&all(), contract.deployment(None).unwrap());
+        let expected = ["autoscaler.load", "autoscaler.scale-down", "deployment.conformance"];
+        assert_eq!(judges["scaling.pace"], expected.map(str::to_owned).into());
+    }
+
+    #[test]
+    fn on_one_node_scenarios_that_move_pods_are_skipped_and_every_promise_keeps_a_judge() {
+        let contract = systems::load("kosmos").unwrap().contract;
+        let deployment = contract.deployment(Some("staging")).unwrap();
+        assert_eq!(deployment.overlay.nodes.map(std::num::NonZeroU8::get), Some(1));
+        let skipped = |workers: usize| -> BTreeSet<&str> {
+            let skipped = all().into_iter().filter(|it| plan::too_few_nodes(*it, deployment, workers).is_some());
+            skipped.map(|scenario| scenario.info().name).collect()
+        };
+        let on_one = skipped(1);
+        let moving =
+            ["drain.nodes", "drain.quorum", "node.freeze", "node.isolation", "node.loss", "postgres.node-failover"];
+        assert_eq!(on_one, BTreeSet::from(moving));
+        assert!(skipped(2).is_empty());
+        for (promise, judges) in plan::judges(&all(), deployment) {
+            assert!(judges.iter().any(|judge| !on_one.contains(judge.as_str())), "nothing judges {promise}");
+        }
+    }
+
+    #[test]
+    fn a_scenario_is_skipped_with_everything_that_is_missing() {
+        let contract = systems::load("cordum").unwrap().contract;
+        let deployment = contract.deployment(None).unwrap();
+        let lack = |of| (of == Capability::RestoreData).then(|| "not allowed".to_owned());
+        let reason = |has: BTreeSet<Capability>| plan::skip_reason(&BackupFaulty, deployment, &has, lack, "there");
+        let missing = |capability, message| MissingCapability { capability, message };
+        let capabilities = vec![
+            missing(Capability::HoldContainer, None),
+            missing(Capability::RestoreData, Some("not allowed".to_owned())),
+        ];
+        let expected = SkipReason::MissingCapabilities { provider: "there".to_owned(), capabilities };
+        assert_eq!(reason([].into()), Some(expected));
+        assert_eq!(reason(BackupFaulty.info().needs.iter().copied().collect()), None);
+    }
+}

@@ -1,0 +1,18 @@
+//! One client of the agent, and its pod. `gauntlet-clients` runs them as a fleet.
+//!
+//! - [`client`]: the clients of a deployment
+//! - [`environment`]: a client's configuration
+//! - [`inferred`]: the login and the pods of a store that no contract names
+//! - [`record_hosts`]: the Services and secrets of clients of records
+//! - [`pods`]: the Kubernetes objects of a client; [`admission`]: applies its policies
+//! - [`tool`]: the pod of a client, which also runs one-off commands
+
+pub mod admission;
+pub mod client;
+pub mod environment;
+pub mod inferred;
+pub mod pods;
+pub mod record_hosts;
+pub mod tool;
+
+pub use client::{Client, Load};

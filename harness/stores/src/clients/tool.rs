@@ -1,0 +1,174 @@
+//! A pod of the agent. That of a client stays on its cluster, for the sessions of fleets and for one-off commands.
+
+use super::client::Client;
+use super::{admission, pods, record_hosts};
+use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
+use gauntlet_cluster::exec::{self, ContainerRef, Output};
+use gauntlet_cluster::own_pods::{self, Namespaces};
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{ownership, ready};
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::{Error, login};
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::{Pod, Secret};
+use kube::api::{Api, DeleteParams};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+const RUNNING_WITHIN: Duration = Duration::from_secs(90);
+
+/// A running pod of the agent.
+pub struct ToolPod<'a> {
+    ctx: &'a ScenarioContext,
+    namespace: String,
+    name: String,
+}
+
+impl<'a> ToolPod<'a> {
+    /// The pod of a client, admitted to its target.
+    ///
+    /// # Errors
+    /// The pod does not start.
+    pub async fn client(ctx: &'a ScenarioContext, client: &Client<'a>) -> Result<Self, Error> {
+        admission::admit(ctx, std::slice::from_ref(client), vec![]).await?;
+        Self::find_or_start(ctx, client).await
+    }
+
+    /// A pod that is admitted to a store, and knows nothing of it. All stores share it.
+    ///
+    /// # Errors
+    /// The pod does not start.
+    pub async fn without_login(ctx: &'a ScenarioContext, store: &Store) -> Result<Self, Error> {
+        admission::admit(ctx, &[Client::Store(store)], vec![]).await?;
+        Self::find_or_start(ctx, &Client::Services).await
+    }
+
+    /// The pod of a client with the Secrets that the system has now.
+    pub async fn find_or_start(ctx: &'a ScenarioContext, client: &Client<'a>) -> Result<Self, Error> {
+        let mut objects = secrets(ctx, client).await?;
+        objects.push(pods::pod(ctx.deployment(), client, ctx.cluster().agent_image(), ctx.cluster().reserved_node()));
+        let namespace = pods::add_namespace(&ctx.run, client, &mut objects);
+        let pod = Self { ctx, namespace, name: pods::name(client) };
+        match ctx.view().snapshot().pod(&pod.namespace, &pod.name) {
+            Some(found) if ready::is_ready(found) => return Ok(pod),
+            // No controller replaces it after an eviction.
+            Some(found) if ready::is_finished(found) => pod.remove().await?,
+            _ => {}
+        }
+        pod.start(objects).await
+    }
+
+    /// Starts a pod on this node that only exists, for connections that prove a fault.
+    ///
+    /// # Errors
+    /// The pod does not start.
+    pub async fn on_node(ctx: &'a ScenarioContext, node: &str) -> Result<Self, Error> {
+        let namespace = ownership::name(&ctx.run, &format!("{}-tool", ctx.slug()));
+        let name = "gauntlet-witness";
+        let mut container = agent_pod::container("agent", ctx.cluster().agent_image());
+        container["args"] = json!(["idle"]);
+        let spec = json!({"automountServiceAccountToken": false, "securityContext": agent_pod::security(),
+            "affinity": agent_pod::on_node(node), "containers": [container]});
+        let metadata = json!({"name": name, "namespace": namespace, "labels": {AGENT_LABEL: CLIENT}});
+        let objects = vec![
+            json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}),
+            json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}),
+        ];
+        Self { ctx, namespace, name: name.to_owned() }.start(objects).await
+    }
+
+    /// Deletes the pod, which would otherwise keep its node from being drained.
+    ///
+    /// # Errors
+    /// The API refuses.
+    pub async fn remove(&self) -> Result<(), Error> {
+        let pods = Api::<Pod>::namespaced(self.ctx.access().client.clone(), &self.namespace);
+        match pods.delete(&self.name, &DeleteParams::default().grace_period(0)).await {
+            Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
+            deleted => deleted.map(drop).with_context(|| format!("cannot remove {}", self.name)),
+        }
+    }
+
+    async fn start(self, objects: Vec<Value>) -> Result<Self, Error> {
+        let Self { ctx, name, .. } = &self;
+        let created =
+            own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await;
+        created.map_err(|error| error.doing(format!("cannot start {name}")))?;
+        ctx.view().until(&format!("{name} to run"), RUNNING_WITHIN, ctx.progress(), |it| self.is_up(it)).await?;
+        Ok(self)
+    }
+
+    fn is_up(&self, snapshot: &Snapshot) -> Result<(), String> {
+        let pod = snapshot.pod(&self.namespace, &self.name).ok_or("it does not exist")?;
+        if ready::is_ready(pod) { Ok(()) } else { Err(ready::pod_problem(pod).unwrap_or_default()) }
+    }
+
+    /// Runs an `agent` command once. Returns its stdout, or its stderr as the error.
+    ///
+    /// # Errors
+    /// The command failed or timed out; it may still have taken effect.
+    pub async fn exec(&self, words: &[&str], within: Duration) -> Result<String, String> {
+        printed(words, exec::exec(self.ctx.access(), self.place(), &command(words), within).await)
+    }
+
+    /// Like `exec`, with a line of input, which no audit log shows.
+    ///
+    /// # Errors
+    /// The command failed or timed out.
+    pub async fn exec_with_line(&self, words: &[&str], line: &str, within: Duration) -> Result<String, String> {
+        printed(words, exec::exec_with_line(self.ctx.access(), self.place(), &command(words), line, within).await)
+    }
+
+    /// Like `exec`, for a read-only command that may be retried.
+    ///
+    /// # Errors
+    /// The command failed or timed out.
+    pub async fn exec_read_only(&self, words: &[&str], within: Duration) -> Result<String, String> {
+        printed(words, exec::exec_read_only(self.ctx.access(), self.place(), &command(words), within).await)
+    }
+
+    pub fn place(&self) -> ContainerRef<'_> {
+        ContainerRef { namespace: &self.namespace, pod: &self.name, container: "agent" }
+    }
+}
+
+/// The Secrets that a client needs: its login, and copies of those of the system.
+async fn secrets(ctx: &ScenarioContext, client: &Client<'_>) -> Result<Vec<Value>, Error> {
+    let mut objects = match client {
+        Client::Store(store) | Client::Pinned(store, _) => {
+            let logins = crate::logins::current(ctx, store).await?;
+            vec![pods::login(json!({login::VARIABLE: json!(logins).to_string()}))]
+        }
+        Client::Records(records) => {
+            let hosts = record_hosts::hosts(ctx, records).await?;
+            let namespace = hosts.first().map_or("default", |it| &it.namespace);
+            vec![pods::login(json!(record_hosts::login(ctx, records, namespace).await?))]
+        }
+        _ => vec![],
+    };
+    for secret in BTreeSet::from_iter(client.secrets(ctx.deployment())) {
+        let api: Api<Secret> = Api::namespaced(ctx.access().client.clone(), secret.namespace);
+        let doing = || format!("cannot read secret {}/{}", secret.namespace, secret.name);
+        let found = api.get(secret.name).await.with_context(doing)?;
+        objects.push(json!({"apiVersion": "v1", "kind": "Secret", "type": found.type_, "data": found.data,
+            "metadata": {"name": secret.copy_name()}}));
+    }
+    Ok(objects)
+}
+
+fn command<'a>(words: &[&'a str]) -> Vec<&'a str> {
+    ["/gauntlet", "agent"].iter().chain(words).copied().collect()
+}
+
+fn printed(words: &[&str], output: Result<Output, Error>) -> Result<String, String> {
+    match output {
+        Ok(output) if output.success() => Ok(output.stdout),
+        Ok(output) => {
+            let stderr = output.stderr.trim();
+            Err(format!("`{}` exited with {}: {stderr}", words.join(" "), output.code))
+        }
+        Err(error) => Err(error.message),
+    }
+}

@@ -1,0 +1,20 @@
+//! The stores of a deployment, and how they are reached.
+//!
+//! - [`driver`]: what scenarios know of a kind of store; [`stores`]: the kinds
+//! - [`logins`]: the logins and certificates with which a deployment uses its stores
+//! - [`clients`]: what a client is, and its pod
+//! - [`volumes`]: the promises about volumes, and claims to test them with
+
+pub mod clients;
+pub mod driver;
+pub mod logins;
+pub mod stores;
+pub mod volumes;
+
+/// The bundled systems, with the sections that the tests of this crate read.
+#[cfg(test)]
+mod systems {
+    pub fn load(system: &str) -> Result<gauntlet_systems::Found, gauntlet_core::Error> {
+        gauntlet_systems::load_only(system, &[crate::stores::SECTION])
+    }
+}

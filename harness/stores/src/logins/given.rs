@@ -1,0 +1,103 @@
+//! The variables, arguments and files of one container, as text.
+
+use gauntlet_core::manifests::container::Container;
+use regex::{Captures, Regex};
+use std::sync::LazyLock;
+
+/// `$(cat FILE)`, `$(NAME)`, `${NAME}` or `$NAME`.
+static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"\$(?:\((?:cat +|< *)"?([^ )"]+)"?\)|\(([[:word:]]+)\)|\{([[:word:]]+)[^}\n]*\}|([[:word:]]+))"#)
+        .expect("it is valid")
+});
+
+/// References may multiply a text, so longer values are not put in their place.
+const LONGEST_VALUE: usize = 4096;
+
+/// Longer files are data, such as dashboards, and would take long to search.
+const LONGEST_FILE: usize = 200_000;
+
+/// How a container is related to a store's server.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Relation {
+    Server,
+    /// In the same pod.
+    Neighbour,
+    /// Its settings name a Service of the server.
+    Caller,
+    /// It may call through a proxy or a Sentinel, or be another member.
+    #[default]
+    Other,
+}
+
+/// It has no `Debug`, since it has secrets.
+#[derive(Clone, Default)]
+pub struct Given {
+    /// `WORKLOAD/CONTAINER`
+    pub name: String,
+    pub relation: Relation,
+    pub variables: Vec<(String, String)>,
+    pub arguments: Vec<String>,
+    /// By path.
+    pub files: Vec<(String, String)>,
+}
+
+impl Given {
+    pub fn new(name: String, container: &Container<'_>) -> Self {
+        let files = container.files().into_iter().filter_map(|(path, file)| Some((path, file.text?)));
+        let files = files.filter(|(_, text)| text.len() <= LONGEST_FILE).collect();
+        let arguments = container.arguments().map(str::to_owned).collect();
+        let mut given = Self { name, arguments, files, ..Self::default() };
+        for (name, value) in container.variables() {
+            let value = if value.contains("$(") { given.expanded(&value) } else { value };
+            given.variables.retain(|(earlier, _)| *earlier != name);
+            given.variables.push((name, value));
+        }
+        given
+    }
+
+    /// Its variables, its command line and its files, each with its name.
+    pub fn texts(&self) -> Vec<(&str, String)> {
+        let named = self.variables.iter().chain(&self.files).map(|(name, text)| (name.as_str(), text.clone()));
+        named.chain([("arguments", self.arguments.join(" "))]).collect()
+    }
+
+    /// The text with the values that it refers to. Unknown references stay.
+    pub fn expanded(&self, text: &str) -> String {
+        let value = |found: &Captures<'_>| {
+            let name = found.iter().skip(1).flatten().next().map_or("", |it| it.as_str());
+            let known = self.variables.iter().chain(&self.files).find(|(known, _)| known == name);
+            let known = known.filter(|(_, value)| value.len() <= LONGEST_VALUE);
+            known.map_or(&found[0], |(_, value)| value.trim_end_matches('\n')).to_owned()
+        };
+        REFERENCE.replace_all(text, value).into_owned()
+    }
+
+    pub fn file(&self, path: &str) -> Option<&str> {
+        self.files.iter().find(|(known, _)| known == path).map(|(_, text)| text.as_str())
+    }
+
+    /// The path of a file with this text.
+    pub fn path_of(&self, text: &str) -> Option<&str> {
+        let is_same = |other: &str| other.trim_end_matches('\n') == text.trim_end_matches('\n');
+        self.files.iter().find(|(_, known)| is_same(known)).map(|(path, _)| path.as_str())
+    }
+
+    /// Whether one of these is a label of a host name in its settings.
+    pub fn mentions(&self, labels: &[&str]) -> bool {
+        let is_separator = |it: char| !it.is_ascii_alphanumeric() && it != '-';
+        self.texts().iter().any(|(_, text)| text.split(is_separator).any(|word| labels.contains(&word)))
+    }
+
+    /// From items `NAME=VALUE`, `/PATH=TEXT` and arguments. It is for tests.
+    pub fn from_items(relation: Relation, items: &[&str]) -> Self {
+        let mut given = Self { relation, ..Self::default() };
+        for item in items {
+            match item.split_once('=').filter(|_| !item.starts_with('-')) {
+                Some((path, text)) if path.starts_with('/') => given.files.push((path.into(), text.into())),
+                Some((name, value)) => given.variables.push((name.into(), value.into())),
+                None => given.arguments.push((*item).to_owned()),
+            }
+        }
+        given
+    }
+}

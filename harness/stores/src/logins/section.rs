@@ -1,0 +1,106 @@
+//! The logins that a contract supplies for stores.
+
+use gauntlet_core::Error;
+use gauntlet_core::contract::model::ManifestName;
+use gauntlet_core::contract::reference::{OverlayFilter, Ref};
+use gauntlet_core::contract::section::Entry;
+use gauntlet_core::contract::store::SecretKey;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::login::{Identity, Login, Tls};
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::Secret;
+use kube::Api;
+use serde::Deserialize;
+use serde_json::json;
+
+const ORIGIN: &str = "the contract";
+
+/// How clients log in to a store. Its Secrets are in the namespace of the workload.
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct StoreLogin {
+    /// The workload of the servers.
+    pub workload: Ref,
+    /// The user. Without it, the password is that of the default user, or for NATS a token.
+    #[serde(default)]
+    pub user: Option<String>,
+    /// The Secret key that holds the password. For NATS it may hold the seed of an nkey, or a credentials file.
+    #[serde(default)]
+    pub password: Option<SecretKey>,
+    /// The Secret with the `tls.crt` and `tls.key` that clients present. They accept any certificate of the servers.
+    #[serde(default)]
+    pub client_tls: Option<String>,
+    /// The overlays to which this entry applies; empty means all.
+    #[serde(default)]
+    pub overlays: OverlayFilter,
+}
+
+impl Entry for StoreLogin {
+    const KEY: &'static str = "logins";
+    const DESCRIPTION: &'static str = "Logins for stores, where those of their servers and callers do not suffice.";
+
+    fn promise(&self) -> Option<&Ref> {
+        None
+    }
+
+    fn overlays(&self) -> &OverlayFilter {
+        &self.overlays
+    }
+
+    fn manifest_names(&self) -> Vec<ManifestName> {
+        vec![ManifestName::Workload(self.workload.clone())]
+    }
+}
+
+/// The line of a contract that supplies a login for a workload.
+pub fn line(workload: &str) -> String {
+    let parts = "user: <name>, password: {secret: <name>, key: <key>}, clientTls: <secret>";
+    format!("logins: [{{workload: {workload}, {parts}}}]")
+}
+
+/// The contract's logins for a workload, with the values that their Secrets have now.
+pub(super) async fn read(ctx: &ScenarioContext, workload: &str) -> Result<Vec<Login>, Error> {
+    let deployment = ctx.deployment();
+    let namespace = deployment.workload(workload).map_or("default", |it| it.namespace.as_str());
+    let entries: Vec<&StoreLogin> = deployment.entries::<StoreLogin>().filter(|it| *it.workload == workload).collect();
+    let mut logins = Vec::new();
+    for entry in entries {
+        let mut login = Login { origin: ORIGIN.to_owned(), user: entry.user.clone(), ..Login::default() };
+        if let Some(SecretKey { secret, key, .. }) = &entry.password {
+            login.password = Some(value(ctx, namespace, secret, key).await?.trim_end_matches('\n').to_owned());
+        }
+        if let Some(secret) = &entry.client_tls {
+            let certificate = value(ctx, namespace, secret, "tls.crt").await?;
+            let key = value(ctx, namespace, secret, "tls.key").await?;
+            let identity = Some(Identity { origin: ORIGIN.to_owned(), certificate, key });
+            login.tls = Some(Tls { identity, is_first: false });
+        }
+        logins.push(login);
+    }
+    Ok(logins)
+}
+
+async fn value(ctx: &ScenarioContext, namespace: &str, name: &str, key: &str) -> Result<String, Error> {
+    let api = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace);
+    let secret =
+        api.get(name).await.with_context(|| format!("cannot read {namespace}/{name}, which `logins` names"))?;
+    ctx.redactor.learn([&json!(secret)]);
+    let text = secret.data.and_then(|mut data| String::from_utf8(data.remove(key)?.0).ok());
+    text.ok_or_else(|| Error::input(format!("{namespace}/{name} has no text under `{key}`, which `logins` needs")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::contract::section::Section;
+    use gauntlet_core::{Contract, Redactor};
+
+    #[test]
+    fn the_suggested_line_is_valid_and_survives_redaction() {
+        let line = line("db");
+        let text = format!("overlays: {{a: {{path: a}}}}\n{line}");
+        let contract = Contract::parse_with("c", &text, &[Section::new::<StoreLogin>()]).unwrap();
+        assert_eq!(contract.entries::<StoreLogin>()[0].workload.value, "db");
+        assert_eq!(Redactor::default().text(&line), line);
+    }
+}

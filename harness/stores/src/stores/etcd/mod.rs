@@ -1,0 +1,104 @@
+//! The driver and the scenarios of etcd.
+//!
+//! - [`answers`]: the status that members report about themselves and their leader
+//! - `status`: the same as the status of a store
+
+mod answers;
+mod login;
+mod needs;
+mod recognition;
+mod restore;
+mod status;
+mod survey;
+
+pub(super) use needs::needs;
+pub(super) use recognition::recognise;
+
+use crate::driver::Driver;
+use crate::driver::client::{ClientSpec, Connection};
+use crate::driver::login::LoginRules;
+use crate::driver::replicated::Replicated;
+use crate::driver::restore::Restores;
+use crate::driver::survey::Survey;
+use crate::driver::test_data::{Agent, TestData};
+use crate::driver::tolerance;
+use answers::EtcdStatus;
+use async_trait::async_trait;
+use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::Tolerance;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
+use gauntlet_core::manifests::container::Container;
+
+/// `etcdctl` commands that report on all members.
+const STATUS: &[StatusQuery] = &[
+    StatusQuery::Cli(&["endpoint", "status", "--cluster", "--write-out=table"]),
+    StatusQuery::Cli(&["member", "list", "--write-out=table"]),
+];
+
+pub struct Etcd;
+
+impl Driver for Etcd {
+    fn protocol(&self) -> &'static str {
+        "etcd"
+    }
+
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+        needs(server)
+    }
+
+    fn restores(&self) -> Option<&dyn Restores> {
+        Some(&restore::Snapshots)
+    }
+
+    fn dump_commands(&self) -> &'static [&'static str] {
+        &["etcdctl snapshot save"]
+    }
+
+    fn model(&self) -> Model {
+        Model::Revisions
+    }
+
+    fn kind(&self) -> StoreKind {
+        StoreKind { image: "registry.k8s.io/etcd", status: STATUS, ..StoreKind::default() }
+    }
+
+    fn client(&self, connection: &Connection<'_>) -> ClientSpec {
+        let endpoints: Vec<String> = connection.endpoints.iter().map(|endpoint| format!("http://{endpoint}")).collect();
+        let variables = vec![("ETCD_ENDPOINTS", endpoints.join(","))];
+        ClientSpec { variables, password: Some("ETCD_ROOT_PASSWORD"), tls: Some("ETCD"), settings: None }
+    }
+
+    fn survey(&self) -> &dyn Survey {
+        self
+    }
+
+    fn login(&self) -> &dyn LoginRules {
+        self
+    }
+
+    fn test_data(&self) -> &dyn TestData {
+        self
+    }
+
+    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+        tolerance::with_consensus(deployment, store, tolerance::members(deployment, store))
+    }
+
+    fn replicated(&self, _: Deployment<'_>, _: &Store) -> Option<&dyn Replicated> {
+        Some(self)
+    }
+
+    fn votes(&self) -> bool {
+        true
+    }
+}
+
+#[async_trait]
+impl TestData for Etcd {
+    /// All members follow one leader, which serves all reads.
+    async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), String> {
+        let members = tolerance::members(agent.members().ctx.deployment(), agent.members().store);
+        EtcdStatus::parse(&agent.peers().await?)?.leader(members).map(drop)
+    }
+}

@@ -1,0 +1,91 @@
+//! The kinds of stores, a folder for each with its [driver](crate::driver).
+//!
+//! `confirmation` finds the stores of a cluster, from `candidates` by `joining` their servers.
+//! [`warnings`] is about servers that look replicated and are not.
+
+mod access;
+mod candidates;
+mod confirmation;
+mod described;
+pub mod etcd;
+mod joining;
+pub mod mysql;
+pub mod nats;
+#[cfg(test)]
+mod needs_tests;
+pub mod postgres;
+#[cfg(test)]
+mod recognition_tests;
+pub mod redis;
+mod section;
+pub mod warnings;
+
+pub use confirmation::confirm;
+pub use section::SECTION;
+
+use crate::driver::bind;
+use gauntlet_core::contract::candidate::Candidate;
+use gauntlet_core::contract::store::StoreKind;
+use gauntlet_core::manifests::container::Container;
+use serde::Deserialize;
+
+/// The kind of a store, with what its clients and checks have to know of it.
+#[derive(Deserialize, schemars::JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(rename = "StoreKind")]
+enum Kind {
+    /// A Redis Cluster.
+    RedisCluster(redis::Cluster),
+    /// A single Redis. Replicas of it are a workload of their own.
+    Redis(redis::Single),
+    /// A Redis primary and its replicas in one workload, with Sentinel. `endpoints` lead to the Sentinels.
+    RedisSentinel(redis::Sentinel),
+    /// PostgreSQL: one server, or several of which one is the primary. `endpoints` then lead to that one, whichever it
+    /// is.
+    Postgres(postgres::Postgres),
+    /// NATS servers with JetStream.
+    NatsJetstream(nats::JetStream),
+    /// etcd. Each endpoint is a member, which is queried for its leader.
+    Etcd,
+    /// MySQL or MariaDB. `endpoints` lead to the server that accepts writes.
+    Mysql(mysql::Mysql),
+}
+
+impl From<Kind> for StoreKind {
+    fn from(kind: Kind) -> Self {
+        match kind {
+            Kind::RedisCluster(driver) => bind(driver),
+            Kind::Redis(driver) => bind(driver),
+            Kind::RedisSentinel(driver) => bind(driver),
+            Kind::Postgres(driver) => bind(driver),
+            Kind::NatsJetstream(driver) => bind(driver),
+            Kind::Etcd => bind(etcd::Etcd),
+            Kind::Mysql(driver) => bind(driver),
+        }
+    }
+}
+
+/// The stores that a container may be the server of.
+fn recognise(server: &Container<'_>) -> Vec<Candidate> {
+    let kinds = [redis::recognise, nats::recognise, etcd::recognise, postgres::recognise, mysql::recognise];
+    let mut candidates: Vec<Candidate> = kinds.into_iter().filter_map(|recognise| recognise(server)).collect();
+    for candidate in candidates.iter_mut().filter(|it| it.redundancy.is_none()) {
+        if let Some(primary) = primary_elsewhere(server) {
+            candidate.doubt = Some(format!("it replicates {primary}, with which a run tests it"));
+        }
+    }
+    candidates
+}
+
+/// The host that a server is set up to follow, unless that is a Service of its own workload.
+fn primary_elsewhere(server: &Container<'_>) -> Option<String> {
+    let (host, _) = needs(server)?.follows?;
+    let mut services = server.manifests.services(server.workload);
+    let is_own = services.any(|service| host.split('.').any(|label| label == service.name()));
+    (!is_own).then_some(host)
+}
+
+/// What a container needs from its manifests, if it is the server of a store.
+pub fn needs(server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+    [redis::needs, nats::needs, etcd::needs, postgres::needs, mysql::needs].into_iter().find_map(|needs| needs(server))
+}

@@ -1,0 +1,138 @@
+//! MySQL and MariaDB.
+
+mod login;
+mod needs;
+mod recognition;
+mod restore;
+mod survey;
+
+pub(super) use needs::needs;
+pub(super) use recognition::recognise;
+
+use crate::driver::Driver;
+use crate::driver::client::{ClientSpec, Connection};
+use crate::driver::login::LoginRules;
+use crate::driver::restore::Restores;
+use crate::driver::survey::Survey;
+use crate::driver::test_data::{DumpPrograms, TestData};
+use crate::driver::tolerance;
+use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::Tolerance;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::check::Validation;
+use gauntlet_core::contract::store::StatusQuery;
+use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::manifests::container::Container;
+use serde::Deserialize;
+use serde_json::json;
+
+pub const KIND: &str = "MySQL or MariaDB";
+
+/// A database of MySQL or MariaDB.
+#[derive(Debug, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Mysql {
+    /// The database that clients write to.
+    database: String,
+    /// The user that clients log in as. It must be allowed to create and drop tables there.
+    user: String,
+}
+
+impl Driver for Mysql {
+    fn protocol(&self) -> &'static str {
+        "mysql"
+    }
+
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+        needs(server)
+    }
+
+    fn restores(&self) -> Option<&dyn Restores> {
+        Some(self)
+    }
+
+    fn dump_commands(&self) -> &'static [&'static str] {
+        &["mysqldump", "mariadb-dump", "mysqlpump", "mydumper"]
+    }
+
+    fn model(&self) -> Model {
+        Model::Writes
+    }
+
+    fn kind(&self) -> StoreKind {
+        const DATA_FOLDER: &str = r#"export MYSQL_PWD="${MARIADB_ROOT_PASSWORD:-$MYSQL_ROOT_PASSWORD}"
+"$(command -v mariadb || command -v mysql)" --user=root --skip-column-names --execute='SELECT @@datadir'"#;
+        StoreKind { image: "mariadb", status: &[StatusQuery::Script("datadir", DATA_FOLDER)], ..StoreKind::default() }
+    }
+
+    fn client(&self, connection: &Connection<'_>) -> ClientSpec {
+        let (host, port) = connection.host_and_port();
+        let database = self.database.clone();
+        let user = self.user.clone();
+        ClientSpec {
+            variables: vec![
+                ("MYSQL_HOST", host),
+                ("MYSQL_TCP_PORT", port),
+                ("MYSQL_DATABASE", database),
+                ("MYSQL_USER", user),
+            ],
+            password: Some("MYSQL_PWD"),
+            tls: Some("MYSQL"),
+            settings: Some(json!({"table": connection.identifier.to_lowercase()})),
+        }
+    }
+
+    fn login(&self) -> &dyn LoginRules {
+        self
+    }
+
+    fn survey(&self) -> &dyn Survey {
+        self
+    }
+
+    fn test_data(&self) -> &dyn TestData {
+        self
+    }
+
+    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+        tolerance::with_primary(deployment, store)
+    }
+
+    fn validate(&self, store: &Store, validation: &mut Validation<'_>) {
+        for objective in validation.contract.objectives.failover.iter().filter(|it| it.store.value == store.name.value)
+        {
+            validation.add(&objective.store, "no scenario tests the failover of a MySQL");
+        }
+    }
+}
+
+/// The official images have the passwords in these variables, and name their programs after themselves.
+const LOGIN: &str = r#"
+if [ "$1" = root ]; then password=${MARIADB_ROOT_PASSWORD:-${MYSQL_ROOT_PASSWORD:-}}; else password=${MARIADB_PASSWORD:-${MYSQL_PASSWORD:-}}; fi
+export MYSQL_PWD="${MYSQL_PWD:-$password}"
+client=$(command -v mariadb || command -v mysql)
+dump=$(command -v mariadb-dump || command -v mysqldump)
+"#;
+
+const IS_PRIMARY: &str = r#"
+[ -n "$client" ] && [ -n "$dump" ] || { echo "it has no client or no dump program" >&2; exit 1; }
+is_read_only=$("$client" --host=127.0.0.1 --user="$1" --skip-column-names --execute='SELECT @@read_only') || exit
+case $is_read_only in 0 | OFF) ;; *) echo "it is read-only" >&2; exit 1 ;; esac
+"#;
+
+impl TestData for Mysql {
+    fn dump_programs(&self) -> Option<DumpPrograms<'_>> {
+        Some(DumpPrograms {
+            user: &self.user,
+            database: &self.database,
+            names: ["mysqldump", "mysql"],
+            login: LOGIN,
+            check: IS_PRIMARY,
+            dump: r#""$dump" --host=127.0.0.1 --user="$1" --single-transaction --no-tablespaces "$2""#,
+            restore: r#""$client" --host=127.0.0.1 --user="$1" "$2" < "$backup""#,
+            // A dump is plain SQL without a checksum, and the client runs whatever it has.
+            refuses: &[],
+            checksum_from_end: 0,
+        })
+    }
+}

@@ -1,0 +1,44 @@
+//! NATS with JetStream.
+//!
+//! - `driver`, `test_data`, [`tls`]: the kind
+//! - `peers`: replica state as reported by stream leaders
+//! - `status`: the same as the status of a store
+
+mod driver;
+mod login;
+mod needs;
+mod peers;
+mod recognition;
+mod restore;
+mod status;
+mod survey;
+mod test_data;
+pub mod tls;
+
+pub(super) use needs::needs;
+pub(super) use recognition::recognise;
+
+use gauntlet_core::certificate_names::NameNotCovered;
+use serde::Deserialize;
+
+/// How often JetStream syncs to disk without a `sync_interval`.
+const DEFAULT_SYNC_INTERVAL: &str = "2m";
+
+/// NATS servers with JetStream.
+#[derive(Debug, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct JetStream {
+    /// The number of servers.
+    servers: u32,
+    /// The number of replicas of every stream.
+    stream_replicas: u32,
+    /// The names of the system's streams.
+    streams: Vec<String>,
+    /// How often the servers sync to disk: a duration, or `always`. Without it, JetStream's default of two minutes
+    /// is assumed.
+    #[serde(default)]
+    sync_interval: Option<String>,
+    /// The servers of an inferred one whose certificates, unlike those of the others, are for another name.
+    #[serde(skip)]
+    misnamed: Vec<NameNotCovered>,
+}

@@ -1,0 +1,142 @@
+//! PostgreSQL: one server, or a primary with replicas.
+//!
+//! - `recognition`, `patroni`: finding it in manifests; `survey`: on a cluster
+//! - `servers`: querying the servers; `status`: their roles and positions
+
+mod login;
+mod needs;
+mod patroni;
+mod recognition;
+mod restore;
+mod servers;
+mod status;
+mod survey;
+
+pub(super) use needs::needs;
+pub(super) use recognition::recognise;
+
+use crate::driver::Driver;
+use crate::driver::client::{ClientSpec, Connection};
+use crate::driver::login::LoginRules;
+use crate::driver::replicated::Replicated;
+use crate::driver::restore::Restores;
+use crate::driver::survey::Survey;
+use crate::driver::test_data::{DumpPrograms, TestData};
+use crate::driver::tolerance;
+use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::Tolerance;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::StatusQuery;
+use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::dataset::damage::Damage;
+use gauntlet_core::manifests::container::Container;
+use serde::Deserialize;
+use serde_json::json;
+
+/// A PostgreSQL database.
+#[derive(Debug, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Postgres {
+    /// The database that clients write to.
+    database: String,
+    /// The user that clients log in as.
+    user: String,
+}
+
+impl Driver for Postgres {
+    fn protocol(&self) -> &'static str {
+        "postgres"
+    }
+
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+        needs(server)
+    }
+
+    fn restores(&self) -> Option<&dyn Restores> {
+        Some(self)
+    }
+
+    fn dump_commands(&self) -> &'static [&'static str] {
+        &["pg_dump", "pg_dumpall", "pg_basebackup"]
+    }
+
+    fn model(&self) -> Model {
+        Model::Transactions
+    }
+
+    /// The servers' logs are sufficient, and are collected with those of all pods.
+    fn kind(&self) -> StoreKind {
+        const DATA_FOLDER: &str =
+            r#"psql -w -U "${POSTGRES_USER:-postgres}" -XAtqc 'SHOW data_directory' || printenv PGDATA"#;
+        StoreKind {
+            image: "postgres",
+            status: &[StatusQuery::Script("data_directory", DATA_FOLDER)],
+            ..StoreKind::default()
+        }
+    }
+
+    fn client(&self, connection: &Connection<'_>) -> ClientSpec {
+        let (host, port) = connection.host_and_port();
+        ClientSpec {
+            variables: vec![
+                ("PGHOST", host),
+                ("PGPORT", port),
+                ("PGDATABASE", self.database.clone()),
+                ("PGUSER", self.user.clone()),
+            ],
+            password: Some("PGPASSWORD"),
+            tls: Some("PG"),
+            settings: Some(json!({"table": connection.identifier.to_lowercase()})),
+        }
+    }
+
+    fn login(&self) -> &dyn LoginRules {
+        self
+    }
+
+    fn survey(&self) -> &dyn Survey {
+        &survey::PostgresSurvey
+    }
+
+    fn test_data(&self) -> &dyn TestData {
+        self
+    }
+
+    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+        tolerance::with_primary(deployment, store)
+    }
+
+    fn replicated(&self, _: Deployment<'_>, _: &Store) -> Option<&dyn Replicated> {
+        Some(self)
+    }
+}
+
+const IS_PRIMARY: &str = r#"
+command -v pg_dump > /dev/null && command -v pg_restore > /dev/null || { echo "it has no pg_dump or no pg_restore" >&2; exit 1; }
+is_standby=$(psql --no-psqlrc --no-password --tuples-only --no-align --username="$1" --dbname="$2" \
+  --command='SELECT pg_is_in_recovery()') || exit
+[ "$is_standby" = f ] || { echo "it is a standby" >&2; exit 1; }
+"#;
+
+impl TestData for Postgres {
+    fn recovers_to_moment(&self) -> bool {
+        true
+    }
+
+    fn dump_programs(&self) -> Option<DumpPrograms<'_>> {
+        Some(DumpPrograms {
+            user: &self.user,
+            database: &self.database,
+            names: ["pg_dump", "pg_restore"],
+            // The official image has the password of its first user in that variable.
+            login: r#"export PGPASSWORD="${PGPASSWORD:-${POSTGRES_PASSWORD:-}}""#,
+            check: IS_PRIMARY,
+            dump: r#"pg_dump --no-password --format=custom --username="$1" --dbname="$2""#,
+            restore: r#"pg_restore --no-password --single-transaction --clean --if-exists --username="$1" --dbname="$2" "$backup""#,
+            refuses: &Damage::ALL,
+            // The compressed data ends with a zlib checksum, and a terminator of five bytes follows it.
+            // The table of contents has none.
+            checksum_from_end: 6,
+        })
+    }
+}

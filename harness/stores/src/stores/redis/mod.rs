@@ -1,0 +1,86 @@
+//! Redis and Valkey: as a cluster, with Sentinel, or as a single primary.
+//!
+//! - `driver`, `test_data`, [`tls`]: the three kinds
+//! - `recognition`, `survey`: what manifests and servers show of an inferred one
+//! - [`topology`]: one node's view of its cluster, and what several views agree on
+//! - `live`, `sentinels`: querying the nodes and the Sentinels
+//! - `status`: the status of a Redis with one primary; `cluster_status`: that of a cluster
+//! - `settings`: the promised settings
+
+mod cluster_status;
+mod driver;
+mod live;
+mod login;
+mod needs;
+mod recognition;
+mod restore;
+mod sentinels;
+mod settings;
+mod status;
+mod survey;
+mod test_data;
+pub mod tls;
+pub mod topology;
+
+pub(super) use needs::needs;
+pub(super) use recognition::recognise;
+
+use crate::driver::downcast;
+use gauntlet_core::contract::store::Store;
+use serde::Deserialize;
+use std::time::Duration;
+
+/// A Redis Cluster.
+#[derive(Debug, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[schemars(rename = "RedisCluster")]
+pub struct Cluster {
+    /// The number of primaries; at least 3.
+    primaries: u32,
+    /// The number of replicas of each primary.
+    replicas_per_primary: u32,
+    /// The configured `cluster-node-timeout`, in milliseconds. The failover budget is computed from the live value.
+    node_timeout_ms: u64,
+    /// Whether it writes an append-only file and syncs it at least every second. Otherwise it is a cache, which may
+    /// lose all data.
+    append_only: bool,
+}
+
+/// A single Redis.
+#[derive(Debug, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[schemars(rename = "Redis")]
+pub struct Single {
+    /// Whether it writes an append-only file and syncs it at least every second. Otherwise it is a cache, which may
+    /// lose all data.
+    append_only: bool,
+    /// Whether an inferred one has a volume claim, and saves a snapshot when it is stopped.
+    #[serde(skip)]
+    saves: bool,
+    /// How many servers of an inferred one say that they are replicas.
+    #[serde(skip)]
+    replicas: u32,
+    /// Whether several of them say that they are primaries. Clients then use the first.
+    #[serde(skip)]
+    is_sharded: bool,
+}
+
+/// A Redis primary with replicas, one of which Sentinel promotes when it is lost.
+#[derive(Debug, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[schemars(rename = "RedisSentinel")]
+pub struct Sentinel {
+    /// The number of replicas; at least 1.
+    replicas: u32,
+    /// Whether it writes an append-only file and syncs it at least every second.
+    append_only: bool,
+    /// The live `down-after-milliseconds` of an inferred one.
+    #[serde(skip)]
+    down_after: Option<Duration>,
+}
+
+/// Whether the servers of an inferred store say that they are several primaries, and not each has a replica.
+pub(super) fn has_lone_primaries(store: &Store) -> bool {
+    let is_lone = |cluster: &Cluster| cluster.primaries > 1 && cluster.replicas_per_primary == 0 && store.is_inferred();
+    downcast(store).is_some_and(is_lone) || downcast(store).is_some_and(|it: &Single| it.is_sharded && it.replicas == 0)
+}

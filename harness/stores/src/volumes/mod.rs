@@ -1,0 +1,57 @@
+//! What inspections and experiments both know of volumes: the promises in [`section`], the run's [`own`] claims, and
+//! whether a volume keeps its pod on one node.
+
+pub mod own;
+pub mod section;
+
+use gauntlet_core::{check_kinds, findings};
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+
+check_kinds! {
+    pub VOLUMES_BOUND_TO_NODE = "volumes-bound-to-node", "the volumes {subject} keep their pods on one node",
+        "it is not true that {title}: {finding}";
+}
+
+findings! {
+    pub VolumeMoved { node: String } = "volume-moved" => format!("a pod took the volume to another node, {node}");
+}
+
+/// The scheduler's reason for a node that a volume is not on, in its two wordings.
+const CONFLICTS: [&str; 2] = ["volume node affinity conflict", "PersistentVolume's node affinity"];
+
+pub fn class(claim: &PersistentVolumeClaim) -> Option<&str> {
+    claim.spec.as_ref()?.storage_class_name.as_deref()
+}
+
+/// `Ok(true)` if the pod has a node, `Ok(false)` if its volume keeps it from one. The error is any other state.
+pub fn is_scheduled(pod: &Pod) -> Result<bool, String> {
+    if pod.spec.as_ref().is_some_and(|spec| spec.node_name.is_some()) {
+        return Ok(true);
+    }
+    let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
+    let message = conditions.find(|it| it.type_ == "PodScheduled").and_then(|it| it.message.as_deref());
+    match message {
+        Some(message) if CONFLICTS.iter().any(|conflict| message.contains(conflict)) => Ok(false),
+        message => Err(message.unwrap_or("it is pending").to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn only_a_conflict_of_the_volume_shows_that_it_is_bound() {
+        for (node, message, expected) in [
+            (Some("b"), "", Some(true)),
+            (None, "0/3 nodes are available: 1 node(s) had volume node affinity conflict", Some(false)),
+            (None, "0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity", Some(false)),
+            (None, "0/3 nodes are available: 1 Too many pods, 2 node(s) didn't match Pod's node affinity", None),
+        ] {
+            let conditions = json!([{"type": "PodScheduled", "status": "False", "message": message}]);
+            let pod = json!({"spec": {"nodeName": node, "containers": []}, "status": {"conditions": conditions}});
+            assert_eq!(is_scheduled(&serde_json::from_value(pod).unwrap()).ok(), expected, "{message}");
+        }
+    }
+}
