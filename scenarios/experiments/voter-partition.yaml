@@ -4,6 +4,8 @@ experiments:
       A network partition separates the leader from its peers, and then each server in turn from its clients.
       The minority acknowledges nothing, and the majority goes on.
     forEach: {store: {has: [voters, streams]}}
+    # The client of each server reads the whole stream back at the end, so they write less.
+    clients: {pause: 100ms}
     before:
       - members-agree
       - stream-replicas

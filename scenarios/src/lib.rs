@@ -33,7 +33,6 @@
 //!
 //! No scenario names a system: everything specific to one comes from the contract.
 
-pub mod api;
 pub mod autoscaler;
 pub mod backup;
 pub mod built_in;
@@ -42,9 +41,7 @@ pub mod causes;
 pub mod certificate;
 pub mod clients;
 pub mod custom;
-pub mod dependency;
 pub mod deployment;
-pub mod disk;
 pub mod drain;
 pub mod driver;
 pub mod eviction;
@@ -56,7 +53,6 @@ mod logins;
 mod mistake;
 pub mod monitoring;
 pub mod network;
-pub mod node;
 pub mod procedures;
 pub mod registry;
 pub mod replacement;
@@ -69,7 +65,6 @@ pub mod stores;
 pub mod troubleshooting;
 mod unimplemented;
 pub mod volumes;
-pub mod worker;
 
 #[cfg(test)]
 mod mutants;

@@ -1,8 +1,9 @@
 //! The list of all scenarios, and the only source of them and of their sections for the command line and the tests.
 
+use crate::built_in::BuiltIn;
 use crate::{
-    api, autoscaler, backup, built_in, certificate, custom, dependency, deployment, disk, drain, ingress, monitoring,
-    network, node, procedures, replacement, security, stores, troubleshooting, volumes, worker,
+    backup, built_in, custom, deployment, ingress, monitoring, network, procedures, replacement, security, stores,
+    troubleshooting, volumes,
 };
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::problem::Problems;
@@ -24,46 +25,23 @@ const INSPECTIONS: &[&dyn Scenario] = &[
     &network::NetworkMatrix,
 ];
 
-/// They judge where pods and primaries are, and so come before the faults that move those.
-static OF_PLACEMENT: &[&dyn Scenario] = &[&built_in::NODE_LOSS, &built_in::STORE_PARTITION, &node::StorePowerLoss];
-
-/// They find many of the defects in the track record.
-const REPLACEMENTS: &[&dyn Scenario] =
-    &[&replacement::ReleaseReapply, &replacement::ReleaseRestart, &replacement::PodKill];
-
-/// They leave a node empty.
-static EVICTIONS: &[&dyn Scenario] =
-    &[&built_in::NODE_FREEZE, &built_in::NODE_ISOLATION, &drain::DrainQuorum, &built_in::DRAIN_NODES];
-
-/// Those that need a particular cluster come last.
-const OTHERS: &[&dyn Scenario] = &[
-    &backup::BackupFaulty,
-    &backup::BackupJobs,
-    &custom::CustomExperiments,
-    &worker::WorkerLoss,
-    &replacement::ReleaseRollback,
-    &dependency::DependencyOutage,
-    &dependency::DependencySlow,
-    &dependency::DnsOutage,
-    &api::ApiServerOutage,
-    &procedures::ProceduresPrinted,
-    &troubleshooting::TroubleshootingSymptoms,
-    &certificate::CertificateRenewal,
-    &autoscaler::AutoscalerLoad,
-    &autoscaler::AutoscalerScaleDown,
-    &replacement::ReleaseHelm,
-    &disk::DiskFull,
-    &node::ZoneLoss,
-    &replacement::ReleaseUpgrade,
-    &replacement::ReleaseMigrate,
-];
-
 /// All scenarios, in the order in which they can follow each other on one deployment.
 pub fn all() -> Vec<&'static dyn Scenario> {
     let (backups, inspections): (Vec<_>, Vec<_>) =
         stores::scenarios().into_iter().partition(|scenario| scenario.info().needs.contains(&Capability::RestoreData));
-    let of_stores = built_in::OF_MEMBERS.map(|scenario| scenario as &dyn Scenario);
-    [INSPECTIONS, &inspections, OF_PLACEMENT, REPLACEMENTS, &of_stores, EVICTIONS, &backups, OTHERS].concat()
+    let files = |list: &[&'static BuiltIn]| list.iter().map(|scenario| *scenario as &dyn Scenario).collect::<Vec<_>>();
+    [
+        INSPECTIONS,
+        &inspections,
+        &files(&built_in::first()),
+        &backups,
+        &[&backup::BackupFaulty, &backup::BackupJobs, &custom::CustomExperiments],
+        &files(built_in::LATER),
+        &[&procedures::ProceduresPrinted, &troubleshooting::TroubleshootingSymptoms, &replacement::ReleaseHelm],
+        &files(built_in::LAST),
+        &[&replacement::ReleaseMigrate],
+    ]
+    .concat()
 }
 
 /// The sections of the contract beside its kernel.

@@ -1,26 +1,19 @@
-//! `autoscaler.load`: simulates high CPU usage in every workload that is scaled on CPU, all at once. Each autoscaler
-//! must scale up to its maximum, and all pods must become ready, which shows that quotas, nodes and placement rules
-//! allow for them. Then the promised [`thresholds`] are tested.
+//! High CPU usage in a workload that is scaled on CPU. Its autoscaler must scale up to its maximum, and all pods must
+//! become ready, which shows that quotas, nodes and placement rules allow for them.
 
+use super::pace;
 use super::replicas::ReplicaHistory;
-use super::target::{NoCpuAutoscaler, Target, has_autoscaler, record_absent, targets, timed_out};
-use super::{pace, thresholds};
-use futures::future::{join_all, select_all};
+use super::target::{NoCpuAutoscaler, Target, record_absent, targets, timed_out};
 use gauntlet_chaos::load::LoadPods;
 use gauntlet_cluster::ready;
-use gauntlet_cluster::startup::{Existing, Problem, WorkloadRef, problems};
+use gauntlet_cluster::startup::{Existing, Problem, problems};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::contract::Deployment;
-use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::duration::micros;
-use gauntlet_core::event::Phase;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::startup::StartupCause;
-use gauntlet_core::words::{list, seconds};
-use gauntlet_core::{
-    Control, Error, Finding, Info, Metric, Proof, Subject, Unit, check_kinds, expectation, findings, names,
-};
-use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_core::words::seconds;
+use gauntlet_core::{Finding, Metric, Subject, Unit, check_kinds, expectation, findings, names};
+use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
@@ -44,8 +37,6 @@ findings! {
     };
     NotScaledByLoad = "not-scaled-by-load"
         => "the autoscaler has no target for CPU utilization, or no room to add pods";
-    AutoscalersActive { autoscalers: Vec<String> } = "autoscalers-active"
-        => format!("metrics are available to {}", list(autoscalers));
 }
 
 /// An autoscaler at least doubles the pods every 15 s, unless its manifest says otherwise.
@@ -60,90 +51,37 @@ const READY_WITHIN: Duration = Duration::from_secs(60);
 /// Simulated usage as a multiple of the autoscaler's target; high enough to force a scale-up.
 const TIMES: u32 = 20;
 
-pub struct AutoscalerLoad;
-
-impl Scenario for AutoscalerLoad {
-    fn info(&self) -> Info {
-        Info {
-            name: "autoscaler.load",
-            summary: "pods are under CPU load: autoscalers scale up to their maximum, and all pods become ready",
-            needs: &[LoadPods::NEEDS],
-            needs_contract: false,
-            expected: HumanDuration::from_secs(90),
-            ..Info::USUAL
+/// The autoscalers that the load can test. Each other one gets a result.
+///
+/// # Errors
+/// None scales on CPU usage.
+pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
+    let snapshot = ctx.view().snapshot();
+    let targets = targets(ctx.deployed_objects(), &snapshot);
+    record_absent(ctx, SCALES_OUT, &expectation::SCALES);
+    if targets.is_empty() {
+        return Err(NoCpuAutoscaler.into());
+    }
+    record_untested(ctx, &targets);
+    for target in targets.iter().filter(|target| target.scale_up.is_null() && target.scale_down.is_null()) {
+        ctx.note(format!("{} has no `spec.behavior`: it is tested with the default one", target.autoscaler));
+    }
+    let mut busy = Vec::new();
+    for target in targets {
+        if let Some(limited) = target.unreachable {
+            ctx.record(target.check(ctx, SCALES_OUT).broken(UseIsLimited { limited }));
+            continue;
+        }
+        match target.is_measured(ctx).await {
+            Ok(()) => busy.push(target),
+            Err(why) => ctx.record(target.check(ctx, SCALES_OUT).broken(why)),
         }
     }
-
-    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        has_autoscaler(deployment, &expectation::SCALES)?;
-        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(super::promises(deployment, expectation::SCALES, "scaleUp"))])
-    }
+    Ok(busy)
 }
 
-impl AutoscalerLoad {
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        let snapshot = ctx.view().snapshot();
-        let targets = targets(ctx.deployed_objects(), &snapshot);
-        record_absent(ctx, SCALES_OUT, &expectation::SCALES);
-        if targets.is_empty() {
-            ctx.inapplicable(NoCpuAutoscaler);
-            return Ok(());
-        }
-        record_untested(ctx, &targets);
-        for target in targets.iter().filter(|target| target.scale_up.is_null() && target.scale_down.is_null()) {
-            ctx.note(format!("{} has no `spec.behavior`: it is tested with the default one", target.autoscaler));
-        }
-        ctx.phase(Phase::Control);
-        let mut busy = Vec::new();
-        for target in targets {
-            if let Some(limited) = target.unreachable {
-                ctx.record(target.check(ctx, SCALES_OUT).broken(UseIsLimited { limited }));
-                continue;
-            }
-            match target.is_measured(ctx).await {
-                Ok(()) => busy.push(target),
-                Err(why) => ctx.record(target.check(ctx, SCALES_OUT).broken(why)),
-            }
-        }
-        if busy.is_empty() {
-            ctx.without_fault();
-            return Ok(());
-        }
-        let autoscalers = busy.iter().map(|target| target.autoscaler.clone()).collect();
-        let control: Control = Proof::Shown(AutoscalersActive { autoscalers }.into()).into();
-        let faults = busy.iter().map(Target::load).collect();
-        // Histories begin before the load, since an autoscaler has added pods by the time that the load is proven.
-        let watched: Vec<_> = busy.iter().map(|target| (target, ReplicaHistory::begin(target.workload()))).collect();
-        let follow = watched.iter().map(|(_, history)| Box::pin(history.follow(ctx.view())));
-        let observe = async {
-            join_all(watched.iter().map(|(target, history)| target.watch(ctx, history))).await;
-            Ok(())
-        };
-        let observed = tokio::select! {
-            biased;
-            (never, ..) = select_all(follow.collect::<Vec<_>>()) => match never {},
-            observed = ctx.with_faults(faults, &control, observe) => observed?,
-        };
-        // Last, since pods that were added shortly before the load would count against the rate of its scale-up.
-        match observed {
-            Some(_) => thresholds::check(ctx, &busy, &control).await,
-            None => Ok(()),
-        }
-    }
-}
-
-/// The load under which each of these workloads is scaled up. Waits until their autoscalers have metrics.
-pub(crate) async fn loads(ctx: &ScenarioContext, workloads: &[WorkloadRef]) -> Result<Vec<LoadPods>, Error> {
-    let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
-    let mut loads = Vec::new();
-    for WorkloadRef { namespace, name, .. } in workloads {
-        let target = targets.iter().find(|it| it.scaled.namespace == *namespace && it.scaled.name == *name);
-        let target = target.ok_or_else(|| Error::input(format!("no autoscaler can scale {name} up on CPU usage")))?;
-        let measured = target.is_measured(ctx).await;
-        measured.map_err(|why| Error::harness(format!("the autoscaler of {name} has no metrics: {why}")))?;
-        loads.push(target.load());
-    }
-    Ok(loads)
+pub fn fault(target: &Target) -> LoadPods {
+    LoadPods::new(target.scaled.clone(), &target.autoscaler, target.aim * TIMES)
 }
 
 /// Reports promised autoscalers that are not among the `targets`, since they may share a promise with one that is.
@@ -158,12 +96,8 @@ fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
 }
 
 impl Target {
-    fn load(&self) -> LoadPods {
-        LoadPods::new(self.scaled.clone(), &self.autoscaler, self.aim * TIMES)
-    }
-
     /// Records whether the autoscaler scales up, at what rate, and whether its maximum number of pods becomes ready.
-    async fn watch(&self, ctx: &ScenarioContext, history: &ReplicaHistory) {
+    pub async fn watch(&self, ctx: &ScenarioContext, history: &ReplicaHistory) {
         let name = &self.scaled.name;
         let workload = self.workload();
         let loaded = history.now();

@@ -1,4 +1,4 @@
-//! Scenarios for HorizontalPodAutoscalers.
+//! HorizontalPodAutoscalers: the load that tests them, and what they must do under it.
 //!
 //! - [`load`]: scaling up under load
 //! - [`pace`]: the rate of scale-up
@@ -7,25 +7,33 @@
 //! - [`target`]: which autoscalers are tested
 //! - [`thresholds`]: the usage at which pods are added
 
-mod load;
+pub mod load;
 mod pace;
-mod replicas;
-mod scale_down;
+pub mod replicas;
+pub mod scale_down;
 mod target;
-mod thresholds;
+pub mod thresholds;
 
-pub use load::AutoscalerLoad;
-pub(crate) use load::loads;
-pub use scale_down::AutoscalerScaleDown;
+pub use scale_down::SCALED_DOWN;
+pub use target::{LOADED, measured};
 
+use gauntlet_core::Finding;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::expectation::Expectation;
 
 /// The promises that a scenario judges: those of the autoscalers, of their rules for this direction,
 /// and of the expectation.
-fn promises<'a>(deployment: Deployment<'a>, expected: Expectation, direction: &str) -> Vec<&'a str> {
+///
+/// # Errors
+/// The deployment has no autoscaler, and none is promised.
+pub fn promises<'a>(
+    deployment: Deployment<'a>,
+    expected: Expectation,
+    direction: &str,
+) -> Result<Vec<&'a str>, Finding> {
+    target::has_autoscaler(deployment, &expected)?;
     let rules =
         deployment.objects().filter(|object| object.scaling_rules(direction).is_some()).map(|object| &object.promise);
     let promises = deployment.autoscalers().map(|autoscaler| autoscaler.promise).chain(rules);
-    promises.map(|promise| promise.as_str()).chain(deployment.promises_of(&[expected])).collect()
+    Ok(promises.map(|promise| promise.as_str()).chain(deployment.promises_of(&[expected])).collect())
 }

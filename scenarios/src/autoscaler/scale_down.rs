@@ -1,27 +1,23 @@
-//! `autoscaler.scale-down`: pods are under CPU load until autoscalers have scaled up, then the load stops. Each
-//! autoscaler must scale down to its minimum, after its stabilization window and as fast as its policies allow, which
-//! takes minutes.
+//! CPU load until an autoscaler has scaled up, which then stops. The autoscaler must scale down to its minimum, after
+//! its stabilization window and as fast as its policies allow, which takes minutes.
 
 use super::replicas::ReplicaHistory;
-use super::target::{NoCpuAutoscaler, Target, has_autoscaler, merged, record_absent, targets, timed_out};
-use crate::clients::{Load, start_all};
-use futures::future::try_join_all;
+use super::target::{NoCpuAutoscaler, Target, merged, record_absent, targets, timed_out};
 use gauntlet_chaos::load::{LoadPods, Scaled};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::contract::Deployment;
-use gauntlet_core::duration::{HumanDuration, micros};
+use gauntlet_core::duration::micros;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scaling::down::{ScaleDown, ScaledDown};
 use gauntlet_core::scaling::is_disabled;
 use gauntlet_core::words::seconds;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, check_kinds, expectation, findings};
-use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, check_kinds, expectation, findings};
+use gauntlet_engine::ScenarioContext;
 use serde_json::Value;
 use std::time::Duration;
 
 /// Autoscalers removed pods that were not needed any more.
-const SCALED_DOWN: Situation =
+pub const SCALED_DOWN: Situation =
     Situation::planned("scaled-down", "while autoscalers remove pods", "while autoscalers remove pods");
 
 check_kinds! {
@@ -57,56 +53,38 @@ const ADDED_WITHIN: Duration = Duration::from_secs(90);
 /// The longest wait for a scale-down.
 const LONGEST: Duration = Duration::from_secs(1500);
 
-pub struct AutoscalerScaleDown;
-
-impl Scenario for AutoscalerScaleDown {
-    fn info(&self) -> Info {
-        Info {
-            name: "autoscaler.scale-down",
-            summary: "CPU load ends: autoscalers remove the pods that they added, and not too soon",
-            needs: &[LoadPods::NEEDS],
-            deadline: HumanDuration::from_secs(2400),
-            needs_contract: false,
-            takes_long: true,
-            expected: HumanDuration::from_secs(300),
-            ..Info::USUAL
-        }
+/// The autoscalers that the load can test. Each other one gets a result.
+///
+/// # Errors
+/// None scales on CPU usage.
+pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
+    let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
+    record_absent(ctx, SCALES_IN, &expectation::SCALES_DOWN);
+    if targets.is_empty() {
+        return Err(NoCpuAutoscaler.into());
     }
-
-    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        has_autoscaler(deployment, &expectation::SCALES_DOWN)?;
-        Ok(vec![Plan::new(|ctx| self.run(ctx)).judges(super::promises(
-            deployment,
-            expectation::SCALES_DOWN,
-            "scaleDown",
-        ))])
+    let mut testable = Vec::new();
+    for target in targets {
+        testable.extend(Case::prepare(ctx, target).await.map(|case| case.target));
     }
+    Ok(testable)
 }
 
-impl AutoscalerScaleDown {
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
-        record_absent(ctx, SCALES_IN, &expectation::SCALES_DOWN);
-        if targets.is_empty() {
-            ctx.inapplicable(NoCpuAutoscaler);
-            return Ok(());
-        }
-        let mut cases = Vec::new();
-        for target in targets {
-            cases.extend(Case::prepare(ctx, target).await);
-        }
-        if cases.is_empty() {
-            ctx.without_fault();
-            return Ok(());
-        }
-        let Some((control, mut fleet)) = Box::pin(start_all(ctx, 1, Load::LIGHT, vec![])).await? else { return Ok(()) };
-        let faults = cases.iter().map(Case::fault).collect();
-        let observe = try_join_all(cases.iter().map(|case| case.watch(ctx)));
-        fleet.enter(SCALED_DOWN);
-        let observed = ctx.with_faults(faults, &control, observe).await;
-        let judged = fleet.finish_after_recovery(matches!(observed, Ok(Some(_)))).await;
-        observed.and(judged).map(drop)
-    }
+/// Healing it leaves the replica count that the autoscaler should end at.
+pub fn fault(target: &Target) -> LoadPods {
+    let Target { scaled, autoscaler, aim, minimum, scale_down, .. } = target;
+    let minimum = i32::try_from(*minimum).unwrap_or(scaled.replicas);
+    let replicas = if is_disabled(scale_down) { scaled.replicas } else { minimum };
+    LoadPods::new(Scaled { replicas, ..scaled.clone() }, autoscaler, aim * TIMES)
+}
+
+/// Stops the load once pods were added, and records the scale-down.
+///
+/// # Errors
+/// The load could not be removed.
+pub async fn watch(ctx: &ScenarioContext, target: Target) -> Result<(), Error> {
+    let Some(case) = Case::prepare(ctx, target).await else { return Ok(()) };
+    case.watch(ctx).await
 }
 
 /// An autoscaler, and how it has to remove pods.
@@ -146,15 +124,6 @@ impl Case {
         Some(Self { target, rules, check })
     }
 
-    /// The load fault. Healing it leaves the replica count that the autoscaler should end at.
-    fn fault(&self) -> LoadPods {
-        let Target { scaled, autoscaler, aim, minimum, scale_down, .. } = &self.target;
-        let minimum = i32::try_from(*minimum).unwrap_or(scaled.replicas);
-        let replicas = if is_disabled(scale_down) { scaled.replicas } else { minimum };
-        LoadPods::new(Scaled { replicas, ..scaled.clone() }, autoscaler, aim * TIMES)
-    }
-
-    /// Stops the load once pods were added, and records the scale-down.
     async fn watch(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let scaled = &self.target.scaled;
         let workload = self.target.workload();

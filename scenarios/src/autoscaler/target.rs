@@ -11,7 +11,7 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::expectation::Expectation;
 use gauntlet_core::finding::TimedOut;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
-use gauntlet_core::{Check, CheckKind, Finding, Situation, Subject, expectation, findings};
+use gauntlet_core::{Check, CheckKind, Error, Finding, Situation, Subject, expectation, findings};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_lint::LimitedUse;
 use k8s_openapi::api::autoscaling::v2::{
@@ -22,7 +22,7 @@ use serde_json::Value;
 use std::time::Duration;
 
 /// Pods that an autoscaler manages were under load.
-const LOADED: Situation = Situation::unplanned("loaded", "while its pods are busy", "while its pods are busy");
+pub const LOADED: Situation = Situation::unplanned("loaded", "while its pods are busy", "while its pods are busy");
 
 findings! {
     NotMeasured { message: String } = "not-measured" => message.clone();
@@ -77,6 +77,23 @@ pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
         (replicas > 0 && replicas < maximum).then_some(target)
     };
     manifests.by_kind("HorizontalPodAutoscaler").filter_map(target).collect()
+}
+
+/// The autoscalers of these workloads, once they have metrics.
+///
+/// # Errors
+/// A workload has none, or it gets no metrics.
+pub async fn measured(ctx: &ScenarioContext, workloads: &[WorkloadRef]) -> Result<Vec<Target>, Error> {
+    let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
+    let mut found = Vec::new();
+    for WorkloadRef { namespace, name, .. } in workloads {
+        let target = targets.iter().find(|it| it.scaled.namespace == *namespace && it.scaled.name == *name);
+        let target = target.ok_or_else(|| Error::input(format!("no autoscaler can scale {name} up on CPU usage")))?;
+        let measured = target.is_measured(ctx).await;
+        measured.map_err(|why| Error::harness(format!("the autoscaler of {name} has no metrics: {why}")))?;
+        found.push(target.clone());
+    }
+    Ok(found)
 }
 
 /// Target CPU utilization, in percent of the request. An autoscaler without metrics scales on CPU.

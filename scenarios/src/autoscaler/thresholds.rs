@@ -2,12 +2,11 @@
 //! pods once either is above. Each step takes one evaluation by the autoscaler, whose status has both the usage that it
 //! saw and its decision.
 
-use super::target::Target;
-use futures::future::try_join_all;
+use super::target::{Target, targets};
 use gauntlet_chaos::load::LoadPods;
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_core::property::{Compared, PropertyDifference};
-use gauntlet_core::{Check, CheckResult, Control, Error, Finding, check_kinds};
+use gauntlet_core::{Check, CheckResult, Error, Finding, check_kinds};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscalerStatus;
 use std::fmt::{self, Display, Formatter};
@@ -43,25 +42,41 @@ fn steps(cpu: Option<u32>, memory: Option<u32>) -> Vec<Step> {
     [cpu.or(memory).map(|_| low), by_cpu, by_memory].into_iter().flatten().collect()
 }
 
-/// Tests all autoscalers for which the contract has a target, at once.
+/// None unless the contract has a target for the autoscaler.
+fn promised_steps(ctx: &ScenarioContext, target: &Target) -> Vec<Step> {
+    let promised = ctx.deployment().autoscalers().find(|scaler| scaler.workload.name.value == target.scaled.name);
+    promised.map(|scaler| steps(scaler.cpu_percent, scaler.memory_percent)).unwrap_or_default()
+}
+
+/// The autoscalers that have promised targets, and get metrics.
+pub async fn testable(ctx: &ScenarioContext) -> Vec<Target> {
+    let mut testable = Vec::new();
+    for target in targets(ctx.deployed_objects(), &ctx.view().snapshot()) {
+        let is_promised = !promised_steps(ctx, &target).is_empty();
+        if is_promised && target.unreachable.is_none() && target.is_measured(ctx).await.is_ok() {
+            testable.push(target);
+        }
+    }
+    testable
+}
+
+/// The usage below the promised targets.
+pub fn fault(ctx: &ScenarioContext, target: &Target) -> Option<LoadPods> {
+    let low = *promised_steps(ctx, target).first()?;
+    Some(LoadPods::new(target.scaled.clone(), &target.autoscaler, low.cpu).with_memory(low.memory))
+}
+
+/// Raises the usage above each promised target in turn, and records the autoscaler's decisions.
 ///
 /// # Errors
-/// The load could not be simulated or removed.
-pub async fn check(ctx: &ScenarioContext, targets: &[Target], control: &Control) -> Result<(), Error> {
-    try_join_all(targets.iter().map(|target| check_one(ctx, target, control))).await.map(drop)
-}
-
-async fn check_one(ctx: &ScenarioContext, target: &Target, control: &Control) -> Result<(), Error> {
-    let promised = ctx.deployment().autoscalers().find(|scaler| scaler.workload.name.value == target.scaled.name);
-    let steps = promised.map(|it| steps(it.cpu_percent, it.memory_percent)).unwrap_or_default();
-    let Some(low) = steps.first() else { return Ok(()) };
-    let fault = LoadPods::new(target.scaled.clone(), &target.autoscaler, low.cpu).with_memory(low.memory);
-    ctx.with_fault(fault, control, observe(ctx, target, &steps)).await.map(drop)
-}
-
-async fn observe(ctx: &ScenarioContext, target: &Target, steps: &[Step]) -> Result<(), Error> {
+/// The load could not be simulated.
+pub async fn observe(ctx: &ScenarioContext, target: &Target) -> Result<(), Error> {
+    let steps = promised_steps(ctx, target);
+    if steps.is_empty() {
+        return Ok(());
+    }
     let mut decisions = Vec::new();
-    for &step in steps {
+    for step in steps {
         if step.adds {
             ctx.note(format!("pods of {} report {step}", target.scaled.name));
             target.scaled.replace_load(ctx.cluster(), step.cpu, step.memory).await?;

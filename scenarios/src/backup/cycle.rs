@@ -281,7 +281,7 @@ impl BackupCycle<'_> {
         let mut fleet =
             Fleet::writing(ctx, &format!("after-{}", self.number), Load::USUAL, Client::for_data(ctx.deployment()))
                 .await?;
-        fleet.enter(self.loss.situation());
+        fleet.enter(self.loss.situation(), vec![]);
         let served = fleet.await_progress(|_| true, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await?;
         ctx.record(match &served {
             Ok(()) => check.held(AsExpected),

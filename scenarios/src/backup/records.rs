@@ -25,7 +25,7 @@ impl<'a> RecordsBefore<'a> {
             return Ok(Self(None));
         }
         let mut fleet = Fleet::writing(ctx, part, Load::LIGHT, clients).await?;
-        fleet.enter(RESTORED);
+        fleet.enter(RESTORED, vec![]);
         fleet
             .await_progress(|_| true, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN)
             .await?

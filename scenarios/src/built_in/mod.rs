@@ -2,23 +2,26 @@
 //! runs, and the subjects for which it runs them.
 
 mod list;
+mod promises;
 
-pub use list::{DRAIN_NODES, NODE_FREEZE, NODE_ISOLATION, NODE_LOSS, OF_MEMBERS, STORE_PARTITION, all};
+pub use list::{LAST, LATER, all, first};
 
+use crate::certificate::section::Renewal;
+use crate::drain::member_down::replicated_sets;
 use crate::driver::{self, placement, survey};
 use crate::experiment::faults;
 use crate::experiment::file::{self, Scope};
-use crate::lasting_pods::has_lasting_pods;
-use crate::schedule::{Fault, Feature, Schedule, Target};
+use crate::schedule::{Fault, Feature, Placeholder, Schedule, Step, StepCheck, Target};
 use crate::stores::warnings;
 use futures::future::BoxFuture;
+use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::expectation::Expectation;
 use gauntlet_core::{Capability, Finding, Info, findings, yaml};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 use std::collections::BTreeMap;
-use std::sync::OnceLock;
+use std::sync::LazyLock;
 
 findings! {
     NoStore { store_type: &'static str } = "no-store" => format!("this overlay has no {store_type}");
@@ -27,17 +30,25 @@ findings! {
 /// The first line of every file.
 const KEY: &str = "experiments:\n";
 
+/// The experiments of each scenario, by its name. A test rules out mistakes in the files.
+static ENTRIES: LazyLock<BTreeMap<&str, Vec<Schedule>>> = LazyLock::new(|| {
+    let parse = |scenario: &BuiltIn| {
+        let file = yaml::parse::<BTreeMap<String, Vec<Schedule>>>(scenario.info.name, &scenario.text());
+        (scenario.info.name, file.expect("built-in experiments are valid").into_values().flatten().collect())
+    };
+    all().into_iter().map(parse).collect()
+});
+
 pub struct BuiltIn {
     info: Info,
     /// The texts of its files.
     files: &'static [&'static str],
     subjects: Subjects,
-    entries: OnceLock<Vec<Schedule>>,
 }
 
 enum Subjects {
-    /// The whole deployment. A promise that lists one of these expectations is held only once the scenario has run.
-    Deployment { judges: &'static [Expectation] },
+    /// The whole deployment. The promises that the function names are held only once the scenario has run.
+    Deployment(fn(Deployment<'_>) -> promises::Promises<'_>),
     /// The stores with these protocols. The `words` complete "this overlay has no".
     Stores { protocols: &'static [&'static str], words: &'static str },
 }
@@ -49,17 +60,27 @@ impl BuiltIn {
         KEY.to_owned() + &entries.join("\n")
     }
 
-    /// # Panics
-    /// A file has a mistake, which a test rules out.
-    fn entries(&self) -> &[Schedule] {
-        self.entries.get_or_init(|| {
-            let file = yaml::parse::<BTreeMap<String, Vec<Schedule>>>(self.info.name, &self.text());
-            file.expect("built-in experiments are valid").into_values().flatten().collect()
-        })
+    fn entries(&self) -> &'static [Schedule] {
+        &ENTRIES[self.info.name]
     }
 
-    fn faults(&self) -> impl Iterator<Item = &Fault> {
-        self.entries().iter().flat_map(Schedule::faults)
+    fn steps(&self) -> impl Iterator<Item = &Step> {
+        self.entries().iter().flat_map(|entry| &entry.steps)
+    }
+
+    fn has(&self, placeholder: Placeholder) -> bool {
+        self.steps().any(|step| step.placeholder().as_ref() == Some(&placeholder))
+    }
+
+    /// The faults after which pods are expected on other nodes of a shared cluster. After the loss of all stores or of
+    /// a zone, they return to their own.
+    fn moving_faults(&self) -> impl Iterator<Item = &Fault> {
+        let is_total = self.has(Placeholder::DurableStores) || self.has(Placeholder::BusiestZone);
+        self.entries().iter().flat_map(Schedule::faults).filter(move |_| !is_total)
+    }
+
+    fn follows_renewals(&self) -> bool {
+        self.steps().any(|step| step.has(StepCheck::NewCertificateServed))
     }
 
     fn protocols(&self) -> &[&str] {
@@ -89,30 +110,42 @@ impl Scenario for BuiltIn {
         }
         match self.subjects {
             Subjects::Stores { words, .. } => any_of(plans, NoStore { store_type: words }),
-            Subjects::Deployment { judges } => {
-                has_lasting_pods(deployment)?;
+            Subjects::Deployment(promises) => {
+                let promises = promises(deployment)?;
                 plans.iter_mut().for_each(|plan| plan.promises.clear());
-                Ok(plans.into_iter().map(|plan| plan.judges(deployment.promises_of(judges))).collect())
+                Ok(plans.into_iter().map(|plan| plan.judges(&promises)).collect())
             }
         }
     }
 
     fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
         let may_be_replicated = |protocol: &&str| survey::may_be_replicated(deployment, Some(protocol));
-        !self.info.needs_contract && self.protocols().iter().any(may_be_replicated)
+        (!self.info.needs_contract && self.protocols().iter().any(may_be_replicated))
+            || (self.has(Placeholder::MemberAndNode) && survey::may_be_replicated(deployment, None))
+            || (self.has(Placeholder::EachWithVolumes) && survey::may_appear(deployment))
     }
 
-    fn further_needs(&self, _: Deployment<'_>) -> Vec<Capability> {
-        self.faults().filter_map(faults::needs).collect()
+    fn section(&self) -> Option<Section> {
+        self.follows_renewals().then(Section::new::<Renewal>)
+    }
+
+    fn tools(&self) -> &'static [Tool] {
+        if self.follows_renewals() { &[Tool::Kubectl] } else { &[] }
+    }
+
+    fn further_needs(&self, deployment: Deployment<'_>) -> Vec<Capability> {
+        let has_members = self.awaits_answers(deployment) || !replicated_sets(deployment).is_empty();
+        let taken = self.steps().filter(|step| has_members || step.placeholder() != Some(Placeholder::MemberAndNode));
+        taken.flat_map(|step| &step.faults).filter_map(|timed| faults::needs(&timed.fault)).collect()
     }
 
     fn needs_second_node(&self, _: Deployment<'_>) -> bool {
         let names_node = |target: &Target| matches!(target, Target::Node(_));
-        self.faults().any(|fault| matches!(fault, Fault::StopNodeOf(_)) || fault.targets().any(names_node))
+        self.moving_faults().any(|fault| matches!(fault, Fault::StopNodeOf(_)) || fault.targets().any(names_node))
     }
 
     fn leftover<'a>(&'a self, ctx: &'a ScenarioContext) -> BoxFuture<'a, Option<String>> {
-        let takes_node = self.faults().any(Fault::is_node_outage);
+        let takes_node = self.moving_faults().any(Fault::is_node_outage);
         Box::pin(async move { if takes_node { placement::why_node_is_needed(ctx).await } else { None } })
     }
 }
@@ -138,8 +171,8 @@ mod tests {
     #[test]
     fn a_scenario_is_skipped_without_what_its_first_fault_needs() {
         for scenario in all() {
-            let needs = Vec::from_iter(scenario.faults().next().and_then(faults::needs));
-            assert_eq!(scenario.info.needs, needs, "{}", scenario.info.name);
+            let needed = scenario.steps().next().and_then(|step| faults::needs(&step.faults[0].fault));
+            assert!(needed.is_none_or(|needed| scenario.info.needs.contains(&needed)), "{}", scenario.info.name);
         }
     }
 

@@ -2,7 +2,6 @@
 
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::connections::{Edge, Peer};
-use gauntlet_core::words::list;
 use std::collections::BTreeSet;
 
 /// The calls of one workload to another.
@@ -61,11 +60,6 @@ fn reaches(all: &[Dependency], from: &WorkloadRef, to: &WorkloadRef) -> bool {
         next += 1;
     }
     reached.contains(&to)
-}
-
-/// `from web to db and from worker to cache`
-pub fn named(group: &[Dependency]) -> String {
-    list(&group.iter().map(|it| format!("from {} to {}", it.caller.name, it.callee.name)).collect::<Vec<_>>())
 }
 
 #[cfg(test)]

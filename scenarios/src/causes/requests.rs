@@ -2,7 +2,7 @@
 
 use super::fields::{container_field, spec_field};
 use super::suspects::{Broken, pods_of};
-use crate::replacement::FailedWhileTerminating;
+use crate::experiment::checks::termination::FailedWhileTerminating;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::judge::{FEW_REQUESTS_FAIL, UNAVAILABILITY};

@@ -1,6 +1,6 @@
 //! Finds the ports that present a certificate from a Secret, by connecting to them.
 
-use crate::experiment::faults::certificates::{File, files};
+use super::secrets::{File, files};
 use futures::{StreamExt, TryStreamExt, stream};
 use gauntlet_cluster::forward::Port;
 use gauntlet_cluster::presented::{self, Chain, TlsPreamble};

@@ -19,12 +19,13 @@ use gauntlet_core::{CheckResult, Error, Situation};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::bus::now_us;
 use gauntlet_engine::histories::{self, ClientHistories};
+use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::{History, OperationGroup};
 use k8s_openapi::api::core::v1::Service;
 use kube::api::Api;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::OnceLock;
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 /// Timeout of a control command, such as `start`, which waits for the system.
@@ -45,7 +46,7 @@ const STATUS_WITHIN: Duration = Duration::from_secs(10);
 /// A set of running clients.
 pub struct Fleet<'a> {
     pub(super) ctx: &'a ScenarioContext,
-    pub(super) clients: Vec<Client<'a>>,
+    started: Vec<Client<'a>>,
     /// By the names of the clients.
     pods: BTreeMap<&'a str, ToolPod<'a>>,
     session: Session,
@@ -57,9 +58,16 @@ pub struct Fleet<'a> {
     pub(super) surveys: BTreeMap<&'a str, Survey>,
     /// The clients and groups of which an operation has failed before the first fault.
     pub(super) unreliable: BTreeSet<(&'a str, OperationGroup)>,
-    pub(super) periods: Vec<Period>,
-    /// When the wait for the recovery from the last of them began, and the clients that have recovered.
-    pub(super) recovered: Option<(tokio::time::Instant, Vec<Client<'a>>)>,
+    state: Mutex<State>,
+}
+
+/// What changes while the steps of an experiment and its checks share the fleet.
+#[derive(Default)]
+pub(super) struct State {
+    pub periods: Vec<Period>,
+    /// When the wait for the recovery from the last period began, and the names of the clients that have recovered.
+    pub recovered: Option<(tokio::time::Instant, Vec<String>)>,
+    dismissed: BTreeSet<String>,
 }
 
 /// What a store with replicas says of itself.
@@ -119,15 +127,14 @@ impl<'a> Fleet<'a> {
         let mut fleet = Self {
             ctx,
             pods: BTreeMap::new(),
-            clients: vec![],
+            started: vec![],
             session,
             part: part.to_owned(),
             started_us: now_us(),
             stopped_us: OnceLock::new(),
             surveys: BTreeMap::new(),
             unreliable: BTreeSet::new(),
-            periods: vec![],
-            recovered: None,
+            state: Mutex::default(),
         };
         fleet.add(clients).await.map(|()| fleet)
     }
@@ -170,8 +177,22 @@ impl<'a> Fleet<'a> {
         self.pods.extend(clients.iter().map(Client::name).zip(try_join_all(starts).await?));
         self.started_us = now_us();
         try_join_all(clients.iter().map(async |client| self.order(client, "start").await)).await?;
-        self.clients.extend(clients);
+        self.started.extend(clients);
         Ok(())
+    }
+
+    pub(super) fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The clients that run.
+    pub(super) fn clients(&self) -> Vec<Client<'a>> {
+        let state = self.state();
+        self.started.iter().filter(|client| !state.dismissed.contains(client.name())).copied().collect()
+    }
+
+    fn client(&self, name: &str) -> Option<Client<'a>> {
+        self.clients().into_iter().find(|client| client.name() == name)
     }
 
     /// The endpoints that it requests.
@@ -210,30 +231,38 @@ impl<'a> Fleet<'a> {
         answer.map_err(|message| Error::harness(format!("the client of {} could not {verb}: {message}", client.name())))
     }
 
-    /// Names what the system goes through from now on. The results of that time have these words.
-    pub fn enter(&mut self, situation: Situation) {
-        self.enter_with(situation, vec![]);
+    /// Names what the system goes through from now on. The results of that time have these words, and the `limits`
+    /// replace the default ones.
+    pub fn enter(&self, situation: Situation, limits: Vec<StatedLimits>) {
+        let mut state = self.state();
+        if state.periods.last().is_none_or(|last| last.situation != situation) {
+            state.periods.push(Period { from_us: now_us(), situation, limits });
+        }
+        state.recovered = None;
     }
 
-    /// As [`Fleet::enter`], with limits that the contract states for the situation.
-    pub fn enter_with(&mut self, situation: Situation, limits: Vec<StatedLimits>) {
-        if self.periods.last().is_none_or(|last| last.situation != situation) {
-            self.periods.push(Period { from_us: now_us(), situation, limits });
-        }
-        self.recovered = None;
+    /// What the system goes through now.
+    pub(super) fn situation(&self) -> Option<Situation> {
+        self.state().periods.last().map(|period| period.situation.clone())
+    }
+
+    /// The first time in which the system went through this situation.
+    pub fn window_of(&self, situation: &Situation) -> Option<TimeWindow> {
+        let state = self.state();
+        let mut periods = state.periods.iter().skip_while(|period| period.situation != *situation);
+        let from_us = periods.next()?.from_us;
+        Some(TimeWindow { from_us, to_us: periods.next().map_or_else(now_us, |next| next.from_us) })
     }
 
     /// Removes a client that can no longer do its work. The result says why its history is not judged.
     ///
     /// # Errors
     /// It does not answer.
-    pub async fn dismiss(&mut self, name: &str, why: CheckResult) -> Result<(), Error> {
-        if let Some(client) = self.clients.iter().find(|client| client.name() == name) {
-            self.order(client, "close").await?;
+    pub async fn dismiss(&self, name: &str, why: CheckResult) -> Result<(), Error> {
+        if let Some(client) = self.client(name) {
+            self.order(&client, "close").await?;
         }
-        self.pods.remove(name);
-        self.clients.retain(|client| client.name() != name);
-        self.surveys.remove(name);
+        self.state().dismissed.insert(name.to_owned());
         self.ctx.record(why);
         Ok(())
     }
@@ -253,7 +282,7 @@ impl<'a> Fleet<'a> {
     /// A history could not be fetched.
     pub async fn peek(&self) -> Result<BTreeMap<&'a str, History>, Error> {
         let mut histories = BTreeMap::new();
-        for client in &self.clients {
+        for client in &self.clients() {
             let history = History::parse(&self.order(client, "history").await?);
             histories.insert(
                 client.name(),
@@ -280,8 +309,7 @@ impl<'a> Fleet<'a> {
     /// # Errors
     /// The client does not respond, or the command fails.
     pub async fn query_client(&self, name: &str, word: &str) -> Result<String, String> {
-        let client = self.clients.iter().find(|client| client.name() == name);
-        let client = client.ok_or_else(|| format!("{name} has no client"))?;
+        let client = &self.client(name).ok_or_else(|| format!("{name} has no client"))?;
         let ContainerRef { namespace, pod, .. } = self.place(name)?;
         let port = Port { namespace, pod, number: pods::CONTROL_PORT };
         let path = format!("/{word}?session={}", self.session.fleet);
@@ -293,7 +321,7 @@ impl<'a> Fleet<'a> {
     }
 
     async fn send_to_all(&self, word: &str) -> Result<(), Error> {
-        try_join_all(self.clients.iter().map(async |client| self.order(client, word).await)).await.map(drop)
+        try_join_all(self.clients().iter().map(async |client| self.order(client, word).await)).await.map(drop)
     }
 
     /// Successful operations of each client, in total and by group, so that healthy groups do not mask one that is
@@ -302,7 +330,7 @@ impl<'a> Fleet<'a> {
     /// # Errors
     /// A client does not answer.
     pub async fn successes(&self) -> Result<Successes, Error> {
-        let counts = try_join_all(self.clients.iter().map(async |client| {
+        let counts = try_join_all(self.clients().iter().map(async |client| {
             let status = self.status(client.name()).await.map_err(Error::harness)?;
             Ok::<_, Error>(counts(client.name(), &status))
         }))
@@ -413,10 +441,9 @@ impl<'a> Fleet<'a> {
     /// A history could not be fetched. Failed read-backs are recorded in the history instead.
     pub(super) async fn collect(&self) -> Result<Histories, Error> {
         self.stop().await?;
-        let verified = self.clients.iter().map(async |client| self.send_command(client, "verify").await);
-        try_join_all(verified).await?;
+        try_join_all(self.clients().iter().map(async |client| self.send_command(client, "verify").await)).await?;
         let mut by_client = BTreeMap::new();
-        for client in &self.clients {
+        for client in &self.clients() {
             let (file, history) = self.history(client, &self.session.name(client)).await?;
             self.ctx.client_series(client.name(), &self.part, &history);
             by_client.insert(client.name().to_owned(), (file, history));
@@ -441,7 +468,7 @@ impl<'a> Fleet<'a> {
     /// A history could not be fetched.
     pub async fn so_far(&self, part: &str) -> Result<Histories, Error> {
         let mut by_client = BTreeMap::new();
-        for client in &self.clients {
+        for client in &self.clients() {
             let name = format!("{}-{part}", self.session.name(client));
             by_client.insert(client.name().to_owned(), self.history(client, &name).await?);
         }

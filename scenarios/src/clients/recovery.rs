@@ -47,25 +47,25 @@ impl<'a> Fleet<'a> {
     ///
     /// # Errors
     /// A client could not be started or stopped, or a history could not be fetched.
-    pub async fn finish_after_recovery(mut self, is_steady: bool) -> Result<Histories, Error> {
+    pub async fn finish_after_recovery(self, is_steady: bool) -> Result<Histories, Error> {
         let ctx = self.ctx;
         let part = self.part.clone();
-        if is_steady && self.recovered.is_none() {
+        if is_steady && self.state().recovered.is_none() {
             self.has_recovered().await?;
         }
         // New jobs share the time of the wait for the clients.
-        let (began, recovered) = self.recovered.take().unwrap_or_else(|| (Instant::now(), vec![]));
+        let (began, recovered) = self.state().recovered.take().unwrap_or_else(|| (Instant::now(), vec![]));
         let histories = self.finish().await?;
-        for client in recovered {
-            let Client::Jobs(pipeline) = client else { continue };
-            check_new_jobs(ctx, pipeline, &histories, &part, began + time_to_recover(ctx.deployment(), client)).await?;
+        for pipeline in ctx.deployment().pipelines().filter(|pipeline| recovered.contains(&pipeline.name)) {
+            let until = began + time_to_recover(ctx.deployment(), Client::Jobs(pipeline));
+            check_new_jobs(ctx, pipeline, &histories, &part, until).await?;
         }
         Ok(histories)
     }
 
     /// Notes which requests fail even without a fault. They need not do better after one.
     pub(super) async fn note_unreliable(&mut self) -> Result<(), Error> {
-        for client in self.clients.clone() {
+        for client in self.clients() {
             let status = self.status(client.name()).await.map_err(Error::harness)?;
             let failing = tallies(&status).into_iter().filter(|(_, tally)| tally.failed > 0);
             self.unreliable.extend(failing.map(|(group, _)| (client.name(), group)));
@@ -77,12 +77,13 @@ impl<'a> Fleet<'a> {
     ///
     /// # Errors
     /// A history could not be fetched.
-    pub async fn has_recovered(&mut self) -> Result<bool, Error> {
+    pub async fn has_recovered(&self) -> Result<bool, Error> {
         let began = Instant::now();
-        let situation = self.periods.last().map(|period| &period.situation);
-        let (is_redundant, recovered) = tokio::join!(Box::pin(self.check_redundancy(situation)), self.check_recovery());
-        let (_, recovered) = self.recovered.insert((began, recovered?));
-        Ok(recovered.len() == self.clients.len() && is_redundant)
+        let (is_redundant, recovered) = tokio::join!(Box::pin(self.check_redundancy()), self.check_recovery());
+        let recovered = recovered?;
+        let are_all_served = recovered.len() == self.clients().len();
+        self.state().recovered = Some((began, recovered));
+        Ok(are_all_served && is_redundant)
     }
 
     /// Waits until the application is served, or has failed for longer than the judge excuses. Call it once a store
@@ -91,29 +92,28 @@ impl<'a> Fleet<'a> {
         let of_stores = self.endpoints().iter().filter(|endpoint| is_of_store(self.ctx, endpoint));
         let ignored: Vec<OperationGroup> =
             of_stores.map(|endpoint| OperationGroup::Service(endpoint.name.clone())).collect();
-        let clients = self.clients.iter().filter(|client| client.store().is_none());
-        let waits: Vec<_> = clients
-            .map(|client| self.await_recovery(*client, FOLLOWS_STORE_WITHIN + BEYOND_EXCUSE, &ignored))
-            .collect();
+        let clients = self.clients().into_iter().filter(|client| client.store().is_none());
+        let waits: Vec<_> =
+            clients.map(|client| self.await_recovery(client, FOLLOWS_STORE_WITHIN + BEYOND_EXCUSE, &ignored)).collect();
         if !join_all(waits).await.iter().all(|recovery| is_served(recovery, &ignored)) {
             self.ctx.suspect("the application is not served, although its store is".to_owned());
         }
     }
 
-    /// Checks that every client is served, and returns those that are.
+    /// Checks that every client is served, and returns the names of those that are.
     ///
     /// # Errors
     /// A history could not be fetched.
-    async fn check_recovery(&self) -> Result<Vec<Client<'a>>, Error> {
+    async fn check_recovery(&self) -> Result<Vec<String>, Error> {
         let within = |client| time_to_recover(self.ctx.deployment(), client);
         let waits: Vec<_> =
-            self.clients.iter().map(|client| self.await_recovery(*client, within(*client), &[])).collect();
+            self.clients().iter().map(|client| self.await_recovery(*client, within(*client), &[])).collect();
         let recoveries = join_all(waits).await;
         let is_any_behind = recoveries.iter().any(|recovery| recovery.behind().is_ok_and(|groups| !groups.is_empty()));
         let so_far = if is_any_behind { Some(self.so_far("recovery").await?) } else { None };
         let mut recovered = Vec::new();
-        for (client, recovery) in self.clients.iter().zip(recoveries) {
-            recovered.extend(is_served(&recovery, &[]).then_some(*client));
+        for (client, recovery) in self.clients().iter().zip(recoveries) {
+            recovered.extend(is_served(&recovery, &[]).then(|| client.name().to_owned()));
             match &so_far {
                 Some(histories) => histories.check(self.ctx, CheckInput::Recovery(recovery)),
                 None => self.ctx.check_input(CheckInput::Recovery(recovery)),
@@ -125,7 +125,7 @@ impl<'a> Fleet<'a> {
     /// Reads the counters of the client until it is served, apart from the `ignored` groups, or the time is up.
     async fn await_recovery(&self, client: Client<'a>, within: Duration, ignored: &[OperationGroup]) -> Recovery {
         let name = client.name();
-        let situation = self.periods.last().map(|period| period.situation.clone());
+        let situation = self.situation();
         let checks = checks_of(self.ctx, client, self.endpoints()).into_iter();
         let unreliable = self.unreliable.iter().filter(|(own, _)| *own == name);
         let recovery = Mutex::new(Recovery {

@@ -38,7 +38,7 @@ impl Fleet<'_> {
     /// Such a store has no workload.
     pub async fn survey(&mut self) -> Result<(), Error> {
         let deployment = self.ctx.deployment();
-        for client in self.clients.clone() {
+        for client in self.clients() {
             let Client::Store(store) = client else { continue };
             let may_fail_over = driver::for_store(store).tolerance(deployment, store).replicas.is_some();
             if replicated::of(deployment, store).is_none() && !may_fail_over {
@@ -69,9 +69,11 @@ impl Fleet<'_> {
     }
 
     /// Records a result for each store of the survey, and returns whether none is broken.
-    pub async fn check_redundancy(&self, situation: Option<&Situation>) -> bool {
+    pub(super) async fn check_redundancy(&self) -> bool {
+        let situation = self.situation();
+        let surveys = self.clients().into_iter().filter_map(|client| self.surveys.get_key_value(client.name()));
         let waits: Vec<_> =
-            self.surveys.iter().map(|(name, survey)| self.await_redundancy(name, survey, situation)).collect();
+            surveys.map(|(name, survey)| self.await_redundancy(name, survey, situation.as_ref())).collect();
         !join_all(waits).await.contains(&Some(false))
     }
 

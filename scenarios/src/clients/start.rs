@@ -28,20 +28,18 @@ const MIN_SUCCESSES: u64 = 50;
 const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(60);
 
 /// Starts the clients of Services, stores, records and pipelines, and the `further` ones. The time in which each of
-/// them succeeds often enough is the control of the faults that follow. `series` counts the fleets of one scenario
-/// from 1. Returns `None` if no Service answers without a fault, and nothing else has a client.
+/// them succeeds often enough is the control of the faults that follow.
+/// Returns `None` if no Service answers without a fault, and nothing else has a client.
 ///
 /// # Errors
 /// Clients could not be started or stopped, or made no progress.
 pub async fn start_all<'a>(
     ctx: &'a ScenarioContext,
-    series: usize,
     load: Load,
     further: Vec<Client<'a>>,
 ) -> Result<Option<(Control, Fleet<'a>)>, Error> {
     ctx.phase(Phase::Control);
-    let part = |name: &str| if series > 1 { format!("{name}-{series}") } else { name.to_owned() };
-    let (of_requests, mut fleet) = start_requests(ctx, part, load).await?;
+    let (of_requests, mut fleet) = start_requests(ctx, load).await?;
     let writers = [writers(ctx), further].concat();
     if writers.is_empty() && fleet.endpoints().is_empty() && !ctx.endpoints.is_empty() {
         ctx.note("no fault is injected, since no Service answers without one");
@@ -51,7 +49,7 @@ pub async fn start_all<'a>(
         ctx.note("no client writes to a store, so this does not test whether data is kept");
         return Ok(Some((of_requests, fleet)));
     }
-    let of_writers = add_writers(&mut fleet, &part("control"), load, writers).await?;
+    let of_writers = add_writers(&mut fleet, load, writers).await?;
     Ok(Some((if of_requests.is_clean() { of_writers } else { of_requests }, fleet)))
 }
 
@@ -93,12 +91,8 @@ fn is_new(store: &Store, after: Deployment<'_>, before: Deployment<'_>, workload
 
 /// Starts the requests to every Service, and returns their control. A Service that fails without a fault gets its own
 /// result, and the client is started again for the others.
-async fn start_requests(
-    ctx: &ScenarioContext,
-    part: impl Fn(&str) -> String,
-    load: Load,
-) -> Result<(Control, Fleet<'_>), Error> {
-    let (fleet, histories) = request_without_fault(ctx, &part("fault"), load, ctx.endpoints.to_vec()).await?;
+async fn start_requests(ctx: &ScenarioContext, load: Load) -> Result<(Control, Fleet<'_>), Error> {
+    let (fleet, histories) = request_without_fault(ctx, "fault", load, ctx.endpoints.to_vec()).await?;
     let answering = checks::services_answer(ctx, &histories);
     let silent = ctx.endpoints.iter().filter(|endpoint| !answering.contains(endpoint));
     let silent: Vec<&str> = silent.map(|endpoint| endpoint.name.as_str()).collect();
@@ -113,7 +107,7 @@ async fn start_requests(
         return Ok((checks::control(ctx, &histories), fleet));
     }
     fleet.finish().await?;
-    let (fleet, histories) = request_without_fault(ctx, &part("again"), load, answering).await?;
+    let (fleet, histories) = request_without_fault(ctx, "again", load, answering).await?;
     Ok((checks::control(ctx, &histories), fleet))
 }
 
@@ -133,16 +127,11 @@ async fn request_without_fault<'a>(
 
 /// Adds the clients that write, and returns their control. Once in a run, a load without any fault is also read back
 /// beforehand, under the name `control`: a fault could excuse what that loses.
-async fn add_writers<'a>(
-    fleet: &mut Fleet<'a>,
-    control: &str,
-    load: Load,
-    writers: Vec<Client<'a>>,
-) -> Result<Control, Error> {
+async fn add_writers<'a>(fleet: &mut Fleet<'a>, load: Load, writers: Vec<Client<'a>>) -> Result<Control, Error> {
     let ctx = fleet.ctx;
     let names: Vec<&str> = writers.iter().map(Client::name).collect();
     let objection =
-        ctx.read_back_once(names.join(" "), Box::pin(read_back(ctx, control, load, writers.clone()))).await?;
+        ctx.read_back_once(names.join(" "), Box::pin(read_back(ctx, "control", load, writers.clone()))).await?;
     fleet.add(writers).await?;
     let stretch = fleet.await_progress(|name| name != SERVICES, MIN_SUCCESSES, progress_timeout(ctx)).await?;
     // An objection already explains the problem, which an error would hide.

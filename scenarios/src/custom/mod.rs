@@ -4,6 +4,7 @@ use crate::driver::survey::may_be_replicated;
 use crate::experiment::faults;
 use crate::experiment::file::{self, Scope};
 use crate::schedule::{Schedule, SetUp};
+use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::duration::HumanDuration;
@@ -50,9 +51,14 @@ impl Scenario for CustomExperiments {
         match deployment.entries().flat_map(Schedule::set_ups).next() {
             Some(SetUp::JustStarted) => ClusterNeed::JustStarted,
             Some(SetUp::SeparateVolumes) => ClusterNeed::SeparateVolumes,
+            Some(SetUp::Zones) => ClusterNeed::Zones,
             Some(SetUp::PreviousRelease) if has_previous => ClusterNeed::PreviousRelease,
             Some(SetUp::PreviousRelease) | None => ClusterNeed::Shared,
         }
+    }
+
+    fn tools(&self) -> &'static [Tool] {
+        &[Tool::Kubectl]
     }
 
     fn may_upgrade(&self) -> bool {

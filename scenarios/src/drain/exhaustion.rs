@@ -63,7 +63,7 @@ struct Answers {
 ///
 /// # Errors
 /// The API gave neither a grant nor a refusal.
-pub(super) async fn exhaust_budgets(ctx: &ScenarioContext, watcher: &Watcher<'_>) -> Result<(), Error> {
+pub async fn exhaust_budgets(ctx: &ScenarioContext, watcher: &Watcher<'_>) -> Result<(), Error> {
     let mut promised: Vec<Budget<'_>> = ctx.deployment().budgets().collect();
     let snapshot = ctx.view().snapshot();
     let mut others = own_budgets(ctx, &snapshot);

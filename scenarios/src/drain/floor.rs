@@ -82,7 +82,7 @@ impl<'a> Floor<'a> {
 }
 
 /// The stores in which a member can stand in for another.
-pub(super) fn stores(deployment: Deployment<'_>) -> Vec<&Store> {
+pub fn stores(deployment: Deployment<'_>) -> Vec<&Store> {
     replicated::stores(deployment, |election| election != Election::None)
 }
 
@@ -90,7 +90,7 @@ pub(super) fn stores(deployment: Deployment<'_>) -> Vec<&Store> {
 ///
 /// # Errors
 /// A store has no workload.
-pub(super) async fn find<'a>(ctx: &'a ScenarioContext, fleet: &Fleet<'_>) -> Result<Vec<Floor<'a>>, Error> {
+pub async fn find<'a>(ctx: &'a ScenarioContext, fleet: &Fleet<'_>) -> Result<Vec<Floor<'a>>, Error> {
     let deployment = ctx.deployment();
     let promised = deployment.quorums().filter_map(|it| Floor::from_contract(deployment, it));
     // An unconfirmed quorum does not affect the verdict, and so cannot stand for that of a store.

@@ -1,46 +1,35 @@
-//! The begin of a drain while a member on another node is down. Its budget then has to hold the others back.
+//! The member that is down when the node of another one is drained. Its PDB then has to hold the others back.
 
 use super::attempt;
 use super::floor::Floor;
 use crate::driver::watch;
 use crate::eviction::budgets::selects;
 use gauntlet_chaos::hold::HoldContainer;
-use gauntlet_cluster::nodes::{self, DrainOutcome};
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::{WorkloadEntry, WorkloadKind};
-use gauntlet_core::{Control, Error, Situation, findings};
+use gauntlet_core::{Error, findings};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;
-use std::time::Duration;
 
 findings! {
-    pub NoMemberWasDown { why: String } = "no-member-was-down"
+    NoMemberWasDown { why: String } = "no-member-was-down"
         => format!("not tested: a drain that begins while a member is down, since {why}");
 }
 
-pub(super) const MEMBER_DOWN: Situation = Situation::unplanned(
-    "drained-with-member-down",
-    "during a drain that began with a member down",
-    "after a drain that began with a member down",
-);
-
-/// How long a node may take to report that a pod with a dead container is not ready.
-const UNREADY_WITHIN: Duration = Duration::from_secs(30);
-
 /// A member, and the node of another one.
 #[derive(Clone)]
-pub(super) struct MemberDown {
-    pod: Arc<Pod>,
-    container: String,
+pub struct MemberDown {
+    /// `NAMESPACE/NAME`
+    pub pod: String,
     pub node: String,
 }
 
 /// The StatefulSets with several pods, which are taken for members even without a driver.
-pub(super) fn replicated_sets(deployment: Deployment<'_>) -> Vec<&WorkloadEntry> {
+pub fn replicated_sets(deployment: Deployment<'_>) -> Vec<&WorkloadEntry> {
     deployment.workloads().filter(|it| it.kind == WorkloadKind::StatefulSet && deployment.replicas(it) > 1).collect()
 }
 
@@ -63,46 +52,24 @@ impl MemberDown {
         let mut all: Vec<Self> =
             groups.iter().flat_map(|it| candidates(it, ctx.cluster().workers(), &snapshot)).collect();
         let primaries = watch::primaries(ctx).await?;
-        all.retain(|member| !primaries.contains(&member.pod.name_any()));
+        all.retain(|member| !primaries.iter().any(|primary| member.pod.ends_with(&format!("/{primary}"))));
         if all.is_empty() {
             ctx.remark(NoMemberWasDown { why: "the members are not on two nodes that may be disturbed".to_owned() });
         }
-        Ok(ctx.choose("member-down", &all, |it| it.pod.name_any()).cloned())
+        Ok(ctx.choose("member-down", &all, |member| member.pod.clone()).cloned())
     }
+}
 
-    /// Keeps the member down until an eviction from the cordoned node is refused, or the node is empty.
-    ///
-    /// # Errors
-    /// The fault could not be injected or healed, or the API failed.
-    pub async fn begin_drain(&self, ctx: &ScenarioContext, control: &Control, within: Duration) -> Result<(), Error> {
-        let name = self.pod.name_any();
-        let node = &self.node;
-        let hold = HoldContainer::new(self.pod.namespace().unwrap_or_default(), &name, &self.container);
-        let evictions = async {
-            if let Err(why) = self.await_absence(ctx).await {
-                ctx.remark(NoMemberWasDown { why });
-                return Ok(());
-            }
-            ctx.note(match nodes::empty(ctx.access(), ctx.view(), node, within, |_| true, ctx.progress()).await? {
-                DrainOutcome::Empty(_) => format!("no budget has held the drain of {node} while {name} was down"),
-                DrainOutcome::Late { left } => format!("the drain of {node} waits while {name} is down: {left}"),
-            });
-            Ok(())
-        };
-        ctx.with_fault(hold, control, Box::pin(evictions)).await.map(drop)
+/// No PDB can protect a quorum before Kubernetes knows that these pods are down.
+///
+/// # Errors
+/// It does not know that yet.
+pub async fn await_absence(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(), String> {
+    let snapshot = ctx.view().snapshot();
+    if let Some(pod) = snapshot.pods.iter().find(|now| is_ready(now) && pods.iter().any(|pod| pod.uid() == now.uid())) {
+        return Err(format!("{} still counts as ready", pod.name_any()));
     }
-
-    /// No budget can protect a quorum before Kubernetes knows that the member is down.
-    async fn await_absence(&self, ctx: &ScenarioContext) -> Result<(), String> {
-        let name = self.pod.name_any();
-        let is_unready = |now: &Snapshot| match now.pods.iter().any(|it| it.uid() == self.pod.uid() && is_ready(it)) {
-            true => Err(format!("{name} still counted as ready")),
-            false => Ok(()),
-        };
-        let what = format!("{name} to be unready");
-        ctx.view().wait_for(&what, UNREADY_WITHIN, ctx.progress(), is_unready).await.map_err(|late| late.last_seen)?;
-        attempt::await_count(ctx, std::slice::from_ref(&self.pod)).await
-    }
+    attempt::await_count(ctx, pods).await
 }
 
 /// The workloads of each quorum that can spare the fewest members, or else each StatefulSet with a budget.
@@ -122,20 +89,16 @@ fn groups<'a>(deployment: Deployment<'a>, floors: &[Floor<'a>], snapshot: &Snaps
 
 /// Each ready member on one of the `workers`, with the first other worker that has a member.
 fn candidates(workloads: &[&WorkloadEntry], workers: &[String], snapshot: &Snapshot) -> Vec<MemberDown> {
-    let mut placed = Vec::new();
-    for workload in workloads {
-        for pod in pods_of(workload, snapshot).into_iter().filter(|pod| is_ready(pod)) {
-            let Some(spec) = &pod.spec else { continue };
-            let main =
-                spec.containers.iter().find(|it| it.name == workload.main_container()).or(spec.containers.first());
-            let node = spec.node_name.clone().filter(|node| workers.contains(node));
-            placed.extend(main.zip(node).map(|(main, node)| (pod.clone(), main.name.clone(), node)));
-        }
-    }
-    placed.sort_by_key(|(pod, ..)| pod.name_any());
-    let candidates = placed.iter().filter_map(|(pod, container, own)| {
-        let (.., node) = placed.iter().find(|(.., node)| node != own)?;
-        Some(MemberDown { pod: pod.clone(), container: container.clone(), node: node.clone() })
+    let ready = workloads.iter().flat_map(|workload| pods_of(workload, snapshot)).filter(|pod| is_ready(pod));
+    let place = |pod: Arc<Pod>| {
+        Some((format!("{}/{}", pod.namespace()?, pod.name_any()), pod.spec.as_ref()?.node_name.clone()?))
+    };
+    let mut placed: Vec<(String, String)> =
+        ready.filter_map(place).filter(|(_, node)| workers.contains(node)).collect();
+    placed.sort();
+    let candidates = placed.iter().filter_map(|(pod, own)| {
+        let (_, node) = placed.iter().find(|(_, node)| node != own)?;
+        Some(MemberDown { pod: pod.clone(), node: node.clone() })
     });
     candidates.collect()
 }

@@ -55,15 +55,17 @@ impl<'a> Watcher<'a> {
         Self { floors, seen, disruptions: Mutex::default() }
     }
 
-    /// Records every change of the view; never returns.
-    pub async fn run(&self, view: &View) {
+    /// Records every change of the view until `work` has ended.
+    pub async fn beside<T>(&self, view: &View, work: impl Future<Output = T>) -> T {
         let mut changes = view.changes();
-        view.complete().await;
+        let mut work = std::pin::pin!(work);
         loop {
             changes.mark_unchanged();
             self.observe(&view.snapshot());
-            // The sender lives as long as the view.
-            let _ = changes.changed().await;
+            tokio::select! {
+                Ok(()) = changes.changed() => {}
+                ended = &mut work => return ended,
+            }
         }
     }
 

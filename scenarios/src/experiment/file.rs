@@ -1,21 +1,29 @@
 //! Plans and runs an experiment that is written in a file. Built-in experiments and those of users take this same way.
 
+use super::run::Run;
 use super::stage::Stage;
 use super::store::{self, StoreChecks};
-use super::written::{Written, is_on_store};
-use super::{Experiment, faults, turns};
+use super::{checks, faults, placeholders};
 use crate::clients::{Client, Load};
+use crate::drain::floor;
+use crate::drain::watch::Watcher;
 use crate::driver::Members;
 use crate::driver::replicated;
-use crate::schedule::{Condition, Fault, Feature, Loss, Schedule, SetUp, Step, Target, without_namespace};
+use crate::replacement::configuration::Configuration;
+use crate::schedule::{
+    Condition, ExperimentCheck, Fault, Feature, Loss, Placeholder, Schedule, SetUp, Step, Target, without_namespace,
+};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::verdict::MissingCapability;
-use gauntlet_core::{Error, Situation, Subject, findings};
+use gauntlet_core::words::plural;
+use gauntlet_core::{Error, Subject, findings};
 use gauntlet_engine::{Plan, ScenarioContext};
 
 findings! {
     NothingToUpgrade = "nothing-to-upgrade" => "the experiment has an `upgrade`, and --from names no previous release";
+    OptionalSteps { experiment: String, steps: usize } = "optional-steps"
+        => format!("not tested: {} of the experiment {experiment}; select it with --only", plural(*steps, "optional step"));
     RolesUnknown { workload: String } = "roles-unknown"
         => format!("no driver can ask {workload} for its primary: list it under `stores`, or name a `pod`");
     FaultNotSupported { lack: MissingCapability } = "fault-not-supported" => {
@@ -23,9 +31,6 @@ findings! {
         format!("a fault needs `{}`, which this cluster lacks{why}", lack.capability)
     };
 }
-
-/// Each client that is pinned to a server reads the whole stream back at the end, so they write less.
-const WITH_PINNED_CLIENTS: Load = Load::every_ms(100);
 
 /// What the scenario that runs a file decides.
 #[derive(Clone, Copy)]
@@ -72,43 +77,78 @@ fn without_roles<'a>(deployment: Deployment<'_>, entry: &'a Schedule) -> Option<
     })
 }
 
-/// Runs the experiment for one subject.
-///
-/// # Errors
-/// As [`Experiment::run`].
-pub async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> Result<(), Error> {
-    if !can_run(ctx, entry) {
+/// Runs the experiment for one subject: its preconditions, the control of the clients, its steps, and the judge.
+async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> Result<(), Error> {
+    if !can_run(ctx, entry) || !checks::before(ctx, entry).await? {
         return Ok(());
     }
     if !entry.at_start {
         ctx.sync_set_up().await?;
     }
     let members = store.map(|store| Members::new(ctx, store)).transpose()?;
+    let written = members.map_or(Ok(entry.steps.clone()), |members| store::bound_steps(members, entry))?;
+    let steps = Box::pin(placeholders::at_start(ctx, without_optional(ctx, entry, written))).await?;
     let promise = store.map_or(entry.promise.as_str(), |store| store::promise(ctx.deployment(), store, entry));
     let mut checks = members.map(|members| StoreChecks::new(members, entry, promise));
+    if steps.is_empty() {
+        return Ok(());
+    }
     if let Some(checks) = &checks
         && !checks.can_start_clients().await
     {
         return Ok(());
     }
-    let (load, pinned) = pinned_clients(ctx, entry);
-    let Some(stage) = Stage::start_series(ctx, 1, load, pinned).await? else { return Ok(()) };
+    let Some(stage) = Box::pin(start(ctx, entry)).await? else { return Ok(()) };
     let is_healthy = match &mut checks {
         Some(checks) => checks.check_preconditions(&stage).await,
         None => true,
     };
-    let written = members.map_or(Ok(entry.steps.clone()), |members| store::bound_steps(members, entry))?;
-    let turns = if is_healthy { turns::in_turn(ctx, &written)? } else { vec![] };
-    let steps = turns.iter().map(|(_, step)| step.clone());
-    let experiment = Experiment::new(promise, Situation::NoFault, steps).defined_by(store::pinned_to(store, entry));
-    let mut written = Written { ctx, name: &entry.name, promise, turns, store: checks, waiting: vec![], nodes: vec![] };
-    experiment.run_on(stage, &mut written).await.map(drop)
+    let run = Run { stage: &stage, entry: &store::pinned_to(store, entry), promise, store: checks.as_mut() };
+    let recovery = if is_healthy { Box::pin(run.take_all(steps)).await } else { Ok(false) };
+    let histories = stage.finish(recovery).await?;
+    checks.iter().for_each(|checks| checks.check_histories(&histories));
+    Ok(())
 }
 
-/// Says why if it cannot. A later step on a store is left out on its own if the cluster lacks something for it.
+/// Starts the clients, and reads what later steps are compared with.
+async fn start<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Result<Option<Stage<'a>>, Error> {
+    let pause_ms = entry.clients.pause.map_or(Load::USUAL.pause_ms, |pause| pause.0.as_millis() as u64);
+    let load = Load { pause_ms, timeout: entry.clients.timeout.map(|timeout| timeout.0) };
+    let Some(mut stage) = Stage::start(ctx, load, pinned_clients(ctx, entry)).await? else { return Ok(None) };
+    if is_about_quorums(entry) {
+        stage.quorums = Watcher::new(floor::find(ctx, &stage.fleet).await?);
+    }
+    if entry.faults().any(|fault| matches!(fault, Fault::Reapply | Fault::Upgrade)) {
+        stage.configuration = Some(Configuration::read(ctx).await?);
+    }
+    Ok(Some(stage))
+}
+
+fn is_about_quorums(entry: &Schedule) -> bool {
+    let mut placeholders = entry.steps.iter().filter_map(Step::placeholder);
+    entry.has(ExperimentCheck::QuorumKept)
+        || entry.faults().any(|fault| matches!(fault, Fault::ExhaustPdbs))
+        || placeholders
+            .any(|placeholder| matches!(placeholder, Placeholder::EachQuorumNode | Placeholder::MemberAndNode))
+}
+
+/// The steps that this run takes, each with its index.
+fn without_optional(ctx: &ScenarioContext, entry: &Schedule, steps: Vec<Step>) -> Vec<(usize, Step)> {
+    let deployment = ctx.deployment();
+    let is_promised = !deployment.promises_with_id(&entry.promise).is_empty() || deployment.records().next().is_some();
+    let is_taken = |(_, step): &(usize, Step)| !step.optional || ctx.is_selected || is_promised;
+    let (taken, others): (Vec<_>, Vec<_>) = steps.into_iter().enumerate().partition(is_taken);
+    if !others.is_empty() {
+        ctx.remark(OptionalSteps { experiment: entry.name.value.clone(), steps: others.len() });
+    }
+    taken
+}
+
+/// Says why if it cannot. A later step on a member is left out on its own if the cluster lacks something for it.
 fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
     let capabilities = ctx.cluster().capabilities();
-    let essential = entry.steps.iter().enumerate().filter(|(index, step)| *index == 0 || !is_on_store(step));
+    let is_on_member = |step: &Step| store::has_checks(step) || step.placeholder() == Some(Placeholder::MemberAndNode);
+    let essential = entry.steps.iter().enumerate().filter(|(index, step)| *index == 0 || !is_on_member(step));
     let mut needs = essential.flat_map(|(_, step)| &step.faults).filter_map(|timed| faults::needs(&timed.fault));
     if let Some(capability) = needs.find(|capability| !capabilities.contains(capability)) {
         let message = ctx.cluster().missing_reason(capability);
@@ -123,10 +163,8 @@ fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
 }
 
 /// The two sides of a network partition among the servers of streams are told apart by a client for each server.
-fn pinned_clients<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> (Load, Vec<Client<'a>>) {
-    let is_partition = |step: &Step| is_on_store(step) && step.loss().is_some_and(Loss::is_partition);
-    match entry.features().contains(&Feature::Streams) && entry.steps.iter().any(is_partition) {
-        true => (WITH_PINNED_CLIENTS, Client::pinned(ctx.deployment())),
-        false => (Load::USUAL, vec![]),
-    }
+fn pinned_clients<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Vec<Client<'a>> {
+    let is_partition = |step: &Step| store::has_checks(step) && step.loss().is_some_and(Loss::is_partition);
+    let is_needed = entry.features().contains(&Feature::Streams) && entry.steps.iter().any(is_partition);
+    if is_needed { Client::pinned(ctx.deployment()) } else { vec![] }
 }

@@ -2,10 +2,12 @@
 
 use super::actions::lacking;
 use super::faults::{self, Aim, Work};
-use super::observer::{Terms, Times};
+use super::moments::Times;
 use super::stage::Stage;
+use super::terms::Terms;
 use super::victims::{self, Search, Victim};
 use crate::clients::now_us;
+use crate::drain::member_down::await_absence;
 use crate::schedule::timeline::Injector;
 use crate::schedule::{Condition, Fault, Step, Target, Targets};
 use async_trait::async_trait;
@@ -46,6 +48,8 @@ struct State {
     aims: BTreeMap<usize, Aim>,
     work: BTreeMap<usize, Work>,
     healed: BTreeSet<usize>,
+    /// The drains that have been refused an eviction, or have ended.
+    stalled: BTreeSet<usize>,
     has_failed: bool,
     /// Why a fault has found no target.
     unaimed: Option<Error>,
@@ -176,6 +180,14 @@ impl<'a> LiveInjector<'a> {
 
     async fn holds(&self, condition: &Condition) -> Result<(), String> {
         let ctx = self.stage.ctx;
+        let other = condition.fault().and_then(|id| self.step.position(id));
+        if let Some(other) = other.filter(|_| matches!(condition, Condition::Stalled(_))) {
+            return if self.state().stalled.contains(&other) { Ok(()) } else { Err("it still evicts pods".to_owned()) };
+        }
+        if let Some(other) = other {
+            let victims = self.state().aims.get(&other).map(|aim| aim.victims.clone()).unwrap_or_default();
+            return await_absence(ctx, &victims.into_iter().map(|victim| victim.pod).collect::<Vec<_>>()).await;
+        }
         let Some(name) = condition.workload() else { return Ok(()) };
         let workload = victims::workload(ctx, name).map_err(|error| error.message)?;
         let Some(before) = self.primaries.get(name).filter(|_| matches!(condition, Condition::NewPrimary(_))) else {
@@ -223,7 +235,12 @@ impl Injector for LiveInjector<'_> {
 
     async fn complete(&self, index: usize) -> Result<bool, Error> {
         let Some(work) = self.state().work.remove(&index) else { return Ok(true) };
-        work.complete(self.stage.ctx, &self.check).await
+        let own = self.step.faults[index].timing.id.clone().map(Condition::Stalled);
+        if self.step.faults.iter().flat_map(|timed| timed.conditions()).any(|awaited| Some(awaited) == own.as_ref()) {
+            work.until_refused(self.stage, self.terms).await?;
+            self.state().stalled.insert(index);
+        }
+        work.complete(self.stage, self.terms, &self.check).await
     }
 
     async fn heal(&self, index: usize) -> Result<(), Error> {

@@ -1,37 +1,43 @@
 //! The clients of an experiment, from their control to the judgement of their histories.
 
 use crate::clients::{Client, Fleet, Histories, Load, start_all};
+use crate::drain::watch::Watcher;
+use crate::replacement::configuration::Configuration;
+use gauntlet_core::event::Phase;
 use gauntlet_core::{Control, Error};
 use gauntlet_engine::ScenarioContext;
+use std::sync::{Mutex, PoisonError};
 
-/// The running clients: all that the model allows.
+type Judgement = Box<dyn FnOnce(&ScenarioContext, &Histories) + Send>;
+
+/// What the steps of an experiment share.
 pub struct Stage<'a> {
     pub ctx: &'a ScenarioContext,
+    /// All clients that the model allows.
     pub fleet: Fleet<'a>,
+    pub load: Load,
     pub control: Control,
+    /// The quorums that evictions have to keep, if the experiment is about them.
+    pub quorums: Watcher<'a>,
+    /// The Secrets and ConfigMaps before the first step, if one applies a release.
+    pub configuration: Option<Configuration>,
+    judgements: Mutex<Vec<Judgement>>,
 }
 
 impl<'a> Stage<'a> {
-    /// Starts the clients, and runs their control. `None` if nothing answers without a fault.
+    /// Starts the clients and the `further` ones, and runs their control. `None` if nothing answers without a fault.
     ///
     /// # Errors
     /// The clients could not be started.
-    pub async fn start(ctx: &'a ScenarioContext, load: Load) -> Result<Option<Self>, Error> {
-        Self::start_series(ctx, 1, load, vec![]).await
+    pub async fn start(ctx: &'a ScenarioContext, load: Load, further: Vec<Client<'a>>) -> Result<Option<Self>, Error> {
+        let Some((control, fleet)) = Box::pin(start_all(ctx, load, further)).await? else { return Ok(None) };
+        let quorums = Watcher::new(vec![]);
+        Ok(Some(Self { ctx, fleet, load, control, quorums, configuration: None, judgements: Mutex::default() }))
     }
 
-    /// As [`Self::start`], with the arguments of [`start_all`].
-    ///
-    /// # Errors
-    /// As [`Self::start`].
-    pub async fn start_series(
-        ctx: &'a ScenarioContext,
-        series: usize,
-        load: Load,
-        further: Vec<Client<'a>>,
-    ) -> Result<Option<Self>, Error> {
-        let started = Box::pin(start_all(ctx, series, load, further)).await?;
-        Ok(started.map(|(control, fleet)| Self { ctx, fleet, control }))
+    /// Adds a check of the histories, which are complete only at the end of the experiment.
+    pub fn judge_later(&self, judgement: impl FnOnce(&ScenarioContext, &Histories) + Send + 'static) {
+        self.judgements.lock().unwrap_or_else(PoisonError::into_inner).push(Box::new(judgement));
     }
 
     /// Judges all clients, and returns their histories. `recovery` says whether the system is steady.
@@ -40,9 +46,14 @@ impl<'a> Stage<'a> {
     /// # Errors
     /// That of `recovery`, or a history could not be fetched.
     pub async fn finish(self, recovery: Result<bool, Error>) -> Result<Histories, Error> {
-        let is_steady =
-            if self.ctx.fault_intervals().is_empty() { recovery.clone()? } else { matches!(recovery, Ok(true)) };
-        let histories = self.fleet.finish_after_recovery(is_steady).await;
-        recovery.and(histories)
+        let ctx = self.ctx;
+        let is_steady = if ctx.fault_intervals().is_empty() { recovery.clone()? } else { matches!(recovery, Ok(true)) };
+        let histories = Box::pin(self.fleet.finish_after_recovery(is_steady)).await;
+        let histories = recovery.and(histories)?;
+        ctx.phase(Phase::Judge);
+        for judgement in self.judgements.into_inner().unwrap_or_else(PoisonError::into_inner) {
+            judgement(ctx, &histories);
+        }
+        Ok(histories)
     }
 }

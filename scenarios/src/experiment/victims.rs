@@ -27,6 +27,11 @@ impl Victim {
         self.pod.spec.as_ref()?.node_name.as_ref()
     }
 
+    /// The target that names this pod.
+    pub(super) fn target(&self) -> Target {
+        Target::Pod(format!("{}/{}", self.workload.namespace, self.pod.name_any()))
+    }
+
     fn has_address(&self) -> bool {
         !is_finished(&self.pod) && self.pod.status.as_ref().is_some_and(|status| status.pod_ip.is_some())
     }

@@ -11,8 +11,7 @@ mod groups;
 mod manifests;
 pub mod section;
 
-use crate::clients::{Load, SERVED};
-use crate::experiment::Stage;
+use crate::clients::{Load, SERVED, start_all};
 use crate::procedures::section::Procedure;
 use follow::Commands;
 use gauntlet_cluster::host::programs::Tool;
@@ -68,8 +67,8 @@ impl Scenario for ProceduresPrinted {
 
 impl ProceduresPrinted {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        let Some(Stage { mut fleet, control, .. }) = Stage::start(ctx, Load::LIGHT).await? else { return Ok(()) };
-        fleet.enter(PROCEDURES_FOLLOWED);
+        let Some((control, fleet)) = Box::pin(start_all(ctx, Load::LIGHT, vec![])).await? else { return Ok(()) };
+        fleet.enter(PROCEDURES_FOLLOWED, vec![]);
         let mut running = Some(fleet);
         let check = ctx.check(STEADY_STATE, expectation::RESTARTS.id).when(PROCEDURES_FOLLOWED);
         // Healing undoes the procedures, so all clients must recover and end before it.

@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const HELM_RECORD: &str = "helm.sh/release.v1";
 
 /// Objects by kind, namespace and name.
-pub(super) struct Configuration(pub BTreeMap<[String; 3], Value>);
+pub struct Configuration(pub BTreeMap<[String; 3], Value>);
 
 impl Configuration {
     /// Reads the namespaces of the deployed workloads.

@@ -28,7 +28,7 @@ const MUTABLE: [(&str, &[&str]); 2] = [
 
 /// The API's message, after the immutable fields in which the two releases of the object differ.
 /// `None` for other refusals.
-pub(super) fn explained(refusal: &Refusal, before: &[Value], after: &[Value]) -> Option<String> {
+pub fn explained(refusal: &Refusal, before: &[Value], after: &[Value]) -> Option<String> {
     let [old, new] = [before, after].map(|objects| objects.iter().find(|it| name_of(it) == refusal.object));
     let fields = refused_fields(&refusal.message, old?, new?);
     let named = list(&fields);

@@ -2,9 +2,8 @@
 //! overlay's stores.
 
 use super::moved_data::MovedData;
-use super::upgrade::{OldPods, SERVED_BY_RELEASE, answered_by};
-use crate::clients::{Load, SERVED};
-use crate::experiment::Stage;
+use super::old_pods::{self, SERVED_BY_RELEASE};
+use crate::clients::{Load, SERVED, start_all};
 use crate::steps::{Procedure, StepFailed};
 use async_trait::async_trait;
 use gauntlet_chaos::fault::FaultContext;
@@ -76,14 +75,14 @@ impl ReleaseMigrate {
             return Ok(());
         };
         ctx.prepare_release(&release).await?;
-        let Some(Stage { mut fleet, control, .. }) = Stage::start(ctx, Load::every_ms(100)).await? else {
+        let Some((control, fleet)) = Box::pin(start_all(ctx, Load::every_ms(100), vec![])).await? else {
             return Ok(());
         };
         let data = MovedData::fill(&before, ctx.deployment()).await?;
         let check = |name| ctx.check(name, migration.promise.as_str()).when(Situation::Upgraded);
         let steps = Steps::new(ctx, migration, &release);
         let ended = steps.ended.clone();
-        fleet.enter(Situation::Upgraded);
+        fleet.enter(Situation::Upgraded, vec![]);
         let observe = async {
             let is_steady =
                 matches!(ended.get(), Some(Ok(()))) && ctx.check_release(&release, &check(STEADY_STATE)).await?;
@@ -130,15 +129,10 @@ fn served_by_release(
     release: &Release,
     check: &Check,
 ) -> gauntlet_core::CheckResult {
-    let old = workloads(ctx.deployed_objects());
+    let mut old = workloads(ctx.deployed_objects());
     let new = workloads(&release.objects);
-    let old: Vec<&WorkloadRef> =
-        old.iter().filter(|old| must_be_removed(before, ctx.deployment(), old, &new)).collect();
-    let services = answered_by(&old, &release.objects, &ctx.view().snapshot());
-    match services.is_empty() {
-        true => check.held(AsExpected),
-        false => check.broken(OldPods { services }),
-    }
+    old.retain(|old| must_be_removed(before, ctx.deployment(), old, &new));
+    old_pods::judge(check, &old, &release.objects, &ctx.view().snapshot())
 }
 
 /// Whether a workload of the old overlay must be removed. One that the contract lists only there must be, even if the

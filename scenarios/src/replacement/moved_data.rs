@@ -55,7 +55,7 @@ impl<'a> MovedData<'a> {
 }
 
 /// Checks that a store holds what was read `before`.
-pub(super) async fn check_dataset(
+pub async fn check_dataset(
     ctx: &ScenarioContext,
     check: &Check,
     store: &Store,

@@ -9,7 +9,7 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::words::list;
 use gauntlet_core::{Check, Error, Subject, check_kinds, findings};
-use gauntlet_core::{Finding, Situation, expectation};
+use gauntlet_core::{Situation, expectation};
 use gauntlet_engine::ScenarioContext;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,7 +21,7 @@ check_kinds! {
 }
 
 findings! {
-    OldClientsRefused { changed: Vec<String> } = "old-clients-refused"
+    pub OldClientsRefused { changed: Vec<String> } = "old-clients-refused"
         => format!("{} changed and only new clients are served, so earlier writes cannot be read back", list(changed));
     AccessLost { changed: Vec<String>, message: String } = "access-lost" => match changed.is_empty() {
         true => message.clone(),
@@ -35,15 +35,12 @@ const SERVES_WITHIN: Duration = Duration::from_secs(60);
 const RECONNECTS_WITHIN: Duration = Duration::from_secs(10);
 
 /// Whether the test dataset stays apart from the system's data. Test messages would go into the system's own streams.
-pub(super) fn has_own_dataset(store: &Store) -> bool {
+pub fn has_own_dataset(store: &Store) -> bool {
     driver::for_store(store).model() != Model::Messages
 }
 
 /// Starts a client, and waits until the store serves it. The inner error is the client's last message.
-pub(super) async fn connect<'a>(
-    ctx: &'a ScenarioContext,
-    store: &'a Store,
-) -> Result<Result<TestDataset<'a>, String>, Error> {
+pub async fn connect<'a>(ctx: &'a ScenarioContext, store: &'a Store) -> Result<Result<TestDataset<'a>, String>, Error> {
     let client = TestDataset::open(ctx, store).await?;
     let look = async || if has_own_dataset(store) { client.dump().await.map(drop) } else { client.takes_data().await };
     let served = ctx.poll_until(&format!("{} to serve a new client", store.name.value), SERVES_WITHIN, look).await;
@@ -51,14 +48,13 @@ pub(super) async fn connect<'a>(
 }
 
 /// Running clients keep their credentials, which a store may rightly refuse once Secrets have `changed`.
-/// Removes the client of each store that no longer serves it, and does serve a new one. Returns those stores, and why.
-pub(super) async fn dismiss_refused(
+/// Removes the client of each store that no longer serves it, and does serve a new one.
+pub async fn dismiss_refused(
     ctx: &ScenarioContext,
-    fleet: &mut Fleet<'_>,
+    fleet: &Fleet<'_>,
     situation: Situation,
     changed: &[String],
-) -> Result<Vec<(Subject, Finding)>, Error> {
-    let mut dismissed = Vec::new();
+) -> Result<(), Error> {
     let stores: Vec<&Store> = ctx.deployment().stores().filter(|_| !changed.is_empty()).collect();
     for store in stores {
         let name = store.name.as_str();
@@ -69,16 +65,15 @@ pub(super) async fn dismiss_refused(
         if !fleet.progress_of(|client| client == name, 1, RECONNECTS_WITHIN).await? {
             let check = ctx.check(DATA_KEPT, expectation::KEEPS_DATA.id).when(situation.clone());
             let why = check.about(Subject::store(name)).not_judged(OldClientsRefused { changed: changed.to_vec() });
-            dismissed.push((Subject::store(name), why.finding.clone()));
             fleet.dismiss(name, why).await?;
         }
     }
-    Ok(dismissed)
+    Ok(())
 }
 
 /// Checks that a store that served clients before a release serves a new one, and returns that.
 /// `changed` are the Secrets that the release has changed.
-pub(super) async fn check_access<'a>(
+pub async fn check_access<'a>(
     ctx: &'a ScenarioContext,
     check: &Check,
     store: &'a Store,

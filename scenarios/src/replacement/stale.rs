@@ -69,18 +69,13 @@ impl Use<'_> {
 }
 
 /// Whether a pod of the workload from `before` still runs.
-pub(super) fn has_old_pod(workload: &WorkloadRef, before: &Snapshot, now: &Snapshot) -> bool {
+pub fn has_old_pod(workload: &WorkloadRef, before: &Snapshot, now: &Snapshot) -> bool {
     let mut staying = workload.pods(now).filter(|pod| pod.metadata.deletion_timestamp.is_none());
     staying.any(|pod| workload.pods(before).any(|old| old.uid() == pod.uid()))
 }
 
 /// Judges the workloads that have [old pods](has_old_pod) after a release.
-pub(super) fn judge(
-    check: &Check,
-    kept: &[&WorkloadRef],
-    before: &Configuration,
-    now: &Configuration,
-) -> Vec<CheckResult> {
+pub fn judge(check: &Check, kept: &[&WorkloadRef], before: &Configuration, now: &Configuration) -> Vec<CheckResult> {
     let results: Vec<CheckResult> =
         kept.iter().flat_map(|workload| check_workload(check, workload, before, now)).collect();
     if results.is_empty() { vec![check.held(AsExpected)] } else { results }

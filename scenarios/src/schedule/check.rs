@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-/// A check of the store without a fault. If its members are not healthy, no fault follows.
+/// A check without a fault. If it finds that the faults could show nothing, none follows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Precondition {
@@ -25,6 +25,30 @@ pub enum Precondition {
     MembersAgree,
     /// Every stream has its replicas, if the store has streams.
     StreamReplicas,
+    /// The API accepts every object of the release to upgrade to.
+    ReleaseAccepted,
+    /// Pods that ask for it are spread over zones, and each promised quorum outlasts the loss of any zone.
+    SpreadOverZones,
+}
+
+/// A check that lasts from the first step until the last has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum ExperimentCheck {
+    /// No eviction leaves fewer ready members than a store or the contract needs for a quorum.
+    QuorumKept,
+    /// Drains keep to `objectives.drain` of the contract.
+    DrainObjective,
+    /// Rollouts leave the quorums ready that the contract promises during them.
+    QuorumDuringRollout,
+    /// A terminating pod serves for as long as Services may send it requests, and ends within its grace period.
+    GracefulShutdown,
+    /// No rollout has completed only because Gauntlet added a node. This check only warns.
+    NeedsNoSpareNode,
+    /// A program to which no client writes keeps its files on its PVC. This check only warns.
+    ClaimUsed,
+    /// At the end, a new client logs in to each store, and finds what was written at the start.
+    DataKept,
 }
 
 /// A check under the fault of a step. The fault lasts until its checks are decided.
@@ -65,6 +89,42 @@ pub enum StepCheck {
     ReplacedElsewhere,
     /// After the recovery, no evicted pod keeps running.
     NoneLeftOver,
+    /// What the stores had to write to disk outlasts the power loss, and their clients are served again.
+    SyncedWritesKept,
+    /// A job whose run the fault interrupts is run again.
+    InterruptedRunsRepeated,
+    /// Pipelines keep accepting jobs, and finish them in time.
+    JobsDone,
+    /// A killed pod is still missing when the API server goes down. Otherwise a remark says what was not tested.
+    ControllersCatchUp,
+    /// The replacements of the killed pods start while names do not resolve. A remark names those that do not.
+    NewPodsStart,
+    /// After the recovery, each store with replicas has one primary.
+    StoresHaveOnePrimary,
+    /// The fault outlasts the probes of the callers, and no liveness probe restarts one.
+    CallerNotRestarted,
+    /// After the recovery, requests are as fast and as successful as before the first fault.
+    SpeedReturns,
+    /// Every request ends before `clients.timeout`.
+    RequestsEnd,
+    /// Writes to a full volume get an error, and do not hang.
+    WritesFailWithError,
+    /// Each Deployment can be rolled back as `kubectl rollout undo` does.
+    RollbackPossible,
+    /// The same release changes no Secret and no pod template. This check only warns.
+    NothingChanges,
+    /// Every workload and Job of the release comes up.
+    ReleaseStarts,
+    /// No pod of the previous release still answers, pods have the new settings, and new clients can log in.
+    ReleaseInEffect,
+    /// Servers present the new certificate, by themselves or after the commands in `renewals` of the contract.
+    NewCertificateServed,
+    /// Each autoscaler adds pods up to its maximum at the promised rate, and all of them become ready.
+    ScalesOut,
+    /// Once the load ends, each autoscaler removes pods down to its minimum, and not too soon.
+    ScalesIn,
+    /// Each autoscaler adds no pod below its promised targets, and adds pods above each.
+    Thresholds,
 }
 
 /// The features of which a store needs one.
@@ -73,18 +133,45 @@ type Features = &'static [Feature];
 const WITH_PRIMARY: Features = &[Feature::Failover, Feature::FixedPrimary];
 
 impl Precondition {
+    pub fn is_of_store(self) -> bool {
+        !matches!(self, Self::ReleaseAccepted | Self::SpreadOverZones)
+    }
+
     /// Why it cannot be judged for stores that have these features.
     pub(super) fn problem_with(self, has: &[Feature]) -> Option<String> {
         let needed: Features = match self {
             Self::ReplicasInSync | Self::OnePrimary | Self::CommitsConfirmed | Self::SettingsAsPromised => WITH_PRIMARY,
             Self::SentinelQuorum => &[Feature::Sentinels],
             Self::MembersAgree | Self::StreamReplicas => &[Feature::Voters],
+            Self::ReleaseAccepted | Self::SpreadOverZones => &[],
         };
         lacking(&name(self), needed, has)
     }
 }
 
 impl StepCheck {
+    /// The keys of the faults of which its step needs one first. `None` for a check of a [`Loss`].
+    pub fn faults(self) -> Option<&'static [&'static str]> {
+        Some(match self {
+            Self::SyncedWritesKept => &["stop-node-of"],
+            Self::InterruptedRunsRepeated => &["hold", "kill"],
+            Self::JobsDone => &["api-outage", "api-outage-after-kill"],
+            Self::ControllersCatchUp => &["api-outage-after-kill"],
+            Self::NewPodsStart | Self::StoresHaveOnePrimary => &["dns-outage"],
+            Self::CallerNotRestarted | Self::SpeedReturns | Self::RequestsEnd => &["calls"],
+            Self::WritesFailWithError => &["fill-volumes-of"],
+            Self::RollbackPossible => &["bad-release", "fail-migrations"],
+            Self::NothingChanges => &["reapply"],
+            Self::ReleaseStarts => &["restart"],
+            Self::ReleaseInEffect => &["upgrade"],
+            Self::NewCertificateServed => &["renew-certificate"],
+            Self::ScalesOut => &["cpu-load"],
+            Self::ScalesIn => &["moderate-cpu-load"],
+            Self::Thresholds => &["load-below-target"],
+            _ => return None,
+        })
+    }
+
     /// Why it cannot be judged for this loss, and for stores that have these features.
     pub(super) fn problem_with(self, has: &[Feature], loss: Loss) -> Option<String> {
         use Loss::{Freeze, FromClients, FromPeers, Member, Quorum, Replacement, Sentinels, SilentNodes, StoppedNodes};
@@ -108,6 +195,7 @@ impl StepCheck {
             // Elsewhere the old pod would go on writing to the volume.
             Self::VolumesStayBound => (&[], &[StoppedNodes]),
             Self::ReplacedElsewhere | Self::NoneLeftOver => (&[], &[StoppedNodes, SilentNodes]),
+            _ => return None,
         };
         if !losses.contains(&loss) {
             let faults: Vec<&str> = losses.iter().map(|loss| loss.example()).collect();

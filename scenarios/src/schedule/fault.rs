@@ -35,6 +35,8 @@ pub enum Fault {
     IsolateNodeOf(Targets),
     /// Cordons the nodes of these pods, and checks that they can be drained.
     DrainNodeOf(Targets),
+    /// Evicts pods until each PDB refuses one more, and checks that they return.
+    ExhaustPdbs,
     /// Drops all packets between some pods and others.
     Cut(Cut),
     /// Cuts these pods off from the others of their workload and from what it calls, but not from its clients.
@@ -51,9 +53,13 @@ pub enum Fault {
     ApiOutageAfterKill(Targets),
     /// The autoscalers of these workloads see a high CPU usage, and add pods. Healing removes those.
     CpuLoad(Targets),
+    /// The same with a usage that adds only a few pods. Healing leaves the autoscaler's minimum.
+    ModerateCpuLoad(Targets),
+    /// The autoscalers of these workloads see a usage just below the targets that the contract promises.
+    LoadBelowTarget(Targets),
     /// Gives fields of one object wrong values. Healing restores them.
     Mistake(Box<Cause>),
-    /// Replaces the certificate in this Secret, which the run has issued.
+    /// Replaces the certificate in this Secret. One that the run has not issued gets a further certificate at its end.
     RenewCertificate(String),
     /// Begins a rolling restart of these workloads.
     Restart(Targets),
@@ -182,14 +188,16 @@ impl Fault {
         }
     }
 
-    /// As [`Self::pods`], to change them.
-    pub fn pods_mut(&mut self) -> Option<&mut Targets> {
+    /// Its [`Self::pods`] or [`Self::whole_workloads`], to change them.
+    pub fn targets_mut(&mut self) -> Option<&mut Targets> {
         match self {
             Self::Kill(of) | Self::Stop(of) | Self::Hold(of) => Some(of),
             Self::CutFromPeers(of) | Self::CutFromClients(of) | Self::ApiOutageAfterKill(of) => Some(of),
             Self::Pause(Pause { of, .. }) | Self::Cut(Cut { of, .. }) => Some(of),
             Self::HoldSidecar(Sidecar { of, .. }) | Self::DamageFiles(DamagedFiles { of, .. }) => Some(of),
             Self::StopNodeOf(of) | Self::FreezeNodeOf(of) | Self::IsolateNodeOf(of) | Self::DrainNodeOf(of) => Some(of),
+            Self::Restart(of) | Self::FillVolumesOf(of) | Self::BadRelease(BadRelease { of, .. }) => Some(of),
+            Self::CpuLoad(of) | Self::ModerateCpuLoad(of) | Self::LoadBelowTarget(of) => Some(of),
             _ => None,
         }
     }
@@ -205,8 +213,8 @@ impl Fault {
     /// The targets that it hits as whole workloads.
     pub fn whole_workloads(&self) -> Option<&Targets> {
         match self {
-            Self::Restart(of) | Self::FillVolumesOf(of) | Self::CpuLoad(of) => Some(of),
-            Self::BadRelease(release) => Some(&release.of),
+            Self::Restart(of) | Self::FillVolumesOf(of) | Self::BadRelease(BadRelease { of, .. }) => Some(of),
+            Self::CpuLoad(of) | Self::ModerateCpuLoad(of) | Self::LoadBelowTarget(of) => Some(of),
             _ => None,
         }
     }
@@ -233,6 +241,7 @@ impl Fault {
             Self::Kill(_)
                 | Self::Stop(_)
                 | Self::Restart(_)
+                | Self::ExhaustPdbs
                 | Self::Reapply
                 | Self::Upgrade
                 | Self::StartCronJob(_)
@@ -247,6 +256,10 @@ impl Fault {
 
     pub fn is_node_outage(&self) -> bool {
         matches!(self, Self::StopNodeOf(_) | Self::FreezeNodeOf(_) | Self::IsolateNodeOf(_))
+    }
+
+    pub fn is_load(&self) -> bool {
+        matches!(self, Self::CpuLoad(_) | Self::ModerateCpuLoad(_) | Self::LoadBelowTarget(_))
     }
 
     pub fn is_damage(&self) -> bool {

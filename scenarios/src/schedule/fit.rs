@@ -1,7 +1,7 @@
 //! Finds checks and placeholders that do not fit their experiment, before a cluster starts.
 
 use super::Schedule;
-use super::check::{Precondition, StepCheck};
+use super::check::{ExperimentCheck, Precondition, StepCheck, name};
 use super::fault::Fault;
 use super::loss::Loss;
 use super::step::{Action, Step};
@@ -16,6 +16,13 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
     }
     for check in &entry.before {
         check.problem_with(entry.features()).into_iter().for_each(|problem| validation.add(check, problem));
+    }
+    for check in &entry.checks {
+        in_experiment(entry, check.value).into_iter().for_each(|problem| validation.add(check, problem));
+    }
+    let is_accepted = entry.before.iter().find(|check| check.value == Precondition::ReleaseAccepted);
+    if let Some(check) = is_accepted.filter(|_| !entry.faults().any(|fault| matches!(fault, Fault::Upgrade))) {
+        validation.add(check, "`release-accepted` needs a step with `upgrade`");
     }
     for step in &entry.steps {
         let mut awaited = step.meanwhile.iter().filter_map(Action::workload);
@@ -41,13 +48,10 @@ fn is_contradictory(filter: &StoreFilter) -> bool {
 
 fn in_placeholders(entry: &Schedule, timed: &TimedFault) -> Option<&'static str> {
     let workloads = timed.workloads();
-    let is_stray = |target: &Target| matches!(target, Target::Pod(name) if name.contains('$'));
     let of_sentinels = Target::MostSentinels(STORE.to_owned());
-    if timed.fault.targets().any(is_stray)
-        || workloads.iter().any(|name| name.contains('$') && *name != STORE)
-        || matches!(&timed.fault, Fault::StartCronJob(name) if name == STORE)
-    {
-        Some("`$store` stands for the whole name of a store's workload, and no other placeholder fits here")
+    let is_stray = |target: &Target| target.workload().is_none() && target.name() == STORE;
+    if timed.fault.targets().any(is_stray) || matches!(&timed.fault, Fault::StartCronJob(name) if name == STORE) {
+        Some("`$store` stands for the whole name of a store's workload, and does not fit here")
     } else if entry.for_each.is_none() && workloads.contains(&STORE) {
         Some(NEEDS_FOR_EACH)
     } else if timed.fault.targets().any(|it| *it == of_sentinels) && !entry.features().contains(&Feature::Sentinels) {
@@ -57,8 +61,28 @@ fn in_placeholders(entry: &Schedule, timed: &TimedFault) -> Option<&'static str>
     }
 }
 
+/// A check that lasts for the whole experiment would judge nothing without one of its faults.
+fn in_experiment(entry: &Schedule, check: ExperimentCheck) -> Option<String> {
+    let keys: &[&str] = match check {
+        ExperimentCheck::QuorumKept => &["exhaust-pdbs", "drain-node-of"],
+        ExperimentCheck::DrainObjective => &["drain-node-of"],
+        ExperimentCheck::QuorumDuringRollout => &["restart", "bad-release", "upgrade"],
+        ExperimentCheck::GracefulShutdown | ExperimentCheck::NeedsNoSpareNode => &["restart"],
+        ExperimentCheck::ClaimUsed | ExperimentCheck::DataKept => return None,
+    };
+    let has_one = entry.faults().any(|fault| keys.contains(&fault.key().as_str()));
+    (!has_one).then(|| format!("`{}` needs a step with one of these faults: {}", name(check), keys.join(", ")))
+}
+
 fn in_check(entry: &Schedule, step: &Step, check: StepCheck) -> Option<String> {
-    let [timed] = &step.faults[..] else { return Some("a step with `checks` has one fault".to_owned()) };
+    if let Some(keys) = check.faults() {
+        if !keys.contains(&step.faults.first()?.fault.key().as_str()) {
+            return Some(format!("`{}` needs one of these faults first in its step: {}", name(check), keys.join(", ")));
+        }
+        let lacks_timeout = check == StepCheck::RequestsEnd && entry.clients.timeout.is_none();
+        return lacks_timeout.then(|| "`requests-end` needs `clients.timeout`, within which they must end".to_owned());
+    }
+    let [timed] = &step.faults[..] else { return Some("a step with this check has one fault".to_owned()) };
     let Some(loss) = step.loss() else {
         let fault = timed.fault.key();
         return Some(format!(
@@ -76,17 +100,16 @@ fn in_check(entry: &Schedule, step: &Step, check: StepCheck) -> Option<String> {
 /// Some checks would hold without testing anything unless the fault hits a primary, or another check makes it last.
 fn lacking_evidence(entry: &Schedule, step: &Step, check: StepCheck) -> Option<&'static str> {
     use StepCheck::{OnePrimary, PrimaryRejoins, PrimaryReturns, ReplicaTakeover, ServedAgain, SurvivorsKeepRunning};
-    let has = |wanted: StepCheck| step.checks.iter().any(|check| check.value == wanted);
     let hits_primary = step.faults[0].fault.targets().all(|target| matches!(target, Target::Primary(_)));
     let is_kept_down = step.loss() == Some(Loss::Member);
     match check {
         ReplicaTakeover | PrimaryRejoins | PrimaryReturns | OnePrimary if !hits_primary => {
             Some("this check needs the target `{primary: $store}`")
         }
-        PrimaryRejoins | OnePrimary if !has(ReplicaTakeover) && (is_kept_down || check == PrimaryRejoins) => {
+        PrimaryRejoins | OnePrimary if !step.has(ReplicaTakeover) && (is_kept_down || check == PrimaryRejoins) => {
             Some("this check needs `replica-takeover` beside it, which lets the fault last until there is a successor")
         }
-        SurvivorsKeepRunning if is_kept_down && !has(ServedAgain) => {
+        SurvivorsKeepRunning if is_kept_down && !step.has(ServedAgain) => {
             Some("this check needs `served-again` beside it, which lets the fault last until the election is over")
         }
         PrimaryReturns if entry.before.iter().all(|check| check.value != Precondition::ReplicasInSync) => {

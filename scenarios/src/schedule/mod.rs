@@ -1,7 +1,7 @@
 //! A schedule as a value: steps of faults, each with a target, a begin and an end. Contracts and scenarios write the
 //! same ones, and nothing here touches a cluster.
 //!
-//! - `fault`, `target`, `timing`: what is done, to whom, and when
+//! - `fault`, `target`, `timing`: what is done, to whom, and when; `placeholder`: targets that a deployment decides
 //! - `step`: faults that overlap, and what happens meanwhile
 //! - `subject`: the stores for which it runs; `check`: what is checked of them; `loss`: what a step takes from them
 //! - `order`: which moments of a step precede which; `validation`, `fit`: what cannot be run or judged
@@ -14,6 +14,7 @@ mod fault;
 mod fit;
 mod loss;
 mod order;
+mod placeholder;
 mod printing;
 mod set_up;
 mod step;
@@ -23,14 +24,15 @@ pub mod timeline;
 mod timing;
 mod validation;
 
-pub use check::{Precondition, StepCheck, name as name_of_check};
+pub use check::{ExperimentCheck, Precondition, StepCheck, name as name_of_check};
 pub use fault::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Fault, Pause, Sidecar};
 pub use loss::Loss;
+pub use placeholder::Placeholder;
 pub use printing::print;
 pub use set_up::SetUp;
 pub use step::{Action, Limits, Step};
 pub use subject::{Feature, ForEach, STORE, StoreFilter};
-pub use target::{BUSIEST_NODE, EACH_NODE, Target, Targets};
+pub use target::{Target, Targets};
 pub use timing::{Condition, TimedFault, Timing};
 
 use gauntlet_core::contract::check::Validation;
@@ -38,9 +40,10 @@ use gauntlet_core::contract::model::ManifestName;
 use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::contract::user_test::passes_own_tests;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation;
 use gauntlet_core::yaml::Located;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 /// Steps of faults under the load of all clients. After each step, pods and clients must recover.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
@@ -53,9 +56,15 @@ pub struct Schedule {
     pub description: Option<String>,
     /// It runs once for each of these subjects. Without it, it runs once.
     pub for_each: Option<ForEach>,
-    /// The checks of the store before the first fault.
+    /// How fast and how patient the clients are.
+    #[serde(default)]
+    pub clients: Clients,
+    /// The checks before the first fault.
     #[serde(default)]
     pub before: Vec<Located<Precondition>>,
+    /// The checks that last for all steps.
+    #[serde(default)]
+    pub checks: Vec<Located<ExperimentCheck>>,
     /// It runs first, on a deployment that has just started and whose writes may not be on disk yet.
     #[serde(default)]
     pub at_start: bool,
@@ -70,6 +79,17 @@ pub struct Schedule {
     pub overlays: OverlayFilter,
 }
 
+/// The load of an experiment. It always has all clients.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "ExperimentClients")]
+pub struct Clients {
+    /// The time between two operations of a client that writes, from 10ms to 500ms. Defaults to 50ms.
+    pub pause: Option<HumanDuration>,
+    /// How long requests to Services and for records wait for a response, in place of their usual timeouts.
+    pub timeout: Option<HumanDuration>,
+}
+
 impl Schedule {
     /// One that has only steps.
     pub fn new(name: &str, steps: Vec<Step>) -> Self {
@@ -77,12 +97,19 @@ impl Schedule {
             name: Located::nowhere(name.to_owned()),
             description: None,
             for_each: None,
+            clients: Clients::default(),
             before: vec![],
+            checks: vec![],
             at_start: false,
             steps,
             promise: passes_own_tests(),
             overlays: OverlayFilter::default(),
         }
+    }
+
+    /// Whether it names this check.
+    pub fn has(&self, wanted: ExperimentCheck) -> bool {
+        self.checks.iter().any(|check| check.value == wanted)
     }
 
     /// The features that all its stores have.
@@ -129,7 +156,7 @@ impl Entry for Schedule {
             names.extend(step.meanwhile.iter().filter_map(Action::workload).map(|name| workload_name(name, name)));
             names.extend(step.services.iter().map(|limits| ManifestName::Endpoint(limits.name.clone())));
         }
-        names.retain(|name| !is_of_subject(name));
+        names.retain(|name| !is_placeholder(name));
         names
     }
 
@@ -138,16 +165,19 @@ impl Entry for Schedule {
         if self.steps.is_empty() || self.steps.iter().any(|step| step.faults.is_empty()) {
             validation.add(&self.name, "an experiment needs steps, each with a fault");
         }
+        if self.clients.pause.is_some_and(|pause| !(10..=500).contains(&pause.0.as_millis())) {
+            validation.add(&self.name, "`clients.pause` is from 10ms to 500ms");
+        }
         self.steps.iter().for_each(|step| validation::check(step, &self.name, validation));
         fit::check(self, validation);
         set_up::check(self, validation);
     }
 }
 
-/// Whether it is `$store`, which is no name in the manifests.
-fn is_of_subject(name: &ManifestName) -> bool {
+/// A placeholder is no name in the manifests.
+fn is_placeholder(name: &ManifestName) -> bool {
     use ManifestName::{Replicated, WithClaims, Workload};
-    matches!(name, Workload(name) | Replicated(name) | WithClaims(name) if name.value == STORE)
+    matches!(name, Workload(name) | Replicated(name) | WithClaims(name) if name.contains('$'))
 }
 
 fn workload_name<T>(written: &str, place: &Located<T>) -> ManifestName {

@@ -12,10 +12,12 @@ pub enum Moment {
 }
 
 impl Step {
-    /// `None` unless the condition is about a fault of the step.
+    /// The moment before which the condition cannot hold. `None` unless it is about a fault of the step.
     pub(super) fn moment(&self, condition: &Condition) -> Option<Moment> {
         match condition {
-            Condition::Began(id) => self.position(id).map(Moment::Began),
+            Condition::Began(id) | Condition::Unready(id) | Condition::Stalled(id) => {
+                self.position(id).map(Moment::Began)
+            }
             Condition::Ended(id) => self.position(id).map(Moment::Ended),
             Condition::Ready(_) | Condition::NewPrimary(_) => None,
         }

@@ -1,6 +1,6 @@
 //! Writes a schedule as a contract has it, with one line for each fault.
 
-use super::Schedule;
+use super::{Clients, Schedule};
 use gauntlet_core::Redactor;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::PASSES_OWN_TESTS;
@@ -15,7 +15,9 @@ pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
         "forEach": entry.for_each,
         "promise": (entry.promise.value != PASSES_OWN_TESTS.id).then_some(&entry.promise),
         "atStart": entry.at_start.then_some(true),
+        "clients": (entry.clients != Clients::default()).then_some(&entry.clients),
         "before": entry.before,
+        "checks": entry.checks,
     });
     shorten(&mut keys);
     lines.extend(keys.as_object().into_iter().flatten().map(|(key, value)| format!("    {key}: {}", flow(value))));

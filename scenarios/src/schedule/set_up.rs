@@ -1,6 +1,6 @@
 //! How a cluster has to be set up for an experiment. All experiments of an overlay share one cluster.
 
-use super::{Fault, Schedule};
+use super::{Fault, Placeholder, Schedule};
 use gauntlet_core::contract::check::Validation;
 
 /// A cluster has at most one of these.
@@ -9,12 +9,13 @@ pub enum SetUp {
     JustStarted,
     PreviousRelease,
     SeparateVolumes,
+    Zones,
 }
 
 impl SetUp {
     /// Whether it is gone after its first use.
     pub fn is_used_up(self) -> bool {
-        self != Self::SeparateVolumes
+        matches!(self, Self::JustStarted | Self::PreviousRelease)
     }
 
     /// The key that asks for it.
@@ -23,6 +24,7 @@ impl SetUp {
             Self::JustStarted => "atStart",
             Self::PreviousRelease => "upgrade",
             Self::SeparateVolumes => "fill-volumes-of",
+            Self::Zones => "$busiest-zone",
         }
     }
 
@@ -43,7 +45,8 @@ impl Schedule {
             Fault::FillVolumesOf(_) => Some(SetUp::SeparateVolumes),
             _ => None,
         });
-        self.at_start.then_some(SetUp::JustStarted).into_iter().chain(of_faults)
+        let of_zone = self.steps.iter().filter(|step| step.placeholder() == Some(Placeholder::BusiestZone));
+        self.at_start.then_some(SetUp::JustStarted).into_iter().chain(of_faults).chain(of_zone.map(|_| SetUp::Zones))
     }
 }
 

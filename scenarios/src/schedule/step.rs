@@ -1,8 +1,8 @@
 //! One step of a schedule: faults that may overlap, what happens while they last, and what must hold.
 
 use super::check::StepCheck;
+use super::fault::{Calls, Fault};
 use super::loss::Loss;
-use super::target::Target;
 use super::timing::TimedFault;
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::contract::reference::Ref;
@@ -10,7 +10,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::yaml::Located;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::time::Duration;
+use std::num::NonZeroU8;
 
 /// Faults that may overlap. The system recovers before the next step.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -22,7 +22,7 @@ pub struct Step {
     /// Waits and tests while the faults are in effect, in order.
     #[serde(default)]
     pub meanwhile: Vec<Action>,
-    /// The checks of the store that `forEach` names, or of the lost nodes. The step must then have one fault.
+    /// What must hold beside the checks of data, availability and recovery that every step has.
     #[serde(default)]
     pub checks: Vec<Located<StepCheck>>,
     /// Limits for Services from the first fault until pods and clients have recovered.
@@ -31,24 +31,26 @@ pub struct Step {
     /// The time for the steady state to return after healing. Defaults to `steadyState.within`.
     #[serde(default)]
     pub recovers_within: Option<HumanDuration>,
+    /// The step is taken up to this many times, for a check that needs the fault to meet some work. Defaults to 1.
+    #[serde(default)]
+    pub attempts: Option<NonZeroU8>,
+    /// A run leaves the step out, unless it selects its scenarios or a contract has the promise of the experiment.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub optional: bool,
 }
 
 impl Step {
     pub fn new(faults: impl IntoIterator<Item = impl Into<TimedFault>>) -> Self {
         let faults = faults.into_iter().map(|fault| Located::nowhere(fault.into())).collect();
-        Self { faults, meanwhile: vec![], checks: vec![], services: vec![], recovers_within: None }
-    }
-
-    #[must_use]
-    pub fn meanwhile(mut self, action: Action) -> Self {
-        self.meanwhile.push(action);
-        self
-    }
-
-    /// Lets its faults last for this time.
-    #[must_use]
-    pub fn lasting(self, time: Duration) -> Self {
-        self.meanwhile(Action::Wait(HumanDuration(time)))
+        Self {
+            faults,
+            meanwhile: vec![],
+            checks: vec![],
+            services: vec![],
+            recovers_within: None,
+            attempts: None,
+            optional: false,
+        }
     }
 
     /// What its fault takes, if it has only one.
@@ -56,12 +58,14 @@ impl Step {
         if let [only] = &self.faults[..] { Loss::of(only) } else { None }
     }
 
-    /// The target of its first fault, if that is the only one and a placeholder.
-    pub fn placeholder(&self) -> Option<&Target> {
-        match &self.faults.first()?.fault.pods()?.0[..] {
-            [target] if target.is_placeholder() => Some(target),
-            _ => None,
-        }
+    /// The calls that its faults disturb.
+    pub fn calls(&self) -> impl Iterator<Item = &Calls> {
+        self.faults.iter().filter_map(|timed| if let Fault::Calls(calls) = &timed.fault { Some(calls) } else { None })
+    }
+
+    /// Whether it names this check.
+    pub fn has(&self, wanted: StepCheck) -> bool {
+        self.checks.iter().any(|check| check.value == wanted)
     }
 
     /// The index of the fault with this id.

@@ -7,10 +7,6 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
 use std::fmt;
 
-/// In place of the name of a node.
-pub const BUSIEST_NODE: &str = "$busiest";
-pub const EACH_NODE: &str = "$each";
-
 /// Pods by their role. The plain name of a workload stands for `one`, and a list for all its entries at once.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -34,15 +30,17 @@ pub enum Target {
     SamePod(String),
     /// The pod with this name, such as a member of a StatefulSet.
     Pod(String),
-    /// The node with this name, for a fault on nodes. `$busiest` is the one whose loss costs the deployment most. With
-    /// `$each`, the step is taken once for each node that may be disturbed.
+    /// The node with this name, for a fault on nodes.
     Node(String),
 }
 
 impl Target {
-    /// Whether it is replaced by names before the first step, so that it has to be the one target of its step.
-    pub fn is_placeholder(&self) -> bool {
-        matches!(self, Self::Each(_)) || matches!(self, Self::Node(name) if name.starts_with('$'))
+    /// The name of its workload, pod or node, or the id of a fault.
+    pub fn name(&self) -> &str {
+        match self {
+            Self::SamePod(name) | Self::Pod(name) | Self::Node(name) => name,
+            _ => self.workload().unwrap_or_default(),
+        }
     }
 
     /// Whether its pods belong to this workload, as far as names tell.

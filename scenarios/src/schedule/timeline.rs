@@ -32,7 +32,7 @@ pub trait Injector: Sync {
 
     async fn prove_healing(&self, index: usize);
 
-    /// Waits for a condition of the fault that is about a workload, and returns whether it has come.
+    /// Waits for a condition of the fault that only the cluster shows, and returns whether it has come.
     async fn await_condition(&self, index: usize, condition: &Condition) -> bool;
 }
 
@@ -218,10 +218,13 @@ impl<'a> Timeline<'a> {
     }
 
     async fn await_condition(&self, index: usize, condition: &Condition) -> bool {
-        match self.step.moment(condition) {
-            Some(moment) => self.await_state(|state| state.moments.contains(&moment)).await,
-            None => self.injector.await_condition(index, condition).await,
+        if let Some(moment) = self.step.moment(condition)
+            && !self.await_state(|state| state.moments.contains(&moment)).await
+        {
+            return false;
         }
+        matches!(condition, Condition::Began(_) | Condition::Ended(_))
+            || self.injector.await_condition(index, condition).await
     }
 
     /// Returns `false` if the step is halted first.

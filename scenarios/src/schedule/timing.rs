@@ -45,6 +45,10 @@ pub enum Condition {
     Began(String),
     /// The fault with this `id` has ended.
     Ended(String),
+    /// The pods that the fault with this `id` has hit are not ready, and their PDBs have counted that.
+    Unready(String),
+    /// The drain with this `id` has been refused an eviction, or has emptied its nodes.
+    Stalled(String),
     /// All pods of this workload are ready.
     Ready(String),
     /// The store of this workload has a primary or leader that it had not when the step began.
@@ -56,7 +60,15 @@ impl Condition {
     pub fn workload(&self) -> Option<&str> {
         match self {
             Self::Ready(name) | Self::NewPrimary(name) => Some(name),
-            Self::Began(_) | Self::Ended(_) => None,
+            _ => None,
+        }
+    }
+
+    /// The id of the fault that it is about.
+    pub fn fault(&self) -> Option<&String> {
+        match self {
+            Self::Began(id) | Self::Ended(id) | Self::Unready(id) | Self::Stalled(id) => Some(id),
+            Self::Ready(_) | Self::NewPrimary(_) => None,
         }
     }
 }

@@ -2,8 +2,9 @@
 
 use super::fault::{Calls, CallsAre, Fault};
 use super::order::Moment::{Began, Ended};
+use super::placeholder::{Placeholder, is_placeholder};
 use super::step::{Action, Step};
-use super::target::{BUSIEST_NODE, EACH_NODE, Target};
+use super::target::Target;
 use super::timing::{Condition, TimedFault};
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::reference::Ref;
@@ -43,6 +44,7 @@ impl Step {
     pub fn problem(&self, index: usize) -> Option<String> {
         let timed = &self.faults[index];
         let problem = in_settings(&timed.fault).or_else(|| in_timing(timed)).map(str::to_owned);
+        let problem = problem.or_else(|| in_placeholders(self, timed));
         problem.or_else(|| in_references(self, index)).or_else(|| conflict(self, index))
     }
 
@@ -103,6 +105,22 @@ fn in_timing(timed: &TimedFault) -> Option<&'static str> {
     }
 }
 
+fn in_placeholders(step: &Step, timed: &TimedFault) -> Option<String> {
+    let is_target = |name: &str| step.faults.iter().any(|other| other.fault.workloads().contains(&name));
+    let mut awaited = timed.conditions().filter_map(Condition::workload);
+    match Placeholder::of(&timed.fault) {
+        Err(problem) => Some(problem),
+        Ok(Some(own)) if step.placeholder().as_ref() != Some(&own) => Some("a step has one placeholder".to_owned()),
+        Ok(Some(Placeholder::Dependencies | Placeholder::Certificates)) if timed.timing.id.is_some() => {
+            Some("this placeholder stands for several faults, which cannot share an `id`".to_owned())
+        }
+        Ok(_) => {
+            let stray = awaited.find(|name| is_placeholder(name) && !is_target(name))?;
+            Some(format!("a condition can wait for `{stray}` only if a fault of the step hits it"))
+        }
+    }
+}
+
 fn same_pods(fault: &Fault) -> impl Iterator<Item = &String> {
     fault.targets().filter_map(|target| if let Target::SamePod(id) = target { Some(id) } else { None })
 }
@@ -112,18 +130,13 @@ fn in_references(step: &Step, index: usize) -> Option<String> {
     if let Some(id) = timed.timing.id.as_ref().filter(|id| step.position(id) != Some(index)) {
         return Some(format!("two faults of the step have the id `{id}`"));
     }
-    let placeholders = timed.fault.targets().filter(|target| target.is_placeholder()).count();
-    if placeholders > usize::from(index == 0 && step.placeholder().is_some()) {
-        return Some("`each`, `$each` and `$busiest` can only be the one target of a step's first fault".to_owned());
-    }
-    if matches!(step.placeholder(), Some(Target::Node(name)) if index == 0 && name != BUSIEST_NODE && name != EACH_NODE)
+    let mut stalled = timed.conditions().filter(|condition| matches!(condition, Condition::Stalled(_)));
+    let is_drain = |other: usize| matches!(step.faults[other].fault, Fault::DrainNodeOf(_));
+    if stalled.any(|condition| condition.fault().and_then(|id| step.position(id)).is_some_and(|other| !is_drain(other)))
     {
-        return Some("a `node` is a name, `$busiest` or `$each`".to_owned());
+        return Some("`stalled` needs the `id` of a `drain-node-of`".to_owned());
     }
-    let awaited = timed.conditions().filter_map(|condition| match condition {
-        Condition::Began(id) | Condition::Ended(id) => Some(id),
-        Condition::Ready(_) | Condition::NewPrimary(_) => None,
-    });
+    let awaited = timed.conditions().filter_map(Condition::fault);
     if let Some(id) = awaited.chain(same_pods(&timed.fault)).find(|id| step.position(id).is_none()) {
         return Some(format!("no fault of the step has the id `{id}`"));
     }
@@ -240,6 +253,13 @@ mod tests {
             ("faults: [{mistake: {kind: Service, name: web, namespace: shop}}]", "no field that is wrong"),
             ("faults: [{hold: web}, {kill: web, after: {ready: web}}]", "the fault before it holds"),
             ("faults: [{hold: web, for: 1s}, {kill: web, after: {ready: web}}]", ""),
+            ("faults: [dns-outage, {kill: {replica: $all}}]", ""),
+            ("faults: [{hold: $all}]", "no placeholder that this `hold` can have"),
+            ("faults: [{kill: [$all, web]}]", "the only target"),
+            ("faults: [{kill: $all}, {restart: $all}]", "one placeholder"),
+            ("faults: [{kill: web, after: {ready: $workers}}]", "only if a fault of the step hits it"),
+            ("faults: [{hold: web, until: {stalled: a}}, {kill: web, id: a}]", "the `id` of a `drain-node-of`"),
+            ("faults: [{kill: web}], checks: [rollback-possible]", "needs one of these faults"),
             ("faults: []", "each with a fault"),
             ("faults: [{calls: {from: web, to: web, are: {lossy: 0%}}}]", "from 1% to 100%"),
             ("faults: [{kill: web}], meanwhile: [{test: smoke}]", "no test is called"),

@@ -29,10 +29,9 @@ pub use settings::Settings;
 
 use crate::clients::Load;
 use crate::experiment::victims::name_of;
-use crate::experiment::{Experiment, Observer, Record, Stage, Terms};
+use crate::experiment::{self, Stage, Terms, Turn};
 use crate::lasting_pods::has_lasting_pods;
-use crate::schedule::Step;
-use async_trait::async_trait;
+use crate::schedule::{Schedule, Step};
 use campaign::{Campaign, Task};
 use futures::future::BoxFuture;
 use gauntlet_core::contract::Deployment;
@@ -98,7 +97,7 @@ impl Search {
             ctx.remark(EarlierWritesNotRead);
         }
         // Some calls exist only under load.
-        let Some(stage) = Stage::start(ctx, Load::USUAL).await? else { return Ok(()) };
+        let Some(stage) = Stage::start(ctx, Load::USUAL, vec![]).await? else { return Ok(()) };
         let task = self.state().task.clone();
         let (steps, until) = match task {
             Some(Task::Replay(_, replay)) => (replay.steps, Duration::MAX),
@@ -107,8 +106,32 @@ impl Search {
                 (self.state().campaign.draw(space, ctx.seed), self.settings.length)
             }
         };
-        let experiment = Experiment::new(expectation::REPLACES.id, situation(0), steps.clone());
-        Box::pin(experiment.run_on(stage, &mut Watcher { search: self, steps, until })).await.map(drop)
+        let recovery = Box::pin(self.take_steps(&stage, &steps, until)).await;
+        stage.finish(recovery).await.map(drop)
+    }
+
+    /// Records the [`Course`] of a trial, and returns whether the system has recovered. Only the first step begins later
+    /// than `until`.
+    async fn take_steps(&self, stage: &Stage<'_>, steps: &[Step], until: Duration) -> Result<bool, Error> {
+        let ctx = stage.ctx;
+        for (number, step) in steps.iter().enumerate().take_while(|(number, _)| *number == 0 || self.now() < until) {
+            ctx.note(format!("step {}: {}", number + 1, wording::step(step)));
+            self.state().course.steps.push(step.clone());
+            experiment::save(ctx, &Schedule::new(&ctx.slug(), steps[..=number].to_vec()))?;
+            let terms = Terms::new(ctx.deployment(), step, expectation::REPLACES.id, situation(number));
+            let turn = Turn { stage, step, number, attempt: 1, terms: Terms { may_skip_faults: true, ..terms } };
+            let Some(ending) = turn.take().await? else { return Ok(false) };
+            let snapshot = ctx.view().snapshot();
+            let workloads = ctx.long_running_workloads();
+            let unready = workloads.iter().filter(|workload| workload.shortfall(&snapshot).is_some());
+            let course = &mut self.state().course;
+            course.unready = unready.map(|workload| name_of(ctx, workload)).collect();
+            course.injections_us.push(ending.injections_us);
+            if !ending.is_fit {
+                return Ok(false);
+            }
+        }
+        Ok(!steps.is_empty())
     }
 }
 
@@ -181,39 +204,4 @@ impl Trials for Search {
 
 fn situation(step: usize) -> Situation {
     Situation::described("search-step", format!("during step {}", step + 1), format!("after step {}", step + 1))
-}
-
-/// Records the [`Course`] of a trial, and leaves out the steps for which there is no time.
-struct Watcher<'a> {
-    search: &'a Search,
-    steps: Vec<Step>,
-    /// Only the first step begins later than this.
-    until: Duration,
-}
-
-#[async_trait]
-impl Observer for Watcher<'_> {
-    async fn before(&mut self, stage: &Stage<'_>, step: usize, terms: &mut Terms) -> Result<bool, Error> {
-        if step > 0 && self.search.now() >= self.until {
-            return Ok(false);
-        }
-        terms.situation = situation(step);
-        terms.may_skip_faults = true;
-        stage.ctx.note(format!("step {}: {}", step + 1, wording::step(&self.steps[step])));
-        self.search.state().course.steps.push(self.steps[step].clone());
-        Ok(true)
-    }
-
-    async fn after(&mut self, stage: &Stage<'_>, _: usize, has_recovered: bool) -> Result<bool, Error> {
-        let ctx = stage.ctx;
-        let snapshot = ctx.view().snapshot();
-        let workloads = ctx.long_running_workloads();
-        let unready = workloads.iter().filter(|workload| workload.shortfall(&snapshot).is_some());
-        self.search.state().course.unready = unready.map(|workload| name_of(ctx, workload)).collect();
-        Ok(has_recovered)
-    }
-
-    fn add_checks(&self, _: &ScenarioContext, record: &Record) {
-        self.search.state().course.injections_us.clone_from(&record.injections_us);
-    }
 }

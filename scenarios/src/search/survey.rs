@@ -54,7 +54,7 @@ fn workload(ctx: &ScenarioContext, workload: &WorkloadRef, snapshot: &Snapshot) 
         pods: pods.len().max(members),
         store: store.map(|store| store.name.value.clone()),
         fails_over: members > 1 && own_store.is_some_and(can_elect),
-        rolls: replacement::rolls(workload, snapshot),
+        rolls: releases::rolls(workload, snapshot),
         moves: workload.kind != "DaemonSet",
         restarts: restarts.and_then(|count| usize::try_from(count).ok()).unwrap_or(0),
         starts_in: pods.iter().filter_map(|pod| start_time(pod)).min().unwrap_or_default(),

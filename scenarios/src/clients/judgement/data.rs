@@ -54,7 +54,7 @@ pub(super) fn writers(
         let check = ctx.check("data", promise_to_keep(deployment, *client)).about(Subject::client(client.name()));
         Some(Writer { check: Check { situation: situation.cloned(), ..check }, client: client.name().to_owned(), data })
     };
-    fleet.clients.iter().filter_map(writer).collect()
+    fleet.clients().iter().filter_map(writer).collect()
 }
 
 /// How the jobs of these clients have to end.

@@ -44,10 +44,10 @@ impl Part<'_> {
     /// One for each client of data, and for each endpoint.
     pub fn demands(&self, fleet: &Fleet<'_>, histories: &Histories) -> Vec<Demand> {
         let ctx = fleet.ctx;
-        let stores = fleet.clients.iter().filter(|client| client.store().is_some());
+        let stores = fleet.clients().into_iter().filter(|client| client.store().is_some());
         let stores: Vec<String> = stores.map(|client| client.name().to_owned()).collect();
         let mut demands = Vec::new();
-        for &client in &fleet.clients {
+        for &client in &fleet.clients() {
             match client {
                 Client::Services => demands.extend(
                     fleet.endpoints().iter().filter_map(|endpoint| self.for_endpoint(ctx, endpoint, histories)),

@@ -13,6 +13,7 @@ mod servers;
 pub(super) use data::promise_to_recover;
 pub(super) use servers::is_of_store;
 
+use super::period::Period;
 use super::{Fleet, Histories, now_us};
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::judge::Judgement;
@@ -37,17 +38,17 @@ impl Fleet<'_> {
         let all = ctx.fault_intervals();
         let situation = all.is_empty().then_some(Situation::NoFault);
         let faults = met_since(all, self.started_us);
-        let periods = self.periods.iter().filter(|_| situation.is_none());
+        let periods = if situation.is_none() { self.state().periods.clone() } else { vec![] };
         let mut judgement = Judgement {
-            situations: periods.map(|period| (period.from_us, period.situation.clone())).collect(),
+            situations: periods.iter().map(|period| (period.from_us, period.situation.clone())).collect(),
             writers: data::writers(ctx, self, histories, &faults, situation.as_ref()),
             faults,
             ..Judgement::default()
         };
         if !judgement.faults.is_empty() {
             judgement.workloads = servers::roles(ctx).await;
-            judgement.completions = data::completions(ctx, &self.clients);
-            let parts = self.disturbed_parts(&judgement.faults);
+            judgement.completions = data::completions(ctx, &self.clients());
+            let parts = self.disturbed_parts(&periods, &judgement.faults);
             judgement.demands = parts.iter().flat_map(|part| part.demands(self, histories)).collect();
             judgement.demands.iter().for_each(|demand| measurements::report(ctx, histories, demand));
         }
@@ -61,10 +62,10 @@ impl Fleet<'_> {
     }
 
     /// The times in which the load met a fault, whether the scenario has named them or not.
-    fn disturbed_parts<'p>(&'p self, faults: &'p [FaultInterval]) -> Vec<demands::Part<'p>> {
+    fn disturbed_parts<'p>(&self, periods: &'p [Period], faults: &'p [FaultInterval]) -> Vec<demands::Part<'p>> {
         let stopped_us = self.stopped_us.get().copied().unwrap_or_else(now_us);
         let unnamed = faults.first().map(|fault| (fault.window.from_us, None));
-        let named = self.periods.iter().map(|period| (period.from_us, Some(period)));
+        let named = periods.iter().map(|period| (period.from_us, Some(period)));
         let begins: Vec<_> = unnamed.into_iter().chain(named).collect();
         let ends = begins.iter().skip(1).map(|(from_us, _)| stopped_us.min(*from_us)).chain([stopped_us]);
         let parts = begins.iter().zip(ends).map(|(&(from_us, period), to_us)| {

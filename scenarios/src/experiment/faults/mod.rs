@@ -1,9 +1,8 @@
 //! Turns a fault of a schedule and its victims into faults on the cluster.
 //!
-//! - `traffic`, [`certificates`], [`dns`], [`files`], [`releases`], [`volumes`]: those of one kind
+//! - `traffic`, [`dns`], [`files`], [`releases`], [`volumes`]: those of one kind
 //! - `work`: what a fault does after its injection
 
-pub mod certificates;
 pub mod dns;
 pub mod files;
 pub mod releases;
@@ -15,10 +14,12 @@ pub(super) use work::Work;
 
 use super::stage::Stage;
 use super::victims::{self, Victim};
+use crate::autoscaler::{self, load, scale_down, thresholds};
+use crate::certificate;
 use crate::clients::Client;
 use crate::clients::tool::ToolPod;
+use crate::mistake;
 use crate::schedule::{Calls, CallsAre, Fault, Pause, Step, Target};
-use crate::{autoscaler, mistake};
 use gauntlet_chaos::api_outage::ApiOutage;
 use gauntlet_chaos::cordon::Cordon;
 use gauntlet_chaos::cron_job::StartCronJob;
@@ -59,8 +60,8 @@ pub fn needs(fault: &Fault) -> Option<Capability> {
         Fault::FillVolumesOf(_) => Some(VolumesFull::NEEDS),
         Fault::StopNodeOf(_) | Fault::FreezeNodeOf(_) | Fault::IsolateNodeOf(_) => Some(NodeOutage::NEEDS),
         Fault::Mistake(_) | Fault::RenewCertificate(_) => None,
-        Fault::CpuLoad(_) => Some(LoadPods::NEEDS),
-        Fault::DrainNodeOf(_) => Some(Capability::DrainNodes),
+        Fault::CpuLoad(_) | Fault::ModerateCpuLoad(_) | Fault::LoadBelowTarget(_) => Some(LoadPods::NEEDS),
+        Fault::DrainNodeOf(_) | Fault::ExhaustPdbs => Some(Capability::DrainNodes),
         Fault::Calls(Calls { are: CallsAre::Delayed(_), .. }) => Some(Capability::DelayTraffic),
         Fault::Calls(_) | Fault::DnsOutage => Some(DisturbTraffic::NEEDS),
         Fault::Cut(_) | Fault::CutFromPeers(_) | Fault::CutFromClients(_) => Some(DisturbTraffic::NEEDS),
@@ -134,15 +135,22 @@ pub(super) async fn build(stage: &Stage<'_>, fault: &Fault, aim: &Aim) -> Result
         Fault::FreezeNodeOf(_) => outage(Outage::Freeze),
         Fault::IsolateNodeOf(_) => outage(Outage::Disconnect),
         Fault::DrainNodeOf(_) => return drain(ctx, &aim.nodes).await,
+        Fault::ExhaustPdbs => return Ok((vec![], Some(Work::Exhaustion))),
         Fault::Cut(sides) => boxed([traffic::cut(ctx, sides, aim)?]),
         Fault::CutFromPeers(_) => boxed([traffic::cut_from_peers(ctx, &aim.victims).await?]),
         Fault::CutFromClients(_) => boxed([traffic::cut_from_clients(stage, &aim.victims)]),
         Fault::Calls(calls) => boxed([traffic::disturbed(ctx, calls)?]),
         Fault::DnsOutage => boxed([dns::unresolved(ctx).await?]),
         Fault::ApiOutage | Fault::ApiOutageAfterKill(_) => boxed([ApiOutage::new(aim.pods())]),
-        Fault::CpuLoad(_) => boxed(autoscaler::loads(ctx, &aim.workloads).await?),
+        Fault::CpuLoad(_) => boxed(autoscaler::measured(ctx, &aim.workloads).await?.iter().map(load::fault)),
+        Fault::ModerateCpuLoad(_) => {
+            boxed(autoscaler::measured(ctx, &aim.workloads).await?.iter().map(scale_down::fault))
+        }
+        Fault::LoadBelowTarget(_) => boxed(
+            autoscaler::measured(ctx, &aim.workloads).await?.iter().filter_map(|target| thresholds::fault(ctx, target)),
+        ),
         Fault::Mistake(cause) => boxed([own_mistake(ctx, cause).await?]),
-        Fault::RenewCertificate(secret) => boxed(certificates::reissued(ctx, secret).await?),
+        Fault::RenewCertificate(secret) => boxed(certificate::secrets::renewed(ctx, secret).await?),
         Fault::Restart(_) => boxed([RollingRestart::new(aim.workloads.clone())]),
         Fault::Reapply => return Ok((boxed([releases::reapplied(ctx)]), Some(Work::Release))),
         Fault::Upgrade => return Ok((boxed([releases::upgrade(ctx).await?]), Some(Work::Upgrade))),

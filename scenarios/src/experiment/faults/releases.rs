@@ -1,34 +1,48 @@
 //! Releases as faults: the next one, the same one again, bad ones, and their database migrations.
 
 use crate::clients::{inferred, pods};
+use crate::replacement::changes::changes_anything;
+use crate::schedule::{Fault, Step};
 use gauntlet_chaos::database_migration::{DatabaseMigration, FailingMigration};
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
 use gauntlet_chaos::upgrade::Upgrade;
 use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::Error;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::apps::v1;
 use kube::ResourceExt;
 use serde_json::Value;
 use std::sync::Arc;
+use std::time::Duration;
 
-/// The rollout of the release under test over the previous one.
-///
-/// # Errors
-/// The scenario does not start from a previous release.
-pub fn next(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
+/// How long old pods are awaited after a rollout: somewhat more than the default grace period.
+pub const GONE_WITHIN: Duration = Duration::from_secs(40);
+
+/// The rollout of the release under test over the previous one, after its prerequisites were created.
+pub(super) async fn upgrade(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
     let release = ctx.next_release()?;
+    ctx.prepare_release(release).await?;
     let policies: Vec<Value> =
         release.objects.iter().filter(|object| object["kind"] == "NetworkPolicy").cloned().collect();
     // Admit the clients together with the release's own policies.
     let targets = [ctx.endpoints.to_vec(), inferred::targets(ctx.deployment(), &release.objects)].concat();
-    Ok(ctx.upgrade_to(release, pods::policies_of_services(&targets, &policies)))
+    let upgrade = ctx.upgrade_to(release, pods::policies_of_services(&targets, &policies));
+    Ok(if changes_anything(ctx.deployed_objects(), &release.objects) { upgrade.even_if_unchanged() } else { upgrade })
 }
 
-/// As [`next`], after its prerequisites were created.
-pub(super) async fn upgrade(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
-    ctx.prepare_release(ctx.next_release()?).await?;
-    next(ctx)
+/// Before a rolling restart, lets the old pods of the step before end, so that it excuses nothing of theirs.
+pub(in crate::experiment) async fn await_old_pods(ctx: &ScenarioContext, step: &Step) {
+    let are_gone = |snapshot: &Snapshot| {
+        let mut pods = ctx.workloads.iter().flat_map(|workload| workload.pods(snapshot));
+        let terminating = pods.find(|pod| pod.metadata.deletion_timestamp.is_some());
+        terminating.map_or(Ok(()), |pod| Err(format!("{} is terminating", pod.name_any())))
+    };
+    if matches!(&step.faults[..], [only] if matches!(only.fault, Fault::Restart(_)))
+        && let Err(late) = ctx.view().wait_for("old pods to end", GONE_WITHIN, ctx.progress(), are_gone).await
+    {
+        ctx.note(late.to_string());
+    }
 }
 
 pub(super) fn reapplied(ctx: &ScenarioContext) -> Upgrade {
@@ -81,6 +95,28 @@ pub fn keeps_old_pods(deployment: &v1::Deployment) -> bool {
     let replicas = spec.replicas.unwrap_or(1);
     let is_rolled = spec.paused != Some(true) && deployment.owner_references().is_empty();
     is_rolled && replicas > 0 && (replicas > 1 || !recreates)
+}
+
+/// Whether the workload's controller replaces its pods automatically.
+pub(crate) fn rolls(workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
+    let is_it = |namespace: Option<String>, name: String| {
+        namespace.as_ref() == Some(&workload.namespace) && name == workload.name
+    };
+    match workload.kind.as_str() {
+        // A paused Deployment does not complete its restart, which is a finding.
+        "Deployment" => true,
+        "StatefulSet" => {
+            let object = snapshot.stateful_sets.iter().find(|it| is_it(it.namespace(), it.name_any()));
+            let strategy = object.and_then(|it| it.spec.as_ref()?.update_strategy.as_ref()?.type_.clone());
+            object.is_some() && strategy.as_deref() != Some("OnDelete")
+        }
+        "DaemonSet" => {
+            let object = snapshot.daemon_sets.iter().find(|it| is_it(it.namespace(), it.name_any()));
+            let strategy = object.and_then(|it| it.spec.as_ref()?.update_strategy.as_ref()?.type_.clone());
+            object.is_some() && strategy.as_deref() != Some("OnDelete")
+        }
+        _ => false,
+    }
 }
 
 #[cfg(test)]

@@ -1,13 +1,19 @@
 //! What some faults do after their injection. Such a fault does not end before its work.
 
-use crate::eviction::{DRAIN_COMPLETES, EMPTY_WITHIN, empty_node, spare_node};
+use crate::drain::exhaustion::exhaust_budgets;
+use crate::eviction::{DRAIN_COMPLETES, empty_node, spare_node};
+use crate::experiment::stage::Stage;
+use crate::experiment::terms::{MEMBER_DOWN, Terms};
 use crate::job_end::await_end;
-use gauntlet_core::{Check, Error};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_cluster::nodes::{self, DrainOutcome};
+use gauntlet_core::checks::disruption::EVICTED_PODS_RETURN;
+use gauntlet_core::{Check, Error, Situation};
 
 pub enum Work {
     /// These cordoned nodes are emptied.
     Evictions(Vec<String>),
+    /// Every PDB is used up.
+    Exhaustion,
     /// The deployed release comes up again.
     Release,
     /// The next release takes its place, and comes up.
@@ -17,16 +23,33 @@ pub enum Work {
 }
 
 impl Work {
+    /// Evicts the pods of its nodes until a PDB refuses one.
+    pub async fn until_refused(&self, stage: &Stage<'_>, terms: &Terms) -> Result<(), Error> {
+        let Self::Evictions(nodes) = self else { return Ok(()) };
+        let ctx = stage.ctx;
+        for node in nodes {
+            stage.quorums.began(Situation::NodeDrained(node.clone()));
+            let drained = nodes::empty(ctx.access(), ctx.view(), node, terms.drains_within, |_| true, ctx.progress());
+            ctx.note(match drained.await? {
+                DrainOutcome::Empty(_) => format!("no PDB has held the drain of {node}"),
+                DrainOutcome::Late { left } => format!("the drain of {node} waits: {left}"),
+            });
+        }
+        Ok(())
+    }
+
     /// Results have the promise of the step's check of the `steady` state. Returns `false` if one is broken.
-    pub async fn complete(self, ctx: &ScenarioContext, steady: &Check) -> Result<bool, Error> {
+    pub async fn complete(self, stage: &Stage<'_>, terms: &Terms, steady: &Check) -> Result<bool, Error> {
+        let ctx = stage.ctx;
         match self {
             Self::Evictions(nodes) => {
                 for node in &nodes {
-                    if !empty_node(ctx, node, EMPTY_WITHIN, &ctx.check(DRAIN_COMPLETES, &steady.promise)).await? {
+                    if !drain(stage, terms, node).await? {
                         return Ok(false);
                     }
                 }
             }
+            Self::Exhaustion => return exhaust(stage).await,
             Self::Release => return ctx.check_release(ctx.deployed_release(), steady).await,
             Self::Upgrade => {
                 ctx.adopt_next_release()?;
@@ -45,4 +68,28 @@ impl Work {
         }
         Ok(true)
     }
+}
+
+async fn drain(stage: &Stage<'_>, terms: &Terms, node: &str) -> Result<bool, Error> {
+    let Stage { ctx, quorums, .. } = stage;
+    let lost_before = quorums.lost_quorum();
+    quorums.began(Situation::NodeDrained(node.to_owned()));
+    let check = ctx.check(DRAIN_COMPLETES, &terms.promise);
+    let check = if terms.situation == MEMBER_DOWN { check.when(MEMBER_DOWN) } else { check };
+    let is_empty = empty_node(ctx, node, terms.drains_within, &check).await?;
+    if let Some(lost) = quorums.lost_quorum().filter(|lost| Some(lost) != lost_before.as_ref()) {
+        ctx.suspect(lost);
+    }
+    Ok(is_empty)
+}
+
+/// Returns whether the evicted pods have returned. The evictions that the API has granted need no further proof.
+async fn exhaust(stage: &Stage<'_>) -> Result<bool, Error> {
+    Box::pin(exhaust_budgets(stage.ctx, &stage.quorums)).await?;
+    let mut returns = stage.ctx.results();
+    returns.retain(|result| result.check.is(EVICTED_PODS_RETURN));
+    if !returns.is_empty() && stage.control.is_clean() {
+        stage.ctx.without_fault();
+    }
+    Ok(!returns.iter().any(|result| result.is_broken()))
 }

@@ -18,11 +18,11 @@ pub use choice::most_disruptive;
 pub(super) use choice::most_disruptive_with;
 pub use pods::node_of;
 
+use super::moments::{Moments, Stop};
 use super::stage::Stage;
 use super::unjudged::noted;
-use crate::clients::Histories;
-use crate::driver::placement::Placement;
-use crate::schedule::{Fault, Step, StepCheck, Target};
+use crate::driver::placement::{self, Placement};
+use crate::schedule::{Fault, Loss, Step, StepCheck, Target};
 use avoided::AfterNotice;
 use futures::future::join_all;
 use gauntlet_cluster::node_loss;
@@ -36,10 +36,6 @@ const FROZEN: Situation = Situation::unplanned("node-frozen", "while a node is f
 const ISOLATED: Situation =
     Situation::unplanned("node-isolated", "while a node is cut off", "after a node was cut off");
 const ZONE_LOST: Situation = Situation::unplanned("zone-lost", "while a zone is down", "after the loss of a zone");
-
-/// Nodes were drained one after the other.
-pub const DRAINED: Situation =
-    Situation::planned("nodes-drained", "while nodes are drained", "while nodes are drained");
 
 /// How long the cluster may take to mark a node unreachable: its controller waits 40 s or 50 s for a heartbeat
 /// (`--node-monitor-grace-period`), and checks every 5 s.
@@ -55,7 +51,6 @@ pub(super) struct NodeChecks<'a> {
     pub situation: Situation,
     /// The stores that have to fail over, as they were before the fault.
     placements: Vec<Placement<'a>>,
-    after_notice: Option<AfterNotice>,
 }
 
 /// The nodes that a step names.
@@ -65,7 +60,12 @@ pub(super) fn named_in(step: &Step) -> Vec<String> {
 }
 
 impl<'a> NodeChecks<'a> {
-    pub fn new(ctx: &'a ScenarioContext, promise: &'a str, step: &Step, placements: Vec<Placement<'a>>) -> Self {
+    /// `None` unless the step has checks of lost nodes.
+    pub async fn new(ctx: &'a ScenarioContext, promise: &'a str, step: &Step) -> Result<Option<Self>, Error> {
+        if step.checks.iter().all(|check| check.faults().is_some()) || !step.loss().is_some_and(Loss::is_of_nodes) {
+            return Ok(None);
+        }
+        let placements = if step.has(StepCheck::SlotsServed) { placement::all(ctx).await? } else { vec![] };
         let nodes = named_in(step);
         let situation = match step.faults.first().map(|timed| &timed.fault) {
             Some(Fault::FreezeNodeOf(_)) => FROZEN,
@@ -74,7 +74,7 @@ impl<'a> NodeChecks<'a> {
             _ => Situation::NodeLost,
         };
         let checks = step.checks.iter().map(|check| check.value).collect();
-        Self { ctx, promise, checks, nodes, situation, placements, after_notice: None }
+        Ok(Some(Self { ctx, promise, checks, nodes, situation, placements }))
     }
 
     fn check(&self, kind: CheckKind) -> Check {
@@ -86,8 +86,9 @@ impl<'a> NodeChecks<'a> {
     }
 
     /// Keeps the nodes out until the checks are decided. Those that delete pods come last.
-    pub async fn during(&mut self, stage: &Stage<'_>) -> Result<(), Error> {
-        let Self { ctx, nodes, situation, checks, .. } = &*self;
+    pub async fn follow(self, stage: &Stage<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+        let Self { ctx, nodes, situation, checks, .. } = &self;
+        moments.injected().await?;
         await_noticed(ctx, nodes).await?;
         if checks.contains(&StepCheck::SlotsServed) {
             let waits: Vec<_> = self.placements.iter().map(|store| store.check_served(nodes, situation)).collect();
@@ -96,32 +97,22 @@ impl<'a> NodeChecks<'a> {
         if checks.contains(&StepCheck::BudgetProtectsRest) {
             noted(ctx, StepCheck::BudgetProtectsRest, budgets::check_used_up(ctx, nodes, situation)).await?;
         }
-        let after_notice = match checks.contains(&StepCheck::LostPodsAvoided) {
-            true => Some(AfterNotice::observe(ctx, &stage.fleet, nodes).await),
-            false => None,
-        };
+        if checks.contains(&StepCheck::LostPodsAvoided) {
+            let after_notice = AfterNotice::observe(ctx, &stage.fleet, nodes).await;
+            let situation = situation.clone();
+            stage.judge_later(move |ctx, histories| after_notice.check(ctx, histories, &situation));
+        }
         if checks.contains(&StepCheck::VolumesStayBound) {
             noted(ctx, StepCheck::VolumesStayBound, volumes::check_bound(ctx, nodes, situation)).await?;
         }
         if checks.contains(&StepCheck::ReplacedElsewhere) {
             replace_elsewhere(ctx, nodes, self.check(REPLACED_ELSEWHERE), self.within()).await?;
         }
-        self.after_notice = after_notice;
+        if moments.recovered().await? && checks.contains(&StepCheck::NoneLeftOver) {
+            let unmet = |snapshot: &Snapshot| left_over(&ctx.workloads, snapshot);
+            ctx.check_until(self.check(NONE_LEFT_OVER), "evicted pods to terminate", self.within(), unmet).await;
+        }
         Ok(())
-    }
-
-    /// The check after the recovery.
-    pub async fn after(&self) {
-        if self.checks.contains(&StepCheck::NoneLeftOver) {
-            let unmet = |snapshot: &Snapshot| left_over(&self.ctx.workloads, snapshot);
-            self.ctx.check_until(self.check(NONE_LEFT_OVER), "evicted pods to terminate", self.within(), unmet).await;
-        }
-    }
-
-    pub fn check_histories(&self, histories: &Histories) {
-        if let Some(after_notice) = &self.after_notice {
-            after_notice.check(self.ctx, histories, &self.situation);
-        }
     }
 }
 

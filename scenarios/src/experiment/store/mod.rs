@@ -16,8 +16,9 @@ mod survivors;
 
 pub(super) use subject::{bound_steps, is_selected, pinned_to, promise, promises, without_experiment};
 
-use super::observer::{Terms, Times};
+use super::moments::{Moments, Stop, Times};
 use super::stage::Stage;
+use super::terms::Terms;
 use crate::clients::{Histories, now_us};
 use crate::driver::Members;
 use crate::driver::replicated::{self, Budget, Question};
@@ -39,7 +40,7 @@ pub(super) struct StoreChecks<'a> {
     budget: Budget,
     /// The replicas were shown to have the writes until this time, in microseconds since 1970.
     replicated_us: u64,
-    /// The step that is under way, and those whose faults are healed.
+    /// The step that is about to begin, and those whose faults are healed.
     current: Option<Turn<'a>>,
     taken: Vec<Turn<'a>>,
 }
@@ -67,6 +68,11 @@ impl Turn<'_> {
     fn lacks_quorum(&self) -> bool {
         matches!(self.aim.loss, Loss::Quorum | Loss::FromPeers)
     }
+}
+
+/// Whether the step has checks of a store.
+pub(super) fn has_checks(step: &Step) -> bool {
+    step.checks.iter().any(|check| check.faults().is_none()) && !step.loss().is_some_and(Loss::is_of_nodes)
 }
 
 impl<'a> StoreChecks<'a> {
@@ -97,7 +103,7 @@ impl<'a> StoreChecks<'a> {
     }
 
     /// Chooses the victims of a step, and returns whether it can be taken.
-    pub async fn before(&mut self, stage: &Stage<'_>, step: (usize, &Step), terms: &mut Terms) -> Result<bool, Error> {
+    pub async fn aim(&mut self, stage: &Stage<'_>, step: (usize, &Step), terms: &mut Terms) -> Result<bool, Error> {
         let is_first = self.taken.is_empty();
         let Some(aim) = Aim::take(stage, self.members, step, is_first).await? else { return Ok(false) };
         terms.situation = aim.situation.clone();
@@ -114,50 +120,45 @@ impl<'a> StoreChecks<'a> {
         Ok(true)
     }
 
-    /// Keeps the fault in place until its checks are decided.
-    pub async fn during(&mut self, stage: &Stage<'_>) -> Result<(), Error> {
+    /// Runs the checks of the step at which it has aimed.
+    pub async fn follow(&mut self, stage: &Stage<'_>, moments: Moments<'_>) -> Result<(), Stop> {
         let Some(mut turn) = self.current.take() else { return Ok(()) };
+        moments.injected().await?;
+        self.under_fault(stage, &mut turn).await?;
+        turn.times = moments.healed().await?;
+        self.await_restoration(stage, &turn).await?;
+        turn.served_us = now_us();
+        moments.require(self.check_return(stage, &mut turn).await);
+        let has_recovered = moments.recovered().await?;
+        if turn.aim.loss == Loss::Replacement {
+            turn.served_us = now_us();
+        }
+        // A probe may restart a member only after the fault.
+        if turn.lacks_quorum() && turn.has(StepCheck::SurvivorsKeepRunning) {
+            turn.survivors.check(self.check(SURVIVORS_KEEP_RUNNING, &turn));
+        }
+        moments.require(self.check_end(stage, &turn, has_recovered).await);
+        self.taken.push(turn);
+        Ok(())
+    }
+
+    /// Keeps the fault in place until its checks are decided.
+    async fn under_fault(&mut self, stage: &Stage<'_>, turn: &mut Turn<'a>) -> Result<(), Error> {
         turn.times.injected_us = self.ctx().fault_intervals().last().map_or_else(now_us, |fault| fault.window.from_us);
-        self.watch_members(stage, &mut turn).await;
+        self.watch_members(stage, turn).await;
         let mut samples = Vec::new();
         tokio::select! {
-            served = self.await_service(stage, &turn) => served?,
-            never = self.sample_primaries(stage, &turn, &mut samples) => match never {},
+            served = self.await_service(stage, turn) => served?,
+            never = self.sample_primaries(stage, turn, &mut samples) => match never {},
         }
         turn.samples.extend(samples);
         if turn.lacks_quorum() && turn.has(StepCheck::SurvivorsKeepRunning) {
             self.ctx().note(format!("the fault lasts {}", HumanDuration(turn.survivors.liveness_timeout())));
             turn.survivors.await_restart().await;
         } else if turn.has(StepCheck::SurvivorsKeepRunning) {
-            turn.survivors.check(self.check(SURVIVORS_KEEP_RUNNING, &turn));
+            turn.survivors.check(self.check(SURVIVORS_KEEP_RUNNING, turn));
         }
-        self.current = Some(turn);
         Ok(())
-    }
-
-    /// Returns whether the store is whole again.
-    pub async fn healed(&mut self, stage: &Stage<'_>, times: Times) -> Result<bool, Error> {
-        let Some(mut turn) = self.current.take() else { return Ok(true) };
-        turn.times = times;
-        self.await_restoration(stage, &turn).await?;
-        turn.served_us = now_us();
-        let is_whole = self.check_return(stage, &mut turn).await;
-        self.current = Some(turn);
-        Ok(is_whole)
-    }
-
-    /// Returns whether the store is fit for a further step. A probe may restart a member only after the fault.
-    pub async fn after(&mut self, stage: &Stage<'_>, has_recovered: bool) -> bool {
-        let Some(mut turn) = self.current.take() else { return has_recovered };
-        if turn.aim.loss == Loss::Replacement {
-            turn.served_us = now_us();
-        }
-        if turn.lacks_quorum() && turn.has(StepCheck::SurvivorsKeepRunning) {
-            turn.survivors.check(self.check(SURVIVORS_KEEP_RUNNING, &turn));
-        }
-        let is_fit = self.check_end(stage, &turn, has_recovered).await;
-        self.taken.push(turn);
-        is_fit
     }
 
     pub fn check_histories(&self, histories: &Histories) {

@@ -33,7 +33,7 @@ impl StoreChecks<'_> {
     pub async fn check_preconditions(&mut self, stage: &Stage<'_>) -> bool {
         let status = stage.fleet.surveyed(&self.members.store.name).cloned().unwrap_or_default();
         self.learn_budget(&status);
-        for check in &self.entry.before {
+        for check in self.entry.before.iter().filter(|check| check.is_of_store()) {
             if !noted(self.ctx(), check.value, self.is_met(stage, check.value, &status)).await {
                 return false;
             }
@@ -76,6 +76,7 @@ impl StoreChecks<'_> {
                 self.check_streams(question, status).await;
                 true
             }
+            Precondition::ReleaseAccepted | Precondition::SpreadOverZones => true,
         }
     }
 

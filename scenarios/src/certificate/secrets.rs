@@ -1,0 +1,104 @@
+//! The certificates in the deployment's Secrets, and their renewal as a fault.
+
+use gauntlet_chaos::renewal::RenewCertificate;
+use gauntlet_cluster::presented::{Chain, chain_in, host_of};
+use gauntlet_cluster::tls;
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::certificate::first_in;
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::Secret;
+use kube::ResourceExt;
+use kube::api::{Api, ListParams};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A file of a Secret that has certificates.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct File {
+    pub namespace: String,
+    pub secret: String,
+    pub key: String,
+    pub pem: String,
+    /// Not empty.
+    pub chain: Chain,
+    /// A name for which its first certificate is served.
+    pub host: String,
+    pub is_immutable: bool,
+}
+
+impl File {
+    /// Whether it is the same key of the same Secret, perhaps with other content.
+    pub fn is_at(&self, other: &Self) -> bool {
+        (&self.namespace, &self.secret, &self.key) == (&other.namespace, &other.secret, &other.key)
+    }
+}
+
+/// The renewal of the Secret with this name, in each namespace that has one.
+///
+/// # Errors
+/// No Secret of that name has a certificate.
+pub async fn renewed(ctx: &ScenarioContext, name: &str) -> Result<Vec<RenewCertificate>, Error> {
+    let mut files = files(ctx).await?;
+    files.retain(|file| file.secret == name);
+    // The certificate of an authority is not what a server presents.
+    files.sort_by_key(|file| (file.namespace.clone(), file.key != "tls.crt", file.key.starts_with("ca")));
+    let mut faults = Vec::new();
+    for of_namespace in files.chunk_by(|one, other| one.namespace == other.namespace) {
+        let served = of_namespace.iter().enumerate().filter(|(place, file)| *place == 0 || !file.key.starts_with("ca"));
+        let mut changed = BTreeMap::new();
+        for (_, file) in served.rev() {
+            changed.extend(new_files(ctx, file)?);
+        }
+        faults.push(RenewCertificate {
+            namespace: of_namespace[0].namespace.clone(),
+            secret: name.to_owned(),
+            files: changed,
+        });
+    }
+    if faults.is_empty() {
+        return Err(Error::input(format!("no Secret {name} has a certificate"))
+            .hint("list it under `prerequisites.certificates`"));
+    }
+    Ok(faults)
+}
+
+/// Where the run has not issued the certificate, clients would trust no new one. The file then gets a further
+/// certificate at its end, which shows whether a server reads it again.
+fn new_files(ctx: &ScenarioContext, file: &File) -> Result<BTreeMap<String, String>, Error> {
+    if let Some(files) = ctx.access().signers.renewed(&file.pem)? {
+        return Ok(files);
+    }
+    let further = first_in(&tls::self_signed("renewed.gauntlet.test")?).unwrap_or_default();
+    Ok([(file.key.clone(), format!("{}\n{further}", file.pem.trim_end()))].into())
+}
+
+/// Those in the namespaces of the workloads.
+///
+/// # Errors
+/// The Secrets cannot be listed.
+pub async fn files(ctx: &ScenarioContext) -> Result<Vec<File>, Error> {
+    let mut files = Vec::new();
+    let without_releases = ListParams::default().fields("type!=helm.sh/release.v1");
+    for namespace in ctx.workloads.iter().map(|workload| &workload.namespace).collect::<BTreeSet<_>>() {
+        let secrets = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace).list(&without_releases).await;
+        files.extend(
+            secrets.with_context(|| format!("cannot list the Secrets of {namespace}"))?.iter().flat_map(files_of),
+        );
+    }
+    Ok(files)
+}
+
+fn files_of(secret: &Secret) -> impl Iterator<Item = File> {
+    secret.data.iter().flatten().filter_map(|(key, content)| {
+        let chain = chain_in(&content.0);
+        Some(File {
+            namespace: secret.namespace()?,
+            secret: secret.name_any(),
+            key: key.clone(),
+            pem: String::from_utf8(content.0.clone()).ok()?,
+            host: host_of(chain.first()?).unwrap_or_else(|| "localhost".to_owned()),
+            chain,
+            is_immutable: secret.immutable == Some(true),
+        })
+    })
+}

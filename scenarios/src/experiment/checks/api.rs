@@ -1,0 +1,53 @@
+//! The checks of an outage of the API server.
+
+use crate::clients::{StatedLimits, checks};
+use crate::experiment::moments::{Moments, Stop};
+use crate::experiment::turn::Turn;
+use gauntlet_cluster::ready::is_ready;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::contract::objective::Pipeline;
+use gauntlet_core::{expectation, findings};
+use gauntlet_engine::ScenarioContext;
+
+findings! {
+    ReplacedBeforeOutage { workload: String } = "replaced-before-outage" => format!(
+        "whether controllers catch up once the API server is back is not judged: the deleted pod of {workload} was \
+         replaced before the API server went down"
+    );
+}
+
+/// The share of jobs that may be late or fail: the deleted pod may have been working on some.
+const INTERRUPTED_JOBS_PERCENT: u64 = 5;
+
+/// Each pipeline keeps accepting jobs.
+pub fn limits(ctx: &ScenarioContext) -> Vec<StatedLimits> {
+    let limit = |pipeline: &Pipeline| {
+        let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
+        StatedLimits::unavailability(&pipeline.name, promise, pipeline.done_within.0.max(checks::SHORTEST_LIMIT))
+    };
+    ctx.deployment().pipelines().map(limit).collect()
+}
+
+pub async fn jobs_done(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    moments.healed().await?;
+    let situation = turn.terms.situation.clone();
+    turn.stage
+        .judge_later(move |ctx, histories| checks::jobs_done(ctx, histories, &situation, INTERRUPTED_JOBS_PERCENT));
+    Ok(())
+}
+
+/// The check of the steady state shows that controllers have caught up, provided that a pod was missing.
+pub async fn controllers_catch_up(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    let workloads = turn.workloads()?;
+    moments.injected().await?;
+    // The view is frozen: it shows the state from just before the outage.
+    let snapshot = turn.stage.ctx.view().snapshot();
+    let is_complete = |workload: &WorkloadRef| {
+        let ready = workload.pods(&snapshot).filter(|pod| is_ready(pod)).count();
+        workload.counts(&snapshot).is_some_and(|(_, wanted)| i32::try_from(ready).is_ok_and(|ready| ready >= wanted))
+    };
+    for workload in workloads.into_iter().filter(is_complete) {
+        turn.stage.ctx.remark(ReplacedBeforeOutage { workload: workload.name });
+    }
+    Ok(())
+}

@@ -1,0 +1,131 @@
+//! The check of certificates that are renewed.
+
+use crate::certificate::secrets;
+use crate::certificate::section::Renewal;
+use crate::certificate::servers::{self, Server};
+use crate::clients::checks::SHORTEST_LIMIT;
+use crate::clients::{SERVED, StatedLimits};
+use crate::experiment::moments::{Moments, Stop};
+use crate::experiment::turn::Turn;
+use crate::schedule::Fault;
+use futures::future::join_all;
+use gauntlet_cluster::kubectl::Kubectl;
+use gauntlet_cluster::ownership;
+use gauntlet_cluster::presented::Chain;
+use gauntlet_core::contract::command::Command;
+use gauntlet_core::duration::micros;
+use gauntlet_core::words::{list, seconds};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, check_kinds, findings};
+use gauntlet_engine::ScenarioContext;
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+check_kinds! {
+    NEW_CERTIFICATE_SERVED = "new-certificate-served", "{subject} presents the renewed certificate";
+}
+
+findings! {
+    NoCertificateServed = "no-certificate-served" => "no port presents a certificate from a Secret that can be changed";
+    OldCertificate { secret: String, port: u16, pods: Vec<String>, after_us: u64 } = "old-certificate"
+        => format!(
+            "{} after the Secret {secret} was changed, port {port} of {} does not have it\n\
+             hint: reload the files when they change, or restart the pods; a `subPath` mount never changes",
+            seconds(*after_us),
+            list(pods)
+        )
+        => format!("{{subject}} does not present the renewed certificate of the Secret {secret}");
+    RenewalFailed { command: String, output: String } = "renewal-failed" => format!("`{command}` failed: {output}");
+}
+
+/// A kubelet may take a minute and a half to update a mounted Secret, and a program may look at its files
+/// only now and then.
+const SERVED_WITHIN: Duration = Duration::from_secs(120);
+
+/// The renewal of each Secret whose certificate a port presents.
+pub(in crate::experiment) async fn renewals(ctx: &ScenarioContext) -> Result<Result<Vec<Fault>, Finding>, Error> {
+    let files = servers::find(ctx).await?.into_iter().map(|server| server.file);
+    let names: BTreeSet<String> = files.filter(|file| !file.is_immutable).map(|file| file.secret).collect();
+    Ok(match names.is_empty() {
+        true => Err(NoCertificateServed.into()),
+        false => Ok(names.into_iter().map(Fault::RenewCertificate).collect()),
+    })
+}
+
+/// Unless a documented procedure restarts it, a single pod has to keep serving too.
+pub(super) fn limits(ctx: &ScenarioContext, promise: &str) -> Vec<StatedLimits> {
+    let has_procedure = ctx.deployment().entries::<Renewal>().next().is_some();
+    let single = ctx.endpoints.iter().filter(|endpoint| endpoint.replicas == 1 && !has_procedure);
+    single.map(|endpoint| StatedLimits::unavailability(&endpoint.name, promise, SHORTEST_LIMIT)).collect()
+}
+
+pub(super) async fn new_certificate_served(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    let ctx = turn.stage.ctx;
+    let is_renewed = |secret: &str| {
+        turn.step.faults.iter().any(|timed| matches!(&timed.fault, Fault::RenewCertificate(name) if name == secret))
+    };
+    let mut servers = servers::find(ctx).await?;
+    servers.retain(|server| is_renewed(&server.file.secret));
+    let procedures: Vec<&Renewal> = ctx.deployment().entries().collect();
+    let mut promises: BTreeSet<&str> = procedures.iter().map(|procedure| procedure.promise.as_str()).collect();
+    promises.extend(promises.is_empty().then_some(turn.terms.promise.as_str()));
+    let check = |promise: &str| ctx.check(NEW_CERTIFICATE_SERVED, promise).when(turn.terms.situation.clone());
+    if servers.is_empty() {
+        ctx.record(turn.check(NEW_CERTIFICATE_SERVED).unknown(NoCertificateServed));
+    }
+    moments.injected().await?;
+    let began = Instant::now();
+    for procedure in procedures {
+        let check = check(&procedure.promise);
+        moments.require(
+            follow(ctx, procedure, &check).await? && ctx.check_steady_state(&check, turn.terms.recovers_within).await,
+        );
+        if !moments.may_recover() {
+            return Ok(());
+        }
+    }
+    let files = secrets::files(ctx).await?;
+    let mut waits = Vec::new();
+    for (server, promise) in servers.iter().flat_map(|server| promises.iter().map(move |promise| (server, promise))) {
+        let new = files.iter().find(|file| file.is_at(&server.file)).map(|file| file.chain.clone());
+        waits.push(served(ctx, server, new.unwrap_or_default(), check(promise), began));
+    }
+    join_all(waits).await.into_iter().for_each(|result| ctx.record(result));
+    Ok(turn.stage.fleet.await_services(SERVED).await?)
+}
+
+/// Returns whether all commands have succeeded.
+async fn follow(ctx: &ScenarioContext, procedure: &Renewal, check: &Check) -> Result<bool, Error> {
+    let kubectl =
+        Kubectl { access: ctx.access(), run: &ctx.run, namespaces: ownership::namespaces(ctx.deployed_objects()) };
+    for printed in &procedure.commands {
+        ctx.note(printed.as_str());
+        let command = Command::parse(printed).map_err(Error::input)?;
+        let within = ctx.deployment().contract.steady_state.within.0;
+        let ended = kubectl.run(&command, ctx.contract_folder(), within).await?;
+        if ended.exit_code != Some(0) {
+            ctx.record(check.broken(RenewalFailed { command: printed.value.clone(), output: ended.output_tail }));
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+/// Waits until the server presents the `new` chain.
+async fn served(ctx: &ScenarioContext, server: &Server, new: Chain, check: Check, began: Instant) -> CheckResult {
+    let is_reissued = new.first() != server.chain.first();
+    let is_new = |chain: &Chain| if is_reissued { chain.first() == new.first() } else { *chain != server.chain };
+    let look = async || match server.behind(ctx, is_new).await {
+        behind if behind.is_empty() => Ok(()),
+        behind => Err(behind.join(", ")),
+    };
+    let what = format!("{} to present the new certificate", server.workload.name);
+    let check = check.about(Subject::workload(&server.workload.name));
+    let Err(late) = ctx.poll_until(&what, SERVED_WITHIN, look).await else {
+        return check.held(Finding::took(began.elapsed(), None));
+    };
+    let secret = server.file.secret.clone();
+    let pods = late.last_seen.split(", ").map(str::to_owned).collect();
+    let finding = OldCertificate { secret, port: server.port, pods, after_us: micros(began.elapsed()) };
+    // A server may reload only if its own certificate has changed.
+    if is_reissued { check.broken(finding) } else { check.warning(finding) }
+}

@@ -1,0 +1,64 @@
+//! The checks of an outage of DNS.
+
+use crate::driver::Members;
+use crate::driver::replicated::{self, Election, Question};
+use crate::driver::watch::{IN_SYNC_WITHIN, expect};
+use crate::experiment::moments::{Moments, Stop};
+use crate::experiment::turn::Turn;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checks::status::{Condition, ONE_PRIMARY};
+use gauntlet_core::expectation::HAS_ONE_PRIMARY;
+use gauntlet_core::findings;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use std::time::{Duration, Instant};
+
+findings! {
+    StartedAfterOutage { pods: String } = "started-after-outage"
+        => format!("not tested whether these start while names do not resolve, since they started too late: {pods}");
+}
+
+const START_WITHIN: Duration = Duration::from_secs(60);
+
+/// Waits until each workload that has lost a pod has a new one in which a container has begun to run.
+pub async fn new_pods_start(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    let ctx = turn.stage.ctx;
+    let before = ctx.view().snapshot();
+    moments.injected().await?;
+    let is_new = |pod: &Pod| before.pods.iter().all(|old| old.uid() != pod.uid());
+    let has_started = |pod: &Pod| {
+        let lists = pod.status.iter().flat_map(|status| [&status.init_container_statuses, &status.container_statuses]);
+        is_new(pod) && lists.flatten().flatten().any(|container| container.container_id.is_some())
+    };
+    let have_started = |now: &Snapshot| {
+        let stays =
+            |old: &Pod| now.pods.iter().any(|pod| pod.uid() == old.uid() && pod.metadata.deletion_timestamp.is_none());
+        let waits = |workload: &&WorkloadRef| {
+            workload.is_serving()
+                && workload.pods(&before).any(|old| old.metadata.deletion_timestamp.is_none() && !stays(old))
+                && !workload.pods(now).any(|pod| has_started(pod))
+        };
+        let waiting: Vec<&str> = ctx.workloads.iter().filter(waits).map(|workload| workload.name.as_str()).collect();
+        if waiting.is_empty() { Ok(()) } else { Err(waiting.join(", ")) }
+    };
+    if let Err(late) = ctx.view().wait_for("new pods to start", START_WITHIN, ctx.progress(), have_started).await {
+        ctx.remark(StartedAfterOutage { pods: late.last_seen });
+    }
+    Ok(())
+}
+
+pub async fn stores_have_one_primary(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    let ctx = turn.stage.ctx;
+    moments.healed().await?;
+    let healed = Instant::now();
+    // A store that has not recovered has had its time already.
+    let spent = if moments.recovered().await? { Duration::ZERO } else { healed.elapsed() };
+    for store in replicated::stores(ctx.deployment(), |election| election != Election::ByMembers) {
+        let question = Question::new(Members::new(ctx, store)?);
+        let check = question.check(ONE_PRIMARY, HAS_ONE_PRIMARY.id).when(turn.terms.situation.clone());
+        let expected = expect(check, Condition::OnePrimary { throughout: false }, IN_SYNC_WITHIN.saturating_sub(spent));
+        moments.require(question.judge(expected).await);
+    }
+    Ok(())
+}

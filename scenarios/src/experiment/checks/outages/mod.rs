@@ -1,0 +1,112 @@
+//! The check of calls that fail for longer than the probes of their callers tolerate.
+//!
+//! - `restarts`: how long probes tolerate a failure, and which containers they had killed
+
+mod restarts;
+
+use crate::calls::edges::Dependency;
+use crate::experiment::moments::{Moments, Stop};
+use crate::experiment::turn::Turn;
+use crate::experiment::{terms, victims};
+use crate::schedule::{Calls, CallsAre, without_namespace};
+use gauntlet_cluster::ready;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::duration::micros;
+use gauntlet_core::words::{list, seconds};
+use gauntlet_core::{CheckResult, Error, Outcome, Subject, check_kinds, findings};
+use gauntlet_engine::ScenarioContext;
+use std::time::Duration;
+
+check_kinds! {
+    NOT_RESTARTED = "caller-not-restarted", "{subject} is not restarted by its liveness probe{during}";
+}
+
+findings! {
+    KilledForDependency { containers: Vec<String>, dependency: String } = "killed-for-dependency"
+        => format!(
+            "the liveness probe killed {}\n\
+             hint: let only the readiness probe depend on {dependency}, since a restart does not bring it back",
+            list(containers)
+        )
+        => format!(
+            "{{subject}} was restarted by its liveness probe, which needs its dependency {dependency},{{during}}"
+        );
+    NotKilled { us: u64, exited: Vec<String> } = "not-killed" => match exited.is_empty() {
+        true => format!("no restart in {}", seconds(*us)),
+        false => format!("{} exited without a failed probe, and was started again", list(exited)),
+    };
+    ProbesOutlastFault { us: u64, tolerated_us: u64 } = "probes-outlast-fault"
+        => format!("its probes tolerate {}, and the fault ended after {}", seconds(*tolerated_us), seconds(*us));
+}
+
+/// Bounds of the length of an outage. The shortest outlasts common timeouts and lets every pooled connection be used.
+const SHORTEST: Duration = Duration::from_secs(10);
+const LONGEST: Duration = Duration::from_secs(300);
+
+/// The longest wait for the connections that a silent outage has stalled.
+const RESUME_WITHIN: Duration = Duration::from_secs(30);
+
+/// The workload that makes some calls, before their outage.
+struct Caller<'a> {
+    calls: &'a Calls,
+    workload: WorkloadRef,
+    /// How long its probes tolerate a failure.
+    tolerated: Duration,
+    restarts: restarts::History,
+}
+
+pub async fn caller_not_restarted(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    let ctx = turn.stage.ctx;
+    let mut callers = Vec::new();
+    for calls in turn.step.calls() {
+        let workload = victims::workload(ctx, &calls.from)?;
+        let tolerated = workload.pods(&ctx.view().snapshot()).map(|pod| restarts::tolerance(pod, ready::now())).max();
+        let restarts = restarts::history(ctx, &workload).await?;
+        callers.push(Caller { calls, workload, tolerated: tolerated.unwrap_or_default(), restarts });
+    }
+    let length = callers.iter().map(|caller| caller.tolerated).max().unwrap_or_default().clamp(SHORTEST, LONGEST);
+    ctx.note(format!("the outage lasts {}", seconds(micros(length))));
+    moments.injected().await?;
+    tokio::time::sleep(length).await;
+    moments.healed().await?;
+    // TCP doubles its pauses, so a stalled connection may resume as long after the outage as that has lasted.
+    // What the caller does with the late answers has to be seen, and nothing shows when the last of them has come.
+    if turn.step.calls().any(|calls| matches!(calls.are, CallsAre::Unanswered)) {
+        tokio::time::sleep(length.min(RESUME_WITHIN)).await;
+    }
+    // A caller that recovers only through its liveness probe is restarted after the fault.
+    moments.recovered().await?;
+    for caller in &callers {
+        ctx.record(judge(turn, caller, length).await?);
+    }
+    Ok(())
+}
+
+async fn judge(turn: &Turn<'_>, caller: &Caller<'_>, length: Duration) -> Result<CheckResult, Error> {
+    let ctx = turn.stage.ctx;
+    let now = restarts::history(ctx, &caller.workload).await?;
+    let [killed, exited] = restarts::ended(&caller.restarts, &now);
+    let names = |all: &[(String, String)]| all.iter().map(|(pod, container)| format!("{pod}/{container}")).collect();
+    let mut check = turn.check(NOT_RESTARTED).about(Subject::workload(&caller.workload.name));
+    check.situation = terms::of_calls(&[caller.calls]);
+    let us = micros(length);
+    if killed.is_empty() {
+        return Ok(match caller.tolerated > LONGEST {
+            true => check.not_judged(ProbesOutlastFault { us, tolerated_us: micros(caller.tolerated) }),
+            false => check.held(NotKilled { us, exited: names(&exited) }),
+        });
+    }
+    let dependency = without_namespace(&caller.calls.to).to_owned();
+    let result = check.broken(KilledForDependency { containers: names(&killed), dependency });
+    let pods = killed.into_iter().map(|(pod, _)| pod).collect();
+    let excused = ctx.unless_overloaded(result.clone(), &caller.workload.namespace, &pods).await;
+    let is_excused = excused.outcome == Outcome::Unknown && !restarts::has_error_status(&caller.restarts, &now);
+    Ok(if is_excused { excused } else { result })
+}
+
+/// Whether an earlier outage of this dependency had its caller restarted.
+pub fn was_restarted(ctx: &ScenarioContext, dependency: &Dependency) -> bool {
+    let of_caller = ctx.results().into_iter().filter(|result| result.check.subject_name() == dependency.caller.name);
+    let mut kills = of_caller.filter_map(|result| result.finding.read::<KilledForDependency>());
+    kills.any(|killed| killed.dependency == dependency.callee.name)
+}

@@ -1,0 +1,315 @@
+//! The check of a power loss of all nodes with members of stores. When one member of several is lost, the others still
+//! have its unsynced data; here no member does.
+//!
+//! Unsynced writes also reach the disk eventually. A harness pod reports how much unsynced data was lost. If that is
+//! less than a store may lose, the power is cut again, since a store that never syncs would be indistinguishable from
+//! one that does.
+
+use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
+use crate::clients::{Client, now_us};
+use crate::driver;
+use crate::experiment::moments::{Moments, Stop};
+use crate::experiment::turn::Turn;
+use crate::experiment::victims::name_in;
+use crate::volumes::own::OwnVolumes;
+use gauntlet_cluster::ready;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::MESSAGES_INTACT;
+use gauntlet_core::checks::judge::{WRITTEN_BACK, unsynced_time};
+use gauntlet_core::checks::load::ACKNOWLEDGED_WRITES;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::duration::micros;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::words::milliseconds;
+use gauntlet_core::{Error, Finding, Subject, findings, names};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_histories::checkers::TimeWindow;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use kube::Api;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+findings! {
+    DisksLostLittle { lost_us: u64, allowed_us: u64 } = "disks-lost-little" => {
+        let lost = milliseconds(*lost_us);
+        let allowed = milliseconds(*allowed_us);
+        format!("the disks lost the last {lost} of unsynced writes, and this store may lose {allowed}")
+    };
+    NoDurableStoreVolumes = "no-durable-store-volumes" => "no store that has to write to disk has persistent volumes";
+}
+
+/// The margin by which lost unsynced data must exceed a store's allowance for a cut to be conclusive.
+const MARGIN: Duration = Duration::from_secs(2);
+
+/// Operations of every client before a cut.
+const WRITTEN: u64 = 200;
+const WRITTEN_WITHIN: Duration = Duration::from_secs(60);
+
+/// Successes that show that a store serves again.
+const MIN_SUCCESSES: u64 = 30;
+
+/// The name of the pod and claim that measure lost unsynced data, and of the note with the result.
+const UNSYNCED: &str = "unsynced";
+const LOST: &str = "lost";
+
+/// Time for the measuring pod's node to restart.
+const REPORTED_WITHIN: Duration = Duration::from_secs(90);
+
+/// The workloads of the stores that have to write to disk, and have one.
+pub(in crate::experiment) fn workloads(ctx: &ScenarioContext) -> Result<Result<Vec<String>, Finding>, Error> {
+    let stores = on_disks(ctx.deployment(), &ctx.view().snapshot());
+    record_absent_volumes(ctx);
+    if let Some(node) =
+        stores.iter().flat_map(|store| &store.nodes).find(|node| !ctx.cluster().workers().contains(node))
+    {
+        return Err(Error::harness(format!("{node} has a member of a store and may not be disturbed")));
+    }
+    let names = stores.iter().flat_map(|store| store.store.workloads().map(|name| name_in(ctx, &store.claim.0, name)));
+    let names = Vec::from_iter(names.collect::<BTreeSet<String>>());
+    Ok(if names.is_empty() { Err(NoDurableStoreVolumes.into()) } else { Ok(names) })
+}
+
+pub(super) async fn synced_writes_kept(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    let ctx = turn.stage.ctx;
+    let hit = turn.workloads()?;
+    let mut stores = on_disks(ctx.deployment(), &ctx.view().snapshot());
+    stores.retain(|store| hit.iter().any(|workload| store.store.runs_in(&workload.name)));
+    if stores.is_empty() {
+        ctx.record(turn.check(ACKNOWLEDGED_WRITES).unknown(NoDurableStoreVolumes));
+        return Ok(());
+    }
+    let own = OwnVolumes::begin(ctx).await?;
+    let followed = follow(turn, moments, &own, &stores).await;
+    let removed = own.remove().await;
+    followed.and(removed.map_err(Stop::from))
+}
+
+async fn follow(
+    turn: &Turn<'_>,
+    moments: Moments<'_>,
+    own: &OwnVolumes<'_>,
+    stores: &[StoreOnDisk<'_>],
+) -> Result<(), Stop> {
+    let ctx = turn.stage.ctx;
+    let fleet = &turn.stage.fleet;
+    let is_store = |client: &str| stores.iter().any(|store| store.name() == client);
+    watch_disk(own, &stores[0]).await?;
+    let writing = tokio::time::sleep(writing_time(stores.iter().map(|store| store.may_lose)));
+    tokio::join!(fleet.progress_of(is_store, WRITTEN, WRITTEN_WITHIN), writing).0?;
+    let times = moments.healed().await?;
+    let cut = read_cut(ctx, own).await?;
+    ctx.note(format!("a disk lost the unsynced writes of the last {} ms", cut.lost_us / 1000));
+    let cut = cut.before(times.injected_us);
+    if !moments.recovered().await? {
+        // The client of a stream gets less time to recover than a store has here.
+        fleet.await_service_of(is_store, MIN_SUCCESSES, turn.terms.recovers_within).await?;
+    } else if !turn.is_last_attempt() && !stores.iter().all(|store| cut.is_conclusive(store.may_lose)) {
+        ctx.note("disks lost almost no unsynced data: cutting the power again");
+        moments.ask_again();
+        return Ok(());
+    }
+    let window = TimeWindow { from_us: times.injected_us, to_us: now_us() };
+    // No client can be served without power.
+    let without_power = times.first_healed_us.saturating_sub(times.injected_us).div_ceil(1_000_000);
+    let limit = turn.terms.recovers_within + Duration::from_secs(without_power);
+    stores.iter().for_each(|store| judge(turn, store, cut, (window, limit)));
+    Ok(())
+}
+
+/// A store that has to write to disk, and has one.
+struct StoreOnDisk<'a> {
+    store: &'a Store,
+    client: Client<'a>,
+    /// Writes acknowledged within this time before a cut may be lost.
+    may_lose: Duration,
+    nodes: Vec<String>,
+    /// Namespace and name of the claim of one of its members.
+    claim: (String, String),
+}
+
+impl StoreOnDisk<'_> {
+    fn name(&self) -> &str {
+        &self.store.name.value
+    }
+
+    fn promise(&self) -> &str {
+        driver::durability(self.store)
+    }
+}
+
+/// The stores that have to write to disk and whose members have persistent volumes.
+fn on_disks<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<StoreOnDisk<'a>> {
+    let on_disk = |store: &'a Store| {
+        let workloads = deployment.workloads_of(store).into_iter();
+        let pods: Vec<Arc<Pod>> = workloads.flat_map(|workload| ready::pods_of(workload, snapshot)).collect();
+        let client = Client::Store(store);
+        Some(StoreOnDisk {
+            store,
+            client,
+            may_lose: unsynced_time(driver::for_store(store).synced_within()?),
+            nodes: pods.iter().filter_map(|pod| pod.spec.as_ref()?.node_name.clone()).collect(),
+            claim: pods.iter().find_map(claim_of)?,
+        })
+    };
+    deployment.stores().filter_map(on_disk).collect()
+}
+
+/// Breaks the promises that a store keeps its data on disk, where its pods have no volume that outlasts them.
+fn record_absent_volumes(ctx: &ScenarioContext) {
+    let deployment = ctx.deployment();
+    let snapshot = ctx.view().snapshot();
+    for store in deployment.stores().filter(|store| driver::for_store(store).synced_within().is_some()) {
+        let Some((promise, workload)) = store.durability().zip(deployment.workload(&store.workload.value)) else {
+            continue;
+        };
+        let pods = ready::pods_of(workload, &snapshot);
+        let mut volumes = pods.iter().flat_map(|pod| pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten()));
+        if !pods.is_empty() && volumes.all(|it| it.persistent_volume_claim.is_none() && it.host_path.is_none()) {
+            let check = ctx.check(ACKNOWLEDGED_WRITES, promise.as_str()).about(Subject::store(&store.name.value));
+            ctx.record_absent(check, NoDurableStoreVolumes);
+        }
+    }
+}
+
+fn claim_of(pod: &Arc<Pod>) -> Option<(String, String)> {
+    let mut volumes = pod.spec.as_ref()?.volumes.iter().flatten();
+    let claim = volumes.find_map(|volume| volume.persistent_volume_claim.as_ref())?;
+    Some((pod.metadata.namespace.clone()?, claim.claim_name.clone()))
+}
+
+/// How long clients write before a cut, so that disks can lose more than any of the stores may.
+fn writing_time(may_lose: impl Iterator<Item = Duration>) -> Duration {
+    may_lose.filter(|time| *time < WRITTEN_BACK).max().unwrap_or_default() + MARGIN * 2
+}
+
+/// Starts the pod that measures data loss on a disk like the store's, on the node of one of its members.
+async fn watch_disk(own: &OwnVolumes<'_>, store: &StoreOnDisk<'_>) -> Result<(), Error> {
+    let (namespace, name) = &store.claim;
+    let claims: Api<PersistentVolumeClaim> = Api::namespaced(own.ctx.access().client.clone(), namespace);
+    let like = claims.get(name).await.with_context(|| format!("cannot get the claim {namespace}/{name}"))?;
+    let node = store.nodes.first().ok_or_else(|| Error::harness("no member of the store has a node"))?;
+    own.claim(UNSYNCED, &like, None).await?;
+    own.unsynced(UNSYNCED, UNSYNCED, node).await?;
+    own.runs(UNSYNCED).await.map_err(|late| Error::harness(late.to_string()))
+}
+
+/// A power cut, as measured on a disk.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Cut {
+    /// Microseconds since 1970.
+    at_us: u64,
+    /// Unsynced writes from this long before the cut were lost.
+    lost_us: u64,
+}
+
+impl Cut {
+    /// Parses the note's two timestamps: the last write that reached the disk, and the power cut.
+    fn parse(note: &str) -> Option<Self> {
+        let (kept, at) = note.split_once(' ')?;
+        let kept_us: u64 = kept.parse().ok()?;
+        let at_us: u64 = at.parse().ok()?;
+        Some(Self { at_us, lost_us: at_us.saturating_sub(kept_us) })
+    }
+
+    /// Only the loss of writes before the injection, from which the judge counts what a store may lose.
+    fn before(self, injected_us: u64) -> Self {
+        Self { lost_us: self.lost_us.saturating_sub(self.at_us.saturating_sub(injected_us)), ..self }
+    }
+
+    /// Whether a store that never syncs would have lost more than one that `may_lose` so much.
+    fn is_conclusive(self, may_lose: Duration) -> bool {
+        may_lose >= WRITTEN_BACK || self.lost_us >= micros(may_lose + MARGIN)
+    }
+}
+
+/// Waits until the pod that measures the loss has restarted, and has written its note.
+async fn read_cut(ctx: &ScenarioContext, own: &OwnVolumes<'_>) -> Result<Cut, Error> {
+    let look = async || {
+        let note = own.read(UNSYNCED, LOST).await.map_err(|error| error.message)?;
+        note.as_deref().and_then(Cut::parse).ok_or_else(|| "its pod has not restarted".to_owned())
+    };
+    let reported = ctx.poll_until("a report of the disk's lost writes", REPORTED_WITHIN, look).await;
+    reported.map_err(|late| Error::harness(late.to_string()))
+}
+
+/// Checks that the store's clients are served again, and that the cut could have shown a loss.
+fn judge(turn: &Turn<'_>, store: &StoreOnDisk<'_>, cut: Cut, (window, limit): (TimeWindow, Duration)) {
+    let ctx = turn.stage.ctx;
+    let client = store.name().to_owned();
+    let check = ctx.check(SERVED_AFTER_FAULT, store.promise());
+    let check = check.when(turn.terms.situation.clone()).about(Subject::client(&client));
+    // Such a store may lose all that its client wrote before the cut, however often the power is cut.
+    let may_lose_all = store.may_lose >= WRITTEN_BACK;
+    if may_lose_all || !cut.is_conclusive(store.may_lose) {
+        let finding = DisksLostLittle { lost_us: cut.lost_us, allowed_us: micros(store.may_lose) };
+        let check =
+            check.named(if store.client.model() == Model::Messages { MESSAGES_INTACT } else { ACKNOWLEDGED_WRITES });
+        ctx.record(if may_lose_all { check.not_judged(finding) } else { check.unknown(finding) });
+    }
+    turn.stage.judge_later(move |ctx, histories| {
+        let metric = Some(names::LONGEST_UNAVAILABILITY);
+        checks::served(ctx, histories, check, Served { client: &client, groups: None, window, limit, metric });
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SECOND: u64 = 1_000_000;
+
+    #[test]
+    fn a_cut_is_conclusive_if_disks_lose_more_than_the_store_may() {
+        let cut = Cut::parse("00000000000005000000 00000000000012000000").unwrap();
+        assert_eq!(cut, Cut { at_us: 12 * SECOND, lost_us: 7 * SECOND });
+        for (synced_within, expected) in [(0, true), (1, true), (4, true), (5, false), (120, true)] {
+            assert_eq!(
+                cut.is_conclusive(unsynced_time(Duration::from_secs(synced_within))),
+                expected,
+                "{synced_within}"
+            );
+        }
+        assert_eq!(Cut::parse(""), None);
+    }
+
+    #[test]
+    fn writes_after_the_injection_do_not_make_a_cut_conclusive() {
+        let cut = Cut { at_us: 12 * SECOND, lost_us: 7 * SECOND };
+        assert!(!cut.before(8 * SECOND).is_conclusive(Duration::from_secs(2)));
+    }
+
+    #[test]
+    fn stores_without_a_volume_have_no_disk_that_could_lose_anything() {
+        let contract = crate::systems::load("cordum").unwrap().contract;
+        let deployment = contract.deployment(None).unwrap();
+        let pod = |name: &str, app: &str, owner: &str, volumes: serde_json::Value| -> Arc<Pod> {
+            let owner = serde_json::json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "name": owner, "uid": "u"});
+            let pod = serde_json::json!({
+                "metadata": {"namespace": "cordum", "name": name, "labels": {"app": app}, "ownerReferences": [owner]},
+                "spec": {"nodeName": "node-1", "containers": [], "volumes": volumes},
+            });
+            Arc::new(serde_json::from_value(pod).unwrap())
+        };
+        let claim = serde_json::json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data-cordum-nats-0"}}]);
+        let empty = serde_json::json!([{"name": "data", "emptyDir": {}}]);
+        let pods = vec![
+            pod("cordum-nats-0", "nats", "cordum-nats", claim),
+            pod("cordum-redis-0", "redis", "cordum-redis", empty),
+        ];
+        let snapshot = Snapshot { pods, ..Snapshot::default() };
+        let found = on_disks(deployment, &snapshot);
+        let found: Vec<(&str, u64)> = found.iter().map(|it| (it.name(), it.may_lose.as_secs())).collect();
+        assert_eq!(found, [("nats", 2)]);
+    }
+
+    #[test]
+    fn clients_write_long_enough_for_a_conclusive_cut() {
+        let may_lose = [0, 2, 120].map(Duration::from_secs);
+        let writing = writing_time(may_lose.into_iter());
+        assert!(writing < WRITTEN_BACK);
+        assert!(may_lose.iter().all(|time| Cut { at_us: 0, lost_us: micros(writing) }.is_conclusive(*time)));
+    }
+}

@@ -1,0 +1,100 @@
+//! The checks of a release that is applied again.
+
+use crate::driver;
+use crate::experiment::moments::{Moments, Stop};
+use crate::experiment::terms::REAPPLIED;
+use crate::experiment::turn::Turn;
+use crate::replacement::configuration::Configuration;
+use crate::replacement::moved_data::check_dataset;
+use crate::replacement::new_client::{ACCESS_KEPT, DATA_KEPT, check_access, connect, has_own_dataset};
+use gauntlet_core::checks::judge::Persistence;
+use gauntlet_core::checks::kinds::STEADY_STATE;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::dataset::Snapshot;
+use gauntlet_core::expectation::REAPPLIES;
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::words::list;
+use gauntlet_core::{Check, Error, Subject, check_kinds, findings};
+use gauntlet_engine::ScenarioContext;
+
+check_kinds! {
+    NOTHING_CHANGES = "nothing-changes", "the same release changes no Secret and replaces no pod", "{finding}";
+}
+
+findings! {
+    SecretsChanged { changed: Vec<String> } = "secrets-changed" => format!(
+        "{} changed although the release is the same: a chart can keep a generated value with `lookup`", list(changed)
+    );
+    TemplateChanged { workload: String, fields: Vec<String> } = "template-changed"
+        => format!("the pods of {workload} changed although the release is the same: {}", list(fields));
+    NoAccessBefore { message: String } = "no-access-before" => format!("no client could use it before: {message}");
+}
+
+pub async fn nothing_changes(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    let ctx = turn.stage.ctx;
+    let before = Configuration::read(ctx).await?;
+    moments.recovered().await?;
+    let now = Configuration::read(ctx).await?;
+    let changed = before.changed_secrets(&now);
+    let check = turn.check(NOTHING_CHANGES);
+    let mut warnings = Vec::from_iter((!changed.is_empty()).then(|| check.warning(SecretsChanged { changed })));
+    for workload in ctx.workloads.iter() {
+        let fields = before.changed_template(&now, workload);
+        if !fields.is_empty() {
+            let finding = TemplateChanged { workload: format!("{} {}", workload.kind, workload.name), fields };
+            warnings.push(check.clone().about(Subject::workload(&workload.name)).warning(finding));
+        }
+    }
+    if warnings.is_empty() {
+        ctx.record(check.held(AsExpected));
+    }
+    warnings.into_iter().for_each(|warning| ctx.record(warning));
+    Ok(())
+}
+
+/// Unlike the check of the steady state, this one says why a workload does not start.
+pub async fn release_starts(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    let ctx = turn.stage.ctx;
+    moments.injected().await?;
+    moments.require(ctx.check_release(ctx.deployed_release(), &turn.check(STEADY_STATE)).await?);
+    Ok(())
+}
+
+/// It is judged also if the system has not recovered: a changed password may be why pods do not come up.
+pub async fn data_kept(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<(), Stop> {
+    let access = ctx.check(ACCESS_KEPT, REAPPLIES.id).when(REAPPLIED);
+    let stores = fill(ctx, &access).await?;
+    let before = Configuration::read(ctx).await?;
+    moments.recovered().await?;
+    let changed = before.changed_secrets(&Configuration::read(ctx).await?);
+    for (store, data) in &stores {
+        if let Some((client, data)) = check_access(ctx, &access, store, &changed).await?.zip(data.as_ref()) {
+            let check = ctx.check(DATA_KEPT, driver::durability(store)).when(REAPPLIED);
+            check_dataset(ctx, &check, store, &client, data).await;
+        }
+    }
+    Ok(())
+}
+
+/// The stores that serve a client, each with the data that was written to it. A cache gets none.
+async fn fill<'a>(ctx: &'a ScenarioContext, access: &Check) -> Result<Vec<(&'a Store, Option<Snapshot>)>, Error> {
+    let all: Vec<&Store> = ctx.deployment().stores().collect();
+    let mut stores = Vec::new();
+    for store in all {
+        let driver = driver::for_store(store);
+        let keeps_data =
+            has_own_dataset(store) && driver.tolerance(ctx.deployment(), store).persistence != Persistence::Never;
+        match connect(ctx, store).await? {
+            Ok(client) if keeps_data => {
+                client.fill(1).await?;
+                stores.push((store, Some(client.read().await?)));
+            }
+            Ok(_) => stores.push((store, None)),
+            Err(message) => {
+                let check = access.clone().about(Subject::store(&store.name.value));
+                ctx.record(check.unknown(NoAccessBefore { message }));
+            }
+        }
+    }
+    Ok(stores)
+}

@@ -1,0 +1,64 @@
+//! The checks of rolling restarts and of bad releases.
+
+use crate::clients::SERVED;
+use crate::drain::floor::Floor;
+use crate::drain::watch::Watcher;
+use crate::eviction::spare_node;
+use crate::experiment::faults::releases::{self, deployment_of};
+use crate::experiment::moments::{Moments, Stop};
+use crate::experiment::turn::Turn;
+use crate::schedule::Fault;
+use gauntlet_chaos::rollout_history;
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::{Subject, check_kinds};
+use gauntlet_engine::ScenarioContext;
+
+check_kinds! {
+    QUORUM_DURING_ROLLOUT = "quorum-during-rollout", "a rollout leaves a quorum of {subject} ready";
+    ROLLBACK_POSSIBLE = "rollback-possible", "a bad release of {subject} can be rolled back";
+}
+
+/// Checks the quorums that the contract promises during rollouts, for the workloads with these names.
+pub async fn quorum_during_rollout(ctx: &ScenarioContext, hit: &[&str], moments: Moments<'_>) -> Result<(), Stop> {
+    let deployment = ctx.deployment();
+    let quorums =
+        deployment.quorums().filter(|quorum| quorum.during_rollouts && hit.contains(&quorum.workload.as_str()));
+    let watcher = Watcher::new(quorums.filter_map(|quorum| Floor::from_contract(deployment, quorum)).collect());
+    watcher.beside(ctx.view(), moments.recovered()).await?;
+    watcher.check(ctx, QUORUM_DURING_ROLLOUT);
+    Ok(())
+}
+
+pub async fn needs_no_spare_node(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<(), Stop> {
+    let before = ctx.view().snapshot();
+    moments.recovered().await?;
+    spare_node::check_rollouts(ctx, &before);
+    Ok(())
+}
+
+/// Rolls back the Deployments that the step has changed, as an operator would.
+pub async fn rollback_possible(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    let ctx = turn.stage.ctx;
+    let changed: Vec<(String, String)> = match &turn.step.faults[0].fault {
+        Fault::BadRelease(release) => {
+            let releases = releases::with_defect(ctx, &turn.workloads()?, release.defect);
+            releases.into_iter().map(|release| (release.namespace, release.deployment)).collect()
+        }
+        _ => {
+            let migrations = releases::failing_migrations(ctx);
+            let changed = migrations.iter().filter_map(|fault| deployment_of(fault.migration()));
+            changed.map(|(namespace, name)| (namespace.to_owned(), name.to_owned())).collect()
+        }
+    };
+    moments.injected().await?;
+    // The release fails at once: with fewer answers, one failed request would be more than a percent.
+    turn.stage.fleet.await_services(2 * SERVED).await?;
+    for (namespace, name) in &changed {
+        let check = ctx.check(ROLLBACK_POSSIBLE, &turn.terms.promise).about(Subject::workload(name));
+        ctx.record(match rollout_history::roll_back(ctx.access(), namespace, name).await? {
+            None => check.held(AsExpected),
+            Some(why) => check.broken(why),
+        });
+    }
+    Ok(())
+}

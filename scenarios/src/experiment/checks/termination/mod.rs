@@ -1,0 +1,153 @@
+//! Observes how pods terminate during a rollout. Requests through a Service meet a pod that has left too early only by
+//! luck, so a second client sends its requests to one pod directly.
+//!
+//! - [`requests`]: whether that pod serves for as long as Services may send it requests
+//! - [`pods`]: when pods began to terminate, and whether they had to be killed
+
+mod pods;
+mod requests;
+
+pub use requests::FailedWhileTerminating;
+
+use crate::clients::allowance::{self, Server};
+use crate::clients::client::SERVICES;
+use crate::clients::{Fleet, Load, checks, now_us};
+use crate::experiment::faults::releases::GONE_WITHIN;
+use crate::experiment::moments::{Moments, Stop};
+use futures::StreamExt;
+use gauntlet_cluster::images::is_substitute;
+use gauntlet_cluster::ready::{is_ready, port_of};
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::view::{Snapshot, pod_changes};
+use gauntlet_core::checks::answers::why_late;
+use gauntlet_core::contract::objective::Percent;
+use gauntlet_core::manifests::certificate::ServerCertificate;
+use gauntlet_core::manifests::endpoint::{self, Endpoint};
+use gauntlet_core::manifests::selector;
+use gauntlet_core::{Error, Situation, Subject, expectation};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_histories::history::Attempt;
+use k8s_openapi::api::core::v1::{Container, Pod};
+use kube::ResourceExt;
+use pods::{STOPS_IN_TIME, Termination, Terminations};
+use requests::SERVES_WHILE_TERMINATING;
+use serde_json::json;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use tokio::sync::watch;
+
+/// What one of two replicas gets through its Service.
+const REQUESTS_PER_SECOND: u32 = 10;
+
+/// Checks how the pods terminate that the restarts of the experiment replace.
+pub(super) async fn graceful_shutdown(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<(), Stop> {
+    let (sender, terminations) = watch::channel(Terminations::default());
+    let mut changes = pod_changes(ctx.access());
+    let follow = async {
+        while let Some(pod) = changes.next().await {
+            sender.send_modify(|seen| seen.observe(pod, now_us()));
+        }
+    };
+    let before = ctx.view().snapshot();
+    let work = async {
+        check_requests(ctx, &before, &terminations, moments).await?;
+        check_ends(ctx, &before, terminations.clone()).await;
+        Ok(())
+    };
+    tokio::select! {
+        () = follow => Err(Error::harness("the watch of the pods ended during the restart").into()),
+        done = work => done,
+    }
+}
+
+/// One pod of a Service.
+struct Member<'a> {
+    service: &'a Endpoint,
+    pod: Arc<Pod>,
+    /// The Service's request, at the pod's own address.
+    direct: Endpoint,
+}
+
+impl<'a> Member<'a> {
+    /// `None` unless several replicas of a real program serve the endpoint, and no request to it may fail.
+    fn for_endpoint(ctx: &ScenarioContext, service: &'a Endpoint, snapshot: &Snapshot) -> Option<Self> {
+        let promised = allowance::promised_errors(ctx, service, &Situation::Restarted, true);
+        let allowed = promised.unwrap_or_else(|| allowance::default_errors(ctx, Some(service)));
+        if service.replicas < 2 || allowed != Percent(0.0) || Server::for_endpoint(ctx, service) != Server::Program {
+            return None;
+        }
+        let members = endpoint::members(ctx.deployed_objects(), std::slice::from_ref(service)).pop()?;
+        let ready =
+            snapshot.pods.iter().filter(|it| is_ready(it) && it.namespace().as_ref() == Some(&service.namespace));
+        let pod = ready.filter(|it| selector::carries(it.labels(), &service.labels)).max_by_key(|it| it.name_any())?;
+        let address = pod.status.as_ref()?.pod_ip.clone()?;
+        let socket = SocketAddr::new(address.parse().ok()?, port_of(pod, &members.port)?.try_into().ok()?);
+        let (scheme, rest) = service.url.split_once("://")?;
+        let direct = Endpoint {
+            name: format!("{} ({})", service.name, pod.name_any()),
+            url: format!("{scheme}://{socket}{}", rest.find('/').map_or("", |at| &rest[at..])),
+            address: Some(address),
+            ends_at_failure: true,
+            certificate: ServerCertificate::Any,
+            requests_per_second: Some(REQUESTS_PER_SECOND),
+            ..service.clone()
+        };
+        Some(Self { service, pod: pod.clone(), direct })
+    }
+}
+
+async fn check_requests(
+    ctx: &ScenarioContext,
+    before: &Snapshot,
+    terminations: &watch::Receiver<Terminations>,
+    moments: Moments<'_>,
+) -> Result<(), Stop> {
+    let members: Vec<Member<'_>> =
+        ctx.endpoints.iter().filter_map(|it| Member::for_endpoint(ctx, it, before)).collect();
+    if members.is_empty() {
+        return moments.recovered().await.map(drop);
+    }
+    let probing = ctx.with_endpoints(members.iter().map(|member| member.direct.clone()).collect());
+    let fleet = Fleet::requesting(&probing, "pods", Load::USUAL, probing.endpoints.to_vec()).await?;
+    moments.recovered().await?;
+    let histories = fleet.finish_without_series().await?;
+    for Member { service, pod, direct } in members {
+        let Some(begun_us) = terminations.borrow().for_pod(&pod).map(|it| it.begun_us) else { continue };
+        let check = ctx.check(SERVES_WHILE_TERMINATING, allowance::promise(ctx, service, &Situation::Restarted));
+        let check = check.about(Subject::client(&service.name)).when(Situation::Restarted);
+        let all = histories.get(SERVICES).into_iter().flat_map(|it| &it.attempts);
+        let is_its = checks::is_request_to(&direct);
+        let attempts: Vec<&Attempt> = all.filter(|it| is_its(it)).collect();
+        let result = requests::judge(&check, &pod.name_any(), &attempts, begun_us);
+        ctx.record(match why_late(attempts, direct.requests_per_second).filter(|_| result.is_broken()) {
+            Some(slowness) => result.excused(slowness),
+            None => ctx.unless_starved(result),
+        });
+    }
+    Ok(())
+}
+
+/// Waits until a pod of each workload has ended, and checks that none of its real programs had to be killed.
+async fn check_ends(ctx: &ScenarioContext, before: &Snapshot, mut terminations: watch::Receiver<Terminations>) {
+    let is_real = |container: &Container| !is_substitute(&json!(container), &ctx.deployment().contract.images);
+    let has_program = |pod: &Pod| pod.spec.iter().flat_map(|spec| &spec.containers).any(is_real);
+    let workload_ends = |workload: &WorkloadRef, seen: &Terminations| -> Vec<Termination> {
+        workload.pods(before).filter(|pod| has_program(pod)).filter_map(|pod| seen.for_pod(pod).cloned()).collect()
+    };
+    let workloads: Vec<&WorkloadRef> = ctx.workloads.iter().filter(|it| it.is_serving()).collect();
+    let are_decided = |seen: &Terminations| {
+        workloads
+            .iter()
+            .map(|it| workload_ends(it, seen))
+            .all(|pods| pods.is_empty() || pods.iter().any(Termination::has_ended))
+    };
+    // Pods that still run afterwards are reported as not judged.
+    drop(tokio::time::timeout(GONE_WITHIN, terminations.wait_for(are_decided)).await);
+    for workload in &workloads {
+        let check = ctx.check(STOPS_IN_TIME, expectation::STOPS.id).about(Subject::workload(&workload.name));
+        let seen = workload_ends(workload, &terminations.borrow());
+        if let Some(result) = pods::judge(&check.when(Situation::Restarted), &seen, is_real) {
+            ctx.record(result);
+        }
+    }
+}

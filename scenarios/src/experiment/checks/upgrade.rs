@@ -1,0 +1,100 @@
+//! The checks of an upgrade from the previous release.
+
+use crate::clients::SERVED;
+use crate::experiment::moments::{Moments, Stop};
+use crate::experiment::turn::Turn;
+use crate::replacement::configuration::Configuration;
+use crate::replacement::new_client::{ACCESS_KEPT, OldClientsRefused, check_access};
+use crate::replacement::old_pods::{self, SERVED_BY_RELEASE};
+use crate::replacement::{immutable, stale};
+use gauntlet_cluster::apply::{self, Refusal};
+use gauntlet_cluster::startup::{WorkloadRef, workloads};
+use gauntlet_core::checks::kinds::MANIFESTS_ACCEPTED;
+use gauntlet_core::finding::AsExpected;
+use gauntlet_core::manifests::sync;
+use gauntlet_core::{Error, Situation, Subject, check_kinds};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::startup::NotAccepted;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+check_kinds! {
+    SETTINGS_IN_EFFECT = "settings-in-effect", "pods run with the ConfigMaps and Secrets of the new release";
+}
+
+/// Prepares the next release, and returns whether the API would accept all of it.
+pub async fn release_accepted(ctx: &ScenarioContext, promise: &str) -> Result<bool, Error> {
+    let release = ctx.next_release()?;
+    ctx.prepare_release(release).await?;
+    let refusals = ctx.release_refusals(release).await?;
+    let explained = |it: Refusal| {
+        let message = immutable::explained(&it, ctx.deployed_objects(), &release.objects);
+        (it.object, message.unwrap_or(it.message))
+    };
+    let messages: BTreeMap<String, String> = refusals.into_iter().map(explained).collect();
+    if messages.is_empty() {
+        return Ok(true);
+    }
+    ctx.without_fault();
+    ctx.record(ctx.check(MANIFESTS_ACCEPTED, promise).when(Situation::Upgraded).broken(NotAccepted { messages }));
+    Ok(false)
+}
+
+pub async fn release_in_effect(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    let ctx = turn.stage.ctx;
+    let release = ctx.next_release()?;
+    let previous = ctx.deployed_objects();
+    let configuration = Configuration::read(ctx).await?;
+    let snapshot = ctx.view().snapshot();
+    moments.healed().await?;
+    let is_up = moments.may_recover();
+    if is_up {
+        turn.stage.fleet.await_services(SERVED).await?;
+    }
+    moments.recovered().await?;
+    let mut old = workloads(previous);
+    old.retain(|workload| !workloads(&release.objects).contains(workload));
+    ctx.record(old_pods::judge(&turn.check(SERVED_BY_RELEASE), &old, &release.objects, &ctx.view().snapshot()));
+    if !is_up {
+        return Ok(check_immutable_fields(turn, previous).await?);
+    }
+    ctx.record(turn.check(MANIFESTS_ACCEPTED).held(AsExpected));
+    let now = Configuration::read(ctx).await?;
+    check_stores(turn, &configuration.changed_secrets(&now)).await?;
+    let pods = ctx.view().snapshot();
+    let kept: Vec<&WorkloadRef> =
+        release.workloads.iter().filter(|workload| stale::has_old_pod(workload, &snapshot, &pods)).collect();
+    for result in stale::judge(&turn.check(SETTINGS_IN_EFFECT), &kept, &configuration, &now) {
+        ctx.record(result);
+    }
+    Ok(())
+}
+
+/// Running clients keep their credentials, so new clients try the Secrets that have `changed`. The data of a store that
+/// refuses its running client is not tested.
+async fn check_stores(turn: &Turn<'_>, changed: &[String]) -> Result<(), Error> {
+    let ctx = turn.stage.ctx;
+    let stores: Vec<_> = ctx.deployment().stores().filter(|_| !changed.is_empty()).collect();
+    for store in stores {
+        check_access(ctx, &turn.check(ACCESS_KEPT), store, changed).await?;
+    }
+    for result in ctx.results().into_iter().filter(|result| result.finding.read::<OldClientsRefused>().is_some()) {
+        ctx.cannot_test(Subject::store(result.check.subject_name()), result.finding);
+    }
+    Ok(())
+}
+
+/// Names the immutable fields that keep a release from being rolled out. Helm only repeats the API's message.
+async fn check_immutable_fields(turn: &Turn<'_>, previous: &[Value]) -> Result<(), Error> {
+    let ctx = turn.stage.ctx;
+    let release = ctx.next_release()?;
+    let updated = release.objects.iter().filter(|it| !sync::is_hook(it));
+    let updated: Vec<Value> = updated.cloned().collect();
+    let refusals = apply::refusals(ctx.access(), &ctx.run, updated).await?;
+    let explained = |it: &Refusal| Some((it.object.clone(), immutable::explained(it, previous, &release.objects)?));
+    let messages: BTreeMap<String, String> = refusals.iter().filter_map(explained).collect();
+    if !messages.is_empty() {
+        ctx.record(turn.check(MANIFESTS_ACCEPTED).broken(NotAccepted { messages }));
+    }
+    Ok(())
+}

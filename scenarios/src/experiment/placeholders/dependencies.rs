@@ -1,0 +1,35 @@
+//! The placeholder that stands for the calls between workloads.
+
+use crate::calls::edges::Dependency;
+use crate::calls::{self, NoDependencies};
+use crate::experiment::checks::outages::was_restarted;
+use crate::experiment::victims::name_of;
+use crate::schedule::{Calls, Fault, Step};
+use gauntlet_core::{Error, Finding};
+use gauntlet_engine::ScenarioContext;
+
+/// Real requests may lead to calls that nothing has shown so far.
+pub async fn may_have_any(ctx: &ScenarioContext) -> Result<Result<(), Finding>, Error> {
+    let has_any = calls::has_real_requests(ctx) || !calls::find(ctx).await?.is_empty();
+    Ok(if has_any { Ok(()) } else { Err(NoDependencies.into()) })
+}
+
+/// A turn for each group of dependencies that can fail together. A further fault on a call whose caller was restarted
+/// would show nothing new.
+pub async fn groups(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Error> {
+    let Some(written) = step.calls().find(|calls| calls.to.contains('$')) else { return Ok(vec![]) };
+    let fault = |dependency: &Dependency| {
+        Fault::Calls(Calls {
+            from: name_of(ctx, &dependency.caller),
+            to: name_of(ctx, &dependency.callee),
+            ports: dependency.ports.iter().copied().collect(),
+            are: written.are,
+        })
+    };
+    let mut turns = Vec::new();
+    for group in calls::groups(ctx).await? {
+        let faults: Vec<Fault> = group.iter().filter(|dependency| !was_restarted(ctx, dependency)).map(fault).collect();
+        turns.extend((!faults.is_empty()).then(|| step.with_faults_in_place(&faults)));
+    }
+    Ok(turns)
+}

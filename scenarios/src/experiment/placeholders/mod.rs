@@ -1,0 +1,112 @@
+//! Turns a written step into the steps that are taken. Workloads and Secrets are found before the clients start. Pods,
+//! nodes and calls are found when their step is due, since earlier steps and the clients change them.
+//!
+//! - `workloads`: the placeholders that stand for workloads; `batches`: how many of those lose pods at once
+//! - `pods`, `nodes`, `dependencies`: the others
+
+mod batches;
+mod dependencies;
+mod nodes;
+mod pods;
+mod workloads;
+
+pub use workloads::{NoWorkersPromised, NothingWrites};
+
+use super::checks::{certificates, power_loss};
+use super::faults::releases;
+use super::stage::Stage;
+use crate::schedule::{Fault, Placeholder, Step};
+use gauntlet_core::{Error, Finding, findings};
+use gauntlet_engine::ScenarioContext;
+
+findings! {
+    NoMigration = "no-migration" => "no Job or init container migrates a database";
+}
+
+/// The steps that a written one stands for, or why the deployment has nothing for it.
+/// There may be none without a reason, if results or remarks say why.
+type Turns = Result<Vec<Step>, Finding>;
+
+/// A step that is still to be taken.
+#[derive(Clone)]
+pub(super) struct Pending {
+    /// The index of the written step.
+    pub index: usize,
+    /// The placeholder of the written step.
+    pub placeholder: Option<Placeholder>,
+    pub step: Step,
+    /// Counted from 1.
+    pub attempt: u8,
+}
+
+/// The steps with the placeholders replaced that need no clients. Without any, the scenario is skipped.
+///
+/// # Errors
+/// The cluster does not answer.
+pub(super) async fn at_start(ctx: &ScenarioContext, written: Vec<(usize, Step)>) -> Result<Vec<Pending>, Error> {
+    ctx.view().complete().await;
+    let mut pending = Vec::new();
+    let mut reasons = Vec::new();
+    for (index, step) in written {
+        let placeholder = step.placeholder();
+        match turns_at_start(ctx, &step).await? {
+            Ok(turns) => pending.extend(turns.into_iter().map(|step| Pending {
+                index,
+                placeholder: placeholder.clone(),
+                step,
+                attempt: 1,
+            })),
+            Err(why) => {
+                ctx.note(format!("step {} is not taken: {why}", index + 1));
+                reasons.push(why);
+            }
+        }
+    }
+    match reasons.into_iter().next() {
+        _ if !pending.is_empty() => {}
+        Some(why) => ctx.inapplicable(why),
+        None => ctx.without_fault(),
+    }
+    Ok(pending)
+}
+
+async fn turns_at_start(ctx: &ScenarioContext, step: &Step) -> Result<Turns, Error> {
+    let is_migration = !step.checks.is_empty() && matches!(step.faults[0].fault, Fault::FailMigrations);
+    Ok(match step.placeholder() {
+        Some(Placeholder::Serving) => workloads::serving(ctx, step),
+        Some(Placeholder::EachApplication) => workloads::applications(ctx, step),
+        Some(Placeholder::Rolling) => workloads::rolling(ctx, step),
+        Some(Placeholder::Deployments) => workloads::deployments(ctx, step).await?,
+        Some(Placeholder::Replicated) => workloads::replicated(ctx, step),
+        Some(Placeholder::Workers) => workloads::workers(ctx, step),
+        Some(Placeholder::EachWithVolumes) => workloads::with_volumes(ctx, step).await?,
+        Some(Placeholder::Autoscaled) => workloads::autoscaled(ctx, step).await,
+        Some(Placeholder::DurableStores) => power_loss::workloads(ctx)?.map(|names| vec![step.with_workloads(&names)]),
+        Some(Placeholder::Certificates) => {
+            certificates::renewals(ctx).await?.map(|faults| vec![step.with_faults_in_place(&faults)])
+        }
+        Some(Placeholder::Dependencies) => dependencies::may_have_any(ctx).await?.map(|()| vec![step.clone()]),
+        None if is_migration && releases::failing_migrations(ctx).is_empty() => Err(NoMigration.into()),
+        _ => Ok(vec![step.clone()]),
+    })
+}
+
+/// The turns of a step that is due, and whose placeholder [`at_start`] has left.
+///
+/// # Errors
+/// The placeholder stands for nothing, although the deployment has what it is about.
+pub(super) async fn when_due(stage: &Stage<'_>, pending: Pending) -> Result<Vec<Pending>, Error> {
+    let step = &pending.step;
+    let turns = match step.placeholder() {
+        Some(Placeholder::EachPod(workload)) => pods::each(stage, step, &workload).await?,
+        Some(Placeholder::Replicas) => pods::replicas(stage.ctx, step).await?,
+        Some(Placeholder::MemberAndNode) => nodes::beside_member(stage, step).await?,
+        Some(Placeholder::BusiestNode) => nodes::busiest(stage.ctx, step).await?,
+        Some(Placeholder::BusiestZone) => nodes::busiest_zone(stage.ctx, step)?,
+        Some(Placeholder::EachNode) => nodes::each(step, stage.ctx.cluster().workers().to_vec())?,
+        Some(Placeholder::EachQuorumNode) => nodes::each(step, nodes::with_quorums(stage))?,
+        Some(Placeholder::Dependencies) => dependencies::groups(stage.ctx, step).await?,
+        other => return Err(Error::harness(format!("{other:?} was not replaced before the clients started"))),
+    };
+    Ok(turns.into_iter().map(|step| Pending { step, ..pending.clone() }).collect())
+}

@@ -1,0 +1,51 @@
+//! The placeholders that stand for pods.
+
+use crate::driver::watch;
+use crate::experiment::faults::dns::owns_nodes;
+use crate::experiment::stage::Stage;
+use crate::experiment::victims::{self, Victim};
+use crate::schedule::{Fault, Step, Target};
+use gauntlet_cluster::ready::is_ready;
+use gauntlet_core::{Error, findings};
+use gauntlet_engine::ScenarioContext;
+use kube::ResourceExt;
+
+findings! {
+    NoPodStarts = "no-pod-starts"
+        => "not tested: pods that start while names do not resolve, since this cluster's DNS has other users";
+}
+
+/// A turn for each pod of a workload and of the other workloads of its store: the primaries first, and then as the seed
+/// chooses. A workload whose roles are not known has no primary.
+pub async fn each(stage: &Stage<'_>, step: &Step, name: &str) -> Result<Vec<Step>, Error> {
+    let ctx = stage.ctx;
+    let workload = victims::workload(ctx, name)?;
+    let primaries = victims::primaries(stage, &workload).await.unwrap_or_default();
+    let members = victims::members(ctx, &workload);
+    let mut pods: Vec<(usize, Victim)> =
+        members.iter().flat_map(|member| victims::pods(ctx, member)).enumerate().collect();
+    if pods.is_empty() {
+        return Err(Error::harness(format!("{name} has no pod")));
+    }
+    let rank = |place: &usize| ctx.seed.derive(&place.to_string()).0;
+    pods.sort_by_key(|(place, victim)| (!primaries.contains(&victim.pod.name_any()), rank(place)));
+    Ok(pods.iter().map(|(_, victim)| step.with_targets(|_| vec![victim.target()])).collect())
+}
+
+/// One pod of each workload that has a controller. Of a store it is a replica, which may take itself for the first
+/// member. They are found before the step, since a store's members may not be reached under its other faults.
+pub async fn replicas(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Error> {
+    let primaries = watch::primaries(ctx).await?;
+    let mut targets: Vec<Target> = Vec::new();
+    for workload in ctx.workloads.iter().filter(|workload| workload.is_serving() && workload.kind != "Pod") {
+        let mut pods = victims::pods(ctx, workload);
+        pods.retain(|victim| is_ready(&victim.pod) && !primaries.contains(&victim.pod.name_any()));
+        targets.extend(ctx.seed.choose(&workload.name, &pods).map(Victim::target));
+    }
+    if step.faults.iter().any(|timed| matches!(timed.fault, Fault::DnsOutage)) && !owns_nodes(ctx) {
+        ctx.remark(NoPodStarts);
+        targets.clear();
+    }
+    let step = if targets.is_empty() { step.with_faults_in_place(&[]) } else { step.with_targets(|_| targets.clone()) };
+    Ok(Vec::from_iter((!step.faults.is_empty()).then_some(step)))
+}

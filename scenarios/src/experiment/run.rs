@@ -1,0 +1,159 @@
+//! Takes the steps of an experiment in order. A step from which the system does not recover is the last. So is one with
+//! a fault whose effect is not proven.
+
+use super::checks;
+use super::moments::{Announcer, Moment};
+use super::nodes::{self, NodeChecks};
+use super::placeholders::{self, Pending};
+use super::stage::Stage;
+use super::store::{self, StoreChecks};
+use super::terms::{self, DRAINED, Terms};
+use super::turn::Turn;
+use crate::schedule::{self, ExperimentCheck, Fault, Schedule, Step};
+use futures::FutureExt;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::{Error, Situation, findings};
+use gauntlet_engine::ScenarioContext;
+use std::collections::VecDeque;
+
+findings! {
+    StepsLeftOut { after: String } = "steps-left-out"
+        => format!("not tested: the further steps of a scenario, since the system did not recover {after}");
+}
+
+pub(super) struct Run<'a, 's> {
+    pub stage: &'a Stage<'a>,
+    /// The experiment as its file has it, for this subject alone.
+    pub entry: &'a Schedule,
+    /// The id of the promise that the system recovers.
+    pub promise: &'a str,
+    /// `None` without `forEach`.
+    pub store: Option<&'a mut StoreChecks<'s>>,
+}
+
+/// What follows a turn.
+enum Next {
+    Step,
+    Attempt,
+    End { is_steady: bool },
+}
+
+impl Run<'_, '_> {
+    /// Returns whether the system has recovered from the last step that was taken.
+    ///
+    /// # Errors
+    /// Clients or faults could not be handled. The engine heals what is left.
+    pub async fn take_all(mut self, steps: Vec<Pending>) -> Result<bool, Error> {
+        let Self { stage, entry, .. } = self;
+        let announcer = Announcer::default();
+        let hit = steps.iter().flat_map(|pending| &pending.step.faults).flat_map(|timed| timed.fault.workloads());
+        let hit: Vec<&str> = hit.map(schedule::without_namespace).collect();
+        let follow = |check| announcer.add(|moments| checks::of_experiment(check, stage, &hit, moments));
+        let running = entry.checks.iter().map(|check| follow(check.value)).collect();
+        let take = async {
+            announcer.announce(Moment::Before).await?;
+            let is_steady = self.take_in_order(steps.iter().cloned().collect()).await?;
+            announcer.announce(Moment::Recovered).await.map(|_| is_steady)
+        };
+        announcer.beside(running, take.boxed()).await
+    }
+
+    async fn take_in_order(&mut self, mut queue: VecDeque<Pending>) -> Result<bool, Error> {
+        let mut number = 0;
+        while let Some(pending) = queue.pop_front() {
+            if pending.step.placeholder().is_some() {
+                let turns = placeholders::when_due(self.stage, pending).boxed().await?;
+                turns.into_iter().rev().for_each(|turn| queue.push_front(turn));
+                continue;
+            }
+            match self.take(&pending, number, !queue.is_empty()).boxed().await? {
+                None => continue,
+                Some(Next::Step) => {}
+                Some(Next::Attempt) => queue.push_front(Pending { attempt: pending.attempt + 1, ..pending }),
+                Some(Next::End { is_steady }) => return Ok(is_steady),
+            }
+            number += 1;
+        }
+        Ok(number > 0)
+    }
+
+    /// `None` if the step cannot be taken on this cluster, which a remark says.
+    async fn take(&mut self, pending: &Pending, number: usize, has_more: bool) -> Result<Option<Next>, Error> {
+        let stage = self.stage;
+        let step = &pending.step;
+        let nodes = NodeChecks::new(stage.ctx, self.promise, step).await?;
+        let mut terms = self.terms(pending, nodes.as_ref());
+        let mut store = self.store.as_deref_mut().filter(|_| store::has_checks(step));
+        if let Some(store) = &mut store
+            && !store.aim(stage, (number, step), &mut terms).await?
+        {
+            return Ok(None);
+        }
+        save(stage.ctx, self.entry)?;
+        let turn = Turn { stage, step, number, attempt: pending.attempt, terms };
+        let announcer = Announcer::default();
+        let mut running: Vec<_> = step
+            .checks
+            .iter()
+            .map(|check| announcer.add(|moments| checks::of_step(check.value, &turn, moments)))
+            .collect();
+        running.extend(store.map(|store| announcer.add(|moments| store.follow(stage, moments).boxed())));
+        running.extend(nodes.map(|nodes| announcer.add(|moments| nodes.follow(stage, moments).boxed())));
+        let ending = announcer.beside(running, turn.take_with(&announcer).boxed()).await?;
+        Ok(Some(match ending {
+            None => Next::End { is_steady: false },
+            Some(ending) if !ending.is_fit => {
+                // That failure may be accepted.
+                if has_more {
+                    stage.ctx.remark(StepsLeftOut { after: turn.terms.situation.after() });
+                }
+                Next::End { is_steady: false }
+            }
+            Some(_) if stage.quorums.lost_quorum().is_some() && !matches!(step.faults[0].fault, Fault::ExhaustPdbs) => {
+                stage.ctx.note("an eviction has broken a quorum, which decides the verdict: no further step is taken");
+                Next::End { is_steady: true }
+            }
+            Some(_) if announcer.is_undecided() && !turn.is_last_attempt() => Next::Attempt,
+            Some(_) => Next::Step,
+        }))
+    }
+
+    fn terms(&self, pending: &Pending, nodes: Option<&NodeChecks<'_>>) -> Terms {
+        let ctx = self.stage.ctx;
+        let step = &pending.step;
+        let drained = drained_node(step).map(Situation::NodeDrained);
+        let numbered = || {
+            let place = format!("step {} of the experiment {}", pending.index + 1, self.entry.name.value);
+            Situation::described("experiment-step", format!("during {place}"), format!("after {place}"))
+        };
+        let situation = match nodes {
+            Some(nodes) => nodes.situation.clone(),
+            None if drained.is_some() => DRAINED,
+            None => terms::situation(step, pending.placeholder.as_ref()).unwrap_or_else(numbered),
+        };
+        let mut terms = Terms::new(ctx.deployment(), step, self.promise, situation);
+        terms.recovers_from = drained;
+        terms.limits.extend(checks::limits(ctx, step, self.promise));
+        let objective = checks::drains::objective(ctx.deployment());
+        if let Some(objective) = objective.filter(|_| self.entry.has(ExperimentCheck::DrainObjective)) {
+            terms.keep_to(objective);
+        }
+        terms
+    }
+}
+
+/// The node, if the step only drains one that it names.
+fn drained_node(step: &Step) -> Option<String> {
+    let is_drain = matches!(&step.faults[..], [only] if matches!(only.fault, Fault::DrainNodeOf(_)));
+    <[String; 1]>::try_from(nodes::named_in(step)).ok().filter(|_| is_drain).map(|[node]| node)
+}
+
+/// Writes an experiment into the scenario's folder, for a replay.
+///
+/// # Errors
+/// The file cannot be written.
+pub fn save(ctx: &ScenarioContext, replay: &Schedule) -> Result<(), Error> {
+    let path = ctx.folder.join(format!("schedule-{}.yaml", ctx.slug()));
+    std::fs::write(&path, schedule::print(replay, &ctx.redactor))
+        .with_context(|| format!("cannot write {}", path.display()))
+}

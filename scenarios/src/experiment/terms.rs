@@ -1,0 +1,142 @@
+//! How one step is worded and judged.
+
+use crate::clients::StatedLimits;
+use crate::eviction::EMPTY_WITHIN;
+use crate::schedule::{Calls, CallsAre, Fault, Limits, Placeholder, Step, StepCheck, without_namespace};
+use gauntlet_core::Situation;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::objective::Drain;
+use gauntlet_core::words::list;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+pub const DRAINED: Situation =
+    Situation::planned("nodes-drained", "while nodes are drained", "while nodes are drained");
+pub const MEMBER_DOWN: Situation = Situation::unplanned(
+    "drained-with-member-down",
+    "during a drain that began with a member down",
+    "after a drain that began with a member down",
+);
+pub const REAPPLIED: Situation =
+    Situation::planned("reapplied", "while the release is applied again", "after the release was applied again");
+const API_AWAY: Situation =
+    Situation::unplanned("api-away", "while the API server is down", "after the API server was down");
+const DNS_AWAY: Situation =
+    Situation::unplanned("dns-away", "while names do not resolve", "after names did not resolve");
+const RELEASE_FAILED: Situation =
+    Situation::planned("release-failed", "while bad releases are rolled out", "after the rollback of a bad release");
+const RENEWED: Situation =
+    Situation::planned("renewed", "while certificates are renewed", "after certificates were renewed");
+const WORKERS_KILLED: Situation =
+    Situation::unplanned("workers-killed", "while workers are killed", "after the loss of workers");
+const POWER_CUT: Situation = Situation::unplanned("power-cut", "after a power cut", "after a power cut");
+
+pub struct Terms {
+    /// The id of the promise that the system recovers.
+    pub promise: String,
+    /// What the system goes through.
+    pub situation: Situation,
+    /// The situation of the check of the steady state, if it is more precise.
+    pub recovers_from: Option<Situation>,
+    pub recovers_within: Duration,
+    pub drains_within: Duration,
+    /// Limits in place of the judge's defaults.
+    pub limits: Vec<StatedLimits>,
+    /// By the index of a fault, the names of the pods that were found in the role of its target beforehand.
+    pub victims: BTreeMap<usize, Vec<String>>,
+    /// A fault without a target or a proven effect ends only the step's injections, and not the experiment.
+    pub may_skip_faults: bool,
+}
+
+impl Terms {
+    pub fn new(deployment: Deployment<'_>, step: &Step, promise: &str, situation: Situation) -> Self {
+        let stated = |limits: &Limits| StatedLimits {
+            subject: limits.name.value.clone(),
+            promise: promise.to_owned(),
+            unavailable_at_most: limits.unavailable_at_most.map(|limit| limit.0),
+            errors_at_most: limits.errors_at_most,
+        };
+        let steady_within = deployment.contract.steady_state.within;
+        Self {
+            promise: promise.to_owned(),
+            recovers_from: None,
+            recovers_within: step.recovers_within.unwrap_or(steady_within).0,
+            // A drain that waits for a member also waits for its start.
+            drains_within: if situation == MEMBER_DOWN { EMPTY_WITHIN.max(steady_within.0) } else { EMPTY_WITHIN },
+            situation,
+            limits: step.services.iter().map(stated).collect(),
+            victims: BTreeMap::new(),
+            may_skip_faults: false,
+        }
+    }
+
+    /// Applies the contract's objective to a drain. Its limits for clients are those of a healthy system, and so do not
+    /// apply while a member is down.
+    pub(super) fn keep_to(&mut self, objective: &Drain) {
+        if self.situation == DRAINED {
+            let allowed = objective.unavailable_at_most.iter();
+            self.limits.extend(allowed.map(|of| StatedLimits::unavailability(&of.of, &objective.promise, of.window.0)));
+        } else if self.situation != MEMBER_DOWN {
+            return;
+        }
+        self.promise.clone_from(&objective.promise);
+        self.recovers_within = objective.within.0;
+        self.drains_within = objective.within.0;
+    }
+}
+
+/// The situation of a step whose checks or whose `placeholder` say what it is about. Other steps have only a number.
+pub(super) fn situation(step: &Step, placeholder: Option<&Placeholder>) -> Option<Situation> {
+    let fault = &step.faults.first()?.fault;
+    let names = || list(&fault.workloads().into_iter().map(without_namespace).collect::<Vec<_>>());
+    Some(match (fault, placeholder) {
+        (Fault::ExhaustPdbs, _) => DRAINED,
+        (_, Some(Placeholder::MemberAndNode)) => MEMBER_DOWN,
+        (Fault::Kill(_), Some(Placeholder::Serving)) => Situation::PodsKilled,
+        (Fault::Kill(_), Some(Placeholder::EachApplication)) => Situation::described(
+            "crashes",
+            format!("while {} crashes", names()),
+            format!("after crashes of {}", names()),
+        ),
+        _ if step.has(StepCheck::InterruptedRunsRepeated) => WORKERS_KILLED,
+        _ if step.has(StepCheck::SyncedWritesKept) => POWER_CUT,
+        (_, None) if step.checks.is_empty() => return None,
+        (Fault::ApiOutage | Fault::ApiOutageAfterKill(_), _) => API_AWAY,
+        (Fault::DnsOutage, _) => DNS_AWAY,
+        (Fault::Calls(_), _) => of_calls(&step.calls().collect::<Vec<_>>())?,
+        (Fault::FillVolumesOf(_), _) => {
+            let volumes = format!("the volumes of {}", names());
+            Situation::described(
+                "volumes-full",
+                format!("while {volumes} are full"),
+                format!("after {volumes} were full"),
+            )
+        }
+        (Fault::Restart(_), _) => Situation::Restarted,
+        (Fault::Reapply, _) => REAPPLIED,
+        (Fault::Upgrade, _) => Situation::Upgraded,
+        (Fault::BadRelease(_) | Fault::FailMigrations, _) => RELEASE_FAILED,
+        (Fault::RenewCertificate(_), _) => RENEWED,
+        (Fault::CpuLoad(_) | Fault::LoadBelowTarget(_), _) => crate::autoscaler::LOADED,
+        (Fault::ModerateCpuLoad(_), _) => crate::autoscaler::SCALED_DOWN,
+        _ => return None,
+    })
+}
+
+/// The situation in which these calls are disturbed as the first are.
+pub(super) fn of_calls(calls: &[&Calls]) -> Option<Situation> {
+    let ends = |calls: &&Calls| format!("from {} to {}", without_namespace(&calls.from), without_namespace(&calls.to));
+    let ends = list(&calls.iter().map(ends).collect::<Vec<_>>());
+    let (kind, what, how) = match calls.first()?.are {
+        CallsAre::Delayed(delay) => ("dependency-slow", "calls", format!("delayed by {delay}")),
+        CallsAre::Lossy(_) => ("dependency-slow", "connections", "lossy".to_owned()),
+        CallsAre::Refused => ("dependency-away", "connections", "refused".to_owned()),
+        CallsAre::Unanswered => ("dependency-away", "connections", "unanswered".to_owned()),
+        CallsAre::Reset => ("dependency-away", "connections", "reset".to_owned()),
+    };
+    Some(Situation::described(
+        kind,
+        format!("while {what} {ends} are {how}"),
+        format!("after {what} {ends} were {how}"),
+    ))
+}

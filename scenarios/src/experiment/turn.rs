@@ -1,0 +1,189 @@
+//! Takes one step: its timeline beside its checks and the contract's tests, and then the recovery.
+
+use super::injector::LiveInjector;
+use super::moments::{Announcer, Moment, Times};
+use super::stage::Stage;
+use super::terms::Terms;
+use super::{actions, faults, victims};
+use crate::clients::{SERVED_WITHIN, now_us};
+use crate::replacement::configuration::Configuration;
+use crate::replacement::new_client::dismiss_refused;
+use crate::schedule::timeline::{Halt, Timeline};
+use crate::schedule::{Action, Fault, Step};
+use futures::FutureExt;
+use futures::future::try_join;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::checks::kinds::STEADY_STATE;
+use gauntlet_core::event::Phase;
+use gauntlet_core::{Check, CheckKind, Error};
+use std::collections::BTreeMap;
+
+/// A step with real names in place of its placeholder.
+pub struct Turn<'a> {
+    pub stage: &'a Stage<'a>,
+    pub step: &'a Step,
+    /// How many turns came before it.
+    pub number: usize,
+    /// The attempt of the step, counted from 1.
+    pub attempt: u8,
+    pub terms: Terms,
+}
+
+/// How a step has ended whose faults were proven, or may be skipped.
+pub struct Ending {
+    /// Whether the system has recovered, and is fit for a further step.
+    pub is_fit: bool,
+    /// When each injection began, by the index of the fault. In microseconds since 1970.
+    pub injections_us: BTreeMap<usize, u64>,
+}
+
+/// A step whose faults are healed.
+struct Played {
+    injections_us: BTreeMap<usize, u64>,
+    /// Why a fault has found no target.
+    unaimed: Option<Error>,
+    halt: Option<Halt>,
+}
+
+impl Turn<'_> {
+    /// A check in the situation of the step.
+    pub fn check(&self, kind: CheckKind) -> Check {
+        self.stage.ctx.check(kind, &self.terms.promise).when(self.terms.situation.clone())
+    }
+
+    /// The workloads that its first fault names.
+    ///
+    /// # Errors
+    /// The overlay lacks one.
+    pub fn workloads(&self) -> Result<Vec<WorkloadRef>, Error> {
+        self.step.faults[0].fault.workloads().into_iter().map(|name| victims::workload(self.stage.ctx, name)).collect()
+    }
+
+    pub fn is_last_attempt(&self) -> bool {
+        self.step.attempts.is_none_or(|attempts| self.attempt >= attempts.get())
+    }
+
+    fn steady_state(&self) -> Check {
+        let situation = self.terms.recovers_from.as_ref().unwrap_or(&self.terms.situation);
+        self.check(STEADY_STATE).when(situation.clone())
+    }
+
+    /// Takes a step that names no checks.
+    ///
+    /// # Errors
+    /// Clients or faults could not be handled. The engine heals what is left.
+    pub async fn take(&self) -> Result<Option<Ending>, Error> {
+        self.take_with(&Announcer::default()).boxed().await
+    }
+
+    /// `None` if a fault had no proven effect, which makes the verdict inconclusive.
+    pub(super) async fn take_with(&self, checks: &Announcer) -> Result<Option<Ending>, Error> {
+        let Self { stage, step, terms, .. } = self;
+        checks.announce(Moment::Before).await?;
+        // A drain in an earlier step would have evicted it.
+        let witness = faults::start_witness(stage.ctx, step).await?;
+        if self.number > 0 {
+            faults::releases::await_old_pods(stage.ctx, step).await;
+        }
+        stage.fleet.enter(terms.situation.clone(), terms.limits.clone());
+        if self.number > 0 {
+            // An outage counts from the last success, which would be in the step before.
+            stage.fleet.progress(1, SERVED_WITHIN).await?;
+        }
+        let played = self.play(checks).boxed().await?;
+        if let Some(witness) = witness {
+            witness.remove().await?;
+        }
+        if played.halt == Some(Halt::Unproven) && !terms.may_skip_faults {
+            return Ok(None);
+        }
+        let is_fit = self.recover(checks).boxed().await?;
+        if is_fit {
+            self.explain_halt(&played)?;
+        }
+        Ok(Some(Ending { is_fit, injections_us: played.injections_us }))
+    }
+
+    async fn play(&self, checks: &Announcer) -> Result<Played, Error> {
+        let ctx = self.stage.ctx;
+        let tests = ctx.begin_tests(!self.step.faults.iter().any(|timed| timed.fault.is_api_outage())).await?;
+        let injector = LiveInjector::new(self.stage, self.step, self.number, &self.terms, self.steady_state()).await?;
+        let timeline = Timeline::new(self.step, &injector);
+        ctx.phase(Phase::Inject);
+        let observe = async {
+            if !timeline.await_opening().await {
+                return ctx.abandon_tests(tests).await.map(|()| 0);
+            }
+            let effective_us = now_us();
+            ctx.observe_beside(tests, self.observe(checks, &timeline)).await.map(|()| effective_us)
+        };
+        let ended = try_join(timeline.play(), Box::pin(observe)).await;
+        if let Err(error) = &ended {
+            ctx.suspect(error.message.clone());
+        }
+        let observed_us = now_us();
+        ctx.phase(Phase::Heal);
+        let healed = timeline.heal_all().await;
+        let (halt, effective_us) = ended?;
+        healed?;
+        checks.set_times(Times { effective_us, observed_us, healed_us: now_us(), ..injector.times() });
+        let halt = if injector.has_failed() { Some(Halt::Failed) } else { halt };
+        if halt == Some(Halt::Failed) {
+            checks.fail();
+        }
+        Ok(Played { halt, injections_us: injector.injections_us(), unaimed: injector.unaimed() })
+    }
+
+    async fn observe(&self, checks: &Announcer, timeline: &Timeline<'_>) -> Result<(), Error> {
+        checks.announce(Moment::Injected).await?;
+        for action in &self.step.meanwhile {
+            if !actions::take(self.stage, action, &self.steady_state(), self.terms.recovers_within).await? {
+                checks.fail();
+            }
+        }
+        timeline.await_end().await;
+        Ok(())
+    }
+
+    /// Returns whether the system has recovered. No wait follows one that has failed.
+    async fn recover(&self, checks: &Announcer) -> Result<bool, Error> {
+        let Stage { ctx, fleet, .. } = self.stage;
+        ctx.phase(Phase::Recovery);
+        if let Some(before) = &self.stage.configuration {
+            let changed = before.changed_secrets(&Configuration::read(ctx).await?);
+            dismiss_refused(ctx, fleet, self.terms.situation.clone(), &changed).await?;
+        }
+        let has_recovered = checks.announce(Moment::Healed).await?
+            && (self.has_ended_steady()
+                || ctx.check_steady_state(&self.steady_state(), self.terms.recovers_within).await)
+            && fleet.has_recovered().await?;
+        if !has_recovered {
+            checks.fail();
+        }
+        checks.announce(Moment::Recovered).await
+    }
+
+    /// Whether the step has checked the steady state, and nothing has happened since.
+    fn has_ended_steady(&self) -> bool {
+        matches!(self.step.meanwhile.last(), Some(Action::AwaitSteady))
+            && matches!(&self.step.faults[..], [only] if matches!(only.fault, Fault::Kill(_) | Fault::Restart(_)))
+    }
+
+    /// # Errors
+    /// A fault was not injected, and no result says why.
+    fn explain_halt(&self, played: &Played) -> Result<(), Error> {
+        if let Some(Halt::NeverDue(index)) = played.halt {
+            let place = format!("fault {} of step {}", index + 1, self.number + 1);
+            let error = Error::harness(format!("{place} was not injected, since its `after` never held"));
+            return Err(error.hint("give it a longer `atMost`, or another condition"));
+        }
+        match &played.unaimed {
+            Some(error) if self.terms.may_skip_faults => {
+                self.stage.ctx.note(format!("a fault is skipped: {}", error.message));
+                Ok(())
+            }
+            Some(error) => Err(error.clone()),
+            None => Ok(()),
+        }
+    }
+}
