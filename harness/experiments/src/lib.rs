@@ -5,33 +5,26 @@
 //! - [`custom`]: the experiments that a contract describes
 //! - [`search`]: draws schedules, and shrinks those that show a failure
 //! - `calls`: which workloads call which; [`eviction`]: empties a node; [`mistake`]: wrong values in one object
-//! - [`replacement`]: pod replacement, by restart or pod loss
-//! - [`drain`]: draining nodes without losing a quorum
-//! - [`node`]: losing zones, and the power of all stores
-//! - [`dependency`]: workloads or DNS that others depend on fail
-//! - [`certificate`]: renewing certificates; [`disk`]: full volumes
-//! - [`api`]: losing the API server
-//! - [`autoscaler`]: scaling under overload
-//! - [`worker`]: losing the workers that process clients' jobs
+//!
+//! What faults and checks share about one subject:
+//! - [`replacement`]: the differences between two releases
+//! - [`drain`]: quorums and PDBs
+//! - [`certificate`]: the certificates in Secrets, and the ports that present them
+//! - [`autoscaler`]: HorizontalPodAutoscalers under load
 
-pub mod api;
 pub mod autoscaler;
 pub mod built_in;
 mod calls;
 pub mod certificate;
 pub mod custom;
-pub mod dependency;
-pub mod disk;
 pub mod drain;
 pub mod eviction;
 pub mod experiment;
 mod lasting_pods;
 pub mod mistake;
-pub mod node;
 pub mod replacement;
 pub mod schedule;
 pub mod search;
-pub mod worker;
 
 #[cfg(test)]
 use crate::systems as registry; // Temporary.

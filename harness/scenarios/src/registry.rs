@@ -6,9 +6,8 @@ use gauntlet_core::Contract;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::problem::Problems;
 use gauntlet_engine::Scenario;
-use gauntlet_experiments::{
-    api, autoscaler, built_in, certificate, custom, dependency, disk, drain, node, replacement, worker,
-};
+use gauntlet_experiments::built_in::{self, BuiltIn};
+use gauntlet_experiments::{custom, replacement};
 use gauntlet_inspections::{connections, deployment, ingress, monitoring, security, volumes};
 use gauntlet_stores::{logins, stores};
 
@@ -28,44 +27,20 @@ const INSPECTIONS: &[&dyn Scenario] = &[
     &connections::PostgresConnections,
 ];
 
-/// They judge where pods and primaries are, and so come before the faults that move those.
-static OF_PLACEMENT: &[&dyn Scenario] = &[&built_in::NODE_LOSS, &built_in::STORE_PARTITION, &node::StorePowerLoss];
-
-/// They find many of the defects in the track record.
-const REPLACEMENTS: &[&dyn Scenario] =
-    &[&replacement::ReleaseReapply, &replacement::ReleaseRestart, &replacement::PodKill];
-
-/// They leave a node empty.
-static EVICTIONS: &[&dyn Scenario] =
-    &[&built_in::NODE_FREEZE, &built_in::NODE_ISOLATION, &drain::DrainQuorum, &built_in::DRAIN_NODES];
-
-/// Those that need a particular cluster come last.
-const OTHERS: &[&dyn Scenario] = &[
-    &BackupFaulty,
-    &BackupJobs,
-    &custom::CustomExperiments,
-    &worker::WorkerLoss,
-    &replacement::ReleaseRollback,
-    &dependency::DependencyOutage,
-    &dependency::DependencySlow,
-    &dependency::DnsOutage,
-    &api::ApiServerOutage,
-    &procedures::ProceduresPrinted,
-    &troubleshooting::TroubleshootingSymptoms,
-    &certificate::CertificateRenewal,
-    &autoscaler::AutoscalerLoad,
-    &autoscaler::AutoscalerScaleDown,
-    &replacement::ReleaseHelm,
-    &disk::DiskFull,
-    &node::ZoneLoss,
-    &replacement::ReleaseUpgrade,
-    &replacement::ReleaseMigrate,
-];
-
 /// All scenarios, in the order in which they can follow each other on one deployment.
 pub fn all() -> Vec<&'static dyn Scenario> {
-    let of_members = built_in::OF_MEMBERS.map(|scenario| scenario as &dyn Scenario);
-    [INSPECTIONS, OF_PLACEMENT, REPLACEMENTS, &of_members, EVICTIONS, OF_STORES, OTHERS].concat()
+    let files = |list: &[&'static BuiltIn]| list.iter().map(|scenario| *scenario as &dyn Scenario).collect::<Vec<_>>();
+    [
+        INSPECTIONS,
+        &files(&built_in::first()),
+        OF_STORES,
+        &[&BackupFaulty, &BackupJobs, &custom::CustomExperiments],
+        &files(built_in::LATER),
+        &[&procedures::ProceduresPrinted, &troubleshooting::TroubleshootingSymptoms, &replacement::ReleaseHelm],
+        &files(built_in::LAST),
+        &[&replacement::ReleaseMigrate],
+    ]
+    .concat()
 }
 
 /// The sections of the contract beside its kernel.
