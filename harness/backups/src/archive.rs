@@ -1,12 +1,12 @@
 //! Compressed files and archives, recognised by their first bytes. Everything stays in memory. Pure.
 
-use crate::driver::restore::{Files, NotRestored};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use flate2::bufread::MultiGzDecoder;
 use flate2::write::GzEncoder;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
+use gauntlet_stores::driver::restore::{Files, NotRestored};
 use std::io::{self, ErrorKind, Read};
 
 /// The most that all layers of a backup may expand to.

@@ -7,10 +7,10 @@ use super::section::Backup;
 use super::settling::settled;
 use super::take::{self, BACKUP_JOB, BackupFiles, Target};
 use super::wipe::Wipe;
-use crate::clients::checks::SERVED_AFTER_FAULT;
-use crate::clients::{Client, ClientsStalled, Fleet, Load, checks, now_us};
 use gauntlet_chaos::Fault;
 use gauntlet_chaos::volumes::LoseVolumes;
+use gauntlet_clients::checks::SERVED_AFTER_FAULT;
+use gauntlet_clients::{Client, ClientsStalled, Fleet, Load, checks, now_us};
 use gauntlet_cluster::jobs::Ended;
 use gauntlet_cluster::volumes;
 use gauntlet_core::checks::CheckInput;
@@ -278,7 +278,7 @@ impl BackupCycle<'_> {
     async fn check_served(&self) -> Result<bool, Error> {
         let ctx = self.ctx;
         let check = self.check(SERVED_AFTER_FAULT);
-        let mut fleet =
+        let fleet =
             Fleet::writing(ctx, &format!("after-{}", self.number), Load::USUAL, Client::for_data(ctx.deployment()))
                 .await?;
         fleet.enter(self.loss.situation(), vec![]);

@@ -108,7 +108,7 @@ fn despite(file: &str, damage: Damage) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::backup::cycle::NoCompleteBackup;
+    use crate::cycle::NoCompleteBackup;
     use gauntlet_core::Outcome;
 
     #[test]

@@ -1,16 +1,16 @@
 //! The test dataset in a store of any kind.
 
-use crate::clients::Client;
-use crate::clients::client::Session;
-use crate::clients::tool::ToolPod;
-use crate::driver::test_data::{Agent, TestData};
-use crate::driver::{self, Members};
 use async_trait::async_trait;
+use gauntlet_clients::Client;
+use gauntlet_clients::client::Session;
+use gauntlet_clients::tool::ToolPod;
 use gauntlet_core::Error;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::Snapshot;
 use gauntlet_core::dataset::tables::RecoveryMoment;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::test_data::{Agent, TestData};
+use gauntlet_stores::driver::{self, Members};
 use serde::de::DeserializeOwned;
 use std::time::Duration;
 

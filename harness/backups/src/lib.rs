@@ -42,10 +42,6 @@ pub use faulty::BackupFaulty;
 pub use kinds::OF_STORES;
 pub use unlisted::{BackupJobs, active_backups, suspend_schedules};
 
-use crate as backup; // Temporary.
-use gauntlet_clients as clients; // Temporary.
-use gauntlet_stores::{driver, logins}; // Temporary.
-
 /// The bundled systems, with the sections that the tests of this crate read.
 #[cfg(test)]
 mod systems {

@@ -1,12 +1,12 @@
 //! Runs a store's own dump and restore programs in the server's pod, as an operator without other backup tools would.
 
-use crate::driver::Members;
-use crate::driver::test_data::DumpPrograms;
 use crate::steps::RestoreFailed;
 use gauntlet_cluster::exec::{self, Output};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::{Error, Finding, findings};
+use gauntlet_stores::driver::Members;
+use gauntlet_stores::driver::test_data::DumpPrograms;
 use kube::ResourceExt;
 use serde::Serialize;
 use std::time::Duration;

@@ -1,6 +1,6 @@
 //! Records around a backup: those that the application acknowledged before it must be there after the restore.
 
-use crate::clients::{Client, Fleet, Load};
+use gauntlet_clients::{Client, Fleet, Load};
 use gauntlet_core::{Error, Situation};
 use gauntlet_engine::ScenarioContext;
 use std::time::Duration;
@@ -24,7 +24,7 @@ impl<'a> RecordsBefore<'a> {
         if clients.is_empty() {
             return Ok(Self(None));
         }
-        let mut fleet = Fleet::writing(ctx, part, Load::LIGHT, clients).await?;
+        let fleet = Fleet::writing(ctx, part, Load::LIGHT, clients).await?;
         fleet.enter(RESTORED, vec![]);
         fleet
             .await_progress(|_| true, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN)

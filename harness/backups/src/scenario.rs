@@ -10,7 +10,6 @@ use super::outage::back_up_without_servers;
 use super::section::Backup;
 use super::take::{self, Target};
 use super::undocumented;
-use crate::driver;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::Store;
@@ -18,6 +17,7 @@ use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Capability, Error, Finding, Info, Subject, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use gauntlet_stores::driver;
 
 findings! {
     NoStoreWithBackup { store_type: &'static str } = "no-store-with-backup"

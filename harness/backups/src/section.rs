@@ -1,12 +1,12 @@
 //! Scheduled backups, and the steps that restore them.
 
-use crate::driver;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::contract::store::{RestoreStep, Store, five_minutes};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::yaml::Located;
+use gauntlet_stores::driver;
 use serde::Deserialize;
 
 /// A scheduled backup and its restore procedure.

@@ -1,8 +1,8 @@
 //! Runs the steps that a contract documents, such as a restore from a backup or a migration between overlays. Only
 //! steps in the contract are run.
 
-use crate::clients::pods;
 use crate::job_end::await_end;
+use gauntlet_clients::pods;
 use gauntlet_cluster::apply::NotApplied;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;

@@ -2,7 +2,6 @@
 
 use super::names;
 use super::section::Backup;
-use crate::driver;
 use crate::job_end::await_end;
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::claims::{Claim, MOUNT};
@@ -17,6 +16,7 @@ use gauntlet_core::finding::{OtherValue, TimedOut};
 use gauntlet_core::startup::{Delay, delayed};
 use gauntlet_core::{Check, CheckKind, CheckResult, Error, Finding, Situation, Subject, check_kinds, findings, words};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver;
 use k8s_openapi::api::batch::v1::CronJob;
 use serde::Deserialize;
 use serde_json::{Value, json};

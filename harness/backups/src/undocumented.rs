@@ -8,9 +8,7 @@ use super::programs::ServerPrograms;
 use super::records::RecordsBefore;
 use super::settling::settled;
 use super::wipe::Wipe;
-use crate::clients::{Client, Fleet, Load, checks};
-use crate::driver::Members;
-use crate::driver::test_data::DumpPrograms;
+use gauntlet_clients::{Client, Fleet, Load, checks};
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::Snapshot;
 use gauntlet_core::dataset::damage::Damage;
@@ -21,6 +19,8 @@ use gauntlet_core::{
     Check, CheckKind, Control, Error, Finding, Metric, Situation, Subject, check_kinds, expectation, findings, names,
 };
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::Members;
+use gauntlet_stores::driver::test_data::DumpPrograms;
 use std::time::{Duration, Instant};
 
 check_kinds! {

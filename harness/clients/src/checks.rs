@@ -3,8 +3,6 @@
 use super::client::{Client, SERVICES};
 use super::fleet::Histories;
 use super::now_us;
-use crate::driver;
-use crate::driver::client::CONSUMER;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::answers::{Answers, LATE_US};
@@ -22,6 +20,8 @@ use gauntlet_histories::checkers::jobs::JobsNotDone;
 use gauntlet_histories::checkers::jobs::{not_done, refusal};
 use gauntlet_histories::history::{Attempt, OperationGroup};
 use gauntlet_lint::NoIngressAllowed;
+use gauntlet_stores::driver;
+use gauntlet_stores::driver::client::CONSUMER;
 use std::time::Duration;
 
 check_kinds! {

@@ -24,9 +24,6 @@ pub use gauntlet_stores::clients::{Client, Load, admission, client, environment,
 pub use period::StatedLimits;
 pub use start::{ClientsStalled, probe_endpoints, start_all};
 
-use crate as clients; // Temporary.
-use gauntlet_stores::driver; // Temporary.
-
 /// The bundled systems, with the sections that the tests of this crate read.
 #[cfg(test)]
 mod systems {

@@ -3,14 +3,14 @@
 
 use super::fleet::Survey;
 use super::{Client, Fleet};
-use crate::driver::replicated::{self, Question, RunningClients};
-use crate::driver::watch::expect;
-use crate::driver::{self, Members};
 use futures::FutureExt;
 use futures::future::{BoxFuture, join_all};
 use gauntlet_core::checks::status::{Condition, REDUNDANCY_RETURNS};
 use gauntlet_core::status::Status;
 use gauntlet_core::{Check, Error, Finding, Situation, findings};
+use gauntlet_stores::driver::replicated::{self, Question, RunningClients};
+use gauntlet_stores::driver::watch::expect;
+use gauntlet_stores::driver::{self, Members};
 use std::time::Duration;
 
 findings! {

@@ -127,7 +127,12 @@ async fn request_without_fault<'a>(
 
 /// Adds the clients that write, and returns their control. Once in a run, a load without any fault is also read back
 /// beforehand, under the name `control`: a fault could excuse what that loses.
-async fn add_writers<'a>(ctx: &'a ScenarioContext, fleet: &mut Fleet<'a>, load: Load, writers: Vec<Client<'a>>) -> Result<Control, Error> {
+async fn add_writers<'a>(
+    ctx: &'a ScenarioContext,
+    fleet: &mut Fleet<'a>,
+    load: Load,
+    writers: Vec<Client<'a>>,
+) -> Result<Control, Error> {
     let names: Vec<&str> = writers.iter().map(Client::name).collect();
     let objection =
         ctx.read_back_once(names.join(" "), Box::pin(read_back(ctx, "control", load, writers.clone()))).await?;

@@ -26,14 +26,6 @@ pub mod replacement;
 pub mod schedule;
 pub mod search;
 
-#[cfg(test)]
-use crate::systems as registry; // Temporary.
-use gauntlet_backups as backup; // Temporary.
-use gauntlet_backups::{job_end, steps}; // Temporary.
-use gauntlet_clients as clients; // Temporary.
-use gauntlet_cluster::running; // Temporary.
-use gauntlet_stores::{driver, stores, volumes}; // Temporary.
-
 /// Contracts with the sections that the tests of this crate read.
 #[cfg(test)]
 mod systems {

@@ -15,10 +15,6 @@ pub mod security;
 mod unimplemented;
 pub mod volumes;
 
-use gauntlet_clients as clients; // Temporary.
-use gauntlet_cluster::running; // Temporary.
-use gauntlet_stores::{driver, stores}; // Temporary.
-
 /// The bundled systems, with the sections that the tests of this crate read.
 #[cfg(test)]
 mod systems {

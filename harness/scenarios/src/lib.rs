@@ -14,12 +14,6 @@ pub mod procedures;
 pub mod registry;
 pub mod troubleshooting;
 
-use gauntlet_backups::steps; // Temporary.
-use gauntlet_clients as clients; // Temporary.
-use gauntlet_experiments::{drain, eviction, experiment, mistake, replacement}; // Temporary.
-use gauntlet_inspections::{deployment, ingress, monitoring}; // Temporary.
-use gauntlet_stores::{driver, stores}; // Temporary.
-
 #[cfg(test)]
 mod mutants;
 

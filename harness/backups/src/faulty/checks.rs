@@ -1,7 +1,7 @@
 //! Judges a job that could not take a complete backup, and the files that it left. Pure.
 
-use crate::backup::names;
-use crate::backup::take::Entry;
+use crate::names;
+use crate::take::Entry;
 use gauntlet_cluster::jobs::Ended;
 use gauntlet_core::duration::micros;
 use gauntlet_core::words::{list, seconds};

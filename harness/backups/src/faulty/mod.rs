@@ -12,8 +12,6 @@ pub mod trial;
 
 use super::dataset::TestDataset;
 use super::take::Target;
-use crate::driver::test_data::PartialOutages;
-use crate::driver::{self, Members};
 use futures::future::try_join_all;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::contract::Deployment;
@@ -21,6 +19,8 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::{Capability, Error, Finding, Info, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_stores::driver::test_data::PartialOutages;
+use gauntlet_stores::driver::{self, Members};
 use trial::BackupTrial;
 
 findings! {

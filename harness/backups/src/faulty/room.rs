@@ -6,7 +6,7 @@
 //! the pod.
 
 use super::checks;
-use crate::backup::take::{self, Entry, Target};
+use crate::take::{self, Entry, Target};
 use async_trait::async_trait;
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::small_volume::SmallVolumeMounted;

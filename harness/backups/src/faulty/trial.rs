@@ -3,16 +3,13 @@
 
 use super::checks;
 use super::room::{self, SmallVolume, VolumeSize};
-use crate::backup::cycle::is_restored;
-use crate::backup::damaged::{
-    INCOMPLETE_BACKUP_REPORTED, INTACT_BACKUP_RESTORES, RestoredDamaged, TRUNCATED_BACKUP_REFUSED,
-};
-use crate::backup::dataset::TestDataset;
-use crate::backup::restore;
-use crate::backup::settling::settled;
-use crate::backup::take::{self, BACKUP_JOB, BackupFiles, Entry, Target};
-use crate::backup::wipe::Wipe;
-use crate::driver::test_data::Outage;
+use crate::cycle::is_restored;
+use crate::damaged::{INCOMPLETE_BACKUP_REPORTED, INTACT_BACKUP_RESTORES, RestoredDamaged, TRUNCATED_BACKUP_REFUSED};
+use crate::dataset::TestDataset;
+use crate::restore;
+use crate::settling::settled;
+use crate::take::{self, BACKUP_JOB, BackupFiles, Entry, Target};
+use crate::wipe::Wipe;
 use crate::{job_end, steps};
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -26,6 +23,7 @@ use gauntlet_core::finding::AsExpected;
 use gauntlet_core::words::count;
 use gauntlet_core::{Check, CheckKind, Control, Error, Finding, Proof, Situation, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::test_data::Outage;
 use std::time::Duration;
 
 /// The volume being written to was full.

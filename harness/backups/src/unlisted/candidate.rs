@@ -2,7 +2,6 @@
 
 use super::script::Script;
 use super::volumes;
-use crate::driver::{self, Members};
 use gauntlet_cluster::{images, jobs};
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::WorkloadEntry;
@@ -12,6 +11,7 @@ use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::{Subject, findings, words};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::confirmed::Unusable;
+use gauntlet_stores::driver::{self, Members};
 
 findings! {
     pub NoDump { cron_job: String } = "no-dump"

@@ -1,11 +1,11 @@
 //! Pairs what was restored with what a store held, while the application went on writing. Pure.
 
 use super::databases::has_tables;
-use crate::driver::restore::Contents;
 use gauntlet_core::dataset::keys::{self, KeysDump};
 use gauntlet_core::dataset::streams::{self, StreamsDump};
 use gauntlet_core::dataset::tables::{self, Relation, TablesDump};
 use gauntlet_core::dataset::{Compared, Snapshot};
+use gauntlet_stores::driver::restore::Contents;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A store around a backup.

@@ -1,11 +1,11 @@
 //! Which of a server's databases the application uses. Pure.
 
-use crate::driver::restore::{Contents, Databases};
-use crate::logins::Given;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::Snapshot;
 use gauntlet_core::manifests::Manifests;
 use gauntlet_core::manifests::container::Container;
+use gauntlet_stores::driver::restore::{Contents, Databases};
+use gauntlet_stores::logins::Given;
 use regex::Regex;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;

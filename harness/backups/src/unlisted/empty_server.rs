@@ -2,8 +2,7 @@
 
 use super::pod::{self, AGENT, OwnPod, WITHIN};
 use super::source::Source;
-use crate::backup::archive;
-use crate::driver::restore::{Contents, DAMAGED, Dump, EmptyServer, Image, NotRestored};
+use crate::archive;
 use async_trait::async_trait;
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::exec::{self, Output};
@@ -11,6 +10,7 @@ use gauntlet_cluster::images::{self, PROGRAM};
 use gauntlet_core::Error;
 use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::manifests::list;
+use gauntlet_stores::driver::restore::{Contents, DAMAGED, Dump, EmptyServer, Image, NotRestored};
 use kube::ResourceExt;
 use serde_json::{Value, json};
 

@@ -1,6 +1,6 @@
 //! What the sizes and names of a job's files say, whatever their format. Pure.
 
-use crate::driver::restore::Files;
+use gauntlet_stores::driver::restore::Files;
 
 /// Nothing, when it is compressed or encrypted, has up to this many bytes. The dump of an empty store has more.
 const EMPTY_UP_TO: usize = 64;

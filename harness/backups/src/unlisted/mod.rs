@@ -27,7 +27,6 @@ pub use suspension::suspend_schedules;
 
 use super::section::Backup;
 use super::take::{BACKUP_JOB, BACKUP_NOT_SUSPENDED};
-use crate::driver::survey;
 use candidate::{Candidate, Evidence, NoDump, is_named_backup};
 use futures::future::try_join_all;
 use gauntlet_chaos::hold::HoldContainer;
@@ -37,6 +36,7 @@ use gauntlet_core::contract::workload::{WorkloadEntry, WorkloadKind};
 use gauntlet_core::event::Phase;
 use gauntlet_core::{Capability, Error, Finding, Info, Situation, Subject, expectation, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use gauntlet_stores::driver::survey;
 use round::Round;
 use source::Source;
 use trial::Trial;

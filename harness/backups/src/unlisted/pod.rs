@@ -42,7 +42,7 @@ pub fn idle_agent(ctx: &InspectionContext, mounts: &Value) -> Value {
 
 impl<'a> OwnPod<'a> {
     pub fn new(ctx: &'a InspectionContext, namespace: &'a str) -> Self {
-        Self { ctx, namespace, name: format!("gauntlet-backup-{:x}", crate::clients::now_us()) }
+        Self { ctx, namespace, name: format!("gauntlet-backup-{:x}", gauntlet_clients::now_us()) }
     }
 
     pub fn place<'b>(&'b self, container: &'b str) -> ContainerRef<'b> {

@@ -1,13 +1,13 @@
 //! A store that a CronJob may save: Gauntlet writes to it, and reads what it holds.
 
 use super::pod::WITHIN;
-use crate::clients::Client;
-use crate::clients::tool::ToolPod;
-use crate::driver::restore::{Contents, Restores};
-use crate::driver::{self, Members};
+use gauntlet_clients::Client;
+use gauntlet_clients::tool::ToolPod;
 use gauntlet_core::Error;
 use gauntlet_core::contract::store::Store;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::restore::{Contents, Restores};
+use gauntlet_stores::driver::{self, Members};
 use std::sync::atomic::{AtomicU32, Ordering};
 
 /// Each dataset has a cycle of its own, by which a dump shows where and when it was taken.

@@ -2,14 +2,14 @@
 
 use super::candidate::is_named_backup;
 use super::script::Script;
-use crate::backup::section::Backup;
-use crate::driver;
+use crate::section::Backup;
 use gauntlet_cluster::{images, s3};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::{Error, findings, words};
 use gauntlet_engine::system::System;
+use gauntlet_stores::driver;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

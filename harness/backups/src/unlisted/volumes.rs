@@ -1,14 +1,14 @@
 //! Fetches the files that were written to lasting volumes while a Job ran.
 
 use super::pod::{self, AGENT, OwnPod, WITHIN};
-use crate::backup::archive;
-use crate::driver::restore::Files;
-use crate::driver::{self, Members};
+use crate::archive;
 use gauntlet_cluster::images::PROGRAM;
 use gauntlet_cluster::{agent_pod, exec};
 use gauntlet_core::Error;
 use gauntlet_core::manifests::list;
 use gauntlet_engine::InspectionContext;
+use gauntlet_stores::driver::restore::Files;
+use gauntlet_stores::driver::{self, Members};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::{Value, json};

@@ -1,9 +1,8 @@
 //! What each client wrote, under which promise, and what its store tolerates.
 
 use super::servers;
-use crate::clients::checks::LossNotJudged;
-use crate::clients::{Client, Fleet, Histories};
-use crate::driver::{self, tolerance};
+use crate::checks::LossNotJudged;
+use crate::{Client, Fleet, Histories};
 use gauntlet_core::checks::input::Allowance;
 use gauntlet_core::checks::judge::{Completion, Data, JOBS_DONE, Persistence, StoreData, Tolerance, Writer};
 use gauntlet_core::contract::Deployment;
@@ -11,6 +10,7 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::interval::FaultInterval;
 use gauntlet_core::{Check, Situation, Subject, expectation};
 use gauntlet_engine::ResultContext;
+use gauntlet_stores::driver::{self, tolerance};
 use std::time::Duration;
 
 /// The kind of the fault under which a node is drained.

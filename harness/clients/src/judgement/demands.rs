@@ -2,10 +2,10 @@
 
 use super::data::promise_to_recover;
 use super::servers;
-use crate::clients::checks::{SHORTEST_LIMIT, is_request_to};
-use crate::clients::client::SERVICES;
-use crate::clients::period::{Period, StatedLimits};
-use crate::clients::{Client, Fleet, Histories, allowance};
+use crate::checks::{SHORTEST_LIMIT, is_request_to};
+use crate::client::SERVICES;
+use crate::period::{Period, StatedLimits};
+use crate::{Client, Fleet, Histories, allowance};
 use gauntlet_core::checks::answers::why_late;
 use gauntlet_core::checks::findings::WithoutPods;
 use gauntlet_core::checks::judge::{Demand, Excusable, Limit, UNAVAILABILITY};

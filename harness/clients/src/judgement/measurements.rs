@@ -1,6 +1,6 @@
 //! The metrics of requests that no check reports: failures and latency without a limit, and reopened streams.
 
-use crate::clients::{Client, Histories};
+use crate::{Client, Histories};
 use gauntlet_core::checks::judge::Demand;
 use gauntlet_core::quantile::quantile;
 use gauntlet_core::{Metric, Unit, names};

@@ -1,7 +1,6 @@
 //! Which workloads answer a client, and whom they call. Workloads are known by their keys.
 
-use crate::clients::Client;
-use crate::driver;
+use crate::Client;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::checks::judge::{Failover, Role};
 use gauntlet_core::connections::Peer;
@@ -12,6 +11,7 @@ use gauntlet_core::interval::workload_key;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::selector;
 use gauntlet_engine::ResultContext;
+use gauntlet_stores::driver;
 use kube::ResourceExt;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,7 +3,7 @@
 
 use super::replicas::ReplicaHistory;
 use super::target::{Target, merged, timed_out};
-use crate::clients::now_us;
+use gauntlet_clients::now_us;
 use gauntlet_core::duration::micros;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scaling::is_disabled;

@@ -8,11 +8,9 @@ pub use list::{LAST, LATER, all, first};
 
 use crate::certificate::section::Renewal;
 use crate::drain::member_down::replicated_sets;
-use crate::driver::{self, placement, survey};
 use crate::experiment::faults;
 use crate::experiment::file::{self, Scope};
 use crate::schedule::{Fault, Feature, Placeholder, Schedule, Step, StepCheck, Target};
-use crate::stores::warnings;
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
@@ -20,6 +18,8 @@ use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::{Capability, Finding, Info, findings, yaml};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use gauntlet_stores::driver::{self, placement, survey};
+use gauntlet_stores::stores::warnings;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 

@@ -3,7 +3,6 @@
 use crate::calls;
 use crate::certificate::section::Renewal;
 use crate::drain::floor;
-use crate::driver;
 use crate::experiment::checks::drains;
 use crate::experiment::placeholders::{NoWorkersPromised, NothingWrites};
 use crate::lasting_pods::has_lasting_pods;
@@ -13,6 +12,7 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::WorkloadKind;
 use gauntlet_core::expectation::{self, Expectation};
 use gauntlet_core::{Finding, findings};
+use gauntlet_stores::driver;
 
 findings! {
     NoQuorumToKeep = "no-quorum-to-keep" => "it has no quorum and no disruption budget";

@@ -73,6 +73,11 @@ mod tests {
         Edge { from: peer(from), to: peer(to), port, setting: None, is_observed: false, obstacles: vec![] }
     }
 
+    fn named(group: &[Dependency]) -> String {
+        let calls = group.iter().map(|call| format!("from {} to {}", call.caller.name, call.callee.name));
+        gauntlet_core::words::list(&calls.collect::<Vec<_>>())
+    }
+
     fn kind(name: &str) -> &'static str {
         if name == "job" { "Job" } else { "Deployment" }
     }

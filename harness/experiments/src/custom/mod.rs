@@ -1,6 +1,5 @@
 //! `experiment.custom`: runs the experiments that a contract describes.
 
-use crate::driver::survey::may_be_replicated;
 use crate::experiment::faults;
 use crate::experiment::file::{self, Scope};
 use crate::schedule::{Schedule, SetUp};
@@ -11,6 +10,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Subject, findings, suggest};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use gauntlet_stores::driver::survey::may_be_replicated;
 
 findings! {
     NoExperiments = "no-experiments" => "no contract or --schedule lists `experiments`";

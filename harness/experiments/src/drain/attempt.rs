@@ -1,8 +1,8 @@
 //! Deliberate evictions: those that the budget allows must be granted, and one more must be refused.
 
-use crate::clients::now_us;
 use crate::eviction::budgets::allowed;
 use crate::eviction::budgets::selects;
+use gauntlet_clients::now_us;
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;

@@ -1,9 +1,7 @@
 //! The quorums of a deployment as numbers of ready pods. Stores are asked for theirs, and a contract can only add more.
 
-use crate::clients::Fleet;
-use crate::driver::Members;
-use crate::driver::replicated::{self, Election, Question};
 use crate::eviction::budgets::selects;
+use gauntlet_clients::Fleet;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::store::Store;
@@ -13,6 +11,8 @@ use gauntlet_core::expectation::SERVES;
 use gauntlet_core::status::Quorum;
 use gauntlet_core::{Error, Finding, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::Members;
+use gauntlet_stores::driver::replicated::{self, Election, Question};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;

@@ -2,7 +2,6 @@
 
 use super::attempt;
 use super::floor::Floor;
-use crate::driver::watch;
 use crate::eviction::budgets::selects;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::ready::{is_ready, pods_of};
@@ -11,6 +10,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::{WorkloadEntry, WorkloadKind};
 use gauntlet_core::{Error, findings};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::watch;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;

@@ -4,7 +4,7 @@
 //! eviction below the quorum. What counts is how many were ready when a member began terminating.
 
 use super::floor::Floor;
-use crate::clients::now_us;
+use gauntlet_clients::now_us;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_core::checks::CheckInput;

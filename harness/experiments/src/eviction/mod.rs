@@ -6,7 +6,7 @@
 pub mod budgets;
 pub(crate) mod spare_node;
 
-use crate::clients::now_us;
+use gauntlet_clients::now_us;
 use gauntlet_cluster::nodes::{DrainOutcome, empty, pods_to_evict};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::CheckInput;

@@ -2,8 +2,8 @@
 
 use super::stage::Stage;
 use super::victims;
-use crate::clients::SERVED;
 use crate::schedule::Action;
+use gauntlet_clients::SERVED;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;

@@ -4,21 +4,21 @@ use super::run::Run;
 use super::stage::Stage;
 use super::store::{self, StoreChecks};
 use super::{checks, faults, placeholders};
-use crate::clients::{Client, Load};
 use crate::drain::floor;
 use crate::drain::watch::Watcher;
-use crate::driver::Members;
-use crate::driver::replicated;
 use crate::replacement::configuration::Configuration;
 use crate::schedule::{
     Condition, ExperimentCheck, Fault, Feature, Loss, Placeholder, Schedule, SetUp, Step, Target, without_namespace,
 };
+use gauntlet_clients::{Client, Load};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::verdict::MissingCapability;
 use gauntlet_core::words::plural;
 use gauntlet_core::{Error, Subject, findings};
 use gauntlet_engine::{Plan, ScenarioContext};
+use gauntlet_stores::driver::Members;
+use gauntlet_stores::driver::replicated;
 
 findings! {
     NothingToUpgrade = "nothing-to-upgrade" => "the experiment has an `upgrade`, and --from names no previous release";

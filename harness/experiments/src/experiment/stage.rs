@@ -1,8 +1,8 @@
 //! The clients of an experiment, from their control to the judgement of their histories.
 
-use crate::clients::{Client, Fleet, Histories, Load, start_all};
 use crate::drain::watch::Watcher;
 use crate::replacement::configuration::Configuration;
+use gauntlet_clients::{Client, Fleet, Histories, Load, start_all};
 use gauntlet_core::event::Phase;
 use gauntlet_core::{Control, Error};
 use gauntlet_engine::ScenarioContext;

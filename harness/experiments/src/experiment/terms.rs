@@ -1,8 +1,8 @@
 //! How one step is worded and judged.
 
-use crate::clients::StatedLimits;
 use crate::eviction::EMPTY_WITHIN;
 use crate::schedule::{Calls, CallsAre, Fault, Limits, Placeholder, Step, StepCheck, without_namespace};
+use gauntlet_clients::StatedLimits;
 use gauntlet_core::Situation;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Drain;
@@ -88,7 +88,8 @@ impl Terms {
 /// The situation of a step whose checks or whose `placeholder` say what it is about. Other steps have only a number.
 pub(super) fn situation(step: &Step, placeholder: Option<&Placeholder>) -> Option<Situation> {
     let fault = &step.faults.first()?.fault;
-    let names = || list(&fault.workloads().into_iter().map(without_namespace).collect::<Vec<_>>());
+    let names =
+        || list(&fault.workloads().into_iter().map(|name| without_namespace(name).to_owned()).collect::<Vec<_>>());
     Some(match (fault, placeholder) {
         (Fault::ExhaustPdbs, _) => DRAINED,
         (_, Some(Placeholder::MemberAndNode)) => MEMBER_DOWN,

@@ -1,14 +1,14 @@
 //! Finds the pods that have a role at this moment.
 
 use super::stage::Stage;
-use crate::driver::Members;
-use crate::driver::replicated::{self, Election, Question};
 use crate::schedule::Target;
 use gauntlet_cluster::ready::{is_finished, is_ready};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::{Error, Seed};
 use gauntlet_engine::{DeploymentContext, ScenarioContext};
+use gauntlet_stores::driver::Members;
+use gauntlet_stores::driver::replicated::{self, Election, Question};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;

@@ -3,13 +3,13 @@
 
 use super::moved_data::MovedData;
 use super::old_pods::{self, SERVED_BY_RELEASE};
-use crate::clients::{Load, SERVED, start_all};
-use crate::steps::{Procedure, StepFailed};
 use async_trait::async_trait;
+use gauntlet_backups::steps::{Procedure, StepFailed};
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::replace::{NothingToHeal, PodsGone};
 use gauntlet_chaos::upgrade::WorkloadsUpgraded;
 use gauntlet_chaos::{Disturbance, Fault};
+use gauntlet_clients::{Load, SERVED, start_all};
 use gauntlet_cluster::startup::{WorkloadRef, workloads};
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;

@@ -1,7 +1,6 @@
 //! Test datasets in the old overlay's stores, which the new stores of the same names must hold after the migration.
 
-use crate::backup::dataset::TestDataset;
-use crate::driver;
+use gauntlet_backups::dataset::TestDataset;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::{Dataset, Read};
 use gauntlet_core::contract::Deployment;
@@ -9,6 +8,7 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::Snapshot;
 use gauntlet_core::{Check, Error, Subject};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver;
 use std::time::Duration;
 
 /// How long a store may take until clients can read everything.

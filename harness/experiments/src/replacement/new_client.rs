@@ -1,9 +1,8 @@
 //! A client that starts after a release, and so takes a store's credentials as a new pod would.
 //! Running clients keep the credentials from before, which may work when the new ones do not.
 
-use crate::backup::dataset::TestDataset;
-use crate::clients::{Fleet, SERVED_WITHIN};
-use crate::driver::{self, Members};
+use gauntlet_backups::dataset::TestDataset;
+use gauntlet_clients::{Fleet, SERVED_WITHIN};
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::finding::AsExpected;
@@ -11,6 +10,7 @@ use gauntlet_core::words::list;
 use gauntlet_core::{Check, Error, Subject, check_kinds, findings};
 use gauntlet_core::{Situation, expectation};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::{self, Members};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

@@ -272,7 +272,7 @@ mod tests {
                  experiments: [{{name: one, promise: p, steps: [{{{step}}}]}}]"
             );
             let problems =
-                crate::registry::parse("system.yaml", &text).err().map(|it| it.to_string()).unwrap_or_default();
+                crate::systems::parse("system.yaml", &text).err().map(|it| it.to_string()).unwrap_or_default();
             assert!(problems.contains(expected) && problems.is_empty() == expected.is_empty(), "{step}: {problems}");
         }
     }

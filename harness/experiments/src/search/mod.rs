@@ -27,13 +27,13 @@ mod wording;
 
 pub use settings::Settings;
 
-use crate::clients::Load;
 use crate::experiment::victims::name_of;
 use crate::experiment::{self, Stage, Terms, Turn};
 use crate::lasting_pods::has_lasting_pods;
 use crate::schedule::{Schedule, Step};
 use campaign::{Campaign, Task};
 use futures::future::BoxFuture;
+use gauntlet_clients::Load;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::search::Status;

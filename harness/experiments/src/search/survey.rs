@@ -1,15 +1,17 @@
 //! Reads the [`Space`] of a search from the running deployment.
 
 use super::space::{Space, Workload};
-use crate::driver::replicated::{self, Election};
+use crate::calls;
+use crate::experiment::faults::releases;
 use crate::experiment::victims::{name_in, name_of, store_of};
-use crate::{backup, calls, driver, replacement};
 use gauntlet_cluster::ready::statuses;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::{Capability, Error};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver;
+use gauntlet_stores::driver::replicated::{self, Election};
 use k8s_openapi::api::core::v1::{Pod, Probe};
 use std::time::Duration;
 
@@ -33,7 +35,7 @@ pub async fn space(ctx: &ScenarioContext) -> Result<Space, Error> {
     }
     // Elsewhere a backup may write to a real bucket.
     if space.capabilities.contains(&Capability::DivertHosts) {
-        let backups = backup::active_backups(ctx).into_iter();
+        let backups = gauntlet_backups::active_backups(ctx).into_iter();
         space.backups = backups.map(|it| name_in(ctx, &it.namespace, &it.name)).collect();
     }
     Ok(space)

@@ -1,8 +1,8 @@
 //! What one trial has shown: its schedule, its result, and the symptoms in that. Pure.
 
-use crate::clients::recovery::{CLIENT_RECOVERS, NEW_JOBS_SUCCEED, SERVICE_RECOVERS};
 use crate::eviction::DRAIN_COMPLETES;
 use crate::schedule::Step;
+use gauntlet_clients::recovery::{CLIENT_RECOVERS, NEW_JOBS_SUCCEED, SERVICE_RECOVERS};
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::checks::status::REDUNDANCY_RETURNS;
 use gauntlet_core::coverage::is_untested;

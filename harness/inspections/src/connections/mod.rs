@@ -4,10 +4,8 @@
 mod needed;
 mod section;
 
-use crate::clients::Client;
-use crate::clients::tool::ToolPod;
-use crate::driver;
-use crate::stores::postgres::Postgres;
+use gauntlet_clients::Client;
+use gauntlet_clients::tool::ToolPod;
 use gauntlet_core::checks::findings::OpenConnections;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
@@ -15,6 +13,8 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{InspectionContext, Plan, Scenario, any_of};
+use gauntlet_stores::driver;
+use gauntlet_stores::stores::postgres::Postgres;
 use needed::needed;
 use section::Connections;
 use std::time::Duration;

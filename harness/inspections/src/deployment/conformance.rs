@@ -2,12 +2,12 @@
 //! It needs no cluster.
 
 use super::store_settings;
-use crate::driver;
 use gauntlet_core::admission::Answers;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{CheckResult, Error, Finding, Info, findings};
 use gauntlet_engine::{InspectionContext, Plan, Scenario};
+use gauntlet_stores::driver;
 use serde_json::Value;
 
 findings! {

@@ -58,7 +58,7 @@ impl Scenario for Manifests {
         let mut manifests = Manifest::rendered(objects);
         manifests.extend(deployment.claims().map(claim));
         let Findings { mut mistakes, mut unchecked } =
-            gauntlet_lint::check(&manifests, refusals.as_deref().unwrap_or_default(), crate::stores::needs);
+            gauntlet_lint::check(&manifests, refusals.as_deref().unwrap_or_default(), gauntlet_stores::stores::needs);
         // A remark of the run names them as invented.
         unchecked.retain(|it| !it.problem.kind.is::<EncryptedValues>());
         let origin = &deployment.contract.origin;

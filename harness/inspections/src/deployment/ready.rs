@@ -7,10 +7,9 @@ use super::calls;
 use super::limits;
 use super::manifests::{InManifests, MANIFESTS_CONSISTENT};
 use super::ports::{self, REQUESTS_PER_SECOND};
-use crate::clients::probe_endpoints;
-use crate::driver::watch::check_replication;
-use crate::running;
+use gauntlet_clients::probe_endpoints;
 use gauntlet_cluster::ready::{self, is_ready, port_of};
+use gauntlet_cluster::running;
 use gauntlet_cluster::startup::{
     Existing, Problem, WorkloadRef, late_policies, may_be_too_early, met_delays, problems, unmet_conditions, unready,
 };
@@ -35,6 +34,7 @@ use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Outcome, Situation
 use gauntlet_engine::invented::unless_invented;
 use gauntlet_engine::startup::{self, last_lines, not_started};
 use gauntlet_engine::{InspectionContext, Plan, Scenario};
+use gauntlet_stores::driver::watch::check_replication;
 use k8s_openapi::api::core::v1::{Event, Pod, PodSpec, Probe};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;

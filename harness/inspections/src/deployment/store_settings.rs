@@ -1,6 +1,5 @@
 //! Compares the settings of stores in the manifests with the contract. A running server reports its own.
 
-use crate::driver;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::manifests::known_images::is_available_locally;
@@ -9,6 +8,7 @@ use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::property::{Compared, PropertyDifference};
 use gauntlet_core::{Check, CheckResult, Situation, Subject};
+use gauntlet_stores::driver;
 use serde_json::Value;
 
 /// One result of that scenario for each promised setting whose value the manifests determine.

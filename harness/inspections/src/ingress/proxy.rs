@@ -1,7 +1,7 @@
 //! Gauntlet's nginx, run with the namespace and labels of the ingress-nginx controller, so that the same
 //! NetworkPolicies admit it. Likewise for Traefik.
 
-use crate::clients::component_pod::{ComponentPod, PodIdentity};
+use gauntlet_clients::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_core::Error;

@@ -11,7 +11,7 @@ use super::table::{Owner, Route, is_about, routes, subject};
 use super::termination::Termination;
 use super::timeouts::IDLE;
 use super::{affinity, credentials, results, settings, traefik};
-use crate::clients::probe_endpoints;
+use gauntlet_clients::probe_endpoints;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;

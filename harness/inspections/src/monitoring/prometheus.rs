@@ -2,7 +2,7 @@
 //! which sends its alerts to an Alertmanager.
 
 use super::targets::{Target, configuration, gone};
-use crate::clients::component_pod::{ComponentPod, PodIdentity};
+use gauntlet_clients::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
 use gauntlet_core::Error;
 use gauntlet_core::manifests::list;

@@ -5,8 +5,8 @@
 
 use super::discovery::{self, Discovered};
 use super::relabelings;
-use crate::running;
 use crate::unimplemented::{self, Setting};
+use gauntlet_cluster::running;
 use gauntlet_core::contract::policy::{self, Discovery};
 use gauntlet_core::manifests::selector::selects;
 use gauntlet_core::manifests::{Manifest, list, target_port};

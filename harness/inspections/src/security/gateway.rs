@@ -4,7 +4,7 @@
 //! Rules: gateway.envoyproxy.io/docs/concepts/gateway_api_extensions/security-policy. A route's policy replaces that of
 //! its Gateway.
 
-use crate::clients::component_pod::{ComponentPod, PodIdentity};
+use gauntlet_clients::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::tokens::Keys;

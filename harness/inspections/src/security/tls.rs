@@ -12,7 +12,6 @@ mod dialled;
 mod judge;
 mod probes;
 
-use crate::driver;
 use futures::future::join_all;
 use gauntlet_cluster::forward::Port;
 use gauntlet_cluster::mutual_tls::{Attempt, Clients, Protocol, Reply};
@@ -26,6 +25,7 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NoReadyPod;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{InspectionContext, Plan, Scenario};
+use gauntlet_stores::driver;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use probes::{Probe, encrypted_ports, probes, route_probes};

@@ -21,7 +21,7 @@ use gauntlet_core::property::{Compared, PropertyDifference};
 use gauntlet_core::{
     Capability, Check, CheckKind, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings, pattern,
 };
-use gauntlet_engine::{Plan, Scenario, InspectionContext};
+use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use gauntlet_stores::volumes::own::{self, OwnVolumes};
 use gauntlet_stores::volumes::section::VolumePromise;
 use gauntlet_stores::volumes::{VOLUMES_BOUND_TO_NODE, class};

@@ -3,7 +3,7 @@
 
 use super::fields::with_value;
 use super::suspects::Broken;
-use crate::clients::checks::SERVICE_ANSWERS;
+use gauntlet_clients::checks::SERVICE_ANSWERS;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::manifests::field::Field;
 use gauntlet_core::manifests::workload::Workload;

@@ -4,8 +4,6 @@
 use super::fields::{container_field, mount_of, outlasts_pod};
 use super::loss::{self, Start};
 use super::suspects::Broken;
-use crate::driver;
-use crate::replacement::DATA_KEPT;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::interval::Target;
@@ -13,6 +11,8 @@ use gauntlet_core::manifests::field::Field;
 use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::{Subject, findings};
+use gauntlet_experiments::replacement::DATA_KEPT;
+use gauntlet_stores::driver;
 use serde_json::Value;
 
 findings! {

@@ -3,15 +3,15 @@
 use super::calls;
 use super::fields::{spec_field, with_value};
 use super::suspects::Broken;
-use crate::clients::checks::SERVICE_ANSWERS;
-use crate::deployment::InManifests;
-use crate::drain::floor::QUORUM_KEPT;
-use crate::eviction::DRAIN_COMPLETES;
+use gauntlet_clients::checks::SERVICE_ANSWERS;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::expectation::DRAINS;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::field::Field;
 use gauntlet_core::{Finding, findings};
+use gauntlet_experiments::drain::floor::QUORUM_KEPT;
+use gauntlet_experiments::eviction::DRAIN_COMPLETES;
+use gauntlet_inspections::deployment::InManifests;
 use gauntlet_lint::Mistake;
 use serde_json::Value;
 
@@ -80,7 +80,7 @@ pub(super) fn matching(broken: &Broken<'_>, accepts: impl Fn(&Mistake<'_>) -> bo
         let field = field_of(manifest, &problem.kind);
         Cause::new(MistakeIn { object, mistake: problem.kind }, field)
     };
-    let found = gauntlet_lint::check(broken.failure.manifests, &[], crate::stores::needs);
+    let found = gauntlet_lint::check(broken.failure.manifests, &[], gauntlet_stores::stores::needs);
     found.mistakes.into_iter().filter(accepts).map(cause).collect()
 }
 

@@ -3,13 +3,13 @@
 use super::fields::{spec_field, with_value};
 use super::mistakes::named_path;
 use super::suspects::Broken;
-use crate::replacement::StaleSettings;
 use gauntlet_cluster::apply::name_of;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::field::Field;
 use gauntlet_core::startup::{NotStarted, StartupCause};
 use gauntlet_engine::startup::NotAccepted;
+use gauntlet_experiments::replacement::StaleSettings;
 use serde_json::Value;
 
 /// The fields for which the API has refused objects.

@@ -2,7 +2,6 @@
 
 use super::fields::{container_field, spec_field};
 use super::suspects::{Broken, pods_of};
-use crate::experiment::checks::termination::FailedWhileTerminating;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::judge::{FEW_REQUESTS_FAIL, UNAVAILABILITY};
@@ -10,6 +9,7 @@ use gauntlet_core::checks::kinds::ALWAYS_A_POD;
 use gauntlet_core::manifests::field::Field;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::{Situation, findings};
+use gauntlet_experiments::experiment::checks::termination::FailedWhileTerminating;
 use std::collections::BTreeSet;
 
 findings! {

@@ -1,8 +1,8 @@
 //! Each rule names a cause if it was observed, and nothing otherwise.
 
 use super::explain;
-use crate::clients::checks::SERVICE_ANSWERS;
 use crate::registry;
+use gauntlet_clients::checks::SERVICE_ANSWERS;
 use gauntlet_core::check::Moment;
 use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::judge::FEW_REQUESTS_FAIL;
@@ -265,7 +265,7 @@ fn a_denied_request_points_to_the_role_of_its_account() {
     let mut denied = Finding::quote("denied");
     denied.values.extend([("request", "get leases"), ("account", "db")].map(|(key, it)| (key.into(), it.into())));
     let mistakes = [("Deployment db".to_owned(), vec![denied])].into();
-    let result = Check::new("a", "calls", "kept").broken(crate::deployment::InManifests { mistakes });
+    let result = Check::new("a", "calls", "kept").broken(gauntlet_inspections::deployment::InManifests { mistakes });
     let mut objects = objects("Deployment", json!({}), json!({}));
     let unbound = explained(&objects, result.clone(), &Facts::default()).join("\n");
     assert!(

@@ -1,12 +1,12 @@
 //! The servers of the deployment's stores as the network sees them: their ports, and which of them call each other.
 
-use crate::driver;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::workload::container_ports;
 use gauntlet_core::manifests::{self, Manifests, replacement};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::confirmed::Unusable;
+use gauntlet_stores::driver;
 use std::collections::BTreeSet;
 
 /// The pods of one workload of a store.

@@ -11,9 +11,9 @@ mod groups;
 mod manifests;
 pub mod section;
 
-use crate::clients::{Load, SERVED, start_all};
 use crate::procedures::section::Procedure;
 use follow::Commands;
+use gauntlet_clients::{Load, SERVED, start_all};
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::Deployment;

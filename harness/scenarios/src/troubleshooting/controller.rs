@@ -1,8 +1,6 @@
 //! A harness pod in place of the ingress controller. It checks that routes reach a backend and that jobs complete.
 
-use crate::clients::component_pod::ComponentPod;
-use crate::ingress::proxy;
-use crate::ingress::table::{Route, routes};
+use gauntlet_clients::component_pod::ComponentPod;
 use gauntlet_cluster::access::error_message;
 use gauntlet_conformance::identity;
 use gauntlet_core::Error;
@@ -10,6 +8,8 @@ use gauntlet_core::address::{Address, service_names};
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_inspections::ingress::proxy;
+use gauntlet_inspections::ingress::table::{Route, routes};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, Service};
 use k8s_openapi::api::networking::v1::Ingress;
 use kube::Api;

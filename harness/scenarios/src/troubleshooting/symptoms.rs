@@ -4,7 +4,6 @@ use super::controller::Controller;
 use super::groups::groups;
 use super::probe::SymptomProbe;
 use super::section::{Sign, Symptom};
-use crate::experiment::nodes::most_disruptive;
 use crate::procedures::follow::NodesStay;
 use futures::future::join_all;
 use gauntlet_chaos::Fault;
@@ -19,6 +18,7 @@ use gauntlet_core::finding::AsExpected;
 use gauntlet_core::words::list;
 use gauntlet_core::{Capability, Check, CheckKind, Control, Error, Finding, Info, Subject, check_kinds, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_experiments::experiment::nodes::most_disruptive;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -129,7 +129,7 @@ async fn try_group(
     let mut nodes = Vec::new();
     for probe in &probes {
         match &probe.symptom.cause {
-            Some(cause) => mistakes.push(crate::mistake::fault(ctx, cause).await?),
+            Some(cause) => mistakes.push(gauntlet_experiments::mistake::fault(ctx, cause).await?),
             None if ctx.cluster().node_lifecycle().is_err() => {
                 let why = Finding::from(NodesStay);
                 ctx.record(check(ctx, SYMPTOM_SHOWS, probe.symptom).not_judged(why));

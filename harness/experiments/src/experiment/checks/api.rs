@@ -1,8 +1,8 @@
 //! The checks of an outage of the API server.
 
-use crate::clients::{StatedLimits, checks};
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
+use gauntlet_clients::{StatedLimits, checks};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::contract::objective::Pipeline;

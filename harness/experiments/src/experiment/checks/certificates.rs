@@ -3,12 +3,12 @@
 use crate::certificate::secrets;
 use crate::certificate::section::Renewal;
 use crate::certificate::servers::{self, Server};
-use crate::clients::checks::SHORTEST_LIMIT;
-use crate::clients::{SERVED, StatedLimits};
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
 use crate::schedule::Fault;
 use futures::future::join_all;
+use gauntlet_clients::checks::SHORTEST_LIMIT;
+use gauntlet_clients::{SERVED, StatedLimits};
 use gauntlet_cluster::kubectl::Kubectl;
 use gauntlet_cluster::ownership;
 use gauntlet_cluster::presented::Chain;

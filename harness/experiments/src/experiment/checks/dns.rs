@@ -1,8 +1,5 @@
 //! The checks of an outage of DNS.
 
-use crate::driver::Members;
-use crate::driver::replicated::{self, Election, Question};
-use crate::driver::watch::{IN_SYNC_WITHIN, expect};
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -10,6 +7,9 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::status::{Condition, ONE_PRIMARY};
 use gauntlet_core::expectation::HAS_ONE_PRIMARY;
 use gauntlet_core::findings;
+use gauntlet_stores::driver::Members;
+use gauntlet_stores::driver::replicated::{self, Election, Question};
+use gauntlet_stores::driver::watch::{IN_SYNC_WITHIN, expect};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::time::{Duration, Instant};

@@ -21,9 +21,9 @@ pub mod zones;
 use super::moments::{Moments, Running};
 use super::stage::Stage;
 use super::turn::Turn;
-use crate::clients::StatedLimits;
 use crate::schedule::{ExperimentCheck, Precondition, Schedule, Step, StepCheck};
 use futures::FutureExt;
+use gauntlet_clients::StatedLimits;
 use gauntlet_core::Error;
 use gauntlet_engine::ScenarioContext;
 

@@ -5,13 +5,11 @@
 //! less than a store may lose, the power is cut again, since a store that never syncs would be indistinguishable from
 //! one that does.
 
-use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
-use crate::clients::{Client, now_us};
-use crate::driver;
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
 use crate::experiment::victims::name_in;
-use crate::volumes::own::OwnVolumes;
+use gauntlet_clients::checks::{self, SERVED_AFTER_FAULT, Served};
+use gauntlet_clients::{Client, now_us};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::input::Model;
@@ -26,6 +24,8 @@ use gauntlet_core::words::milliseconds;
 use gauntlet_core::{Error, Finding, Subject, findings, names};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_stores::driver;
+use gauntlet_stores::volumes::own::OwnVolumes;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::Api;
 use std::collections::BTreeSet;

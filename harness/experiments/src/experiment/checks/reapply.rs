@@ -1,6 +1,5 @@
 //! The checks of a release that is applied again.
 
-use crate::driver;
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::terms::REAPPLIED;
 use crate::experiment::turn::Turn;
@@ -16,6 +15,7 @@ use gauntlet_core::finding::AsExpected;
 use gauntlet_core::words::list;
 use gauntlet_core::{Check, Error, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver;
 
 check_kinds! {
     NOTHING_CHANGES = "nothing-changes", "the same release changes no Secret and replaces no pod", "{finding}";

@@ -1,6 +1,5 @@
 //! The checks of rolling restarts and of bad releases.
 
-use crate::clients::SERVED;
 use crate::drain::floor::Floor;
 use crate::drain::watch::Watcher;
 use crate::eviction::spare_node;
@@ -9,6 +8,7 @@ use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
 use crate::schedule::Fault;
 use gauntlet_chaos::rollout_history;
+use gauntlet_clients::SERVED;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::{Subject, check_kinds};
 use gauntlet_engine::ScenarioContext;

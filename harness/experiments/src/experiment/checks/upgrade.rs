@@ -1,12 +1,12 @@
 //! The checks of an upgrade from the previous release.
 
-use crate::clients::SERVED;
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
 use crate::replacement::configuration::Configuration;
 use crate::replacement::new_client::{ACCESS_KEPT, OldClientsRefused, check_access};
 use crate::replacement::old_pods::{self, SERVED_BY_RELEASE};
 use crate::replacement::{immutable, stale};
+use gauntlet_clients::SERVED;
 use gauntlet_cluster::apply::{self, Refusal};
 use gauntlet_cluster::startup::{WorkloadRef, workloads};
 use gauntlet_core::checks::kinds::MANIFESTS_ACCEPTED;
@@ -78,7 +78,7 @@ async fn check_stores(turn: &Turn<'_>, changed: &[String]) -> Result<(), Error> 
     for store in stores {
         check_access(ctx, &turn.check(ACCESS_KEPT), store, changed).await?;
     }
-    for result in ctx.results().into_iter().filter(|result| result.finding.read::<OldClientsRefused>().is_some()) {
+    for result in ctx.results().into_iter().filter(|result| result.finding.is::<OldClientsRefused>()) {
         ctx.cannot_test(Subject::store(result.check.subject_name()), result.finding);
     }
     Ok(())

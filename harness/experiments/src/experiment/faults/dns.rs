@@ -1,8 +1,8 @@
 //! The fault by which names do not resolve.
 
 use crate::calls;
-use crate::clients::tool::ToolPod;
 use gauntlet_chaos::traffic::DisturbTraffic;
+use gauntlet_clients::tool::ToolPod;
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Capability, Error};

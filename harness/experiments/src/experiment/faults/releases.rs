@@ -1,11 +1,11 @@
 //! Releases as faults: the next one, the same one again, bad ones, and their database migrations.
 
-use crate::clients::{inferred, pods};
 use crate::replacement::changes::changes_anything;
 use crate::schedule::{Fault, Step};
 use gauntlet_chaos::database_migration::{DatabaseMigration, FailingMigration};
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
 use gauntlet_chaos::upgrade::Upgrade;
+use gauntlet_clients::{inferred, pods};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::Error;

@@ -4,7 +4,7 @@ use crate::drain::exhaustion::exhaust_budgets;
 use crate::eviction::{DRAIN_COMPLETES, empty_node, spare_node};
 use crate::experiment::stage::Stage;
 use crate::experiment::terms::{MEMBER_DOWN, Terms};
-use crate::job_end::await_end;
+use gauntlet_backups::job_end::await_end;
 use gauntlet_cluster::nodes::{self, DrainOutcome};
 use gauntlet_core::checks::disruption::EVICTED_PODS_RETURN;
 use gauntlet_core::{Check, Error, Situation};

@@ -2,8 +2,8 @@
 //! some requests must fail. Afterwards Services exclude these pods, unless they publish not-ready addresses.
 
 use super::pods::{is_behind, node_of};
-use crate::clients::client::SERVICES;
-use crate::clients::{Fleet, Histories, now_us};
+use gauntlet_clients::client::SERVICES;
+use gauntlet_clients::{Fleet, Histories, now_us};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::answers::why_late;

@@ -2,10 +2,10 @@
 
 use super::pods::{is_behind, node_of};
 use super::volumes::bound_pods;
-use crate::driver::placement;
 use gauntlet_cluster::nodes::is_controlled;
 use gauntlet_cluster::ready;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::placement;
 use k8s_openapi::api::core::v1::Pod;
 use std::sync::Arc;
 

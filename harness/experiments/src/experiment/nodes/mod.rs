@@ -21,7 +21,6 @@ pub use pods::node_of;
 use super::moments::{Moments, Stop};
 use super::stage::Stage;
 use super::unjudged::noted;
-use crate::driver::placement::{self, Placement};
 use crate::schedule::{Fault, Loss, Step, StepCheck, Target};
 use avoided::AfterNotice;
 use futures::future::join_all;
@@ -29,6 +28,7 @@ use gauntlet_cluster::node_loss;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::{Check, CheckKind, Error, Situation};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::placement::{self, Placement};
 use replacement::{NONE_LEFT_OVER, REPLACED_ELSEWHERE, left_over, replace_elsewhere};
 use std::time::Duration;
 

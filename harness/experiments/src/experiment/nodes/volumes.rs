@@ -2,8 +2,6 @@
 //! after an operator has force-deleted them.
 
 use super::pods::node_of;
-use crate::volumes::section::VolumePromise;
-use crate::volumes::{VOLUMES_BOUND_TO_NODE, VolumeMoved, is_scheduled};
 use futures::future::try_join_all;
 use gauntlet_cluster::node_loss;
 use gauntlet_cluster::nodes::is_controlled;
@@ -13,6 +11,8 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::{CheckKind, Error, Finding, Situation, Subject, pattern};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::volumes::section::VolumePromise;
+use gauntlet_stores::volumes::{VOLUMES_BOUND_TO_NODE, VolumeMoved, is_scheduled};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;

@@ -1,7 +1,6 @@
 //! The placeholders that stand for nodes.
 
 use crate::drain::member_down::MemberDown;
-use crate::driver::placement;
 use crate::eviction::budgets;
 use crate::experiment::checks::{drains, zones};
 use crate::experiment::nodes::{most_disruptive, most_disruptive_with};
@@ -10,6 +9,7 @@ use crate::schedule::{Step, Target};
 use gauntlet_cluster::nodes::pods_to_evict;
 use gauntlet_core::Error;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::placement;
 
 fn on(step: &Step, nodes: &[String]) -> Step {
     step.with_targets(|_| nodes.iter().cloned().map(Target::Node).collect())

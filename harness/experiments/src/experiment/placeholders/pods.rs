@@ -1,6 +1,5 @@
 //! The placeholders that stand for pods.
 
-use crate::driver::watch;
 use crate::experiment::faults::dns::owns_nodes;
 use crate::experiment::stage::Stage;
 use crate::experiment::victims::{self, Victim};
@@ -8,6 +7,7 @@ use crate::schedule::{Fault, Step, Target};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_core::{Error, findings};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::watch;
 use kube::ResourceExt;
 
 findings! {

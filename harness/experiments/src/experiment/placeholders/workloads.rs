@@ -2,12 +2,12 @@
 
 use super::{Turns, batches};
 use crate::autoscaler::{load, scale_down, thresholds};
-use crate::clients::Client;
 use crate::experiment::faults::releases::{self, keeps_old_pods, rolls};
 use crate::experiment::faults::volumes;
 use crate::experiment::victims::{name_in, name_of, store_of};
 use crate::schedule::{Fault, Step};
 use gauntlet_chaos::release::Defect;
+use gauntlet_clients::Client;
 use gauntlet_cluster::images::is_substitute;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;

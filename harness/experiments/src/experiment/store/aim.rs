@@ -1,14 +1,14 @@
 //! Chooses the members that the fault of a step hits, before it begins: results are named after them.
 
-use crate::driver::Members;
-use crate::driver::placement::Layout;
-use crate::driver::replicated::{self, Election, Question};
 use crate::experiment::faults;
 use crate::experiment::stage::Stage;
 use crate::experiment::victims::{Search, Victim};
 use crate::schedule::{Fault, Loss, Step, Target};
 use gauntlet_core::status::Status;
 use gauntlet_core::{Error, Situation, findings};
+use gauntlet_stores::driver::Members;
+use gauntlet_stores::driver::placement::Layout;
+use gauntlet_stores::driver::replicated::{self, Election, Question};
 use kube::ResourceExt;
 
 findings! {

@@ -1,9 +1,6 @@
 //! The checks of a store's status during the fault of a step, and after it.
 
 use super::{StoreChecks, Turn};
-use crate::driver::replicated;
-use crate::driver::tolerance::FAILS_OVER_WITHIN;
-use crate::driver::watch::{self, IN_SYNC_WITHIN, expect};
 use crate::experiment::stage::Stage;
 use crate::schedule::{Loss, StepCheck};
 use gauntlet_cluster::view::Snapshot;
@@ -14,6 +11,9 @@ use gauntlet_core::checks::status::{
 };
 use gauntlet_core::status::{Group, Holds, Sample};
 use gauntlet_core::{Check, CheckKind, Subject, findings};
+use gauntlet_stores::driver::replicated;
+use gauntlet_stores::driver::tolerance::FAILS_OVER_WITHIN;
+use gauntlet_stores::driver::watch::{self, IN_SYNC_WITHIN, expect};
 use kube::ResourceExt;
 use std::convert::Infallible;
 use std::time::Duration;

@@ -19,16 +19,16 @@ pub(super) use subject::{bound_steps, is_selected, pinned_to, promise, promises,
 use super::moments::{Moments, Stop, Times};
 use super::stage::Stage;
 use super::terms::Terms;
-use crate::clients::{Histories, now_us};
-use crate::driver::Members;
-use crate::driver::replicated::{self, Budget, Question};
 use crate::schedule::{Loss, Schedule, Step, StepCheck, Target};
 use aim::Aim;
+use gauntlet_clients::{Histories, now_us};
 use gauntlet_core::checks::restarts::SURVIVORS_KEEP_RUNNING;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::status::{Sample, Status};
 use gauntlet_core::{Check, CheckKind, Error};
 use gauntlet_engine::InspectionContext;
+use gauntlet_stores::driver::Members;
+use gauntlet_stores::driver::replicated::{self, Budget, Question};
 use survivors::Survivors;
 
 /// The checks of one store in one experiment.

@@ -1,9 +1,6 @@
 //! The checks of a store before the first fault.
 
 use super::StoreChecks;
-use crate::driver::replicated::{Detail, Question};
-use crate::driver::watch::{self, IN_SYNC_WITHIN, expect};
-use crate::driver::{self, Members};
 use crate::experiment::stage::Stage;
 use crate::experiment::unjudged::noted;
 use crate::schedule::Precondition;
@@ -14,6 +11,9 @@ use gauntlet_core::checks::status::{
 use gauntlet_core::duration::micros;
 use gauntlet_core::status::{Holds, Status};
 use gauntlet_core::{CheckKind, Situation, Subject, findings};
+use gauntlet_stores::driver::replicated::{Detail, Question};
+use gauntlet_stores::driver::watch::{self, IN_SYNC_WITHIN, expect};
+use gauntlet_stores::driver::{self, Members};
 
 findings! {
     NoApplicationStream { store: String } = "no-application-stream" => format!(

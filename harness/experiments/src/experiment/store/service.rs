@@ -1,13 +1,11 @@
 //! The checks of what the clients of a store have seen in a step: who had to be served, and who had to be refused.
 
 use super::{StoreChecks, Turn};
-use crate::clients::checks::{self, SERVED_AFTER_FAULT, Served};
-use crate::clients::client::SERVICES;
-use crate::clients::{Client, Histories};
-use crate::driver;
-use crate::driver::replicated::LOST_QUORUM;
 use crate::experiment::stage::Stage;
 use crate::schedule::{Loss, StepCheck};
+use gauntlet_clients::checks::{self, SERVED_AFTER_FAULT, Served};
+use gauntlet_clients::client::SERVICES;
+use gauntlet_clients::{Client, Histories};
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::load::{NOTHING_ACKNOWLEDGED, READS_NEED_QUORUM, WRITES_NEED_QUORUM};
 use gauntlet_core::checks::returned::Returned;
@@ -17,6 +15,8 @@ use gauntlet_core::status::Holds;
 use gauntlet_core::{Error, Subject, check_kinds, names};
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::OperationGroup;
+use gauntlet_stores::driver;
+use gauntlet_stores::driver::replicated::LOST_QUORUM;
 use k8s_openapi::api::core::v1::Pod;
 use std::time::Duration;
 

@@ -1,7 +1,5 @@
 //! The stores for which an experiment runs, and what it becomes for one of them.
 
-use crate::driver::replicated::{self, Election, NoCli, Obstacle};
-use crate::driver::{self, Members};
 use crate::experiment::victims::name_of_store;
 use crate::schedule::{Feature, Loss, STORE, Schedule, Step, StoreFilter};
 use gauntlet_core::checks::input::Model;
@@ -10,6 +8,8 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Error, yaml};
 use gauntlet_engine::Plan;
+use gauntlet_stores::driver::replicated::{self, Election, NoCli, Obstacle};
+use gauntlet_stores::driver::{self, Members};
 use serde_json::{Value, json};
 
 pub fn is_selected(deployment: Deployment<'_>, store: &Store, filter: &StoreFilter) -> bool {

@@ -1,14 +1,14 @@
 //! The members that no fault was injected into must keep running, also when their probes depend on a quorum.
 
-use crate::clients::now_us;
-use crate::driver::Members;
-use crate::driver::replicated::LOST_QUORUM;
-use crate::running;
+use gauntlet_clients::now_us;
 use gauntlet_cluster::ready;
+use gauntlet_cluster::running;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::Check;
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::restarts::{self, Running};
+use gauntlet_stores::driver::Members;
+use gauntlet_stores::driver::replicated::LOST_QUORUM;
 use k8s_openapi::api::core::v1::Probe;
 use kube::ResourceExt;
 use std::time::Duration;

@@ -16,7 +16,7 @@ use super::results::qualified;
 use super::settings::{answers_preflights, limits};
 use super::table::{Owner, Route, subject};
 use super::{cors, rate::Limit};
-use crate::clients::component_pod::PodIdentity;
+use gauntlet_clients::component_pod::PodIdentity;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::event::Phase;

@@ -190,9 +190,9 @@ mod tests {
     use super::super::probes::Probe;
     use super::*;
     use crate::security::tls::MUTUAL_TLS;
-    use crate::stores::redis;
     use Credentials::{Expired, NoCertificate, OtherAuthority, PlainText, RightCertificate};
     use gauntlet_core::{Finding, Outcome};
+    use gauntlet_stores::stores::redis;
     use std::time::Duration;
 
     fn check() -> Check {

@@ -1,9 +1,9 @@
 //! Which TLS clients probe a pod of a store with mutual TLS, and on which ports.
 
 use super::{Promised, dialled};
-use crate::driver::{self, PeerPort};
-use crate::running;
 use gauntlet_cluster::mutual_tls::{Credentials, Protocol};
+use gauntlet_cluster::running;
+use gauntlet_stores::driver::{self, PeerPort};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::Value;
@@ -112,8 +112,8 @@ fn host_names(promised: Promised<'_>, pod: &str, dialled: &[String]) -> Vec<Stri
 mod tests {
     use super::super::promised;
     use super::*;
-    use crate::stores::{nats, redis};
     use gauntlet_core::Contract;
+    use gauntlet_stores::stores::{nats, redis};
     use serde_json::{from_value, json};
 
     fn pod(name: &str, ports: &[(&str, u16)]) -> Pod {

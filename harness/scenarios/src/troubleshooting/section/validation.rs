@@ -15,7 +15,7 @@ pub(super) fn symptom(validation: &mut Validation<'_>, entry: &Symptom) {
         (Some(cause), _) => {
             object(validation, cause);
             cause.restarts.iter().for_each(|name| validation.workload(name));
-            crate::mistake::validate(validation, cause);
+            gauntlet_experiments::mistake::validate(validation, cause);
             sign(validation, entry, cause);
         }
         (None, Sign::NodeNotReady) => {}

@@ -4,10 +4,10 @@
 
 mod writes;
 
-use crate::clients::now_us;
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
 use crate::experiment::victims::store_of;
+use gauntlet_clients::now_us;
 use gauntlet_core::{Error, Subject, check_kinds, findings};
 use std::time::Duration;
 use writes::Failures;

@@ -22,6 +22,7 @@ check_kinds! {
 }
 
 findings! {
+    #[derive(serde::Deserialize)]
     KilledForDependency { containers: Vec<String>, dependency: String } = "killed-for-dependency"
         => format!(
             "the liveness probe killed {}\n\

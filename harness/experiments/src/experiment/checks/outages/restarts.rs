@@ -1,7 +1,7 @@
 //! How long the probes of pods tolerate a failure, and which containers their liveness probes have killed.
 
-use crate::running::containers_and_sidecars;
 use gauntlet_cluster::ready::terminations;
+use gauntlet_cluster::running::containers_and_sidecars;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;

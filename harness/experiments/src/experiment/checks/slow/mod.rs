@@ -4,11 +4,11 @@
 
 mod responses;
 
-use crate::clients::client::SERVICES;
-use crate::clients::now_us;
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::stage::Stage;
 use crate::experiment::turn::Turn;
+use gauntlet_clients::client::SERVICES;
+use gauntlet_clients::now_us;
 use gauntlet_core::duration::micros;
 use gauntlet_core::words::seconds;
 use gauntlet_core::{Error, Finding, Subject, check_kinds, findings};

@@ -9,12 +9,12 @@ mod requests;
 
 pub use requests::FailedWhileTerminating;
 
-use crate::clients::allowance::{self, Server};
-use crate::clients::client::SERVICES;
-use crate::clients::{Fleet, Load, checks, now_us};
 use crate::experiment::faults::releases::GONE_WITHIN;
 use crate::experiment::moments::{Moments, Stop};
 use futures::StreamExt;
+use gauntlet_clients::allowance::{self, Server};
+use gauntlet_clients::client::SERVICES;
+use gauntlet_clients::{Fleet, Load, checks, now_us};
 use gauntlet_cluster::images::is_substitute;
 use gauntlet_cluster::ready::{is_ready, port_of};
 use gauntlet_cluster::startup::WorkloadRef;

@@ -1,6 +1,6 @@
 //! When pods began to terminate, and whether a container was killed at the end of its grace period. Pure.
 
-use crate::running;
+use gauntlet_cluster::running;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::{Check, CheckResult, Finding, check_kinds, findings};
 use k8s_openapi::api::core::v1::{Container, ContainerStateTerminated, ContainerStatus, Pod};
