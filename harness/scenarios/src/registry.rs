@@ -29,16 +29,16 @@ const INSPECTIONS: &[&dyn Scenario] = &[
 
 /// All scenarios, in the order in which they can follow each other on one deployment.
 pub fn all() -> Vec<&'static dyn Scenario> {
-    let files = |list: &[&'static BuiltIn]| list.iter().map(|scenario| *scenario as &dyn Scenario).collect::<Vec<_>>();
+    let files = |list: &'static [BuiltIn]| list.iter().map(|scenario| scenario as &dyn Scenario).collect::<Vec<_>>();
+    let (before_backups, after_backups) = built_in::around_backups();
     [
         INSPECTIONS,
-        &files(&built_in::first()),
+        &files(before_backups),
         OF_STORES,
         &[&BackupFaulty, &BackupJobs, &custom::CustomExperiments],
-        &files(built_in::LATER),
-        &[&procedures::ProceduresPrinted, &troubleshooting::TroubleshootingSymptoms, &replacement::ReleaseHelm],
-        &files(built_in::LAST),
-        &[&replacement::ReleaseMigrate],
+        &files(after_backups),
+        &[&procedures::ProceduresPrinted, &troubleshooting::TroubleshootingSymptoms],
+        &[&replacement::ReleaseHelm, &replacement::ReleaseMigrate],
     ]
     .concat()
 }

@@ -11,8 +11,8 @@ use gauntlet_scenarios::registry;
 /// No scenario has the name, or that scenario is not a file.
 pub fn explain(arguments: &ExplainArgs) -> Result<ExitCode, Error> {
     let name = arguments.scenario.as_str();
-    if let Some(scenario) = built_in::all().into_iter().find(|scenario| scenario.info().name == name) {
-        print_line(scenario.text().trim_end());
+    if let Some(scenario) = built_in::all().iter().find(|scenario| scenario.info().name == name) {
+        print_line(scenario.text.trim_end());
         return Ok(ExitCode::Passed);
     }
     let all: Vec<_> = registry::all().into_iter().map(Scenario::info).collect();

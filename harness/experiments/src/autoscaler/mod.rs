@@ -21,8 +21,7 @@ use gauntlet_core::Finding;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::expectation::Expectation;
 
-/// The promises that a scenario judges: those of the autoscalers, of their rules for this direction,
-/// and of the expectation.
+/// The promises that a scenario judges: those of the autoscalers, and of their rules for this direction.
 ///
 /// # Errors
 /// The deployment has no autoscaler, and none is promised.
@@ -35,5 +34,5 @@ pub fn promises<'a>(
     let rules =
         deployment.objects().filter(|object| object.scaling_rules(direction).is_some()).map(|object| &object.promise);
     let promises = deployment.autoscalers().map(|autoscaler| autoscaler.promise).chain(rules);
-    Ok(promises.map(|promise| promise.as_str()).chain(deployment.promises_of(&[expected])).collect())
+    Ok(promises.map(|promise| promise.as_str()).collect())
 }

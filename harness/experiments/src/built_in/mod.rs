@@ -1,21 +1,21 @@
 //! The scenarios that are files in `scenarios/experiments`. A scenario is a name that users select, the files that it
 //! runs, and the subjects for which it runs them.
 
-mod list;
+mod index;
 mod promises;
 
-pub use list::{LAST, LATER, all, first};
-
+use index::{INDEX, Listed};
 use crate::certificate::section::Renewal;
 use crate::drain::member_down::replicated_sets;
 use crate::experiment::faults;
 use crate::experiment::file::{self, Scope};
-use crate::schedule::{Fault, Feature, Placeholder, Schedule, Step, StepCheck, Target};
+use crate::schedule::{Fault, Feature, Placeholder, Schedule, SetUp, Step, StepCheck, Target};
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::Store;
+use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Finding, Info, findings, yaml};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 use gauntlet_stores::driver::{self, placement, survey};
@@ -30,42 +30,41 @@ findings! {
 /// The first line of every file.
 const KEY: &str = "experiments:\n";
 
-/// The experiments of each scenario, by its name. A test rules out mistakes in the files.
-static ENTRIES: LazyLock<BTreeMap<&str, Vec<Schedule>>> = LazyLock::new(|| {
-    let parse = |scenario: &BuiltIn| {
-        let file = yaml::parse::<BTreeMap<String, Vec<Schedule>>>(scenario.info.name, &scenario.text());
-        (scenario.info.name, file.expect("built-in experiments are valid").into_values().flatten().collect())
-    };
-    all().into_iter().map(parse).collect()
-});
+static ALL: LazyLock<Vec<BuiltIn>> =
+    LazyLock::new(|| INDEX.before_backups.iter().chain(&INDEX.after_backups).map(BuiltIn::new).collect());
 
-pub struct BuiltIn {
-    info: Info,
-    /// The texts of its files.
-    files: &'static [&'static str],
-    subjects: Subjects,
+pub fn all() -> &'static [BuiltIn] {
+    &ALL
 }
 
-enum Subjects {
-    /// The whole deployment. The promises that the function names are held only once the scenario has run.
-    Deployment(fn(Deployment<'_>) -> promises::Promises<'_>),
-    /// The stores with these protocols. The `words` complete "this overlay has no".
-    Stores { protocols: &'static [&'static str], words: &'static str },
+/// Those that come before the backups on one deployment, and those that come after them.
+pub fn around_backups() -> (&'static [BuiltIn], &'static [BuiltIn]) {
+    all().split_at(INDEX.before_backups.len())
+}
+
+pub struct BuiltIn {
+    listed: &'static Listed,
+    /// Its files as one, which `--schedule` can run.
+    pub text: String,
+    entries: Vec<Schedule>,
+    needs: &'static [Capability],
 }
 
 impl BuiltIn {
-    /// Its files as one, which `--schedule` can run.
-    pub fn text(&self) -> String {
-        let entries: Vec<&str> = self.files.iter().map(|file| file.strip_prefix(KEY).unwrap_or(file)).collect();
-        KEY.to_owned() + &entries.join("\n")
-    }
-
-    fn entries(&self) -> &'static [Schedule] {
-        &ENTRIES[self.info.name]
+    /// # Panics
+    /// A file has a mistake, which a test rules out.
+    fn new(listed: &'static Listed) -> Self {
+        let files: Vec<&str> = listed.files.iter().map(|file| index::text(file).trim_start_matches(KEY)).collect();
+        let text = KEY.to_owned() + &files.join("\n");
+        let file = yaml::parse::<BTreeMap<String, Vec<Schedule>>>(&listed.name, &text);
+        let entries: Vec<Schedule> = file.expect("built-in experiments are valid").into_values().flatten().collect();
+        let first = entries.iter().flat_map(Schedule::faults).next().and_then(faults::needs);
+        let needs: Vec<Capability> = first.into_iter().chain(listed.also_needs.iter().copied()).collect();
+        Self { listed, text, entries, needs: needs.leak() }
     }
 
     fn steps(&self) -> impl Iterator<Item = &Step> {
-        self.entries().iter().flat_map(|entry| &entry.steps)
+        self.entries.iter().flat_map(|entry| &entry.steps)
     }
 
     fn has(&self, placeholder: Placeholder) -> bool {
@@ -76,27 +75,40 @@ impl BuiltIn {
     /// a zone, they return to their own.
     fn moving_faults(&self) -> impl Iterator<Item = &Fault> {
         let is_total = self.has(Placeholder::DurableStores) || self.has(Placeholder::BusiestZone);
-        self.entries().iter().flat_map(Schedule::faults).filter(move |_| !is_total)
+        self.entries.iter().flat_map(Schedule::faults).filter(move |_| !is_total)
     }
 
     fn follows_renewals(&self) -> bool {
         self.steps().any(|step| step.has(StepCheck::NewCertificateServed))
     }
 
-    fn protocols(&self) -> &[&str] {
-        if let Subjects::Stores { protocols, .. } = self.subjects { protocols } else { &[] }
+    fn protocols(&self) -> impl Iterator<Item = &str> {
+        self.listed.stores.iter().flat_map(|stores| &stores.protocols).map(String::as_str)
     }
 
     /// A scenario that needs a contract is only for the stores that are listed there.
     fn is_for(&self, store: &Store) -> bool {
-        let is_left_out = self.info.needs_contract && store.is_inferred();
-        self.protocols().contains(&driver::for_store(store).protocol()) && !is_left_out
+        let is_left_out = self.listed.needs_contract && store.is_inferred();
+        self.protocols().any(|protocol| protocol == driver::for_store(store).protocol()) && !is_left_out
     }
 }
 
 impl Scenario for BuiltIn {
     fn info(&self) -> Info {
-        self.info
+        let listed = self.listed;
+        let set_up = self.entries.iter().flat_map(Schedule::set_ups).next();
+        Info {
+            name: &listed.name,
+            summary: &listed.summary,
+            needs: self.needs,
+            cluster: set_up.map_or(ClusterNeed::Shared, SetUp::cluster),
+            deadline: listed.deadline.unwrap_or(Info::USUAL.deadline),
+            expected: listed.expected.unwrap_or(Info::USUAL.expected),
+            needs_contract: listed.needs_contract,
+            takes_long: listed.takes_long,
+            is_optional: listed.optional,
+            ..Info::USUAL
+        }
     }
 
     /// The scenario that replaces a fixed primary also warns of servers that have no replica at all.
@@ -104,23 +116,24 @@ impl Scenario for BuiltIn {
         let is_meant = |store: &Store| self.is_for(store);
         let scope = Scope { is_meant: &is_meant, check_input: |_| Ok(()) };
         let mut plans: Vec<Plan<'a>> =
-            self.entries().iter().flat_map(|entry| file::plans(deployment, entry, scope)).collect();
-        if self.entries().iter().any(|entry| entry.features().contains(&Feature::FixedPrimary)) {
+            self.entries.iter().flat_map(|entry| file::plans(deployment, entry, scope)).collect();
+        if self.entries.iter().any(|entry| entry.features().contains(&Feature::FixedPrimary)) {
             plans.extend(deployment.stores().filter(|store| self.is_for(store)).flat_map(warnings::plans));
         }
-        match self.subjects {
-            Subjects::Stores { words, .. } => any_of(plans, NoStore { store_type: words }),
-            Subjects::Deployment(promises) => {
-                let promises = promises(deployment)?;
-                plans.iter_mut().for_each(|plan| plan.promises.clear());
-                Ok(plans.into_iter().map(|plan| plan.judges(&promises)).collect())
-            }
+        if let Some(stores) = &self.listed.stores {
+            return any_of(plans, NoStore { store_type: &stores.words });
         }
+        let mut promises: Vec<&str> = self.listed.judges.iter().flat_map(|id| deployment.promises_with_id(id)).collect();
+        for entry in &self.entries {
+            promises.extend(promises::of(deployment, entry)?);
+        }
+        plans.iter_mut().for_each(|plan| plan.promises.clear());
+        Ok(plans.into_iter().map(|plan| plan.judges(&promises)).collect())
     }
 
     fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
-        let may_be_replicated = |protocol: &&str| survey::may_be_replicated(deployment, Some(protocol));
-        (!self.info.needs_contract && self.protocols().iter().any(may_be_replicated))
+        let may_be_replicated = |protocol: &str| survey::may_be_replicated(deployment, Some(protocol));
+        (!self.listed.needs_contract && self.protocols().any(may_be_replicated))
             || (self.has(Placeholder::MemberAndNode) && survey::may_be_replicated(deployment, None))
             || (self.has(Placeholder::EachWithVolumes) && survey::may_appear(deployment))
     }
@@ -152,7 +165,6 @@ impl Scenario for BuiltIn {
 
 #[cfg(test)]
 mod tests {
-    use super::list::{ETCD_MEMBER_LOSS, POSTGRES_FAILOVER, REDIS_FAILOVER};
     use super::*;
     use gauntlet_core::{Contract, Redactor};
 
@@ -160,36 +172,36 @@ mod tests {
     fn every_file_is_valid_as_a_schedule_of_a_user_and_as_it_is_saved() {
         let contract = crate::systems::load("cordum").unwrap().contract;
         for scenario in all() {
-            let saved = scenario.entries().iter().map(|entry| crate::schedule::print(entry, &Redactor::default()));
-            for text in saved.chain([scenario.text()]) {
-                let read = Contract::clone(&contract).with_entries::<Schedule>(scenario.info.name, &text);
+            let saved = scenario.entries.iter().map(|entry| crate::schedule::print(entry, &Redactor::default()));
+            for text in saved.chain([scenario.text.clone()]) {
+                let read = Contract::clone(&contract).with_entries::<Schedule>(&scenario.listed.name, &text);
                 assert!(read.is_ok(), "{}\n{text}", read.err().unwrap());
             }
         }
     }
 
     #[test]
-    fn a_scenario_is_skipped_without_what_its_first_fault_needs() {
-        for scenario in all() {
-            let needed = scenario.steps().next().and_then(|step| faults::needs(&step.faults[0].fault));
-            assert!(needed.is_none_or(|needed| scenario.info.needs.contains(&needed)), "{}", scenario.info.name);
+    fn the_index_names_only_known_expectations() {
+        for id in all().iter().flat_map(|scenario| &scenario.listed.judges) {
+            assert!(gauntlet_core::expectation::ALL.iter().any(|known| known.id == id), "{id}");
         }
     }
 
     #[test]
     fn every_store_of_the_kind_gets_the_experiments_that_fit_it() {
-        for (system, overlay, scenario, expected) in [
-            ("cordum", "production", &REDIS_FAILOVER, 1),
-            ("cordum", "base", &REDIS_FAILOVER, 0),
-            ("cordum", "production", &POSTGRES_FAILOVER, 0),
-            ("ledger", "production", &POSTGRES_FAILOVER, 1),
-            ("ledger", "production", &ETCD_MEMBER_LOSS, 0),
-            ("kosmos-control-plane", "etcd", &ETCD_MEMBER_LOSS, 2),
-            ("pinboard", "sentinel", &REDIS_FAILOVER, 2),
+        for (system, overlay, name, expected) in [
+            ("cordum", "production", "redis.failover", 1),
+            ("cordum", "base", "redis.failover", 0),
+            ("cordum", "production", "postgres.failover", 0),
+            ("ledger", "production", "postgres.failover", 1),
+            ("ledger", "production", "etcd.member-loss", 0),
+            ("kosmos-control-plane", "etcd", "etcd.member-loss", 2),
+            ("pinboard", "sentinel", "redis.failover", 2),
         ] {
             let contract = crate::systems::load(system).unwrap().contract;
+            let scenario = all().iter().find(|scenario| scenario.listed.name == name).unwrap();
             let plans = scenario.plan(contract.deployment(Some(overlay)).unwrap());
-            assert_eq!(plans.map_or(0, |plans| plans.len()), expected, "{system} {}", scenario.info.name);
+            assert_eq!(plans.map_or(0, |plans| plans.len()), expected, "{system} {name}");
         }
     }
 }

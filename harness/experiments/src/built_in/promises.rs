@@ -1,4 +1,5 @@
-//! Whether a deployment has anything for a built-in experiment, and which of its promises that judges.
+//! Whether a deployment has anything for a built-in experiment, and which promises that judges beside those
+//! that the index names.
 
 use crate::calls;
 use crate::certificate::section::Renewal;
@@ -10,7 +11,9 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::WorkloadKind;
-use gauntlet_core::expectation::{self, Expectation};
+use crate::autoscaler;
+use crate::schedule::{ExperimentCheck, Fault, Placeholder, Schedule};
+use gauntlet_core::expectation;
 use gauntlet_core::{Finding, findings};
 use gauntlet_stores::driver;
 
@@ -22,38 +25,43 @@ findings! {
 }
 
 /// The ids of the promises, or why the scenario is skipped.
-pub type Promises<'a> = Result<Vec<&'a str>, Finding>;
+type Promises<'a> = Result<Vec<&'a str>, Finding>;
 
 fn ids<'a>(promises: impl IntoIterator<Item = &'a Ref>) -> Vec<&'a str> {
     promises.into_iter().map(|promise| promise.as_str()).collect()
 }
 
-/// Those that list one of these expectations.
-pub fn listing<'a>(deployment: Deployment<'a>, expectations: &[Expectation]) -> Promises<'a> {
-    has_lasting_pods(deployment).map(|()| deployment.promises_of(expectations))
+pub fn of<'a>(deployment: Deployment<'a>, entry: &Schedule) -> Promises<'a> {
+    let Some(step) = entry.steps.first() else { return Ok(vec![]) };
+    let of_records = || calls::of_records(deployment);
+    match (&step.faults[0].fault, step.placeholder()) {
+        (Fault::Calls(_), _) => calls::may_have_dependencies(deployment, &entry.promise).map(|()| of_records()),
+        (Fault::DnsOutage, _) => has_lasting_pods(deployment).map(|()| of_records()),
+        (Fault::CpuLoad(_), _) => autoscaler::promises(deployment, expectation::SCALES, "scaleUp"),
+        (Fault::ModerateCpuLoad(_), _) => autoscaler::promises(deployment, expectation::SCALES_DOWN, "scaleDown"),
+        (Fault::RenewCertificate(_), _) => Ok(ids(deployment.entries::<Renewal>().map(|entry| &entry.promise))),
+        (Fault::FillVolumesOf(_), _) => has_writers(deployment).map(|()| of_records()),
+        (Fault::ExhaustPdbs, _) => of_quorums(deployment),
+        (Fault::BadRelease(_), _) => {
+            deployment.workloads().find(|workload| workload.kind == WorkloadKind::Deployment).ok_or(NoDeployment)?;
+            Ok(vec![])
+        }
+        (_, Some(Placeholder::DurableStores)) => of_durable_stores(deployment),
+        (_, Some(Placeholder::Workers)) => of_workers(deployment),
+        (_, Some(Placeholder::BusiestZone)) => of_zones(deployment),
+        _ if entry.has(ExperimentCheck::QuorumDuringRollout) => of_rollouts(deployment),
+        _ => has_lasting_pods(deployment).map(|()| vec![]),
+    }
 }
 
-pub fn of_calls(deployment: Deployment<'_>, expectation: Expectation) -> Promises<'_> {
-    calls::may_have_dependencies(deployment, expectation).map(|()| calls::promises(deployment, expectation))
-}
-
-pub fn dns_outage(deployment: Deployment<'_>) -> Promises<'_> {
-    has_lasting_pods(deployment).map(|()| calls::promises(deployment, expectation::OUTLASTS_DNS))
-}
-
-pub fn release_restart(deployment: Deployment<'_>) -> Promises<'_> {
-    let listed = listing(deployment, &[expectation::RESTARTS, expectation::SERVES, expectation::STOPS])?;
+fn of_rollouts(deployment: Deployment<'_>) -> Promises<'_> {
+    has_lasting_pods(deployment)?;
     let quorums = deployment.quorums().filter(|quorum| quorum.during_rollouts).map(|quorum| &quorum.promise);
     let rollouts = deployment.endpoints().flat_map(|endpoint| &endpoint.rollouts).map(|rollouts| &rollouts.promise);
-    Ok([listed, ids(quorums.chain(rollouts))].concat())
+    Ok(ids(quorums.chain(rollouts)))
 }
 
-pub fn release_rollback(deployment: Deployment<'_>) -> Promises<'_> {
-    deployment.workloads().find(|workload| workload.kind == WorkloadKind::Deployment).ok_or(NoDeployment)?;
-    listing(deployment, &[expectation::ROLLS_BACK])
-}
-
-pub fn drain_quorum(deployment: Deployment<'_>) -> Promises<'_> {
+fn of_quorums(deployment: Deployment<'_>) -> Promises<'_> {
     has_lasting_pods(deployment)?;
     let has_quorum = deployment.quorums().next().is_some() || !floor::stores(deployment).is_empty();
     let has_budget = deployment.budgets().next().is_some() || deployment.contract.has_budgets;
@@ -64,38 +72,27 @@ pub fn drain_quorum(deployment: Deployment<'_>) -> Promises<'_> {
     Ok(ids(deployment.quorums().map(|quorum| &quorum.promise).chain(objective)))
 }
 
-pub fn store_power_loss(deployment: Deployment<'_>) -> Promises<'_> {
+fn of_durable_stores(deployment: Deployment<'_>) -> Promises<'_> {
     let on_disk = || deployment.listed_stores().filter(|store| driver::for_store(store).synced_within().is_some());
     on_disk().next().ok_or(NoDurableStore)?;
     Ok(ids(on_disk().filter_map(Store::durability)))
 }
 
-pub fn worker_loss(deployment: Deployment<'_>) -> Promises<'_> {
+fn of_workers(deployment: Deployment<'_>) -> Promises<'_> {
     let pipelines = || deployment.pipelines().filter(|pipeline| !pipeline.workers.is_empty());
     pipelines().next().ok_or(NoWorkersPromised)?;
     let objective = deployment.contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
     Ok(ids(pipelines().flat_map(|pipeline| &pipeline.promise).chain(objective)))
 }
 
-pub fn certificate_renewal(deployment: Deployment<'_>) -> Promises<'_> {
-    let of_procedures = ids(deployment.entries::<Renewal>().map(|entry| &entry.promise));
-    Ok(if of_procedures.is_empty() {
-        deployment.promises_of(&[expectation::RENEWS_CERTIFICATES])
-    } else {
-        of_procedures
-    })
+fn has_writers(deployment: Deployment<'_>) -> Result<(), Finding> {
+    let has_one = deployment.stores().any(|store| !store.is_cache()) || deployment.records().next().is_some();
+    if has_one { Ok(()) } else { Err(NothingWrites.into()) }
 }
 
-pub fn disk_full(deployment: Deployment<'_>) -> Promises<'_> {
-    if deployment.stores().all(|store| store.is_cache()) && deployment.records().next().is_none() {
-        return Err(NothingWrites.into());
-    }
-    Ok(calls::promises(deployment, expectation::OUTLASTS_FULL_VOLUME))
-}
-
-pub fn zone_loss(deployment: Deployment<'_>) -> Promises<'_> {
+fn of_zones(deployment: Deployment<'_>) -> Promises<'_> {
     let mut serving = deployment.workloads().filter(|workload| workload.kind.is_serving());
     serving.find(|workload| deployment.replicas(workload) > 1).ok_or(NoReplicatedWorkload)?;
     let quorums = deployment.quorums().filter(|quorum| quorum.after_zone_loss).map(|quorum| &quorum.promise);
-    Ok([ids(quorums), deployment.promises_of(&[expectation::SPREADS])].concat())
+    Ok(ids(quorums))
 }

@@ -30,17 +30,20 @@ findings! {
 ///
 /// # Errors
 /// It has fewer than two.
-pub fn may_have_dependencies(deployment: Deployment<'_>, expectation: Expectation) -> Result<(), Finding> {
+pub fn may_have_dependencies(deployment: Deployment<'_>, expectation: &str) -> Result<(), Finding> {
     let has_two = deployment.workloads().filter(|workload| workload.kind.is_serving()).count() > 1;
     // What is promised is tried in any case: an operator may create further workloads.
-    let is_promised = !promises(deployment, expectation).is_empty();
-    if has_two || is_promised || deployment.contract.origin.has_operators { Ok(()) } else { Err(NoDependencies.into()) }
+    if has_two || is_promised(deployment, expectation) || deployment.contract.origin.has_operators { Ok(()) } else { Err(NoDependencies.into()) }
 }
 
-/// The promises that list the expectation, and those of the records.
-pub fn promises(deployment: Deployment<'_>, expectation: Expectation) -> Vec<&str> {
-    let of_records = deployment.records().map(|records| deployment.contract.promise_of(records.promise()));
-    deployment.promises_of(&[expectation]).into_iter().chain(of_records).collect()
+/// The promises of the records, which depend on calls and on volumes.
+pub fn of_records(deployment: Deployment<'_>) -> Vec<&str> {
+    deployment.records().map(|records| deployment.contract.promise_of(records.promise())).collect()
+}
+
+/// Whether the contract has records, or a promise that has or lists this id.
+pub fn is_promised(deployment: Deployment<'_>, id: &str) -> bool {
+    !deployment.promises_with_id(id).is_empty() || !of_records(deployment).is_empty()
 }
 
 /// Whether clients send requests that the user has chosen.
@@ -61,7 +64,7 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     let all = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&all);
     // How a stand-in takes a fault says nothing about its program, so its calls count only on request.
-    let is_promised = |expectation| !promises(ctx.deployment(), expectation).is_empty();
+    let is_promised = |expectation: Expectation| is_promised(ctx.deployment(), expectation.id);
     let is_requested =
         ctx.is_selected || [OUTLASTS_DEPENDENCIES, BOUNDS_REQUESTS, HAS_ONE_PRIMARY].into_iter().any(is_promised);
     let is_made = |edge: &&Edge| {

@@ -48,13 +48,8 @@ impl Scenario for CustomExperiments {
     }
 
     fn cluster(&self, deployment: Deployment<'_>, has_previous: bool) -> ClusterNeed {
-        match deployment.entries().flat_map(Schedule::set_ups).next() {
-            Some(SetUp::JustStarted) => ClusterNeed::JustStarted,
-            Some(SetUp::SeparateVolumes) => ClusterNeed::SeparateVolumes,
-            Some(SetUp::Zones) => ClusterNeed::Zones,
-            Some(SetUp::PreviousRelease) if has_previous => ClusterNeed::PreviousRelease,
-            Some(SetUp::PreviousRelease) | None => ClusterNeed::Shared,
-        }
+        let set_up = deployment.entries().flat_map(Schedule::set_ups).next();
+        set_up.filter(|set_up| has_previous || *set_up != SetUp::PreviousRelease).map_or(ClusterNeed::Shared, SetUp::cluster)
     }
 
     fn tools(&self) -> &'static [Tool] {

@@ -134,8 +134,7 @@ fn is_about_quorums(entry: &Schedule) -> bool {
 
 /// The steps that this run takes, each with its index.
 fn without_optional(ctx: &ScenarioContext, entry: &Schedule, steps: Vec<Step>) -> Vec<(usize, Step)> {
-    let deployment = ctx.deployment();
-    let is_promised = !deployment.promises_with_id(&entry.promise).is_empty() || deployment.records().next().is_some();
+    let is_promised = crate::calls::is_promised(ctx.deployment(), &entry.promise);
     let is_taken = |(_, step): &(usize, Step)| !step.optional || ctx.is_selected || is_promised;
     let (taken, others): (Vec<_>, Vec<_>) = steps.into_iter().enumerate().partition(is_taken);
     if !others.is_empty() {

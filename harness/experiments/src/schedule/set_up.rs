@@ -2,6 +2,7 @@
 
 use super::{Fault, Placeholder, Schedule};
 use gauntlet_core::contract::check::Validation;
+use gauntlet_core::scenario::ClusterNeed;
 
 /// A cluster has at most one of these.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -16,6 +17,15 @@ impl SetUp {
     /// Whether it is gone after its first use.
     pub fn is_used_up(self) -> bool {
         matches!(self, Self::JustStarted | Self::PreviousRelease)
+    }
+
+    pub fn cluster(self) -> ClusterNeed {
+        match self {
+            Self::JustStarted => ClusterNeed::JustStarted,
+            Self::PreviousRelease => ClusterNeed::PreviousRelease,
+            Self::SeparateVolumes => ClusterNeed::SeparateVolumes,
+            Self::Zones => ClusterNeed::Zones,
+        }
     }
 
     /// The key that asks for it.
