@@ -13,7 +13,6 @@ use gauntlet_clients::checks::SERVED_AFTER_FAULT;
 use gauntlet_clients::{Client, ClientsStalled, Fleet, Load, checks, now_us};
 use gauntlet_cluster::jobs::Ended;
 use gauntlet_cluster::volumes;
-use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::{Dataset, Read};
 use gauntlet_core::dataset::Snapshot;
 use gauntlet_core::dataset::comparison::DatasetCompared;
@@ -313,7 +312,7 @@ async fn unchanged(dataset: &TestDataset<'_>, before: &Snapshot) -> Option<Contr
 
 /// Checks that the data read equals the data before the loss, and returns whether it does.
 pub fn is_restored(ctx: &ScenarioContext, check: Check, read: Read) -> bool {
-    let checked = ctx.check_input(CheckInput::Dataset(Dataset { check, read }));
+    let checked = ctx.check_input(Dataset { check, read });
     checked.results.iter().all(|result| result.outcome == Outcome::Held)
 }
 

@@ -1,10 +1,12 @@
 //! The control, and the checks of histories that scenarios add to those of the judge.
 
+use serde::{Deserialize, Serialize};
+use gauntlet_core::CheckResult;
+use gauntlet_histories::history::History;
 use super::client::{Client, SERVICES};
 use super::fleet::Histories;
 use super::now_us;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::answers::{Answers, LATE_US};
 use gauntlet_core::checks::input::{self, LoadClient, LoadControl, NeedsQuorum, Refusals};
 use gauntlet_core::checks::judge::JOBS_DONE;
@@ -66,16 +68,38 @@ pub fn jobs_done_without_fault(ctx: &InspectionContext, histories: &Histories) {
 /// than promised. Records only a broken result.
 pub fn jobs_done(ctx: &InspectionContext, histories: &Histories, situation: &Situation, tolerated_percent: u64) {
     for pipeline in ctx.deployment().pipelines() {
-        let Some(history) = histories.get(&pipeline.name.value) else { continue };
-        let url = pipeline.submit.target().1.to_owned();
-        let refused = refusal(history).map(|answer| Finding::from(RequestFailed { url, message: answer.to_owned() }));
-        let is_refused = refused.is_some();
-        let found = refused.or_else(|| not_done(history, &pipeline.done_state, pipeline.done_within.0));
-        let Some(finding) = found.filter(|finding| !is_tolerated(finding, tolerated_percent)) else { continue };
         let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
-        let check = ctx.check(JOBS_DONE, promise).when(situation.clone());
-        let result = check.about(Subject::client(&pipeline.name.value)).broken(finding).at(now_us() / 1000);
-        ctx.record(if is_refused { ctx.unless_starved(result) } else { result });
+        let input = JobsDone {
+            check: ctx.check(JOBS_DONE, promise).when(situation.clone()).about(Subject::client(&pipeline.name.value)),
+            client: pipeline.name.value.clone(),
+            url: pipeline.submit.target().1.to_owned(),
+            done_state: pipeline.done_state.clone(),
+            done_within: pipeline.done_within.0,
+            tolerated_percent,
+        };
+        for result in histories.judge(ctx, &input) {
+            let result = result.at(now_us() / 1000);
+            ctx.record(if result.finding.is::<RequestFailed>() { ctx.unless_starved(result) } else { result });
+        }
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct JobsDone {
+    check: Check,
+    pub client: String,
+    /// Where jobs are submitted.
+    url: String,
+    done_state: String,
+    done_within: Duration,
+    tolerated_percent: u64,
+}
+
+impl JobsDone {
+    pub fn check(&self, history: Option<&History>) -> Option<CheckResult> {
+        let refused = refusal(history?).map(|answer| RequestFailed { url: self.url.clone(), message: answer.to_owned() });
+        let found = refused.map(Finding::from).or_else(|| not_done(history?, &self.done_state, self.done_within))?;
+        (!is_tolerated(&found, self.tolerated_percent)).then(|| self.check.broken(found))
     }
 }
 
@@ -91,14 +115,14 @@ pub fn needs_quorum(
     check: Check,
     (window, group): (TimeWindow, OperationGroup),
 ) {
-    histories.check(ctx, CheckInput::NeedsQuorum(NeedsQuorum { check, client: client.to_owned(), group, window }));
+    histories.check(ctx, NeedsQuorum { check, client: client.to_owned(), group, window });
 }
 
 /// Checks that no publish of a client was acknowledged while there was no quorum for it.
 pub fn refusals(ctx: &InspectionContext, histories: &Histories, client: &str, check: Check, window: TimeWindow) {
     let client = client.to_owned();
     let stream = histories.stream.clone();
-    histories.check(ctx, CheckInput::Refusals(Refusals { check, client, stream, window }));
+    histories.check(ctx, Refusals { check, client, stream, window });
 }
 
 /// A window in which a client had to be served.
@@ -127,7 +151,7 @@ pub fn served(ctx: &InspectionContext, histories: &Histories, check: Check, serv
         pods: ctx.pod_addresses(),
         depends_on: if is_pipeline { stores.collect() } else { vec![] },
     };
-    histories.check(ctx, CheckInput::Unavailability(input));
+    histories.check(ctx, input);
 }
 
 /// The default unavailability limit of a Service if the contract sets none. Scenarios allow at least this.
@@ -147,7 +171,7 @@ pub fn control(ctx: &InspectionContext, histories: &Histories) -> Control {
         stream: histories.stream.clone(),
         consumer: CONSUMER.to_owned(),
     };
-    histories.check(ctx, CheckInput::Control(input)).control.unwrap_or_default()
+    histories.check(ctx, input).control.unwrap_or_default()
 }
 
 /// The pause that the control tolerates: half of the shortest unavailability limit, so that a busy machine's short
@@ -243,7 +267,7 @@ fn answers(ctx: &InspectionContext, histories: &Histories, endpoint: &Endpoint, 
         closed: closed_port.map(|port| (outcome, NoIngressAllowed { ports: vec![port.to_string()] }.into())),
     };
     let is_answered = input.is_answered(histories.get(SERVICES));
-    histories.check(ctx, CheckInput::Answers(input));
+    histories.check(ctx, input);
     is_answered
 }
 

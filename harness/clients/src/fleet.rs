@@ -92,8 +92,13 @@ impl Histories {
     }
 
     /// Runs a checker on the histories and records the results.
-    pub fn check(&self, ctx: &InspectionContext, input: CheckInput) -> Checked {
+    pub fn check(&self, ctx: &InspectionContext, input: impl CheckInput) -> Checked {
         ctx.check_histories(&self.by_client, input)
+    }
+
+    /// Runs a checker on the histories, and leaves it to the caller to record the results.
+    pub fn judge(&self, ctx: &InspectionContext, input: &impl CheckInput) -> Vec<CheckResult> {
+        ctx.judge(&self.by_client, input).results
     }
 
     /// The groups of a client's operations that match `is_wanted`.

@@ -24,6 +24,11 @@ pub use gauntlet_stores::clients::{Client, Load, admission, client, environment,
 pub use period::StatedLimits;
 pub use start::{ClientsStalled, probe_endpoints, start_all};
 
+gauntlet_core::check_inputs! {
+    checks::JobsDone = "jobs-done", history;
+    judgement::AlwaysAPod = "always-a-pod", alone;
+}
+
 /// The bundled systems, with the sections that the tests of this crate read.
 #[cfg(test)]
 mod systems {

@@ -4,7 +4,6 @@ use super::checks::promise_to_answer;
 use super::judgement::{is_of_store, promise_to_recover};
 use super::{Client, Fleet, Histories, Load};
 use futures::future::join_all;
-use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::FOLLOWS_STORE_WITHIN;
 use gauntlet_core::checks::new_jobs::NewJobs;
@@ -115,8 +114,8 @@ impl<'a> Fleet<'a> {
         for (client, recovery) in self.clients().iter().zip(recoveries) {
             recovered.extend(is_served(&recovery, &[]).then(|| client.name().to_owned()));
             match &so_far {
-                Some(histories) => histories.check(self.ctx, CheckInput::Recovery(recovery)),
-                None => self.ctx.check_input(CheckInput::Recovery(recovery)),
+                Some(histories) => histories.check(self.ctx, recovery),
+                None => self.ctx.check_input(recovery),
             };
         }
         Ok(recovered)
@@ -220,6 +219,6 @@ async fn check_new_jobs(
             later = Some(histories);
         }
     }
-    later.as_ref().unwrap_or(histories).check(ctx, CheckInput::NewJobs(input));
+    later.as_ref().unwrap_or(histories).check(ctx, input);
     Ok(())
 }

@@ -99,18 +99,17 @@ pub fn saved_inputs(folder: &Path) -> Result<Option<SavedInputs>, Error> {
 mod tests {
     use super::*;
     use gauntlet_core::Check;
-    use gauntlet_core::checks::CheckInput;
     use gauntlet_core::checks::disruption::{Drain, DrainResult};
-    use gauntlet_core::checks::input::Jobs;
+    use gauntlet_core::checks::new_jobs::NewJobs;
 
     const LINE: &str = r#"{"kind":"observe","client":"c","at":{"mono_us":1,"wall_us":2},"seen":{"type":"job_state","job":"j","state":null,"terminal":false,"ends":0}}"#;
 
-    fn input(promise: &str) -> CheckInput {
-        CheckInput::Jobs(Jobs { check: Check::new("s", "jobs", promise), client: "jobs".into(), faults: None })
+    fn input(promise: &str) -> NewJobs {
+        NewJobs { check: Check::new("s", "jobs", promise), client: "jobs".into(), done_state: "done".into() }
     }
 
     fn saved(file: &str) -> SavedInput {
-        SavedInput { histories: [("jobs".to_owned(), file.to_owned())].into(), input: input("p") }
+        SavedInput::new([("jobs".to_owned(), file.to_owned())].into(), &input("p"))
     }
 
     fn inputs(folder: &Path) -> Vec<SavedInput> {
@@ -136,7 +135,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let redactor = Redactor::default();
         redactor.learn([&serde_json::json!({"kind": "Secret", "stringData": {"a": "pl4nted-value"}})]);
-        let secret = SavedInput { histories: BTreeMap::new(), input: input("pl4nted-value") };
+        let secret = SavedInput::new(BTreeMap::new(), &input("pl4nted-value"));
         save_input(folder.path(), &secret, &redactor).unwrap();
         let inputs = inputs(folder.path());
         assert!(!format!("{inputs:?}").contains("pl4nted-value"), "{inputs:?}");
@@ -154,9 +153,9 @@ mod tests {
             to_us: 1,
             result: DrainResult::NotEmpty { left: "120000000".into() },
         };
-        let saved = SavedInput { histories: BTreeMap::new(), input: CheckInput::Drain(drain) };
+        let saved = SavedInput::new(BTreeMap::new(), &drain);
         save_input(folder.path(), &saved, &redactor).unwrap();
-        let CheckInput::Drain(drain) = inputs(folder.path()).remove(0).input else { panic!("another input") };
+        let drain: Drain = serde_json::from_value(inputs(folder.path())[0].input["drain"].clone()).unwrap();
         assert_eq!(drain.limit_us, 120_000_000);
         assert_eq!(drain.result, DrainResult::NotEmpty { left: "REDACTED".into() });
     }

@@ -26,6 +26,25 @@ pub mod replacement;
 pub mod schedule;
 pub mod search;
 
+use experiment::checks;
+
+gauntlet_core::check_inputs! {
+    drain::exhaustion::PdbAnswers = "pdb-answers", alone;
+    checks::outages::Restarts = "caller-restarts", alone;
+    checks::slow::Speeds = "speeds", alone;
+    checks::slow::DelayedRequests = "delayed-requests", alone;
+    checks::disk::FailedWrites = "failed-writes", alone;
+    checks::workers::InterruptedRuns = "interrupted-runs", history;
+    checks::termination::DirectRequests = "direct-requests", history;
+    checks::termination::Shutdowns = "shutdowns", alone;
+    checks::claims::ClaimUsage = "claim-usage", alone;
+    experiment::nodes::LostPodsAvoided = "lost-pods-avoided", history;
+    checks::zones::ZoneQuorum = "zone-quorum", alone;
+    autoscaler::pace::Pace = "scale-up-pace", alone;
+    autoscaler::scale_down::Removals = "removals", alone;
+    autoscaler::thresholds::Decisions = "thresholds", alone;
+}
+
 /// Contracts with the sections that the tests of this crate read.
 #[cfg(test)]
 mod systems {

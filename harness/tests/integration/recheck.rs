@@ -4,7 +4,7 @@
 use crate::support::{Ended, Place};
 use gauntlet_core::checks::input::{Allowance, LoadClient, LoadControl, Model, Writes};
 use gauntlet_core::checks::kinds::STEADY_STATE;
-use gauntlet_core::checks::{CheckInput, Checked, SavedInput};
+use gauntlet_core::checks::{READERS, Checked, SavedInput};
 use gauntlet_core::event::{Event, RunHeader};
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::verdict::{FaultId, FaultRecord};
@@ -44,14 +44,14 @@ fn text(entries: &[Entry]) -> String {
     entries.iter().map(|entry| serde_json::to_string(entry).unwrap() + "\n").collect()
 }
 
-fn inputs() -> [CheckInput; 2] {
+fn inputs() -> [SavedInput; 2] {
     let client = "redis".to_owned();
     let clients = vec![LoadClient { name: client.clone(), model: Model::Writes, has_replicas: true }];
     let control = LoadControl { clients, pause_us: 1_000_000, stream: "S".into(), consumer: "c".into() };
     let allowance = Allowance { plain_percent: 1.0, replicated: 0 };
     let check = Check::new(SCENARIO, "writes", "redis.failover").about(Subject::client("redis"));
     let writes = Writes { check, client, has_replicas: true, allowance, tolerated: vec![], excused: vec![] };
-    [CheckInput::Control(control), CheckInput::Writes(writes)]
+    [SavedInput::new(Default::default(), &control), SavedInput::new(Default::default(), &writes)]
 }
 
 /// A saved run, with its original check results.
@@ -71,8 +71,8 @@ impl Run {
         let mut checked = Vec::new();
         for (part, input) in ["control", "fault"].into_iter().zip(inputs()) {
             let file = histories::write(&scenario, part, &text(&whole)).unwrap();
-            checked.push(input.check(|_| Some(&history)));
-            let saved = SavedInput { histories: [("redis".to_owned(), file)].into(), input };
+            let saved = SavedInput { histories: [("redis".to_owned(), file.clone())].into(), ..input };
+            checked.push(saved.judge(READERS, &[(file, history.clone())].into()).unwrap());
             histories::save_input(&scenario, &saved, &Redactor::default()).unwrap();
         }
         std::fs::write(run.folder.join("events.jsonl"), events(&checked)).unwrap();

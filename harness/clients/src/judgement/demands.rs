@@ -1,5 +1,6 @@
 //! The limits of each client's requests: those of the contract, or else the defaults for the kind of fault.
 
+use serde::{Deserialize, Serialize};
 use super::data::promise_to_recover;
 use super::servers;
 use crate::checks::{SHORTEST_LIMIT, is_request_to};
@@ -14,7 +15,7 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::interval::{FaultInterval, Impact};
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::{Check, Finding, Situation, Subject, expectation, findings};
+use gauntlet_core::{Check, CheckResult, Finding, Situation, Subject, expectation, findings};
 use gauntlet_engine::InspectionContext;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::{Attempt, OperationGroup};
@@ -164,7 +165,8 @@ impl Part<'_> {
         match objective.and_then(|it| it.unavailable_at_most) {
             Some(limit) => demand.unavailable_us = stated(limit.0),
             None if is_replicated && self.situation().is_planned() => {
-                always_a_pod(ctx, endpoint, demand.check.named(ALWAYS_A_POD), self.window)
+                let gap = ctx.longest_without_pods(endpoint, self.window);
+ctx.check_input(AlwaysAPod { check: demand.check.named(ALWAYS_A_POD), gap });
             }
             None => {}
         }
@@ -218,10 +220,19 @@ fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> O
 
 /// Checks that a planned replacement always leaves a ready pod, however short the gap: real programs start more slowly
 /// than their stand-ins.
-fn always_a_pod(ctx: &InspectionContext, endpoint: &Endpoint, check: Check, window: TimeWindow) {
-    ctx.record(match ctx.longest_without_pods(endpoint, window) {
-        Some(gap) if gap.to_us == gap.from_us => check.held(AsExpected),
-        Some(gap) => check.broken(WithoutPods { us: gap.to_us - gap.from_us }).at(gap.from_us / 1000),
-        None => check.unknown(PodsNotWatched),
-    });
+#[derive(Serialize, Deserialize)]
+pub struct AlwaysAPod {
+    check: Check,
+    /// The longest time without a serving pod. `None` if the pods were not watched.
+    gap: Option<TimeWindow>,
+}
+
+impl AlwaysAPod {
+    pub fn check(&self) -> CheckResult {
+        match self.gap {
+            Some(gap) if gap.to_us == gap.from_us => self.check.held(AsExpected),
+            Some(gap) => self.check.broken(WithoutPods { us: gap.to_us - gap.from_us }).at(gap.from_us / 1000),
+            None => self.check.unknown(PodsNotWatched),
+        }
+    }
 }

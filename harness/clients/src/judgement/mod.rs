@@ -10,12 +10,12 @@ mod demands;
 mod measurements;
 mod servers;
 
+pub(super) use demands::AlwaysAPod;
 pub(super) use data::promise_to_recover;
 pub(super) use servers::is_of_store;
 
 use super::period::Period;
 use super::{Fleet, Histories, now_us};
-use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::judge::Judgement;
 use gauntlet_core::interval::FaultInterval;
 use gauntlet_core::{CheckResult, Error, Situation};
@@ -58,7 +58,7 @@ impl Fleet<'_> {
         if judgement.clients().is_empty() {
             return vec![];
         }
-        histories.check(ctx, CheckInput::Judgement(judgement)).results
+        histories.check(ctx, judgement).results
     }
 
     /// The times in which the load met a fault, whether the scenario has named them or not.

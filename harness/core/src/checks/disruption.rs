@@ -122,8 +122,21 @@ impl Evictions {
     }
 }
 
+/// Checks that pods return after evictions for which no contract states a limit.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EvictedPods {
+    pub check: Check,
+    pub not_back: Option<Late>,
+}
+
+impl EvictedPods {
+    pub fn check(&self) -> CheckResult {
+        check_return(&self.check, self.not_back.as_ref())
+    }
+}
+
 /// Whether the evicted pods of the subject of `check` became ready again.
-pub fn check_return(check: &Check, not_back: Option<&Late>) -> CheckResult {
+fn check_return(check: &Check, not_back: Option<&Late>) -> CheckResult {
     let check = check.named(EVICTED_PODS_RETURN);
     let Some(Late { at_us, after_us, last_seen }) = not_back else { return check.held(AsExpected) };
     let last_seen = Some(last_seen.clone());

@@ -5,6 +5,7 @@ use super::disruption::{
 };
 use super::input::*;
 use super::*;
+use gauntlet_histories::history::History;
 use crate::check::{Check, Outcome, Situation, Subject};
 use crate::checks::findings::{FailedRequests, HistoryChecked, Losses, PublishOutcomes, StaleAddress, Unavailable};
 use crate::contract::network::{Expected, Protocol};
@@ -25,23 +26,40 @@ use gauntlet_histories::history::{
 };
 use std::collections::BTreeMap;
 
+/// A run saves these only as parts of a judgement.
+#[expect(dead_code)]
+mod parts {
+    use super::*;
+
+    crate::check_inputs! {
+        Messages = "messages", history;
+        Consumer = "consumer", history;
+        Jobs = "jobs", history;
+        Records = "records", history;
+        Failures = "failures", history;
+        Latency = "latency", history;
+        Revisions = "revisions", history;
+        Transactions = "transactions", history;
+    }
+}
+
 fn check(name: &'static str) -> Check {
     Check::new("redis.failover", name, "p").about(Subject::client("redis")).when(Situation::PodDown("r-1".into()))
 }
 
-fn writes() -> CheckInput {
+fn writes() -> Writes {
     let allowance = Allowance { plain_percent: 1.0, replicated: 0 };
     let check = check("writes");
     let client = "redis".to_owned();
     let excused = vec![];
-    CheckInput::Writes(Writes {
+    Writes {
         check,
         client,
         has_replicas: true,
         allowance,
         tolerated: vec![TimeWindow { from_us: 0, to_us: u64::MAX }],
         excused,
-    })
+    }
 }
 
 /// Thirty plain and thirty replicated writes; the keys in `missing` are absent from the final dump.
@@ -60,10 +78,10 @@ fn outcomes(checked: &Checked) -> Vec<Outcome> {
 #[test]
 fn a_lost_write_is_broken_with_its_moment() {
     let clean = written(&[]);
-    let checked = writes().check(|_| Some(&clean));
+    let checked = writes().judge(&|_| Some(&clean));
     assert_eq!(outcomes(&checked), [Outcome::Held; 3]);
     let lossy = written(&["w3"]);
-    let lost = writes().check(|_| Some(&lossy)).results.remove(0);
+    let lost = writes().judge(&|_| Some(&lossy)).results.remove(0);
     assert_eq!(
         (lost.outcome, lost.check.id.to_string().as_str()),
         (Outcome::Broken, "redis.failover/replicated-writes")
@@ -76,15 +94,15 @@ fn a_lost_write_is_broken_with_its_moment() {
 #[test]
 fn without_a_history_the_outcome_is_unknown() {
     for input in [writes(), jobs(), refusals(), unavailability(None)] {
-        let checked = input.check(|_| None);
+        let checked = input.judge(&|_| None);
         assert!(!checked.results.is_empty(), "{input:?}");
         assert!(outcomes(&checked).iter().all(|outcome| *outcome == Outcome::Unknown), "{input:?}");
     }
 }
 
-fn jobs() -> CheckInput {
+fn jobs() -> Jobs {
     let faults = Some(vec![TimeWindow { from_us: 1, to_us: 2 }]);
-    CheckInput::Jobs(Jobs { check: check("jobs"), client: "jobs".into(), faults })
+    Jobs { check: check("jobs"), client: "jobs".into(), faults }
 }
 
 /// Thirty accepted jobs: the first have the given states, the others succeeded once.
@@ -109,7 +127,7 @@ fn lost_and_duplicated_jobs_are_judged_separately() {
         ((0..30_u64).map(|n| gone(&n.to_string())).collect(), [Broken, Unknown]),
     ] {
         let history = submitted(&first);
-        let checked = jobs().check(|_| Some(&history));
+        let checked = jobs().judge(&|_| Some(&history));
         let names: Vec<&str> = checked.results.iter().map(|result| result.check.id.name()).collect();
         assert_eq!(names, ["no-job-lost", "no-job-duplicated"]);
         assert_eq!(outcomes(&checked), expected, "{first:?}");
@@ -120,8 +138,8 @@ fn shard(name: &str) -> OperationGroup {
     OperationGroup::Shard(name.into())
 }
 
-fn unavailability(groups: Option<Vec<OperationGroup>>) -> CheckInput {
-    CheckInput::Unavailability(Unavailability {
+fn unavailability(groups: Option<Vec<OperationGroup>>) -> Unavailability {
+    Unavailability {
         excused: vec![],
         pods: vec![],
         depends_on: vec![],
@@ -131,7 +149,7 @@ fn unavailability(groups: Option<Vec<OperationGroup>>) -> CheckInput {
         window: TimeWindow { from_us: 0, to_us: 5_000_000 },
         limit_us: 1_000_000,
         metric: Some("failover-time".into()),
-    })
+    }
 }
 
 /// A write every 100 ms; all writes fail for 2.5 s.
@@ -148,7 +166,7 @@ fn an_idle_client_proves_no_outage_and_erases_none() {
         let mut history = interrupted();
         history.attempts.drain(idle.clone());
         history.attempts.push(Attempt { group: Some(shard("a")), ..set("k", "v", 9_000_000, OperationOutcome::Ok) });
-        assert_eq!(outcomes(&unavailability(None).check(|_| Some(&history))), [expected], "{idle:?}");
+        assert_eq!(outcomes(&unavailability(None).judge(&|_| Some(&history))), [expected], "{idle:?}");
     }
 }
 
@@ -157,7 +175,7 @@ fn an_outage_and_too_many_failures_show_a_request_with_its_response() {
     let mut history = interrupted();
     history.attempts.iter_mut().filter(|it| !it.is_ok()).for_each(|it| it.error = Some("READONLY".into()));
     for input in [unavailability(None), failures(1.0)] {
-        let finding = input.check(|_| Some(&history)).results.remove(0).finding;
+        let finding = input.judge(&|_| Some(&history)).results.remove(0).finding;
         assert!(finding.message.ends_with("\n    for example: write k: READONLY"), "{finding}");
     }
 }
@@ -165,7 +183,7 @@ fn an_outage_and_too_many_failures_show_a_request_with_its_response() {
 #[test]
 fn unavailability_breaks_when_it_exceeds_the_limit() {
     let history = interrupted();
-    let result = unavailability(Some(vec![shard("a")])).check(|_| Some(&history)).results.remove(0);
+    let result = unavailability(Some(vec![shard("a")])).judge(&|_| Some(&history)).results.remove(0);
     assert_eq!(result.outcome, Outcome::Broken);
     let expected = Finding::from(Unavailable {
         client: "redis".into(),
@@ -176,7 +194,7 @@ fn unavailability_breaks_when_it_exceeds_the_limit() {
     assert_eq!(result.finding, expected);
     assert_eq!((result.metrics[0].id.as_str(), result.metrics[0].value), ("failover-time", 2.6));
     assert_eq!(result.moment.unwrap().at_ms, 1900);
-    let other = unavailability(Some(vec![shard("b")])).check(|_| Some(&history));
+    let other = unavailability(Some(vec![shard("b")])).judge(&|_| Some(&history));
     assert_eq!((outcomes(&other), other.results[0].metrics.len()), (vec![Outcome::Unknown], 0));
 }
 
@@ -188,11 +206,11 @@ fn finding_with_stale_dns(mut history: History, back_us: u64, looked_up: &str, d
     let mut other = History::default();
     let observations = if looked_up == "redis" { &mut history.observations } else { &mut other.observations };
     observations.push(Observation::Lookup { name, addresses, at_us: 3_400_000 });
-    let CheckInput::Unavailability(input) = unavailability(None) else { unreachable!() };
+    let input = unavailability(None);
     let pods = vec![PodAddress { pod: "r-1".into(), address: Some("10.0.0.2".into()), since_us: back_us }];
     let depends_on = depends_on.iter().map(|client| (*client).to_owned()).collect();
     let input = Unavailability { pods, depends_on, ..input };
-    let result = input.check(|client| Some(if client == "redis" { &history } else { &other }));
+    let result = input.check (|client| Some(if client == "redis" { &history } else { &other }));
     assert_eq!(result.outcome, Outcome::Broken);
     result.finding
 }
@@ -223,9 +241,9 @@ fn stale_dns_does_not_hide_a_shorter_gap_with_another_cause() {
     assert_eq!(finding_with_stale_dns(history, 1_500_000, "redis", &[]), expected);
 }
 
-fn cuts(limit: u64) -> CheckInput {
+fn cuts(limit: u64) -> Cuts {
     let window = TimeWindow { from_us: 0, to_us: 4_950_000 };
-    CheckInput::Cuts(Cuts { check: check("cut"), client: "jobs".into(), window, limit })
+    Cuts { check: check("cut"), client: "jobs".into(), window, limit }
 }
 
 #[test]
@@ -234,19 +252,19 @@ fn cut_requests_are_limited_independently_of_other_failures() {
     for attempt in &mut history.attempts[..2] {
         (attempt.outcome, attempt.reply) = (OperationOutcome::Unknown, Some(Reply::Cut));
     }
-    let outcome = |limit| cuts(limit).check(|_| Some(&history)).results[0].outcome;
+    let outcome = |limit| cuts(limit).judge(&|_| Some(&history)).results[0].outcome;
     assert_eq!([outcome(1), outcome(2)], [Outcome::Broken, Outcome::Held]);
 }
 
-fn failures(limit_percent: f64) -> CheckInput {
-    CheckInput::Failures(Failures {
+fn failures(limit_percent: f64) -> Failures {
+    Failures {
         check: check("few"),
         client: "services".into(),
         group: Some(shard("a")),
         excused: vec![],
         window: TimeWindow { from_us: 0, to_us: 4_950_000 },
         limit_percent,
-    })
+    }
 }
 
 #[test]
@@ -265,7 +283,7 @@ fn short_bursts_do_not_outlast_endpoint_propagation() {
 #[test]
 fn requests_may_fail_up_to_the_promised_share() {
     let history = interrupted();
-    let share = |limit| failures(limit).check(|_| Some(&history)).results.remove(0);
+    let share = |limit| failures(limit).judge(&|_| Some(&history)).results.remove(0);
     assert_eq!(share(50.0).outcome, Outcome::Held);
     let broken = share(49.0);
     assert_eq!(
@@ -276,53 +294,53 @@ fn requests_may_fail_up_to_the_promised_share() {
     // A request that was cut off counts as failed, even if it was served.
     let mut cut = interrupted();
     cut.attempts.iter_mut().filter(|it| !it.is_ok()).for_each(|it| it.outcome = OperationOutcome::Unknown);
-    assert_eq!(failures(49.0).check(|_| Some(&cut)).results[0].outcome, Outcome::Broken);
+    assert_eq!(failures(49.0).judge(&|_| Some(&cut)).results[0].outcome, Outcome::Broken);
     // One failure in fifty exceeds 0.1%, but fifty requests are too few to judge that limit.
     let mut rarely = interrupted();
     rarely.attempts.iter_mut().filter(|it| !it.is_ok()).skip(1).for_each(|it| it.outcome = OperationOutcome::Ok);
-    let share = |limit| failures(limit).check(|_| Some(&rarely)).results.remove(0).outcome;
+    let share = |limit| failures(limit).judge(&|_| Some(&rarely)).results.remove(0).outcome;
     assert_eq!([share(0.1), share(0.0), share(2.0)], [Outcome::Unknown, Outcome::Broken, Outcome::Held]);
 }
 
-fn latency(limit_us: u64) -> CheckInput {
+fn latency(limit_us: u64) -> Latency {
     let window = TimeWindow { from_us: 0, to_us: 4_950_000 };
-    CheckInput::Latency(Latency {
+    Latency {
         check: check("time"),
         client: "services".into(),
         group: Some(shard("a")),
         excused: vec![],
         window,
         limit_us,
-    })
+    }
 }
 
 #[test]
 fn p99_latency_must_be_within_the_limit() {
     let history = interrupted();
-    let outcome = |limit| latency(limit).check(|_| Some(&history)).results.remove(0).outcome;
+    let outcome = |limit| latency(limit).judge(&|_| Some(&history)).results.remove(0).outcome;
     assert_eq!([outcome(0), outcome(1_000_000)], [Outcome::Broken, Outcome::Held]);
     // Requests that timed out count towards latency too.
     let mut given_up = interrupted();
     let failed = given_up.attempts.iter_mut().filter(|attempt| !attempt.is_ok());
     failed.filter_map(|attempt| attempt.completed.as_mut()).for_each(|end| end.mono_us += 3_000_000);
-    assert_eq!(latency(1_000_000).check(|_| Some(&given_up)).results[0].outcome, Outcome::Broken);
+    assert_eq!(latency(1_000_000).judge(&|_| Some(&given_up)).results[0].outcome, Outcome::Broken);
 }
 
 #[test]
 fn replicated_writes_are_not_checked_without_replicas() {
-    let CheckInput::Writes(input) = writes() else { panic!("writes are writes") };
-    let alone = CheckInput::Writes(Writes { has_replicas: false, ..input });
+    let input = writes();
+    let alone = Writes { has_replicas: false, ..input };
     let history = written(&[]);
-    assert_eq!(outcomes(&alone.check(|_| Some(&history))), [Outcome::Held, Outcome::Held]);
+    assert_eq!(outcomes(&alone.judge(&|_| Some(&history))), [Outcome::Held, Outcome::Held]);
 }
 
-fn refusals() -> CheckInput {
-    CheckInput::Refusals(Refusals {
+fn refusals() -> Refusals {
+    Refusals {
         check: check("refusals"),
         client: "nats".into(),
         stream: "S".into(),
         window: TimeWindow { from_us: 100, to_us: 200 },
-    })
+    }
 }
 
 #[test]
@@ -334,7 +352,7 @@ fn without_a_quorum_no_publish_is_acknowledged() {
     ] {
         let attempts = (0..count).map(|n| publish(&format!("m{n}"), 110 + n * 10, outcome)).collect();
         let history = history(attempts, vec![], stream());
-        assert_eq!(outcomes(&refusals().check(|_| Some(&history))), expected, "{outcome:?} {count}");
+        assert_eq!(outcomes(&refusals().judge(&|_| Some(&history))), expected, "{outcome:?} {count}");
     }
 }
 
@@ -343,7 +361,7 @@ fn publishes_without_an_answer_are_unacknowledged_but_not_refused() {
     let outcome = |n: u64| if n < 2 { OperationOutcome::Failed } else { OperationOutcome::Unknown };
     let attempts = (0..6).map(|n| publish(&format!("m{n}"), 110 + n * 10, outcome(n))).collect();
     let history = history(attempts, vec![], stream());
-    let checked = refusals().check(|_| Some(&history));
+    let checked = refusals().judge(&|_| Some(&history));
     assert_eq!(outcomes(&checked), [Outcome::Held]);
     assert_eq!(
         checked.results[0].finding,
@@ -351,11 +369,11 @@ fn publishes_without_an_answer_are_unacknowledged_but_not_refused() {
     );
 }
 
-fn needs_quorum() -> CheckInput {
+fn needs_quorum() -> NeedsQuorum {
     let client = "etcd".to_owned();
     let group = OperationGroup::Service("writes".into());
     let window = TimeWindow { from_us: 100, to_us: 200 };
-    CheckInput::NeedsQuorum(NeedsQuorum { check: check("writes-need-quorum"), client, group, window })
+    NeedsQuorum { check: check("writes-need-quorum"), client, group, window }
 }
 
 #[test]
@@ -373,17 +391,17 @@ fn without_a_quorum_no_request_may_succeed() {
         (vec![put(90, 130, OperationOutcome::Ok), put(190, 210, OperationOutcome::Ok)], Outcome::Held),
     ] {
         let history = history([failed(), more].concat(), vec![], Dump::Values);
-        assert_eq!(outcomes(&needs_quorum().check(|_| Some(&history))), [expected]);
+        assert_eq!(outcomes(&needs_quorum().judge(&|_| Some(&history))), [expected]);
     }
     let nothing_tried = history(vec![], vec![], Dump::Values);
-    assert_eq!(outcomes(&needs_quorum().check(|_| Some(&nothing_tried))), [Outcome::Unknown]);
+    assert_eq!(outcomes(&needs_quorum().judge(&|_| Some(&nothing_tried))), [Outcome::Unknown]);
 }
 
-fn messages() -> CheckInput {
+fn messages() -> Messages {
     let check = check("messages");
     let client = "nats".to_owned();
     let stream = "S".to_owned();
-    CheckInput::Messages(Messages { check, client, stream, excused: vec![] })
+    Messages { check, client, stream, excused: vec![] }
 }
 
 #[test]
@@ -396,8 +414,8 @@ fn messages_that_are_gone_are_found() {
     };
     let whole = result_with(0);
     let lossy = result_with(7);
-    assert_eq!(outcomes(&messages().check(|_| Some(&whole))), [Outcome::Held]);
-    let result = messages().check(|_| Some(&lossy)).results.remove(0);
+    assert_eq!(outcomes(&messages().judge(&|_| Some(&whole))), [Outcome::Held]);
+    let result = messages().judge(&|_| Some(&lossy)).results.remove(0);
     assert_eq!(result.outcome, Outcome::Broken);
     let Some(HistoryChecked { acknowledged: 30, anomalies }) = result.finding.read() else {
         panic!("{:?}", result.finding)
@@ -415,26 +433,26 @@ fn writes_acknowledged_in_an_excused_window_may_be_lost() {
     let messages_left = history(attempts, there, stream());
     for (from_us, to_us, expected) in [(0, 100, Outcome::Held), (0, 11, Outcome::Broken), (36, 100, Outcome::Broken)] {
         let times = vec![TimeWindow { from_us, to_us }];
-        let CheckInput::Writes(mut of_writes) = writes() else { panic!() };
+        let mut of_writes = writes();
         (of_writes.excused, of_writes.allowance.plain_percent) = (times.clone(), 0.0);
-        let checked = CheckInput::Writes(of_writes).check(|_| Some(&lossy));
+        let checked = of_writes.judge(&|_| Some(&lossy));
         assert_eq!(outcomes(&checked), [Outcome::Held, expected, Outcome::Held], "{from_us} {to_us}");
-        let CheckInput::Messages(mut of_messages) = messages() else { panic!() };
+        let mut of_messages = messages();
         of_messages.excused = times;
-        assert_eq!(outcomes(&CheckInput::Messages(of_messages).check(|_| Some(&messages_left))), [expected]);
+        assert_eq!(outcomes(&of_messages.judge(&|_| Some(&messages_left))), [expected]);
     }
 }
 
-fn control() -> CheckInput {
+fn control() -> LoadControl {
     let clients = vec![LoadClient { name: "redis".into(), model: Model::Writes, has_replicas: true }];
-    CheckInput::Control(LoadControl { clients, pause_us: 1_000_000, stream: "S".into(), consumer: "c".into() })
+    LoadControl { clients, pause_us: 1_000_000, stream: "S".into(), consumer: "c".into() }
 }
 
 #[test]
 fn a_control_is_clean_only_where_every_client_was() {
     let clean = written(&[]);
     let lossy = written(&["p1"]);
-    let is_clean = |history| control().check(|_| history).control.unwrap().is_clean();
+    let is_clean = |history| control().judge(&|_| history).control.unwrap().is_clean();
     assert!(is_clean(Some(&clean)));
     assert!(!is_clean(Some(&lossy)));
     assert!(!is_clean(None));
@@ -448,7 +466,7 @@ fn a_control_is_clean_only_where_replicas_replicate() {
         let (keys, attempts): (Vec<String>, Vec<_>) = plain.chain(waited).unzip();
         history(attempts, keys.iter().map(|key| value(key, Some("v"))).collect(), Dump::Values)
     };
-    let is_clean = |history| control().check(|_| Some(history)).control.unwrap().is_clean();
+    let is_clean = |history| control().judge(&|_| Some(history)).control.unwrap().is_clean();
     let replicated = answered_by(1);
     let alone = answered_by(0);
     assert!(is_clean(&replicated));
@@ -460,8 +478,8 @@ fn dump(digest: &str) -> KeysDump {
     KeysDump { taken_ms: 1, keys: [("k".to_owned(), key)].into() }
 }
 
-fn dataset(read: Read) -> CheckInput {
-    CheckInput::Dataset(Dataset { check: check("data-restored"), read })
+fn dataset(read: Read) -> Dataset {
+    Dataset { check: check("data-restored"), read }
 }
 
 #[test]
@@ -473,11 +491,11 @@ fn restored_data_is_compared_with_the_original() {
         (compared(KeysDump::default()), Outcome::Broken),
         (Read::Unreadable { message: "no answer".into() }, Outcome::Unknown),
     ] {
-        assert_eq!(outcomes(&dataset(read.clone()).check(|_| None)), [outcome], "{read:?}");
+        assert_eq!(outcomes(&dataset(read.clone()).judge(&|_| None)), [outcome], "{read:?}");
     }
 }
 
-fn matrix() -> CheckInput {
+fn matrix() -> MatrixProbes {
     let control = ControlProbes { before: Some(ProbeResult::Open), after: None };
     let cell = ProbedCell {
         from: "stranger".into(),
@@ -490,22 +508,15 @@ fn matrix() -> CheckInput {
         probes: vec![Probed { way: "stranger-0 → 10.0.0.1:5432".into(), seen: ProbeResult::Open, control }],
         policies: vec![],
     };
-    CheckInput::Matrix(MatrixProbes {
+    MatrixProbes {
         check: check("reachability"),
         enforcement: Enforcement::Drops,
         cells: vec![cell],
-    })
+    }
 }
 
-/// One input of each kind, with its fields populated.
-fn one_of_each_kind() -> Vec<CheckInput> {
-    let consumer = Consumer {
-        check: check("consumer"),
-        client: "nats".into(),
-        stream: "S".into(),
-        consumer: "c".into(),
-        excused: vec![TimeWindow { from_us: 1, to_us: 2 }],
-    };
+#[test]
+fn every_kind_of_input_is_read_as_it_was_saved() {
     let evictions = Evictions {
         other_pods: vec![],
         check: check("evictions"),
@@ -542,127 +553,66 @@ fn one_of_each_kind() -> Vec<CheckInput> {
     };
     let nats = StreamsDump { streams: [("S".to_owned(), stream)].into() };
     let redis = Compared::Keys { before: dump("1"), now: dump("2"), own: "k".into() };
-    vec![
-        writes(),
-        messages(),
-        CheckInput::Consumer(consumer),
-        jobs(),
-        unavailability(Some(vec![shard("a")])),
-        failures(1.0),
-        cuts(1),
-        latency(1),
-        refusals(),
-        needs_quorum(),
-        CheckInput::Revisions(Revisions { check: check("revisions-kept"), client: "etcd".into() }),
-        CheckInput::Transactions(Transactions { check: check("x"), client: "db".into(), may_lose: true }),
-        CheckInput::Records(Records {
-            check: check("x"),
-            client: "notes".into(),
-            has_list: true,
-            is_linearizable: false,
-            only_final_state: false,
-            situations: vec![(1, Situation::described("away", "while it is away".into(), "after that".into()))],
-        }),
-        control(),
-        matrix(),
-        dataset(Read::Compared(redis)),
-        dataset(Read::Compared(Compared::Streams { before: nats.clone(), now: nats })),
-        dataset(Read::Unreadable { message: "no answer".into() }),
-        CheckInput::Evictions(evictions),
-        CheckInput::Quorum(quorum),
-        CheckInput::Drain(drain),
-        CheckInput::SteadyState(steady),
-        CheckInput::Judgement(super::judge::Judgement::default()),
-        CheckInput::Status(super::status::StatusCheck {
+    assert_read_as_saved(writes());
+    assert_read_as_saved(unavailability(Some(vec![shard("a")])));
+    assert_read_as_saved(cuts(1));
+    assert_read_as_saved(refusals());
+    assert_read_as_saved(needs_quorum());
+    assert_read_as_saved(control());
+    assert_read_as_saved(matrix());
+    assert_read_as_saved(dataset(Read::Compared(redis)));
+    assert_read_as_saved(dataset(Read::Compared(Compared::Streams { before: nats.clone(), now: nats })));
+    assert_read_as_saved(dataset(Read::Unreadable { message: "no answer".into() }));
+    assert_read_as_saved(evictions);
+    assert_read_as_saved(quorum);
+    assert_read_as_saved(drain);
+    assert_read_as_saved(steady);
+    assert_read_as_saved(super::judge::Judgement::default());
+    assert_read_as_saved(super::status::StatusCheck {
             check: check("primary-rejoins"),
             condition: super::status::Condition::Rejoined("a".into()),
             from_us: 1,
             limit_us: 2,
             samples: vec![crate::status::Sample::default()],
-        }),
-        CheckInput::Survivors(super::restarts::Survivors {
+        });
+    assert_read_as_saved(super::restarts::Survivors {
             check: check("survivors"),
             before: [("a".to_owned(), super::restarts::Instance::default())].into(),
             after: [].into(),
             at_us: 1,
-        }),
-        CheckInput::Returned(super::returned::Returned {
+        });
+    assert_read_as_saved(super::returned::Returned {
             check: check("primary-returns"),
             client: "redis".into(),
             replicated_us: 1,
             is_cache: false,
-        }),
-        CheckInput::Answers(super::answers::Answers {
+        });
+    assert_read_as_saved(super::answers::Answers {
             check: check("service-answers"),
             client: "services".into(),
             endpoint: "web".into(),
             url: "http://web".into(),
             requests_per_second: Some(5),
             closed: Some((Outcome::NotJudged, crate::Finding::quote("closed"))),
-        }),
-        CheckInput::NewJobs(super::new_jobs::NewJobs {
+        });
+    assert_read_as_saved(super::new_jobs::NewJobs {
             check: check("new-jobs-succeed"),
             client: "jobs".into(),
             done_state: "done".into(),
-        }),
-        CheckInput::Recovery(super::recovery::Recovery {
+        });
+    assert_read_as_saved(super::recovery::Recovery {
             client: "redis".into(),
             checks: vec![(check("client-recovers"), Some(shard("a")))],
             may_fail_percent: 0,
             unreliable: vec![],
             readings: vec![super::recovery::Reading { after_us: 1, tallies: Err("no answer".into()) }],
-        }),
-    ]
+        });
 }
 
-/// The name of each kind. When adding a kind here, also add it to `one_of_each_kind`.
-fn kind(input: &CheckInput) -> &'static str {
-    match input {
-        CheckInput::Judgement(_) => "judgement",
-        CheckInput::Writes(_) => "writes",
-        CheckInput::Messages(_) => "messages",
-        CheckInput::Consumer(_) => "consumer",
-        CheckInput::Jobs(_) => "jobs",
-        CheckInput::Unavailability(_) => "unavailability",
-        CheckInput::Failures(_) => "failures",
-        CheckInput::Cuts(_) => "cuts",
-        CheckInput::Latency(_) => "latency",
-        CheckInput::Refusals(_) => "refusals",
-        CheckInput::NeedsQuorum(_) => "needs-quorum",
-        CheckInput::Revisions(_) => "revisions",
-        CheckInput::Transactions(_) => "transactions",
-        CheckInput::Records(_) => "records",
-        CheckInput::Control(_) => "control",
-        CheckInput::Matrix(_) => "matrix",
-        CheckInput::Dataset(_) => "dataset",
-        CheckInput::Evictions(_) => "evictions",
-        CheckInput::Quorum(_) => "quorum",
-        CheckInput::Drain(_) => "drain",
-        CheckInput::SteadyState(_) => "steady-state",
-        CheckInput::Status(_) => "status",
-        CheckInput::Survivors(_) => "survivors",
-        CheckInput::Returned(_) => "returned",
-        CheckInput::Recovery(_) => "recovery",
-        CheckInput::Answers(_) => "answers",
-        CheckInput::NewJobs(_) => "new-jobs",
-    }
-}
-
-#[test]
-fn every_kind_of_input_is_read_as_it_was_saved() {
-    let inputs = one_of_each_kind();
-    let kinds: std::collections::BTreeSet<&str> = inputs.iter().map(kind).collect();
-    assert_eq!(kinds.len(), 27, "{kinds:?}");
-    for input in inputs {
-        let histories: BTreeMap<String, String> =
-            input.clients().into_iter().map(|client| (client.to_owned(), "h.jsonl.gz".to_owned())).collect();
-        let saved = SavedInput { histories, input };
-        let line = serde_json::to_string(&saved).unwrap();
-        assert!(line.contains(&format!("\"input\":{{\"{}\":", kind(&saved.input))), "{line}");
-        let read: SavedInput = serde_json::from_str(&line).unwrap_or_else(|error| panic!("{error} in {line}"));
-        assert_eq!(read, saved, "{line}");
-        assert_eq!(read.input.check(|_| None), saved.input.check(|_| None));
-    }
+fn assert_read_as_saved(input: impl CheckInput) {
+    let line = serde_json::to_string(&SavedInput::new(BTreeMap::new(), &input)).unwrap();
+    let read: SavedInput = serde_json::from_str(&line).unwrap();
+    assert_eq!(read.judge(super::READERS, &BTreeMap::new()), Ok(input.judge(&|_| None)), "{line}");
 }
 
 #[test]
@@ -679,8 +629,8 @@ fn transactions_must_be_atomic_even_if_they_may_be_lost() {
     });
     let history = History { attempts: stale.collect(), observations: vec![] };
     for (may_lose, expected) in [(true, &[Outcome::Held][..]), (false, &[Outcome::Held, Outcome::Broken])] {
-        let input = CheckInput::Transactions(Transactions { check: check("x"), client: "db".into(), may_lose });
-        assert_eq!(outcomes(&input.check(|_| Some(&history))), expected, "{may_lose}");
+        let input = Transactions { check: check("x"), client: "db".into(), may_lose };
+        assert_eq!(outcomes(&input.judge(&|_| Some(&history))), expected, "{may_lose}");
     }
 }
 
@@ -690,13 +640,13 @@ fn answered(op: Operation, begin: u64, reply: Reply) -> Attempt {
 }
 
 /// Which of the input's checks this history breaks.
-fn broken_by(input: &CheckInput, history: &History) -> Vec<bool> {
-    input.check(|_| Some(history)).results.iter().map(|result| result.is_broken()).collect()
+fn broken_by(input: &impl CheckInput, history: &History) -> Vec<bool> {
+    input.judge(&|_| Some(history)).results.iter().map(|result| result.is_broken()).collect()
 }
 
 #[test]
 fn a_wrong_total_breaks_the_check_of_transactions() {
-    let input = CheckInput::Transactions(Transactions { check: check("x"), client: "db".into(), may_lose: true });
+    let input = Transactions { check: check("x"), client: "db".into(), may_lose: true };
     for (total, expected) in [(8, false), (7, true)] {
         let read = answered(Operation::Total { expected: 8 }, 0, Reply::Total { total });
         assert_eq!(broken_by(&input, &History { attempts: vec![read], observations: vec![] }), [expected]);
@@ -705,7 +655,7 @@ fn a_wrong_total_breaks_the_check_of_transactions() {
 
 #[test]
 fn a_read_of_an_older_revision_breaks_the_check_of_revisions() {
-    let input = CheckInput::Revisions(Revisions { check: check("x"), client: "etcd".into() });
+    let input = Revisions { check: check("x"), client: "etcd".into() };
     for (revision, expected) in [(7, false), (3, true)] {
         let write = Operation::Write { key: "a".into(), value: "v".into(), wait: None };
         let attempts = vec![
@@ -718,13 +668,13 @@ fn a_read_of_an_older_revision_breaks_the_check_of_revisions() {
 
 #[test]
 fn a_redelivery_after_a_confirmed_acknowledgement_breaks_the_check_of_the_consumer() {
-    let input = CheckInput::Consumer(Consumer {
+    let input = Consumer {
         check: check("x"),
         client: "nats".into(),
         stream: "S".into(),
         consumer: "C".into(),
         excused: vec![],
-    });
+    };
     let ack = || Operation::Ack { stream: "S".into(), consumer: "C".into(), sequence: 1, delivery: 1 };
     for (deliveries, expected) in [(1, false), (2, true)] {
         let attempts = (0..deliveries).map(|n| answered(ack(), n * 10, Reply::Ack)).collect();
@@ -754,15 +704,15 @@ fn lost_stale_wrong_and_duplicated_records_each_break_their_own_check() {
     }
 }
 
-fn records_with_list() -> CheckInput {
-    CheckInput::Records(Records {
+fn records_with_list() -> Records {
+    Records {
         check: check("x"),
         client: "notes".into(),
         has_list: true,
         is_linearizable: false,
         only_final_state: false,
         situations: vec![],
-    })
+    }
 }
 
 #[test]

@@ -86,7 +86,7 @@ impl MatrixProbes {
     }
 
     /// One result per source, except for sources whose cells are all left open.
-    pub fn results(&self) -> Vec<CheckResult> {
+    pub fn check(&self) -> Vec<CheckResult> {
         let matrix = self.matrix();
         let sources = matrix.cells.chunk_by(|one, next| one.from == next.from);
         sources.filter_map(|cells| self.result(cells)).collect()
@@ -152,7 +152,7 @@ mod tests {
     #[test]
     fn each_judged_source_has_the_outcome_of_its_worst_cell() {
         let outcomes = |seen| -> Vec<(Option<Subject>, Outcome)> {
-            probes(seen).results().into_iter().map(|result| (result.check.subject, result.outcome)).collect()
+            probes(seen).check().into_iter().map(|result| (result.check.subject, result.outcome)).collect()
         };
         let source = |name: &str| Some(Subject::Source(name.to_owned()));
         let held = (source("api"), Outcome::Held);
@@ -163,7 +163,7 @@ mod tests {
 
     #[test]
     fn a_result_counts_what_held_and_names_what_did_not() {
-        let Some(Reached { allowed, denied, unexpected, .. }) = probes(ProbeResult::Open).results()[1].finding.read()
+        let Some(Reached { allowed, denied, unexpected, .. }) = probes(ProbeResult::Open).check()[1].finding.read()
         else {
             panic!("another finding")
         };

@@ -8,7 +8,7 @@
 //! - [`thresholds`]: the usage at which pods are added
 
 pub mod load;
-mod pace;
+pub mod pace;
 pub mod replicas;
 pub mod scale_down;
 mod target;

@@ -1,6 +1,8 @@
 //! Whether autoscalers add pods as fast as the contract says, and no faster. Without such a promise nothing is checked:
 //! that would only test the cluster's controller.
 
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use super::replicas::ReplicaHistory;
 use super::target::{Target, merged, timed_out};
 use gauntlet_clients::now_us;
@@ -8,7 +10,7 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scaling::is_disabled;
 use gauntlet_core::scaling::up::{RateDeviation, ScaleUp};
-use gauntlet_core::{check_kinds, findings};
+use gauntlet_core::{Check, CheckResult, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use std::time::Duration;
 
@@ -30,18 +32,43 @@ pub fn check(ctx: &ScenarioContext, target: &Target, history: &ReplicaHistory, l
     let mut check = target.check(ctx, SCALE_UP_PACE);
     check.promise = promise.to_owned();
     history.note(&ctx.view().snapshot());
-    let rules = ScaleUp::from_rules(&merged(&target.scale_up, rules));
-    let steps = history.steps();
-    let maximum = target.maximum.unsigned_abs();
-    let now = history.now();
-    ctx.record(match rules.judge(&steps, maximum, loaded, now) {
-        // The next step may still come in time. The check of the maximum reports that it was not awaited.
-        None if steps.last().is_none_or(|(_, pods)| *pods < maximum) => return,
-        None => check.held(AsExpected),
-        Some(RateDeviation::TooFast { pods, allowed }) => check.broken(AddedTooFast { pods, allowed }),
-        Some(RateDeviation::TooSlow { before, pods, due, after, at }) => {
-            let at_ms = now_us().saturating_sub(micros(now - at)) / 1000;
-            check.broken(timed_out(after, format!("from {before} to {pods}, promised {due}"))).at(at_ms)
-        }
+    ctx.check_input(Pace {
+        check,
+        rules: merged(&target.scale_up, rules),
+        steps: history.steps(),
+        maximum: target.maximum.unsigned_abs(),
+        loaded,
+        now: history.now(),
+        now_us: now_us(),
     });
+}
+
+/// The desired replicas over time. Times count from the begin of that history.
+#[derive(Serialize, Deserialize)]
+pub struct Pace {
+    check: Check,
+    /// As in `spec.behavior.scaleUp`.
+    rules: Value,
+    steps: Vec<(Duration, u32)>,
+    maximum: u32,
+    loaded: Duration,
+    now: Duration,
+    /// The same moment in microseconds since 1970.
+    now_us: u64,
+}
+
+impl Pace {
+    pub fn check(&self) -> Option<CheckResult> {
+        let Self { check, steps, maximum, now, .. } = self;
+        Some(match ScaleUp::from_rules(&self.rules).judge(steps, *maximum, self.loaded, *now) {
+            // The next step may still come in time. The check of the maximum reports that it was not awaited.
+            None if steps.last().is_none_or(|(_, pods)| pods < maximum) => return None,
+            None => check.held(AsExpected),
+            Some(RateDeviation::TooFast { pods, allowed }) => check.broken(AddedTooFast { pods, allowed }),
+            Some(RateDeviation::TooSlow { before, pods, due, after, at }) => {
+                let at_ms = self.now_us.saturating_sub(micros(*now - at)) / 1000;
+                check.broken(timed_out(after, format!("from {before} to {pods}, promised {due}"))).at(at_ms)
+            }
+        })
+    }
 }

@@ -1,6 +1,7 @@
 //! CPU load until an autoscaler has scaled up, which then stops. The autoscaler must scale down to its minimum, after
 //! its stabilization window and as fast as its policies allow, which takes minutes.
 
+use serde::{Deserialize, Serialize};
 use super::replicas::ReplicaHistory;
 use super::target::{NoCpuAutoscaler, Target, merged, record_absent, targets, timed_out};
 use gauntlet_chaos::load::{LoadPods, Scaled};
@@ -90,7 +91,8 @@ pub async fn watch(ctx: &ScenarioContext, target: Target) -> Result<(), Error> {
 /// An autoscaler, and how it has to remove pods.
 struct Case {
     target: Target,
-    rules: ScaleDown,
+    /// As in `spec.behavior.scaleDown`.
+    rules: Value,
     check: Check,
 }
 
@@ -110,8 +112,8 @@ impl Case {
             ctx.record(check.broken(ScaleDownDisabled));
             return None;
         }
-        let rules = ScaleDown::from_rules(&merged(&target.scale_down, promised));
-        let takes = rules.takes_at_most(target.minimum + 1, target.minimum);
+        let rules = merged(&target.scale_down, promised);
+        let takes = ScaleDown::from_rules(&rules).takes_at_most(target.minimum + 1, target.minimum);
         if takes > LONGEST {
             let slow = Finding::from(SlowScaleDown { us: micros(takes) });
             ctx.record(check.unknown(slow));
@@ -141,12 +143,17 @@ impl Case {
         }
         let history = ReplicaHistory::begin(workload);
         let judged = self.await_removal(ctx, &history).await;
+        let steps = history.steps();
+        let now = history.now();
         let is_needed = matches!(judged, Ok(ScaledDown::TooLate(..))) && self.target.wants_no_fewer(ctx).await;
-        ctx.record(match judged {
-            Ok(_) if is_needed => self.check.unknown(PodsStillNeeded),
-            Ok(seen) => self.result(seen),
-            Err(late) => self.check.unknown(late.finding(None)),
-        });
+        match judged {
+            Ok(_) if is_needed => ctx.record(self.check.unknown(PodsStillNeeded)),
+            Ok(_) => {
+                let minimum = self.target.minimum;
+                ctx.check_input(Removals { check: self.check.clone(), rules: self.rules.clone(), steps, minimum, now });
+            }
+            Err(late) => ctx.record(self.check.unknown(late.finding(None))),
+        }
         Ok(())
     }
 
@@ -159,23 +166,39 @@ impl Case {
         let minimum = self.target.minimum;
         let judge = |snapshot: &Snapshot| {
             let wanted = history.note(snapshot).ok_or_else(|| "its number of pods is changing".to_owned())?;
-            let judged = self.rules.judge(&history.steps(), minimum, history.now());
+            let judged = ScaleDown::from_rules(&self.rules).judge(&history.steps(), minimum, history.now());
             judged.ok_or_else(|| format!("{wanted} pods, and its minimum is {minimum}"))
         };
         let what = format!("the autoscaler of {} to remove pods", self.target.scaled.name);
         ctx.view().wait_for(&what, LONGEST, ctx.progress(), judge).await
     }
+}
 
-    fn result(&self, seen: ScaledDown) -> CheckResult {
+/// The desired replicas since the end of the load, until `now`.
+#[derive(Serialize, Deserialize)]
+pub struct Removals {
+    check: Check,
+    rules: Value,
+    steps: Vec<(Duration, u32)>,
+    minimum: u32,
+    now: Duration,
+}
+
+impl Removals {
+    pub fn check(&self) -> CheckResult {
         let check = &self.check;
-        let minimum = self.target.minimum;
+        let minimum = self.minimum;
+        let rules = ScaleDown::from_rules(&self.rules);
+        let Some(seen) = rules.judge(&self.steps, minimum, self.now) else {
+            return check.unknown(timed_out(self.now, "its number of pods is changing".to_owned()));
+        };
         match seen {
             ScaledDown::ToMinimum(after) => check.held(Finding::took(after, None)),
             ScaledDown::NotAtAll => check.held(AsExpected),
             ScaledDown::BelowMinimum(pods) => check.broken(BelowMinimum { pods, least: minimum }),
             ScaledDown::TooSoon(after) => {
                 let after_us = micros(after);
-                let window_us = self.rules.window().map(micros);
+                let window_us = rules.window().map(micros);
                 check.broken(RemovedTooSoon { after_us, window_us })
             }
             ScaledDown::TooFast { pods, allowed } => check.broken(RemovedTooFast { pods, allowed }),

@@ -2,6 +2,7 @@
 //! pods once either is above. Each step takes one evaluation by the autoscaler, whose status has both the usage that it
 //! saw and its decision.
 
+use serde::{Deserialize, Serialize};
 use super::target::{Target, targets};
 use gauntlet_chaos::load::LoadPods;
 use gauntlet_cluster::poll::TimedOut;
@@ -24,7 +25,7 @@ const DECIDES_WITHIN: Duration = Duration::from_secs(60);
 const CONFIRMED_AFTER: Duration = Duration::from_secs(35);
 
 /// Simulated usage in percent of the requests, and whether pods must be added at it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 struct Step {
     cpu: u32,
     memory: u32,
@@ -83,7 +84,7 @@ pub async fn observe(ctx: &ScenarioContext, target: &Target) -> Result<(), Error
         }
         decisions.push((step, await_decision(ctx, target, step).await.map_err(Undecided::finding)));
     }
-    ctx.record(judge(&target.check(ctx, THRESHOLDS), decisions));
+    ctx.check_input(Decisions { check: target.check(ctx, THRESHOLDS), decisions });
     Ok(())
 }
 
@@ -162,6 +163,18 @@ fn decision(
 
 /// Whether pods were added. Without a decision: whether only more time was needed, and the finding.
 type Decision = Result<bool, (bool, Finding)>;
+
+#[derive(Serialize, Deserialize)]
+pub struct Decisions {
+    check: Check,
+    decisions: Vec<(Step, Decision)>,
+}
+
+impl Decisions {
+    pub fn check(&self) -> CheckResult {
+        judge(&self.check, self.decisions.clone())
+    }
+}
 
 fn judge(check: &Check, decisions: Vec<(Step, Decision)>) -> CheckResult {
     let added = |adds: bool| if adds { "more" } else { "no more" };

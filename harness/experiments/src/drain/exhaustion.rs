@@ -1,5 +1,6 @@
 //! Uses up every disruption budget of the deployment, and says which one it could not.
 
+use serde::{Deserialize, Serialize};
 use super::attempt;
 use super::floor::Floor;
 use super::watch::Watcher;
@@ -9,7 +10,7 @@ use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checks::{CheckInput, disruption};
+use gauntlet_core::checks::{disruption};
 use gauntlet_core::contract::object::Budget;
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::expectation::{DRAINS, REFERS, SERVES};
@@ -88,7 +89,7 @@ pub async fn exhaust_budgets(ctx: &ScenarioContext, watcher: &Watcher<'_>) -> Re
 }
 
 async fn exhaust_promised(ctx: &ScenarioContext, budget: Budget<'_>) -> Result<(), Error> {
-    ctx.check_input(CheckInput::Evictions(attempt::exhaust(ctx, budget).await?));
+    ctx.check_input(attempt::exhaust(ctx, budget).await?);
     Ok(())
 }
 
@@ -130,13 +131,13 @@ impl Round<'_> {
                 continue;
             }
             let check = ctx.check(BUDGET_LIMITS_EVICTIONS, SERVES.id).about(Subject::object(budget.name_any()));
-            ctx.record(answers.judge(&check, budget));
+            ctx.check_input(answers.of(check, budget));
         }
         if !answers.granted.is_empty() {
             let are_ready = |now: &Snapshot| self.workloads.iter().find_map(|it| it.shortfall(now)).map_or(Ok(()), Err);
             let not_back = attempt::await_return(ctx, &self.name, &answers.granted, are_ready).await;
             let check = ctx.check("evictions", DRAINS.id).about(Subject::workload(&self.name));
-            ctx.record(disruption::check_return(&check, not_back.as_ref()));
+            ctx.check_input(disruption::EvictedPods { check, not_back });
         }
         Ok(())
     }
@@ -197,14 +198,32 @@ impl Answers {
         ready().count() > 1 && left.count() == 1
     }
 
-    fn judge(&self, check: &Check, budget: &PodDisruptionBudget) -> CheckResult {
-        let granted = self.granted.iter().filter(|pod| selects(budget, pod)).count();
+    fn of(&self, check: Check, budget: &PodDisruptionBudget) -> PdbAnswers {
+        let own = |pods: &[Arc<Pod>]| pods.iter().filter(|pod| selects(budget, pod)).map(|pod| pod.name_any()).collect();
+        let Self { granted, refused, unprotected, obstacle } = self;
+        PdbAnswers { check, granted: own(granted), refused: own(refused), unprotected: unprotected.clone(), obstacle: obstacle.clone() }
+    }
+}
+
+/// The [`Answers`] for the pods of one PDB, by their names.
+#[derive(Serialize, Deserialize)]
+pub struct PdbAnswers {
+    check: Check,
+    granted: Vec<String>,
+    refused: Vec<String>,
+    unprotected: Option<String>,
+    obstacle: Option<String>,
+}
+
+impl PdbAnswers {
+    pub fn check(&self) -> CheckResult {
+        let granted = self.granted.len();
         let all_granted = || format!("it let {} go, and no other one was left to evict", plural(granted, "pod"));
-        match (&self.unprotected, self.refused.iter().find(|pod| selects(budget, pod))) {
-            (Some(workload), _) => check.warning(AllMayLeave { workload: workload.clone() }),
-            (None, Some(pod)) => check.held(UsedUp { granted, refused: pod.name_any() }),
-            (None, None) => check.not_judged(NotUsedUp {
-                budget: budget.name_any(),
+        match (&self.unprotected, self.refused.first()) {
+            (Some(workload), _) => self.check.warning(AllMayLeave { workload: workload.clone() }),
+            (None, Some(pod)) => self.check.held(UsedUp { granted, refused: pod.clone() }),
+            (None, None) => self.check.not_judged(NotUsedUp {
+                budget: self.check.subject_name().to_owned(),
                 why: self.obstacle.clone().unwrap_or_else(all_granted),
             }),
         }
@@ -266,7 +285,7 @@ mod tests {
             (vec![], Some("web".to_owned()), Outcome::Warning),
         ] {
             let answers = Answers { granted: pods("web"), refused, unprotected, obstacle: None };
-            assert_eq!(answers.judge(&check, &budget).outcome, expected);
+            assert_eq!(answers.of(check.clone(), &budget).check().outcome, expected);
         }
     }
 }

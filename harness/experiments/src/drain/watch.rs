@@ -7,7 +7,6 @@ use super::floor::Floor;
 use gauntlet_clients::now_us;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::{Snapshot, View};
-use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::disruption::{DrainStart, Members, Quorum};
 use gauntlet_core::{CheckKind, Situation, Subject};
 use gauntlet_engine::ScenarioContext;
@@ -92,13 +91,13 @@ impl<'a> Watcher<'a> {
     /// Checks that each quorum was still ready whenever a member began terminating.
     pub fn check(&self, ctx: &ScenarioContext, kind: CheckKind) {
         for (floor, seen) in self.floors.iter().zip(self.seen().iter()) {
-            ctx.check_input(CheckInput::Quorum(Quorum {
+            ctx.check_input(Quorum {
                 check: ctx.check(kind, floor.promise).about(Subject::workload(floor.name())),
                 members: floor.members,
                 quorum: floor.needed,
                 disruptions: self.disruptions.lock().unwrap_or_else(PoisonError::into_inner).clone(),
                 seen: seen.moments.clone(),
-            }));
+            });
         }
     }
 

@@ -9,7 +9,6 @@ pub(crate) mod spare_node;
 use gauntlet_clients::now_us;
 use gauntlet_cluster::nodes::{DrainOutcome, empty, pods_to_evict};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::disruption::{Drain, DrainResult};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::{Check, Error, Subject, check_kinds};
@@ -53,7 +52,7 @@ pub(crate) async fn empty_node(
     let is_empty = matches!(result, DrainResult::Empty { .. });
     let check = check.clone().about(Subject::Node(node.to_owned()));
     let limit_us = within.as_micros() as u64;
-    ctx.check_input(CheckInput::Drain(Drain { check, limit_us, from_us, to_us: now_us(), result }));
+    ctx.check_input(Drain { check, limit_us, from_us, to_us: now_us(), result });
     Ok(is_empty)
 }
 

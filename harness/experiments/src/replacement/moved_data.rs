@@ -1,7 +1,6 @@
 //! Test datasets in the old overlay's stores, which the new stores of the same names must hold after the migration.
 
 use gauntlet_backups::dataset::TestDataset;
-use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::{Dataset, Read};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
@@ -71,7 +70,7 @@ pub async fn check_dataset(
     let settled = ctx.poll_until(&what, SETTLES_WITHIN, look).await;
     let read = settled.unwrap_or_else(|late| late.last_seen);
     let check = check.clone().about(Subject::store(store.name.as_str()));
-    ctx.check_input(CheckInput::Dataset(Dataset { check, read }));
+    ctx.check_input(Dataset { check, read });
 }
 
 /// Stores with the same name and client protocol in both overlays.

@@ -6,7 +6,6 @@ use super::probes::{MatrixProbePlan, must_listen};
 use super::sweeps::Sweep;
 use super::warnings::{self, Concern};
 use gauntlet_cluster::probe::Target;
-use gauntlet_core::checks::CheckInput;
 use gauntlet_core::connections::policies::Policies;
 use gauntlet_core::contract::network::Expected;
 use gauntlet_core::expectation::ADMITS;
@@ -85,7 +84,7 @@ impl Judgement<'_> {
         let probes = MatrixProbes { check, enforcement: self.enforcement, cells };
         let matrix = probes.matrix();
         if matrix.cells.iter().any(|cell| cell.outcome.is_some()) {
-            self.ctx.check_input(CheckInput::Matrix(probes));
+            self.ctx.check_input(probes);
         }
         if is_unconfirmed { matrix.unconfirmed() } else { matrix }
     }

@@ -3,7 +3,6 @@
 
 use super::members::Members;
 use super::replicated::{self, Detail, Election, Question, RunningClients};
-use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::status::{Condition, REPLICAS_IN_SYNC, State, StatusCheck};
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::micros;
@@ -100,7 +99,7 @@ impl<'a> Question<'a> {
 /// Saves the samples of a wait, records its results, and returns whether its condition was met.
 pub fn record(ctx: &InspectionContext, sampled: StatusCheck) -> bool {
     let is_met = sampled.decide().state == State::Met;
-    ctx.check_input(CheckInput::Status(sampled));
+    ctx.check_input(sampled);
     is_met
 }
 

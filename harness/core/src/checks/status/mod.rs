@@ -113,6 +113,10 @@ impl Decision {
 }
 
 impl StatusCheck {
+    pub(super) fn check(&self) -> Vec<CheckResult> {
+        self.decide().results
+    }
+
     pub fn decide(&self) -> Decision {
         let Some(Sample { status, .. }) = self.samples.last() else { return self.unknown("no sample was taken") };
         match &self.condition {

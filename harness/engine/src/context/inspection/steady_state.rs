@@ -6,7 +6,6 @@ use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::unmet_conditions;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::disruption::{SteadyState, UnmetCondition};
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::duration::micros;
@@ -68,7 +67,7 @@ impl InspectionContext {
         };
         let met = self.await_recovery(what, within, condition).await;
         let limit_us = micros(met.as_ref().err().map_or(within, |late| late.after));
-        self.check_input(CheckInput::SteadyState(SteadyState { check, from_us, limit_us, seen }));
+        self.check_input(SteadyState { check, from_us, limit_us, seen });
         met.is_ok()
     }
 }

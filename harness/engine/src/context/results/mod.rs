@@ -130,25 +130,31 @@ impl ResultContext {
     }
 
     /// Runs a checker on an input and records the results. The input is saved for a recheck.
-    pub fn check_input(&self, input: CheckInput) -> Checked {
+    pub fn check_input(&self, input: impl CheckInput) -> Checked {
         self.check_histories(&ClientHistories::new(), input)
     }
 
     /// As [`Self::check_input`], with the histories that the input is about among `histories`.
-    pub fn check_histories(&self, histories: &ClientHistories, input: CheckInput) -> Checked {
-        let checked = input.check(|client| histories.get(client).map(|(_, history)| history));
-        let files = input.clients().into_iter().filter_map(|client| {
+    pub fn check_histories(&self, histories: &ClientHistories, input: impl CheckInput) -> Checked {
+        let checked = self.judge(histories, &input);
+        checked.results.iter().for_each(|result| self.record(result.clone()));
+        checked
+    }
+
+    /// As [`Self::check_histories`], for a caller that records the results itself, once it has ruled out an overloaded
+    /// machine as their cause.
+    pub fn judge(&self, histories: &ClientHistories, input: &impl CheckInput) -> Checked {
+        let files = input.histories().into_iter().filter_map(|client| {
             let (file, _) = histories.get(client)?;
             Some((client.to_owned(), file.clone()))
         });
-        let saved = SavedInput { histories: files.collect(), input };
+        let saved = SavedInput::new(files.collect(), input);
         if !self.is_muted
             && let Err(error) = histories::save_input(&self.folder, &saved, &self.redactor)
         {
             self.note(format!("cannot save the input for a recheck: {error}"));
         }
-        checked.results.iter().for_each(|result| self.record(result.clone()));
-        checked
+        input.judge(&|client| histories.get(client).map(|(_, history)| history))
     }
 
     /// Reports what every source was expected to reach, and what it reached.

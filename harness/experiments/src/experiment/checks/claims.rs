@@ -1,5 +1,6 @@
 //! Whether a program to which no client writes keeps its files on its volume claim, by what its node sees.
 
+use serde::{Deserialize, Serialize};
 use crate::experiment::moments::{Moments, Stop};
 use gauntlet_cluster::{images, ready};
 use gauntlet_core::checks::kinds::CLAIM_USED;
@@ -31,9 +32,22 @@ pub async fn claim_used(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<(
     claims.look(ctx).await;
     moments.recovered().await?;
     claims.look(ctx).await;
-    let results = claims.0.iter().filter_map(|((_, name), usage)| usage.judge(&check(ctx, name)));
-    results.for_each(|result| ctx.record(result));
+    for ((_, name), usage) in claims.0 {
+        ctx.check_input(ClaimUsage { check: check(ctx, &name), usage });
+    }
     Ok(())
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct ClaimUsage {
+    check: Check,
+    usage: Usage,
+}
+
+impl ClaimUsage {
+    pub fn check(&self) -> Option<CheckResult> {
+        self.usage.judge(&self.check)
+    }
 }
 
 /// Where the workloads that have a claim were seen to keep files, by namespace and name.
@@ -88,7 +102,7 @@ fn claim_paths<'a>(pod: &Value, container: &'a Value) -> Vec<&'a str> {
 }
 
 /// Where the pods of one workload keep files.
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 struct Usage {
     /// Whether the claim at each path has files.
     claims: BTreeMap<String, bool>,

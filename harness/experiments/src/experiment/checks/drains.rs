@@ -4,7 +4,6 @@ use crate::drain::floor::QUORUM_KEPT;
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::stage::Stage;
 use crate::experiment::terms::DRAINED;
-use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::Cuts;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Drain;
@@ -36,7 +35,7 @@ pub(super) async fn requests_not_cut(stage: &Stage<'_>, moments: Moments<'_>) ->
         let check = ctx.check(REQUESTS_NOT_CUT, drain.promise.as_str()).about(Subject::client(&client));
         stage.judge_later(move |ctx, histories| {
             if histories.get(&client).is_some() {
-                histories.check(ctx, CheckInput::Cuts(Cuts { check, client, window, limit }));
+                histories.check(ctx, Cuts { check, client, window, limit });
             }
         });
     }

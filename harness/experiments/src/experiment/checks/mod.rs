@@ -4,18 +4,18 @@
 mod api;
 mod autoscalers;
 pub mod certificates;
-mod claims;
-mod disk;
+pub(crate) mod claims;
+pub(crate) mod disk;
 mod dns;
 pub mod drains;
-pub(super) mod outages;
+pub(crate) mod outages;
 pub mod power_loss;
 mod reapply;
 mod rollouts;
-mod slow;
+pub(crate) mod slow;
 pub mod termination;
 mod upgrade;
-mod workers;
+pub(crate) mod workers;
 pub mod zones;
 
 use super::moments::{Moments, Running};

@@ -1,10 +1,11 @@
 //! The check of workers that are killed while they process the jobs of clients.
 
+use serde::{Deserialize, Serialize};
+use gauntlet_histories::checkers::TimeWindow;
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
 use gauntlet_core::contract::objective::Pipeline;
-use gauntlet_core::{Subject, check_kinds, findings};
-use gauntlet_engine::ScenarioContext;
+use gauntlet_core::{Check, CheckResult, Subject, check_kinds, findings};
 use gauntlet_histories::checkers::job_runs::InterruptedJobs;
 use gauntlet_histories::history::History;
 
@@ -33,38 +34,58 @@ pub async fn interrupted_runs_repeated(turn: &Turn<'_>, moments: Moments<'_>) ->
     let is_hit = |name: &str| workloads.iter().any(|workload| workload.name == name);
     let pipelines: Vec<&Pipeline> =
         ctx.deployment().pipelines().filter(|pipeline| pipeline.workers.iter().any(|name| is_hit(name))).collect();
-    if moments.recovered().await? && !turn.is_last_attempt() {
-        let is_client = |client: &str| pipelines.iter().any(|pipeline| pipeline.name.value == client);
+    let has_recovered = moments.recovered().await?;
+    let inputs: Vec<InterruptedRuns> = pipelines.into_iter().map(|pipeline| InterruptedRuns::new(turn, pipeline)).collect();
+    if has_recovered && !turn.is_last_attempt() {
+        let is_client = |client: &str| inputs.iter().any(|input| input.client == client);
         turn.stage.fleet.await_service_of(is_client, MIN_SUCCESSES, turn.terms.recovers_within).await?;
         let histories = turn.stage.fleet.peek().await?;
-        let needs_more = |pipeline: &&Pipeline| {
-            let jobs = histories.get(pipeline.name.as_str()).and_then(|history| interrupted(ctx, pipeline, history));
-            jobs.is_some_and(|jobs| jobs.repeated + jobs.skipped == 0)
-        };
-        if turn.attempt < FEWEST_KILLS || pipelines.iter().any(needs_more) {
+        let mut jobs = inputs.iter().filter_map(|input| input.jobs(histories.get(input.client.as_str())));
+        if turn.attempt < FEWEST_KILLS || jobs.any(|jobs| jobs.repeated + jobs.skipped == 0) {
             moments.ask_again();
             return Ok(());
         }
     }
-    let of_objective = ctx.deployment().contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
-    for pipeline in pipelines.into_iter().cloned() {
-        let promise = of_objective.or(pipeline.promise.as_ref()).map_or(&turn.terms.promise, |promise| promise);
-        let check = ctx.check(INTERRUPTED_RUNS_REPEATED, promise).about(Subject::client(pipeline.name.as_str()));
-        turn.stage.judge_later(move |ctx, histories| {
-            ctx.record(match histories.get(&pipeline.name).and_then(|history| interrupted(ctx, &pipeline, history)) {
-                Some(jobs) => check.with_outcome(jobs.outcome(), JobsInterrupted { jobs }),
-                None => check.not_judged(RunsNotReported),
-            });
-        });
+    for input in inputs {
+        turn.stage.judge_later(move |ctx, histories| drop(histories.check(ctx, input)));
     }
     Ok(())
 }
 
-/// The jobs that the faults so far have interrupted. `None` if the system does not report runs.
-fn interrupted(ctx: &ScenarioContext, pipeline: &Pipeline, history: &History) -> Option<InterruptedJobs> {
-    let kills: Vec<_> = ctx.fault_intervals().iter().map(|fault| fault.window).collect();
-    let mut jobs = InterruptedJobs::default();
-    jobs.add_history(history, &kills, &pipeline.done_state).then_some(jobs)
+#[derive(Serialize, Deserialize)]
+pub struct InterruptedRuns {
+    check: Check,
+    pub client: String,
+    kills: Vec<TimeWindow>,
+    done_state: String,
+}
+
+impl InterruptedRuns {
+    /// With all kills so far.
+    fn new(turn: &Turn<'_>, pipeline: &Pipeline) -> Self {
+        let ctx = turn.stage.ctx;
+        let of_objective = ctx.deployment().contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
+        let promise = of_objective.or(pipeline.promise.as_ref()).map_or(&turn.terms.promise, |promise| promise);
+        Self {
+            check: ctx.check(INTERRUPTED_RUNS_REPEATED, promise).about(Subject::client(pipeline.name.as_str())),
+            client: pipeline.name.value.clone(),
+            kills: ctx.fault_intervals().iter().map(|fault| fault.window).collect(),
+            done_state: pipeline.done_state.clone(),
+        }
+    }
+
+    /// `None` if the system does not report runs.
+    fn jobs(&self, history: Option<&History>) -> Option<InterruptedJobs> {
+        let mut jobs = InterruptedJobs::default();
+        jobs.add_history(history?, &self.kills, &self.done_state).then_some(jobs)
+    }
+
+    pub fn check(&self, history: Option<&History>) -> CheckResult {
+        match self.jobs(history) {
+            Some(jobs) => self.check.with_outcome(jobs.outcome(), JobsInterrupted { jobs }),
+            None => self.check.not_judged(RunsNotReported),
+        }
+    }
 }
 
 fn interrupted_jobs(interrupted: &InterruptedJobs) -> String {

@@ -1,5 +1,6 @@
 //! Whether pods and quorums are spread over zones.
 
+use serde::{Deserialize, Serialize};
 use crate::experiment::nodes::node_of;
 use gauntlet_cluster::node_loss::{ZONE, zones};
 use gauntlet_cluster::ready::{is_finished, pods_of};
@@ -7,7 +8,7 @@ use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::finding::{AsExpected, NoReadyPod};
-use gauntlet_core::{Error, Subject, check_kinds, expectation, findings};
+use gauntlet_core::{Check, CheckResult, Error, Subject, check_kinds, expectation, findings};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use std::collections::{BTreeMap, BTreeSet};
@@ -80,13 +81,30 @@ fn check_quorums(ctx: &ScenarioContext, snapshot: &Snapshot, zones: &BTreeMap<St
         let quorum = promised.min_ready.value;
         let all = deployment.workload(name).map(|workload| pods_of(workload, snapshot)).unwrap_or_default();
         let staying = all.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none() && !is_finished(pod));
-        let nodes: Vec<&str> = staying.filter_map(|pod| node_of(pod)).map(String::as_str).collect();
+        let nodes = staying.filter_map(|pod| node_of(pod)).cloned().collect();
         let check = ctx.check(QUORUM_IN_OTHER_ZONES, promised.promise.as_str()).about(Subject::workload(name));
-        ctx.record(match fewest_left(&nodes, zones) {
-            Some((zone, pods)) if pods >= quorum => check.held(OutsideZone { zone, pods, quorum }),
-            Some((zone, pods)) => check.broken(OutsideZone { zone, pods, quorum }),
-            None => check.unknown(NoReadyPod),
-        });
+        ctx.check_input(ZoneQuorum { check, quorum, nodes, zones: zones.clone() });
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct ZoneQuorum {
+    check: Check,
+    quorum: u32,
+    /// The node of each pod.
+    nodes: Vec<String>,
+    /// The zone of each node.
+    zones: BTreeMap<String, String>,
+}
+
+impl ZoneQuorum {
+    pub fn check(&self) -> CheckResult {
+        let quorum = self.quorum;
+        match fewest_left(&self.nodes.iter().map(String::as_str).collect::<Vec<_>>(), &self.zones) {
+            Some((zone, pods)) if pods >= quorum => self.check.held(OutsideZone { zone, pods, quorum }),
+            Some((zone, pods)) => self.check.broken(OutsideZone { zone, pods, quorum }),
+            None => self.check.unknown(NoReadyPod),
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Checks that clients are no longer routed to a lost node's pods once the cluster has detected the loss. Until then
 //! some requests must fail. Afterwards Services exclude these pods, unless they publish not-ready addresses.
 
+use serde::{Deserialize, Serialize};
 use super::pods::{is_behind, node_of};
 use gauntlet_clients::client::SERVICES;
 use gauntlet_clients::{Fleet, Histories, now_us};
@@ -11,10 +12,10 @@ use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::judge::FEW_REQUESTS_FAIL;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::timeline::typical_failure;
-use gauntlet_core::{Finding, Situation, Subject, expectation};
+use gauntlet_core::{Check, CheckResult, Finding, Situation, Subject, expectation};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_histories::checkers::TimeWindow;
-use gauntlet_histories::history::{Attempt, OperationGroup};
+use gauntlet_histories::history::{Attempt, History, OperationGroup};
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::Value;
 use std::time::Duration;
@@ -63,7 +64,6 @@ impl AfterNotice {
 
     /// Checks that hardly any request failed to Services that had a ready pod all the time.
     pub fn check(&self, ctx: &ScenarioContext, histories: &Histories, situation: &Situation) {
-        let Some(history) = histories.get(SERVICES) else { return };
         let kept_a_pod = |it| ctx.longest_without_pods(it, self.window).is_some_and(|gap| gap.to_us == gap.from_us);
         for endpoint in self.endpoints.iter().filter(|it| kept_a_pod(it)) {
             let objective = ctx.deployment().serving(endpoint);
@@ -72,18 +72,32 @@ impl AfterNotice {
             if may_be_away {
                 continue;
             }
-            let group = OperationGroup::Service(endpoint.name.clone());
-            let is_its = |attempt: &&Attempt| {
-                let began_us = attempt.invoked.wall_us;
-                attempt.group.as_ref() == Some(&group) && (self.window.from_us..=self.window.to_us).contains(&began_us)
-            };
-            let attempts: Vec<&Attempt> = history.attempts.iter().filter(is_its).collect();
-            let of = attempts.len() as u64;
-            let failed = attempts.iter().filter(|it| !it.is_ok()).count() as u64;
-            let Some(is_too_much) = is_too_much(failed, of) else { continue };
             let promise = objective.and_then(|it| it.promise.as_ref()).map_or(expectation::SERVES.id, |it| it.as_str());
-            let check = ctx.check(FEW_REQUESTS_FAIL, promise).when(situation.clone());
-            let check = check.about(Subject::client(&endpoint.name));
+            let check = ctx.check(FEW_REQUESTS_FAIL, promise).when(situation.clone()).about(Subject::client(&endpoint.name));
+            let rate = endpoint.requests_per_second;
+            histories.check(ctx, LostPodsAvoided { check, client: SERVICES.to_owned(), window: self.window, rate });
+        }
+    }
+}
+
+/// The requests to the Service that is the subject of the check, after the cluster has detected the loss.
+#[derive(Serialize, Deserialize)]
+pub struct LostPodsAvoided {
+    check: Check,
+    pub client: String,
+    window: TimeWindow,
+    /// Requests per second, unless it is the usual rate.
+    rate: Option<u32>,
+}
+
+impl LostPodsAvoided {
+    pub fn check(&self, history: Option<&History>) -> Option<CheckResult> {
+        let group = Some(OperationGroup::Service(self.check.subject_name().to_owned()));
+        let is_selected = |attempt: &&Attempt| attempt.group == group && self.window.contains(attempt.invoked.wall_us);
+        let attempts: Vec<&Attempt> = history?.attempts.iter().filter(is_selected).collect();
+        let of = attempts.len() as u64;
+        let failed = attempts.iter().filter(|attempt| !attempt.is_ok()).count() as u64;
+        let is_too_much = is_too_much(failed, of)?;
             let finding = Finding::from(FailedRequests {
                 failed,
                 of,
@@ -93,12 +107,11 @@ impl AfterNotice {
             let median_failure = attempts.iter().filter(|it| !it.is_ok()).nth(failed as usize / 2);
             let amid_us = median_failure.map_or(0, |attempt| attempt.invoked.wall_us);
             let example = typical_failure(attempts.iter().copied());
-            ctx.record(match why_late(attempts, endpoint.requests_per_second).filter(|_| is_too_much) {
-                Some(slowness) => check.unknown(slowness),
-                None if is_too_much => check.broken(finding.example(example)).at(amid_us / 1000),
-                None => check.held(finding),
-            });
-        }
+        Some(match why_late(attempts, self.rate).filter(|_| is_too_much) {
+            Some(slowness) => self.check.unknown(slowness),
+            None if is_too_much => self.check.broken(finding.example(example)).at(amid_us / 1000),
+            None => self.check.held(finding),
+        })
     }
 }
 

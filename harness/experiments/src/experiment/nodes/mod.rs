@@ -14,6 +14,7 @@ mod pods;
 mod replacement;
 mod volumes;
 
+pub use avoided::LostPodsAvoided;
 pub use choice::most_disruptive;
 pub(super) use choice::most_disruptive_with;
 pub use pods::node_of;

@@ -10,7 +10,7 @@ use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::load::{NOTHING_ACKNOWLEDGED, READS_NEED_QUORUM, WRITES_NEED_QUORUM};
 use gauntlet_core::checks::returned::Returned;
 use gauntlet_core::checks::status::PRIMARY_RETURNS;
-use gauntlet_core::checks::{CheckInput, REFUSALS_NEEDED};
+use gauntlet_core::checks::{REFUSALS_NEEDED};
 use gauntlet_core::status::Holds;
 use gauntlet_core::{Error, Subject, check_kinds, names};
 use gauntlet_histories::checkers::TimeWindow;
@@ -182,7 +182,7 @@ impl<'a> StoreChecks<'a> {
             replicated_us: self.replicated_us,
             is_cache: !self.members.pods().iter().any(|pod| has_pvc(pod)),
         };
-        histories.check(self.ctx(), CheckInput::Returned(input));
+        histories.check(self.ctx(), input);
     }
 }
 

@@ -5,7 +5,6 @@ use gauntlet_cluster::ready;
 use gauntlet_cluster::running;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::Check;
-use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::restarts::{self, Running};
 use gauntlet_stores::driver::Members;
 use gauntlet_stores::driver::replicated::LOST_QUORUM;
@@ -73,7 +72,7 @@ impl<'a> Survivors<'a> {
         let ctx = self.members.ctx;
         let after = self.running(&ctx.view().snapshot());
         let input = restarts::Survivors { check, before: self.before.clone(), after, at_us: now_us() };
-        ctx.check_input(CheckInput::Survivors(input));
+        ctx.check_input(input);
     }
 }
 

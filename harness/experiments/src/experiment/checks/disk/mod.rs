@@ -4,11 +4,12 @@
 
 mod writes;
 
+use serde::{Deserialize, Serialize};
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
 use crate::experiment::victims::store_of;
 use gauntlet_clients::now_us;
-use gauntlet_core::{Error, Subject, check_kinds, findings};
+use gauntlet_core::{Check, CheckResult, Error, Subject, check_kinds, findings};
 use std::time::Duration;
 use writes::Failures;
 
@@ -49,14 +50,32 @@ pub async fn writes_fail_with_error(turn: &Turn<'_>, moments: Moments<'_>) -> Re
         };
         // Whatever has failed by then is judged.
         let _ = ctx.poll_until("writes to fail", FAIL_WITHIN, look).await;
-        let Failures { errors, timeouts, example } = failures().await?;
-        let check = turn.check(WRITES_FAIL).about(Subject::workload(&workload.name));
-        ctx.record(match (errors, timeouts) {
-            (0, 0) if store_of(ctx, workload).is_some_and(|store| !store.is_cache()) => check.unknown(NoWriteFailed),
-            (0, 0) => check.not_judged(NoWriteFailed),
-            _ if errors < ERRORS && timeouts > errors => check.broken(WritesFailed { errors, timeouts, example }),
-            _ => check.held(WritesFailed { errors, timeouts, example }),
+        ctx.check_input(FailedWrites {
+            check: turn.check(WRITES_FAIL).about(Subject::workload(&workload.name)),
+            failures: failures().await?,
+            is_store: store_of(ctx, workload).is_some_and(|store| !store.is_cache()),
         });
     }
     Ok(())
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct FailedWrites {
+    check: Check,
+    failures: Failures,
+    /// Records may be kept elsewhere than on the volume of another workload.
+    is_store: bool,
+}
+
+impl FailedWrites {
+    pub fn check(&self) -> CheckResult {
+        let Failures { errors, timeouts, .. } = self.failures;
+        let finding = WritesFailed { errors, timeouts, example: self.failures.example.clone() };
+        match (errors, timeouts) {
+            (0, 0) if self.is_store => self.check.unknown(NoWriteFailed),
+            (0, 0) => self.check.not_judged(NoWriteFailed),
+            _ if errors < ERRORS && timeouts > errors => self.check.broken(finding),
+            _ => self.check.held(finding),
+        }
+    }
 }

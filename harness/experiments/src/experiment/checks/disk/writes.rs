@@ -1,11 +1,12 @@
 //! Counts the writes that have failed, with an error or without an answer. Pure.
 
+use serde::{Deserialize, Serialize};
 use gauntlet_histories::history::History;
 
 /// A write that fails later than this has met a timeout: those of the clients are longer. In microseconds.
 const ERROR_WITHIN_US: u64 = 1_400_000;
 
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failures {
     pub errors: usize,
     pub timeouts: usize,

@@ -4,6 +4,7 @@
 
 mod restarts;
 
+use serde::{Deserialize, Serialize};
 use crate::calls::edges::Dependency;
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
@@ -13,7 +14,7 @@ use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::duration::micros;
 use gauntlet_core::words::{list, seconds};
-use gauntlet_core::{CheckResult, Error, Outcome, Subject, check_kinds, findings};
+use gauntlet_core::{Check, CheckResult, Error, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use std::time::Duration;
 
@@ -78,31 +79,55 @@ pub async fn caller_not_restarted(turn: &Turn<'_>, moments: Moments<'_>) -> Resu
     // A caller that recovers only through its liveness probe is restarted after the fault.
     moments.recovered().await?;
     for caller in &callers {
-        ctx.record(judge(turn, caller, length).await?);
+        judge(turn, caller, length).await?;
     }
     Ok(())
 }
 
-async fn judge(turn: &Turn<'_>, caller: &Caller<'_>, length: Duration) -> Result<CheckResult, Error> {
+async fn judge(turn: &Turn<'_>, caller: &Caller<'_>, length: Duration) -> Result<(), Error> {
     let ctx = turn.stage.ctx;
-    let now = restarts::history(ctx, &caller.workload).await?;
-    let [killed, exited] = restarts::ended(&caller.restarts, &now);
-    let names = |all: &[(String, String)]| all.iter().map(|(pod, container)| format!("{pod}/{container}")).collect();
     let mut check = turn.check(NOT_RESTARTED).about(Subject::workload(&caller.workload.name));
     check.situation = terms::of_calls(&[caller.calls]);
-    let us = micros(length);
-    if killed.is_empty() {
-        return Ok(match caller.tolerated > LONGEST {
-            true => check.not_judged(ProbesOutlastFault { us, tolerated_us: micros(caller.tolerated) }),
-            false => check.held(NotKilled { us, exited: names(&exited) }),
-        });
+    let input = Restarts {
+        check,
+        dependency: without_namespace(&caller.calls.to).to_owned(),
+        before: caller.restarts.clone(),
+        after: restarts::history(ctx, &caller.workload).await?,
+        length,
+        tolerated: caller.tolerated,
+    };
+    let [killed, _] = restarts::ended(&input.before, &input.after);
+    let pods = killed.iter().filter_map(|container| Some(container.split_once('/')?.0.to_owned())).collect();
+    for result in ctx.judge(&Default::default(), &input).results {
+        let is_certain = !result.is_broken() || restarts::has_error_status(&input.before, &input.after);
+        ctx.record(if is_certain { result } else { ctx.unless_overloaded(result, &caller.workload.namespace, &pods).await });
     }
-    let dependency = without_namespace(&caller.calls.to).to_owned();
-    let result = check.broken(KilledForDependency { containers: names(&killed), dependency });
-    let pods = killed.into_iter().map(|(pod, _)| pod).collect();
-    let excused = ctx.unless_overloaded(result.clone(), &caller.workload.namespace, &pods).await;
-    let is_excused = excused.outcome == Outcome::Unknown && !restarts::has_error_status(&caller.restarts, &now);
-    Ok(if is_excused { excused } else { result })
+    Ok(())
+}
+
+/// What has happened to the containers of a caller before an outage of this length, and after the recovery.
+#[derive(Serialize, Deserialize)]
+pub struct Restarts {
+    check: Check,
+    dependency: String,
+    before: restarts::History,
+    after: restarts::History,
+    length: Duration,
+    tolerated: Duration,
+}
+
+impl Restarts {
+    pub fn check(&self) -> CheckResult {
+        let [killed, exited] = restarts::ended(&self.before, &self.after);
+        let us = micros(self.length);
+        if !killed.is_empty() {
+            self.check.broken(KilledForDependency { containers: killed, dependency: self.dependency.clone() })
+        } else if self.tolerated > LONGEST {
+            self.check.not_judged(ProbesOutlastFault { us, tolerated_us: micros(self.tolerated) })
+        } else {
+            self.check.held(NotKilled { us, exited })
+        }
+    }
 }
 
 /// Whether an earlier outage of this dependency had its caller restarted.

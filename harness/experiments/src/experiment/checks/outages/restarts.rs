@@ -1,5 +1,6 @@
 //! How long the probes of pods tolerate a failure, and which containers their liveness probes have killed.
 
+use serde::{Deserialize, Serialize};
 use gauntlet_cluster::ready::terminations;
 use gauntlet_cluster::running::containers_and_sidecars;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -41,7 +42,7 @@ pub fn tolerance(pod: &Pod, now: Timestamp) -> Duration {
 }
 
 /// What has happened to one container so far.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ContainerExits {
     restarts: i32,
     /// By its events, which also show a container that is still in its grace period.
@@ -52,8 +53,8 @@ pub struct ContainerExits {
     was_signalled: bool,
 }
 
-/// By pod and container.
-pub type History = BTreeMap<(String, String), ContainerExits>;
+/// By `POD/CONTAINER`.
+pub type History = BTreeMap<String, ContainerExits>;
 
 /// # Errors
 /// The events cannot be listed.
@@ -79,14 +80,14 @@ fn pod_history(pod: &Pod, events: &[Event]) -> History {
             was_signalled: container.liveness_probe.is_some()
                 && end.is_some_and(|end| SIGNALLED.contains(&end.exit_code)),
         };
-        ((pod.name_any(), container.name.clone()), ends)
+        (format!("{}/{}", pod.name_any(), container.name), ends)
     };
     pod.spec.iter().flat_map(containers_and_sidecars).map(container_ends).collect()
 }
 
-/// The pods and containers that their liveness probe has killed between the two histories,
+/// The containers that their liveness probe has killed between the two histories,
 /// and those that have exited by themselves.
-pub fn ended(before: &History, now: &History) -> [Vec<(String, String)>; 2] {
+pub fn ended(before: &History, now: &History) -> [Vec<String>; 2] {
     let mut killed = vec![];
     let mut exited = vec![];
     for (container, now) in now {

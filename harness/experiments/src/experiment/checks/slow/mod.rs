@@ -4,6 +4,9 @@
 
 mod responses;
 
+use std::sync::{Mutex, PoisonError};
+use gauntlet_core::finding::TimedOut;
+use serde::{Deserialize, Serialize};
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::stage::Stage;
 use crate::experiment::turn::Turn;
@@ -11,7 +14,7 @@ use gauntlet_clients::client::SERVICES;
 use gauntlet_clients::now_us;
 use gauntlet_core::duration::micros;
 use gauntlet_core::words::seconds;
-use gauntlet_core::{Error, Finding, Subject, check_kinds, findings};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, check_kinds, findings};
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::OperationGroup;
 use responses::{Sample, samples};
@@ -68,49 +71,83 @@ pub async fn speed_returns(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), 
     if !moments.recovered().await? {
         return Ok(());
     }
+    let began = Instant::now();
+    let speeds = Mutex::new(Speeds { check: turn.check(SPEED_RETURNS), control: control.into_iter().collect(), last: None, after: Duration::ZERO });
     let look = async || {
         let window = Some(sample_until(now_us())).filter(|window| window.from_us >= healed_us);
-        let now = match sampled(turn.stage, window.ok_or("the sample is not complete")?).await {
-            Ok(now) => now,
+        let last = match sampled(turn.stage, window.ok_or("the sample is not complete")?).await {
+            Ok(last) => last,
             Err(error) => return Ok(Err(error)),
         };
-        let unlike = now.iter().find_map(|(group, now)| {
-            let control = control.get(group).filter(|control| !now.is_like(control))?;
-            Some(format!("{}: {now}; in the control {control}", group.title()))
-        });
-        unlike.map_or(Ok(Ok(())), Err)
+        let mut speeds = speeds.lock().unwrap_or_else(PoisonError::into_inner);
+        speeds.last = Some(last.into_iter().collect());
+        speeds.unlike().map_or(Ok(Ok(())), Err)
     };
-    let began = Instant::now();
-    let check = turn.check(SPEED_RETURNS);
+    // The last sample shows what was still missing.
     let returned = ctx.poll_until("requests to be as in the control", RETURNS_WITHIN, look).await;
-    moments.require(returned.is_ok());
-    ctx.record(match returned {
-        Ok(fetched) => fetched.map(|()| check.held(Finding::took(began.elapsed(), Some(RETURNS_WITHIN))))?,
-        Err(late) => check.broken(late.finding(None)),
-    });
+    moments.require(returned.ok().transpose()?.is_some());
+    ctx.check_input(Speeds { after: began.elapsed(), ..speeds.into_inner().unwrap_or_else(PoisonError::into_inner) });
     Ok(())
+}
+
+/// The samples before the first fault, and the last ones, which were taken this long `after` the recovery.
+#[derive(Serialize, Deserialize)]
+pub struct Speeds {
+    check: Check,
+    control: Vec<(OperationGroup, Sample)>,
+    last: Option<Vec<(OperationGroup, Sample)>>,
+    after: Duration,
+}
+
+impl Speeds {
+    fn unlike(&self) -> Option<String> {
+        let Some(last) = &self.last else { return Some("the sample is not complete".to_owned()) };
+        last.iter().find_map(|(group, now)| {
+            let (_, control) = self.control.iter().find(|(own, control)| own == group && !now.is_like(control))?;
+            Some(format!("{}: {now}; in the control {control}", group.title()))
+        })
+    }
+
+    pub fn check(&self) -> CheckResult {
+        match self.unlike() {
+            None => self.check.held(Finding::took(self.after, Some(RETURNS_WITHIN))),
+            last_seen => self.check.broken(TimedOut { after_us: micros(self.after), limit_us: None, last_seen }),
+        }
+    }
 }
 
 /// The fault lasts until the clients would have given up on a request that began under it.
 pub async fn requests_end(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let timeout = turn.stage.load.timeout.unwrap_or_default();
-    let within_us = micros(timeout);
     moments.injected().await?;
     tokio::time::sleep(timeout + Duration::from_secs(2)).await;
     let times = moments.healed().await?;
     moments.recovered().await?;
     let during = TimeWindow { from_us: times.injected_us, to_us: times.observed_us };
     let delayed = sampled(turn.stage, TimeWindow { from_us: times.effective_us, ..during }).await?;
-    for (group, sample) in &sampled(turn.stage, during).await? {
-        let Some(&longest_us) = sample.times.last() else { continue };
-        let unanswered = sample.times.iter().filter(|us| **us >= within_us).count();
-        // Reads follow writes, so there are none while all writes wait. Those from before the delay show nothing.
-        if unanswered == 0 && delayed.get(group).is_none_or(|sample| sample.times.is_empty()) {
-            continue;
-        }
-        let finding = Unanswered { unanswered, of: sample.times.len(), longest_us, within_us };
+    for (group, sample) in sampled(turn.stage, during).await? {
+        let has_met_delay = delayed.get(&group).is_some_and(|sample| !sample.times.is_empty());
         let check = turn.check(REQUESTS_END).about(Subject::client(group.title()));
-        turn.stage.ctx.record(if unanswered == 0 { check.held(finding) } else { check.broken(finding) });
+        turn.stage.ctx.check_input(DelayedRequests { check, sample, has_met_delay, within_us: micros(timeout) });
     }
     Ok(())
+}
+
+/// The requests of one group from the injection of a delay until its healing.
+#[derive(Serialize, Deserialize)]
+pub struct DelayedRequests {
+    check: Check,
+    sample: Sample,
+    /// Reads follow writes, so there are none while all writes wait. Those from before the delay show nothing.
+    has_met_delay: bool,
+    within_us: u64,
+}
+
+impl DelayedRequests {
+    pub fn check(&self) -> Option<CheckResult> {
+        let times = &self.sample.times;
+        let unanswered = times.iter().filter(|us| **us >= self.within_us).count();
+        let finding = Unanswered { unanswered, of: times.len(), longest_us: *times.last()?, within_us: self.within_us };
+        if unanswered > 0 { Some(self.check.broken(finding)) } else { self.has_met_delay.then(|| self.check.held(finding)) }
+    }
 }

@@ -1,6 +1,7 @@
 //! What a client's requests show of a slow dependency: those that never end, and latency and errors beside
 //! the control's. Pure.
 
+use serde::{Deserialize, Serialize};
 use gauntlet_core::quantile::quantile;
 use gauntlet_core::words::milliseconds;
 use gauntlet_histories::checkers::TimeWindow;
@@ -21,7 +22,7 @@ const MORE_FAILURES: usize = 5;
 const RATE_PERCENT: usize = 70;
 
 /// The requests of one group that began in a window.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sample {
     /// How long each took, in microseconds and ascending. Those that have not ended count until `now_us`.
     pub times: Vec<u64>,

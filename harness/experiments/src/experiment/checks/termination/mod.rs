@@ -7,37 +7,33 @@
 mod pods;
 mod requests;
 
-pub use requests::FailedWhileTerminating;
+pub use pods::Shutdowns;
+pub use requests::{DirectRequests, FailedWhileTerminating};
 
 use crate::experiment::faults::releases::GONE_WITHIN;
 use crate::experiment::moments::{Moments, Stop};
 use futures::StreamExt;
 use gauntlet_clients::allowance::{self, Server};
 use gauntlet_clients::client::SERVICES;
-use gauntlet_clients::{Fleet, Load, checks, now_us};
+use gauntlet_clients::{Fleet, Load, now_us};
 use gauntlet_cluster::images::is_substitute;
 use gauntlet_cluster::ready::{is_ready, port_of};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::{Snapshot, pod_changes};
-use gauntlet_core::checks::answers::why_late;
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::manifests::certificate::ServerCertificate;
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
 use gauntlet_core::manifests::selector;
 use gauntlet_core::{Error, Situation, Subject, expectation};
 use gauntlet_engine::ScenarioContext;
-use gauntlet_histories::history::Attempt;
 use k8s_openapi::api::core::v1::{Container, Pod};
 use kube::ResourceExt;
 use pods::{STOPS_IN_TIME, Termination, Terminations};
-use requests::SERVES_WHILE_TERMINATING;
+use requests::{REQUESTS_PER_SECOND, SERVES_WHILE_TERMINATING};
 use serde_json::json;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::sync::watch;
-
-/// What one of two replicas gets through its Service.
-const REQUESTS_PER_SECOND: u32 = 10;
 
 /// Checks how the pods terminate that the restarts of the experiment replace.
 pub(super) async fn graceful_shutdown(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<(), Stop> {
@@ -115,14 +111,8 @@ async fn check_requests(
         let Some(begun_us) = terminations.borrow().for_pod(&pod).map(|it| it.begun_us) else { continue };
         let check = ctx.check(SERVES_WHILE_TERMINATING, allowance::promise(ctx, service, &Situation::Restarted));
         let check = check.about(Subject::client(&service.name)).when(Situation::Restarted);
-        let all = histories.get(SERVICES).into_iter().flat_map(|it| &it.attempts);
-        let is_its = checks::is_request_to(&direct);
-        let attempts: Vec<&Attempt> = all.filter(|it| is_its(it)).collect();
-        let result = requests::judge(&check, &pod.name_any(), &attempts, begun_us);
-        ctx.record(match why_late(attempts, direct.requests_per_second).filter(|_| result.is_broken()) {
-            Some(slowness) => result.excused(slowness),
-            None => ctx.unless_starved(result),
-        });
+        let input = DirectRequests { check, client: SERVICES.to_owned(), endpoint: direct.name, pod: pod.name_any(), begun_us };
+        histories.judge(ctx, &input).into_iter().for_each(|result| ctx.record(ctx.unless_starved(result)));
     }
     Ok(())
 }
@@ -146,8 +136,6 @@ async fn check_ends(ctx: &ScenarioContext, before: &Snapshot, mut terminations: 
     for workload in &workloads {
         let check = ctx.check(STOPS_IN_TIME, expectation::STOPS.id).about(Subject::workload(&workload.name));
         let seen = workload_ends(workload, &terminations.borrow());
-        if let Some(result) = pods::judge(&check.when(Situation::Restarted), &seen, is_real) {
-            ctx.record(result);
-        }
+        ctx.check_input(Shutdowns::new(check.when(Situation::Restarted), seen, is_real));
     }
 }

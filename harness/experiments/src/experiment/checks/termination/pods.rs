@@ -1,9 +1,11 @@
 //! When pods began to terminate, and whether a container was killed at the end of its grace period. Pure.
 
+use kube::api::ObjectMeta;
+use serde::{Deserialize, Serialize};
 use gauntlet_cluster::running;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::{Check, CheckResult, Finding, check_kinds, findings};
-use k8s_openapi::api::core::v1::{Container, ContainerStateTerminated, ContainerStatus, Pod};
+use k8s_openapi::api::core::v1::{Container, ContainerStateTerminated, ContainerStatus, Pod, PodSpec};
 use kube::ResourceExt;
 use std::collections::BTreeMap;
 
@@ -34,7 +36,7 @@ const KILLED: i32 = 137;
 #[derive(Default)]
 pub struct Terminations(BTreeMap<String, Termination>);
 
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Termination {
     /// In microseconds since 1970; less than a second late.
     pub begun_us: u64,
@@ -83,10 +85,34 @@ fn end(status: &ContainerStatus) -> Option<&ContainerStateTerminated> {
     status.state.as_ref()?.terminated.as_ref()
 }
 
-/// Judges the containers that `count` in the pods of one workload. `None` if no pod has begun to terminate.
-pub fn judge(check: &Check, pods: &[Termination], counts: impl Fn(&Container) -> bool) -> Option<CheckResult> {
+/// The terminations of the pods of one workload.
+#[derive(Serialize, Deserialize)]
+pub struct Shutdowns {
+    check: Check,
+    pods: Vec<Termination>,
+}
+
+impl Shutdowns {
+    /// Of each pod it keeps the status, and the names of the containers that `count`: a pod may have secrets.
+    pub fn new(check: Check, mut pods: Vec<Termination>, counts: impl Fn(&Container) -> bool) -> Self {
+        for Termination { pod, .. } in &mut pods {
+            let counted = pod.spec.iter().flat_map(|spec| &spec.containers).filter(|container| counts(container));
+            let containers = counted.map(|own| Container { name: own.name.clone(), ..Container::default() }).collect();
+            pod.spec = Some(PodSpec { containers, ..PodSpec::default() });
+            pod.metadata = ObjectMeta { name: pod.metadata.name.take(), ..ObjectMeta::default() };
+        }
+        Self { check, pods }
+    }
+
+    pub fn check(&self) -> Option<CheckResult> {
+        judge(&self.check, &self.pods)
+    }
+}
+
+/// `None` if no pod has begun to terminate.
+fn judge(check: &Check, pods: &[Termination]) -> Option<CheckResult> {
     let killed = pods.iter().find_map(|it| {
-        let container = it.pod.spec.as_ref()?.containers.iter().find(|own| counts(own) && it.was_killed(own))?;
+        let container = it.pod.spec.as_ref()?.containers.iter().find(|own| it.was_killed(own))?;
         Some(KilledAfterGrace { pod: it.pod.name_any(), container: container.name.clone(), seconds: it.grace_seconds })
     });
     Some(match killed {
@@ -135,7 +161,7 @@ mod tests {
             seen.observe(pod(0, &state), 41_000_000);
             let pods: Vec<Termination> = seen.0.into_values().collect();
             assert_eq!(pods[0].begun_us, 11_000_000);
-            assert_eq!(judge(&Check::new("s", "c", "p"), &pods, |_| counts).unwrap().outcome, expected, "{state}");
+            assert_eq!(Shutdowns::new(Check::new("s", "c", "p"), pods.to_vec(), |_| counts).check().unwrap().outcome, expected, "{state}");
         }
     }
 }

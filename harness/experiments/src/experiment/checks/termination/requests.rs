@@ -1,8 +1,10 @@
 //! Judges the requests that were sent directly to a pod around the beginning of its termination. Pure.
 
+use serde::{Deserialize, Serialize};
+use gauntlet_core::checks::answers::why_late;
 use gauntlet_core::checks::load::PRE_STOP_PAUSE;
 use gauntlet_core::{Check, CheckResult, Finding, check_kinds, findings};
-use gauntlet_histories::history::{Attempt, Outcome};
+use gauntlet_histories::history::{Attempt, History, OperationGroup, Outcome};
 
 check_kinds! {
     pub SERVES_WHILE_TERMINATING = "serves-while-terminating",
@@ -33,8 +35,34 @@ fn failure(was_refused: bool) -> &'static str {
     }
 }
 
+/// What one of two replicas gets through its Service.
+pub const REQUESTS_PER_SECOND: u32 = 10;
+
+/// The requests to the `endpoint` of a pod that began to terminate at this time.
+#[derive(Serialize, Deserialize)]
+pub struct DirectRequests {
+    pub check: Check,
+    pub client: String,
+    pub endpoint: String,
+    pub pod: String,
+    pub begun_us: u64,
+}
+
+impl DirectRequests {
+    pub fn check(&self, history: Option<&History>) -> CheckResult {
+        let group = Some(OperationGroup::Service(self.endpoint.clone()));
+        let all = history.into_iter().flat_map(|history| &history.attempts);
+        let attempts: Vec<&Attempt> = all.filter(|attempt| attempt.group == group).collect();
+        let result = judge(&self.check, &self.pod, &attempts, self.begun_us);
+        match why_late(attempts, Some(REQUESTS_PER_SECOND)).filter(|_| result.is_broken()) {
+            Some(slowness) => result.excused(slowness),
+            None => result,
+        }
+    }
+}
+
 /// The last request that ended well before `begun_us` is the control.
-pub fn judge(check: &Check, pod: &str, attempts: &[&Attempt], begun_us: u64) -> CheckResult {
+fn judge(check: &Check, pod: &str, attempts: &[&Attempt], begun_us: u64) -> CheckResult {
     let ended_before = |attempt: &Attempt, us: u64| attempt.completed.is_some_and(|at| at.wall_us < us);
     let routed = attempts.iter().copied().filter(|it| it.invoked.wall_us < begun_us + ROUTED_FOR_US);
     let (control, late): (Vec<&Attempt>, Vec<&Attempt>) =
