@@ -1,12 +1,10 @@
 //! The control, and the checks of histories that scenarios add to those of the judge.
 
-use serde::{Deserialize, Serialize};
-use gauntlet_core::CheckResult;
-use gauntlet_histories::history::History;
 use super::client::{Client, SERVICES};
 use super::fleet::Histories;
 use super::now_us;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::CheckResult;
 use gauntlet_core::checks::answers::{Answers, LATE_US};
 use gauntlet_core::checks::input::{self, LoadClient, LoadControl, NeedsQuorum, Refusals};
 use gauntlet_core::checks::judge::JOBS_DONE;
@@ -20,10 +18,12 @@ use gauntlet_engine::InspectionContext;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::checkers::jobs::JobsNotDone;
 use gauntlet_histories::checkers::jobs::{not_done, refusal};
+use gauntlet_histories::history::History;
 use gauntlet_histories::history::{Attempt, OperationGroup};
 use gauntlet_lint::NoIngressAllowed;
 use gauntlet_stores::driver;
 use gauntlet_stores::driver::client::CONSUMER;
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 check_kinds! {
@@ -97,7 +97,8 @@ pub(crate) struct JobsDone {
 
 impl JobsDone {
     pub fn check(&self, history: Option<&History>) -> Option<CheckResult> {
-        let refused = refusal(history?).map(|answer| RequestFailed { url: self.url.clone(), message: answer.to_owned() });
+        let refused =
+            refusal(history?).map(|answer| RequestFailed { url: self.url.clone(), message: answer.to_owned() });
         let found = refused.map(Finding::from).or_else(|| not_done(history?, &self.done_state, self.done_within))?;
         (!is_tolerated(&found, self.tolerated_percent)).then(|| self.check.broken(found))
     }

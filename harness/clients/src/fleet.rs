@@ -413,10 +413,9 @@ impl<'a> Fleet<'a> {
         let before = self.successes().await?;
         let look = async || {
             let now = self.successes().await.map_err(|error| error.message)?;
-            let behind = now
-                .iter()
-                .filter(|((client, _), _)| wanted(client))
-                .filter(|(key, successes)| successes.saturating_sub(before.get(*key).copied().unwrap_or(0)) < more);
+            let behind = now.iter().filter(|((client, _), _)| wanted(client)).filter(|(key, successes)| {
+                successes.saturating_sub(before.get(*key).copied().unwrap_or(0)) < needed(key.1.as_ref(), more)
+            });
             let behind: Vec<String> = behind.map(|((client, group), _)| described(client, group.as_ref())).collect();
             if behind.is_empty() { Ok(()) } else { Err(format!("not yet: {}", behind.join(", "))) }
         };
@@ -544,6 +543,11 @@ async fn addresses(ctx: &InspectionContext, endpoints: &[Endpoint]) -> Result<BT
 
 /// Successful operations by client and group; those without a group are all of the client.
 pub type Successes = BTreeMap<(String, Option<OperationGroup>), u64>;
+
+/// The state of a consumer is polled several times more slowly than clients work, and would prolong every wait.
+fn needed(group: Option<&OperationGroup>, more: u64) -> u64 {
+    if matches!(group, Some(OperationGroup::ConsumerFloor(_))) { more.div_ceil(4) } else { more }
+}
 
 fn described(client: &str, group: Option<&OperationGroup>) -> String {
     group.map_or(client.to_owned(), |group| format!("{client} ({group})"))

@@ -144,7 +144,7 @@ fn recorded_runs_break_the_checks_that_they_list_and_no_others() {
         std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/tests/recordings")).unwrap();
     for folder in recordings.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()) {
         let (inputs, histories) = gauntlet_engine::histories::saved_inputs(&folder).unwrap().unwrap();
-        let judged = inputs.iter().map(|saved| saved.input.check(|client| histories.get(saved.histories.get(client)?)));
+        let judged = inputs.iter().map(|saved| saved.judge(&crate::registry::readers(), &histories).unwrap());
         let results: Vec<_> = judged.flat_map(|checked| checked.results).collect();
         let others = results.iter().filter(|result| result.outcome != gauntlet_core::Outcome::Held);
         let found: BTreeSet<String> =

@@ -3,6 +3,7 @@
 use crate::{network, procedures, troubleshooting};
 use gauntlet_backups::{BackupFaulty, BackupJobs, OF_STORES};
 use gauntlet_core::Contract;
+use gauntlet_core::checks::saved::Reader;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::problem::Problems;
 use gauntlet_engine::Scenario;
@@ -52,6 +53,11 @@ pub fn sections() -> Vec<Section> {
         }
     }
     sections
+}
+
+/// What judges the saved inputs of all checks again.
+pub fn readers() -> Vec<Reader> {
+    [gauntlet_core::checks::READERS, gauntlet_clients::READERS, gauntlet_experiments::READERS].concat()
 }
 
 /// Parses and checks a contract with all of its sections. `file` is its name in messages.

@@ -2,8 +2,8 @@
 
 use crate::cli::CheckArgs;
 use crate::console::print_line;
-use gauntlet_core::checks::recheck::{Recheck, recheck};
 use gauntlet_core::checks::Checked;
+use gauntlet_core::checks::recheck::{Recheck, recheck};
 use gauntlet_core::{Error, ExitCode, Verdict};
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::{bus, histories};
@@ -58,7 +58,7 @@ fn recheck_inputs(folder: &Folder, outcome: &ScenarioOutcome) -> Result<Option<V
     let Some((inputs, histories)) = histories::saved_inputs(&folder.scenario(scenario))? else {
         return Ok(None);
     };
-    let readers = [gauntlet_core::checks::READERS, gauntlet_clients::READERS, gauntlet_experiments::READERS].concat();
+    let readers = gauntlet_scenarios::registry::readers();
     let checked: Result<Vec<Checked>, String> = inputs.iter().map(|saved| saved.judge(&readers, &histories)).collect();
     checked.map(Some).map_err(|why| Error::input(format!("a saved input of a check cannot be read: {why}")))
 }

@@ -4,7 +4,7 @@
 use crate::support::{Ended, Place};
 use gauntlet_core::checks::input::{Allowance, LoadClient, LoadControl, Model, Writes};
 use gauntlet_core::checks::kinds::STEADY_STATE;
-use gauntlet_core::checks::{READERS, Checked, SavedInput};
+use gauntlet_core::checks::{Checked, READERS, SavedInput};
 use gauntlet_core::event::{Event, RunHeader};
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::verdict::{FaultId, FaultRecord};

@@ -1,6 +1,5 @@
 //! The limits of each client's requests: those of the contract, or else the defaults for the kind of fault.
 
-use serde::{Deserialize, Serialize};
 use super::data::promise_to_recover;
 use super::servers;
 use crate::checks::{SHORTEST_LIMIT, is_request_to};
@@ -19,6 +18,7 @@ use gauntlet_core::{Check, CheckResult, Finding, Situation, Subject, expectation
 use gauntlet_engine::InspectionContext;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::{Attempt, OperationGroup};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -166,7 +166,7 @@ impl Part<'_> {
             Some(limit) => demand.unavailable_us = stated(limit.0),
             None if is_replicated && self.situation().is_planned() => {
                 let gap = ctx.longest_without_pods(endpoint, self.window);
-ctx.check_input(AlwaysAPod { check: demand.check.named(ALWAYS_A_POD), gap });
+                ctx.check_input(AlwaysAPod { check: demand.check.named(ALWAYS_A_POD), gap });
             }
             None => {}
         }

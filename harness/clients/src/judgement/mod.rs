@@ -10,8 +10,8 @@ mod demands;
 mod measurements;
 mod servers;
 
-pub(super) use demands::AlwaysAPod;
 pub(super) use data::promise_to_recover;
+pub(super) use demands::AlwaysAPod;
 pub(super) use servers::is_of_store;
 
 use super::period::Period;

@@ -344,6 +344,10 @@ impl Records {
 }
 
 impl Unavailability {
+    pub(super) fn clients(&self) -> Vec<&str> {
+        std::iter::once(&self.client).chain(&self.depends_on).map(String::as_str).collect()
+    }
+
     pub(super) fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> CheckResult {
         let Some(history) = histories(&self.client) else { return self.check.unknown(no_history(&self.client)) };
         let concerned = |attempt: &Attempt| match (&self.groups, &attempt.group) {
@@ -650,6 +654,10 @@ fn unanswered(client: &str, history: &History, limit_us: u64) -> Option<Finding>
 }
 
 impl LoadControl {
+    pub(super) fn clients(&self) -> Vec<&str> {
+        self.clients.iter().map(|client| client.name.as_str()).collect()
+    }
+
     pub(super) fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> Control {
         let mut acknowledged = 0;
         for client in &self.clients {

@@ -142,7 +142,7 @@ mod tests {
     }
 
     fn checked(name: &'static str, outcome: Outcome) -> Checked {
-        Checked::one(result(name, outcome))
+        Checked::from(result(name, outcome))
     }
 
     fn clean() -> Control {

@@ -5,7 +5,6 @@ use super::disruption::{
 };
 use super::input::*;
 use super::*;
-use gauntlet_histories::history::History;
 use crate::check::{Check, Outcome, Situation, Subject};
 use crate::checks::findings::{FailedRequests, HistoryChecked, Losses, PublishOutcomes, StaleAddress, Unavailable};
 use crate::contract::network::{Expected, Protocol};
@@ -21,6 +20,7 @@ use gauntlet_histories::checkers::dns::PodAddress;
 use gauntlet_histories::checkers::testing::{
     attempt, history, job, message, publish, set, set_wait, stream, submit, value,
 };
+use gauntlet_histories::history::History;
 use gauntlet_histories::history::{
     Attempt, Dump, Observation, Operation, OperationGroup, Outcome as OperationOutcome, Reply,
 };
@@ -93,10 +93,11 @@ fn a_lost_write_is_broken_with_its_moment() {
 
 #[test]
 fn without_a_history_the_outcome_is_unknown() {
-    for input in [writes(), jobs(), refusals(), unavailability(None)] {
-        let checked = input.judge(&|_| None);
-        assert!(!checked.results.is_empty(), "{input:?}");
-        assert!(outcomes(&checked).iter().all(|outcome| *outcome == Outcome::Unknown), "{input:?}");
+    let none: HistoryOf<'_, '_> = &|_| None;
+    for checked in [writes().judge(none), jobs().judge(none), refusals().judge(none), unavailability(None).judge(none)]
+    {
+        assert!(!checked.results.is_empty());
+        assert!(outcomes(&checked).iter().all(|outcome| *outcome == Outcome::Unknown), "{checked:?}");
     }
 }
 
@@ -174,8 +175,8 @@ fn an_idle_client_proves_no_outage_and_erases_none() {
 fn an_outage_and_too_many_failures_show_a_request_with_its_response() {
     let mut history = interrupted();
     history.attempts.iter_mut().filter(|it| !it.is_ok()).for_each(|it| it.error = Some("READONLY".into()));
-    for input in [unavailability(None), failures(1.0)] {
-        let finding = input.judge(&|_| Some(&history)).results.remove(0).finding;
+    for mut checked in [unavailability(None).judge(&|_| Some(&history)), failures(1.0).judge(&|_| Some(&history))] {
+        let finding = checked.results.remove(0).finding;
         assert!(finding.message.ends_with("\n    for example: write k: READONLY"), "{finding}");
     }
 }
@@ -210,7 +211,7 @@ fn finding_with_stale_dns(mut history: History, back_us: u64, looked_up: &str, d
     let pods = vec![PodAddress { pod: "r-1".into(), address: Some("10.0.0.2".into()), since_us: back_us }];
     let depends_on = depends_on.iter().map(|client| (*client).to_owned()).collect();
     let input = Unavailability { pods, depends_on, ..input };
-    let result = input.check (|client| Some(if client == "redis" { &history } else { &other }));
+    let result = input.check(|client| Some(if client == "redis" { &history } else { &other }));
     assert_eq!(result.outcome, Outcome::Broken);
     result.finding
 }
@@ -508,11 +509,7 @@ fn matrix() -> MatrixProbes {
         probes: vec![Probed { way: "stranger-0 → 10.0.0.1:5432".into(), seen: ProbeResult::Open, control }],
         policies: vec![],
     };
-    MatrixProbes {
-        check: check("reachability"),
-        enforcement: Enforcement::Drops,
-        cells: vec![cell],
-    }
+    MatrixProbes { check: check("reachability"), enforcement: Enforcement::Drops, cells: vec![cell] }
 }
 
 #[test]
@@ -569,44 +566,44 @@ fn every_kind_of_input_is_read_as_it_was_saved() {
     assert_read_as_saved(steady);
     assert_read_as_saved(super::judge::Judgement::default());
     assert_read_as_saved(super::status::StatusCheck {
-            check: check("primary-rejoins"),
-            condition: super::status::Condition::Rejoined("a".into()),
-            from_us: 1,
-            limit_us: 2,
-            samples: vec![crate::status::Sample::default()],
-        });
+        check: check("primary-rejoins"),
+        condition: super::status::Condition::Rejoined("a".into()),
+        from_us: 1,
+        limit_us: 2,
+        samples: vec![crate::status::Sample::default()],
+    });
     assert_read_as_saved(super::restarts::Survivors {
-            check: check("survivors"),
-            before: [("a".to_owned(), super::restarts::Instance::default())].into(),
-            after: [].into(),
-            at_us: 1,
-        });
+        check: check("survivors"),
+        before: [("a".to_owned(), super::restarts::Instance::default())].into(),
+        after: [].into(),
+        at_us: 1,
+    });
     assert_read_as_saved(super::returned::Returned {
-            check: check("primary-returns"),
-            client: "redis".into(),
-            replicated_us: 1,
-            is_cache: false,
-        });
+        check: check("primary-returns"),
+        client: "redis".into(),
+        replicated_us: 1,
+        is_cache: false,
+    });
     assert_read_as_saved(super::answers::Answers {
-            check: check("service-answers"),
-            client: "services".into(),
-            endpoint: "web".into(),
-            url: "http://web".into(),
-            requests_per_second: Some(5),
-            closed: Some((Outcome::NotJudged, crate::Finding::quote("closed"))),
-        });
+        check: check("service-answers"),
+        client: "services".into(),
+        endpoint: "web".into(),
+        url: "http://web".into(),
+        requests_per_second: Some(5),
+        closed: Some((Outcome::NotJudged, crate::Finding::quote("closed"))),
+    });
     assert_read_as_saved(super::new_jobs::NewJobs {
-            check: check("new-jobs-succeed"),
-            client: "jobs".into(),
-            done_state: "done".into(),
-        });
+        check: check("new-jobs-succeed"),
+        client: "jobs".into(),
+        done_state: "done".into(),
+    });
     assert_read_as_saved(super::recovery::Recovery {
-            client: "redis".into(),
-            checks: vec![(check("client-recovers"), Some(shard("a")))],
-            may_fail_percent: 0,
-            unreliable: vec![],
-            readings: vec![super::recovery::Reading { after_us: 1, tallies: Err("no answer".into()) }],
-        });
+        client: "redis".into(),
+        checks: vec![(check("client-recovers"), Some(shard("a")))],
+        may_fail_percent: 0,
+        unreliable: vec![],
+        readings: vec![super::recovery::Reading { after_us: 1, tallies: Err("no answer".into()) }],
+    });
 }
 
 fn assert_read_as_saved(input: impl CheckInput) {

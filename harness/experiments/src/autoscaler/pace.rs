@@ -1,8 +1,6 @@
 //! Whether autoscalers add pods as fast as the contract says, and no faster. Without such a promise nothing is checked:
 //! that would only test the cluster's controller.
 
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
 use super::replicas::ReplicaHistory;
 use super::target::{Target, merged, timed_out};
 use gauntlet_clients::now_us;
@@ -12,6 +10,8 @@ use gauntlet_core::scaling::is_disabled;
 use gauntlet_core::scaling::up::{RateDeviation, ScaleUp};
 use gauntlet_core::{Check, CheckResult, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use std::time::Duration;
 
 check_kinds! {

@@ -1,7 +1,6 @@
 //! CPU load until an autoscaler has scaled up, which then stops. The autoscaler must scale down to its minimum, after
 //! its stabilization window and as fast as its policies allow, which takes minutes.
 
-use serde::{Deserialize, Serialize};
 use super::replicas::ReplicaHistory;
 use super::target::{NoCpuAutoscaler, Target, merged, record_absent, targets, timed_out};
 use gauntlet_chaos::load::{LoadPods, Scaled};
@@ -14,6 +13,7 @@ use gauntlet_core::scaling::is_disabled;
 use gauntlet_core::words::seconds;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, check_kinds, expectation, findings};
 use gauntlet_engine::ScenarioContext;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::time::Duration;
 

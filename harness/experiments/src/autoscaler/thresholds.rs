@@ -2,7 +2,6 @@
 //! pods once either is above. Each step takes one evaluation by the autoscaler, whose status has both the usage that it
 //! saw and its decision.
 
-use serde::{Deserialize, Serialize};
 use super::target::{Target, targets};
 use gauntlet_chaos::load::LoadPods;
 use gauntlet_cluster::poll::TimedOut;
@@ -10,6 +9,7 @@ use gauntlet_core::property::{Compared, PropertyDifference};
 use gauntlet_core::{Check, CheckResult, Error, Finding, check_kinds};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscalerStatus;
+use serde::{Deserialize, Serialize};
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
 

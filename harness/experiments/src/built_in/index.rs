@@ -12,7 +12,39 @@ macro_rules! files {
 }
 
 /// The name and the text of each file.
-const FILES: &[(&str, &str)] = files!["index", "api-outage", "certificate-renewal", "dependency-delay", "dependency-outage", "dns-outage", "failover", "full-volume", "node-drain", "node-failover", "node-freeze", "node-isolation", "node-loss", "pod-kill", "power-loss", "primary-partition", "primary-replacement", "quorum-drain", "quorum-loss", "reapply", "rollback", "rolling-restart", "scale-down", "scale-up", "sentinel-loss", "store-restart", "upgrade", "voter-loss", "voter-partition", "worker-loss", "zone-loss"];
+const FILES: &[(&str, &str)] = files![
+    "index",
+    "api-outage",
+    "certificate-renewal",
+    "dependency-delay",
+    "dependency-outage",
+    "dns-outage",
+    "failover",
+    "full-volume",
+    "node-drain",
+    "node-failover",
+    "node-freeze",
+    "node-isolation",
+    "node-loss",
+    "pod-kill",
+    "power-loss",
+    "primary-partition",
+    "primary-replacement",
+    "quorum-drain",
+    "quorum-loss",
+    "reapply",
+    "rollback",
+    "rolling-restart",
+    "scale-down",
+    "scale-up",
+    "sentinel-loss",
+    "store-restart",
+    "upgrade",
+    "voter-loss",
+    "voter-partition",
+    "worker-loss",
+    "zone-loss"
+];
 
 pub static INDEX: LazyLock<Index> =
     LazyLock::new(|| yaml::parse("index.yaml", text("index")).expect("the index of the built-in experiments is valid"));

@@ -4,7 +4,6 @@
 mod index;
 mod promises;
 
-use index::{INDEX, Listed};
 use crate::certificate::section::Renewal;
 use crate::drain::member_down::replicated_sets;
 use crate::experiment::faults;
@@ -20,6 +19,7 @@ use gauntlet_core::{Capability, Finding, Info, findings, yaml};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 use gauntlet_stores::driver::{self, placement, survey};
 use gauntlet_stores::stores::warnings;
+use index::{INDEX, Listed};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
@@ -123,7 +123,8 @@ impl Scenario for BuiltIn {
         if let Some(stores) = &self.listed.stores {
             return any_of(plans, NoStore { store_type: &stores.words });
         }
-        let mut promises: Vec<&str> = self.listed.judges.iter().flat_map(|id| deployment.promises_with_id(id)).collect();
+        let mut promises: Vec<&str> =
+            self.listed.judges.iter().flat_map(|id| deployment.promises_with_id(id)).collect();
         for entry in &self.entries {
             promises.extend(promises::of(deployment, entry)?);
         }

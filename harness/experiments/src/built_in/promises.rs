@@ -1,18 +1,18 @@
 //! Whether a deployment has anything for a built-in experiment, and which promises that judges beside those
 //! that the index names.
 
+use crate::autoscaler;
 use crate::calls;
 use crate::certificate::section::Renewal;
 use crate::drain::floor;
 use crate::experiment::checks::drains;
 use crate::experiment::placeholders::{NoWorkersPromised, NothingWrites};
 use crate::lasting_pods::has_lasting_pods;
+use crate::schedule::{ExperimentCheck, Fault, Placeholder, Schedule};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::WorkloadKind;
-use crate::autoscaler;
-use crate::schedule::{ExperimentCheck, Fault, Placeholder, Schedule};
 use gauntlet_core::expectation;
 use gauntlet_core::{Finding, findings};
 use gauntlet_stores::driver;

@@ -33,7 +33,11 @@ findings! {
 pub fn may_have_dependencies(deployment: Deployment<'_>, expectation: &str) -> Result<(), Finding> {
     let has_two = deployment.workloads().filter(|workload| workload.kind.is_serving()).count() > 1;
     // What is promised is tried in any case: an operator may create further workloads.
-    if has_two || is_promised(deployment, expectation) || deployment.contract.origin.has_operators { Ok(()) } else { Err(NoDependencies.into()) }
+    if has_two || is_promised(deployment, expectation) || deployment.contract.origin.has_operators {
+        Ok(())
+    } else {
+        Err(NoDependencies.into())
+    }
 }
 
 /// The promises of the records, which depend on calls and on volumes.

@@ -49,7 +49,9 @@ impl Scenario for CustomExperiments {
 
     fn cluster(&self, deployment: Deployment<'_>, has_previous: bool) -> ClusterNeed {
         let set_up = deployment.entries().flat_map(Schedule::set_ups).next();
-        set_up.filter(|set_up| has_previous || *set_up != SetUp::PreviousRelease).map_or(ClusterNeed::Shared, SetUp::cluster)
+        set_up
+            .filter(|set_up| has_previous || *set_up != SetUp::PreviousRelease)
+            .map_or(ClusterNeed::Shared, SetUp::cluster)
     }
 
     fn tools(&self) -> &'static [Tool] {

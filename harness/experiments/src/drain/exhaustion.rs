@@ -1,6 +1,5 @@
 //! Uses up every disruption budget of the deployment, and says which one it could not.
 
-use serde::{Deserialize, Serialize};
 use super::attempt;
 use super::floor::Floor;
 use super::watch::Watcher;
@@ -10,7 +9,7 @@ use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checks::{disruption};
+use gauntlet_core::checks::disruption;
 use gauntlet_core::contract::object::Budget;
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::expectation::{DRAINS, REFERS, SERVES};
@@ -21,6 +20,7 @@ use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::ResourceExt;
+use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -199,9 +199,16 @@ impl Answers {
     }
 
     fn of(&self, check: Check, budget: &PodDisruptionBudget) -> PdbAnswers {
-        let own = |pods: &[Arc<Pod>]| pods.iter().filter(|pod| selects(budget, pod)).map(|pod| pod.name_any()).collect();
+        let own =
+            |pods: &[Arc<Pod>]| pods.iter().filter(|pod| selects(budget, pod)).map(|pod| pod.name_any()).collect();
         let Self { granted, refused, unprotected, obstacle } = self;
-        PdbAnswers { check, granted: own(granted), refused: own(refused), unprotected: unprotected.clone(), obstacle: obstacle.clone() }
+        PdbAnswers {
+            check,
+            granted: own(granted),
+            refused: own(refused),
+            unprotected: unprotected.clone(),
+            obstacle: obstacle.clone(),
+        }
     }
 }
 

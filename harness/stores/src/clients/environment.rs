@@ -18,7 +18,7 @@ use std::time::Duration;
 pub const TLS: &str = "/gauntlet-tls";
 
 /// The timeout of requests for records. Real writes take longer than probes.
-const RECORDS_WAIT: Duration = Duration::from_secs(10);
+pub const RECORDS_WAIT: Duration = Duration::from_secs(10);
 
 /// How long the last reads of records go on without an answer. The application has had its time to recover by then.
 const RECORDS_VERIFIED_WITHIN: Duration = Duration::from_secs(30);

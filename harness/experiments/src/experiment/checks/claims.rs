@@ -1,6 +1,5 @@
 //! Whether a program to which no client writes keeps its files on its volume claim, by what its node sees.
 
-use serde::{Deserialize, Serialize};
 use crate::experiment::moments::{Moments, Stop};
 use gauntlet_cluster::{images, ready};
 use gauntlet_core::checks::kinds::CLAIM_USED;
@@ -11,6 +10,7 @@ use gauntlet_core::{Check, CheckResult, Subject, findings};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::confirmed::Unusable;
 use kube::ResourceExt;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

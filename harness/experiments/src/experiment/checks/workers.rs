@@ -1,13 +1,13 @@
 //! The check of workers that are killed while they process the jobs of clients.
 
-use serde::{Deserialize, Serialize};
-use gauntlet_histories::checkers::TimeWindow;
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::{Check, CheckResult, Subject, check_kinds, findings};
+use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::checkers::job_runs::InterruptedJobs;
 use gauntlet_histories::history::History;
+use serde::{Deserialize, Serialize};
 
 check_kinds! {
     INTERRUPTED_RUNS_REPEATED = "interrupted-runs-repeated", "a run that a kill interrupts is repeated";
@@ -35,7 +35,8 @@ pub async fn interrupted_runs_repeated(turn: &Turn<'_>, moments: Moments<'_>) ->
     let pipelines: Vec<&Pipeline> =
         ctx.deployment().pipelines().filter(|pipeline| pipeline.workers.iter().any(|name| is_hit(name))).collect();
     let has_recovered = moments.recovered().await?;
-    let inputs: Vec<InterruptedRuns> = pipelines.into_iter().map(|pipeline| InterruptedRuns::new(turn, pipeline)).collect();
+    let inputs: Vec<InterruptedRuns> =
+        pipelines.into_iter().map(|pipeline| InterruptedRuns::new(turn, pipeline)).collect();
     if has_recovered && !turn.is_last_attempt() {
         let is_client = |client: &str| inputs.iter().any(|input| input.client == client);
         turn.stage.fleet.await_service_of(is_client, MIN_SUCCESSES, turn.terms.recovers_within).await?;

@@ -1,6 +1,5 @@
 //! Whether pods and quorums are spread over zones.
 
-use serde::{Deserialize, Serialize};
 use crate::experiment::nodes::node_of;
 use gauntlet_cluster::node_loss::{ZONE, zones};
 use gauntlet_cluster::ready::{is_finished, pods_of};
@@ -11,6 +10,7 @@ use gauntlet_core::finding::{AsExpected, NoReadyPod};
 use gauntlet_core::{Check, CheckResult, Error, Subject, check_kinds, expectation, findings};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

@@ -1,7 +1,6 @@
 //! Checks that clients are no longer routed to a lost node's pods once the cluster has detected the loss. Until then
 //! some requests must fail. Afterwards Services exclude these pods, unless they publish not-ready addresses.
 
-use serde::{Deserialize, Serialize};
 use super::pods::{is_behind, node_of};
 use gauntlet_clients::client::SERVICES;
 use gauntlet_clients::{Fleet, Histories, now_us};
@@ -17,6 +16,7 @@ use gauntlet_engine::ScenarioContext;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::{Attempt, History, OperationGroup};
 use k8s_openapi::api::core::v1::Pod;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::time::Duration;
 
@@ -73,7 +73,8 @@ impl AfterNotice {
                 continue;
             }
             let promise = objective.and_then(|it| it.promise.as_ref()).map_or(expectation::SERVES.id, |it| it.as_str());
-            let check = ctx.check(FEW_REQUESTS_FAIL, promise).when(situation.clone()).about(Subject::client(&endpoint.name));
+            let check =
+                ctx.check(FEW_REQUESTS_FAIL, promise).when(situation.clone()).about(Subject::client(&endpoint.name));
             let rate = endpoint.requests_per_second;
             histories.check(ctx, LostPodsAvoided { check, client: SERVICES.to_owned(), window: self.window, rate });
         }
@@ -98,15 +99,11 @@ impl LostPodsAvoided {
         let of = attempts.len() as u64;
         let failed = attempts.iter().filter(|attempt| !attempt.is_ok()).count() as u64;
         let is_too_much = is_too_much(failed, of)?;
-            let finding = Finding::from(FailedRequests {
-                failed,
-                of,
-                limit_percent: FAILED_PERCENT as f64,
-                in_short_bursts: false,
-            });
-            let median_failure = attempts.iter().filter(|it| !it.is_ok()).nth(failed as usize / 2);
-            let amid_us = median_failure.map_or(0, |attempt| attempt.invoked.wall_us);
-            let example = typical_failure(attempts.iter().copied());
+        let finding =
+            Finding::from(FailedRequests { failed, of, limit_percent: FAILED_PERCENT as f64, in_short_bursts: false });
+        let median_failure = attempts.iter().filter(|it| !it.is_ok()).nth(failed as usize / 2);
+        let amid_us = median_failure.map_or(0, |attempt| attempt.invoked.wall_us);
+        let example = typical_failure(attempts.iter().copied());
         Some(match why_late(attempts, self.rate).filter(|_| is_too_much) {
             Some(slowness) => self.check.unknown(slowness),
             None if is_too_much => self.check.broken(finding.example(example)).at(amid_us / 1000),

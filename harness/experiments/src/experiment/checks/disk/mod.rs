@@ -4,12 +4,14 @@
 
 mod writes;
 
-use serde::{Deserialize, Serialize};
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
 use crate::experiment::victims::store_of;
+use gauntlet_clients::environment::RECORDS_WAIT;
 use gauntlet_clients::now_us;
+use gauntlet_core::duration::micros;
 use gauntlet_core::{Check, CheckResult, Error, Subject, check_kinds, findings};
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 use writes::Failures;
 
@@ -29,8 +31,11 @@ findings! {
 /// Stores write into room that they have reserved before they need more.
 const FAIL_WITHIN: Duration = Duration::from_secs(45);
 
-/// How many errors show that writes fail.
+/// How many failures of a client show how its writes fail.
 const ERRORS: usize = 10;
+
+/// A write to a store that fails later than this has met a timeout: those of the clients are longer.
+const ERROR_WITHIN: Duration = Duration::from_millis(1400);
 
 pub async fn writes_fail_with_error(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let ctx = turn.stage.ctx;
@@ -38,21 +43,27 @@ pub async fn writes_fail_with_error(turn: &Turn<'_>, moments: Moments<'_>) -> Re
     let since_us = now_us();
     for workload in &turn.workloads()? {
         // The clients of other stores say nothing of this one.
-        let is_other = |name: &str| ctx.deployment().store(name).is_some_and(|store| !store.runs_in(&workload.name));
+        let of_stores = ctx.deployment().stores().filter(|store| store.runs_in(&workload.name));
+        let of_stores = of_stores.map(|store| (store.name.as_str(), ERROR_WITHIN));
+        let answered_within = turn.stage.load.timeout.unwrap_or(RECORDS_WAIT).mul_f32(0.9);
+        let of_records = ctx.deployment().records().map(|records| (records.name.as_str(), answered_within));
+        let clients: Vec<(&str, Duration)> = of_stores.chain(of_records).collect();
         let failures = async || {
             let histories = turn.stage.fleet.peek().await?;
-            let own = histories.iter().filter(|(name, _)| !is_other(name)).map(|(_, history)| history);
-            Ok::<_, Error>(Failures::from_histories(own, since_us))
+            let of_client = |(name, within): &(&str, Duration)| {
+                Some(Failures::from_history(histories.get(name)?, since_us, micros(*within)))
+            };
+            Ok::<Vec<Failures>, Error>(clients.iter().filter_map(of_client).collect())
         };
         let look = async || match failures().await {
-            Ok(failures) if failures.errors < ERRORS => Err(format!("{} errors", failures.errors)),
+            Ok(all) if all.iter().any(|of| of.errors + of.timeouts < ERRORS) => Err("a client has few failures"),
             _ => Ok(()),
         };
         // Whatever has failed by then is judged.
         let _ = ctx.poll_until("writes to fail", FAIL_WITHIN, look).await;
         ctx.check_input(FailedWrites {
             check: turn.check(WRITES_FAIL).about(Subject::workload(&workload.name)),
-            failures: failures().await?,
+            clients: failures().await?,
             is_store: store_of(ctx, workload).is_some_and(|store| !store.is_cache()),
         });
     }
@@ -62,20 +73,43 @@ pub async fn writes_fail_with_error(turn: &Turn<'_>, moments: Moments<'_>) -> Re
 #[derive(Serialize, Deserialize)]
 pub struct FailedWrites {
     check: Check,
-    failures: Failures,
+    /// Each client is judged alone: the prompt errors of a store must not hide that the application hangs.
+    clients: Vec<Failures>,
     /// Records may be kept elsewhere than on the volume of another workload.
     is_store: bool,
 }
 
 impl FailedWrites {
     pub fn check(&self) -> CheckResult {
-        let Failures { errors, timeouts, .. } = self.failures;
-        let finding = WritesFailed { errors, timeouts, example: self.failures.example.clone() };
-        match (errors, timeouts) {
-            (0, 0) if self.is_store => self.check.unknown(NoWriteFailed),
-            (0, 0) => self.check.not_judged(NoWriteFailed),
-            _ if errors < ERRORS && timeouts > errors => self.check.broken(finding),
-            _ => self.check.held(finding),
+        let finding =
+            |of: &Failures| WritesFailed { errors: of.errors, timeouts: of.timeouts, example: of.example.clone() };
+        if let Some(hanging) = self.clients.iter().find(|of| of.errors < ERRORS && of.timeouts > of.errors) {
+            return self.check.broken(finding(hanging));
+        }
+        match self.clients.iter().filter(|of| of.errors > 0).max_by_key(|of| of.errors) {
+            Some(failing) => self.check.held(finding(failing)),
+            None if self.is_store => self.check.unknown(NoWriteFailed),
+            None => self.check.not_judged(NoWriteFailed),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Outcome;
+
+    #[test]
+    fn writes_hang_if_any_client_gets_no_answers() {
+        for (clients, expected) in [
+            ([(54, 0), (12, 1)], Outcome::Held),
+            ([(54, 0), (0, 0)], Outcome::Held),
+            ([(54, 0), (1, 4)], Outcome::Broken),
+            ([(0, 0), (0, 0)], Outcome::Unknown),
+        ] {
+            let clients = clients.map(|(errors, timeouts)| Failures { errors, timeouts, example: None }).into();
+            let input = FailedWrites { check: Check::new("disk.full", WRITES_FAIL, "p"), clients, is_store: true };
+            assert_eq!(input.check().outcome, expected);
         }
     }
 }

@@ -1,10 +1,7 @@
 //! Counts the writes that have failed, with an error or without an answer. Pure.
 
-use serde::{Deserialize, Serialize};
 use gauntlet_histories::history::History;
-
-/// A write that fails later than this has met a timeout: those of the clients are longer. In microseconds.
-const ERROR_WITHIN_US: u64 = 1_400_000;
+use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failures {
@@ -15,14 +12,13 @@ pub struct Failures {
 }
 
 impl Failures {
-    /// Those of the writes that began since this time.
-    pub fn from_histories<'a>(histories: impl Iterator<Item = &'a History>, since_us: u64) -> Self {
-        let attempts = histories
-            .flat_map(|history| &history.attempts)
-            .filter(|it| it.op.is_write() && it.invoked.wall_us >= since_us);
+    /// Those of the writes that began since this time. One that fails later than `error_within_us` has met a timeout.
+    pub fn from_history(history: &History, since_us: u64, error_within_us: u64) -> Self {
+        let attempts =
+            history.attempts.iter().filter(|attempt| attempt.op.is_write() && attempt.invoked.wall_us >= since_us);
         let failed =
             attempts.filter(|it| !it.is_ok()).filter_map(|it| Some((it.completed?.mono_us - it.invoked.mono_us, it)));
-        let (errors, timeouts): (Vec<_>, Vec<_>) = failed.partition(|(took_us, _)| *took_us < ERROR_WITHIN_US);
+        let (errors, timeouts): (Vec<_>, Vec<_>) = failed.partition(|(took_us, _)| *took_us < error_within_us);
         let frequent = if timeouts.len() > errors.len() { &timeouts } else { &errors };
         Self {
             errors: errors.len(),
@@ -62,7 +58,7 @@ mod tests {
         ];
         let history = History { attempts: attempts.map(attempt).into(), observations: vec![] };
         assert_eq!(
-            Failures::from_histories([&history].into_iter(), 10_000),
+            Failures::from_history(&history, 10_000, 1_400_000),
             Failures { errors: 1, timeouts: 2, example: Some("12".into()) }
         );
     }

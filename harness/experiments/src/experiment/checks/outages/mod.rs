@@ -4,7 +4,6 @@
 
 mod restarts;
 
-use serde::{Deserialize, Serialize};
 use crate::calls::edges::Dependency;
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
@@ -16,6 +15,7 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::words::{list, seconds};
 use gauntlet_core::{Check, CheckResult, Error, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 check_kinds! {
@@ -100,7 +100,11 @@ async fn judge(turn: &Turn<'_>, caller: &Caller<'_>, length: Duration) -> Result
     let pods = killed.iter().filter_map(|container| Some(container.split_once('/')?.0.to_owned())).collect();
     for result in ctx.judge(&Default::default(), &input).results {
         let is_certain = !result.is_broken() || restarts::has_error_status(&input.before, &input.after);
-        ctx.record(if is_certain { result } else { ctx.unless_overloaded(result, &caller.workload.namespace, &pods).await });
+        ctx.record(if is_certain {
+            result
+        } else {
+            ctx.unless_overloaded(result, &caller.workload.namespace, &pods).await
+        });
     }
     Ok(())
 }

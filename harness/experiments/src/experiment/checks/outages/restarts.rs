@@ -1,6 +1,5 @@
 //! How long the probes of pods tolerate a failure, and which containers their liveness probes have killed.
 
-use serde::{Deserialize, Serialize};
 use gauntlet_cluster::ready::terminations;
 use gauntlet_cluster::running::containers_and_sidecars;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -11,6 +10,7 @@ use k8s_openapi::api::core::v1::{Container, ContainerStatus, Event, Pod, Probe};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -4,21 +4,21 @@
 
 mod responses;
 
-use std::sync::{Mutex, PoisonError};
-use gauntlet_core::finding::TimedOut;
-use serde::{Deserialize, Serialize};
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::stage::Stage;
 use crate::experiment::turn::Turn;
 use gauntlet_clients::client::SERVICES;
 use gauntlet_clients::now_us;
 use gauntlet_core::duration::micros;
+use gauntlet_core::finding::TimedOut;
 use gauntlet_core::words::seconds;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, check_kinds, findings};
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::OperationGroup;
 use responses::{Sample, samples};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 check_kinds! {
@@ -72,7 +72,12 @@ pub async fn speed_returns(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), 
         return Ok(());
     }
     let began = Instant::now();
-    let speeds = Mutex::new(Speeds { check: turn.check(SPEED_RETURNS), control: control.into_iter().collect(), last: None, after: Duration::ZERO });
+    let speeds = Mutex::new(Speeds {
+        check: turn.check(SPEED_RETURNS),
+        control: control.into_iter().collect(),
+        last: None,
+        after: Duration::ZERO,
+    });
     let look = async || {
         let window = Some(sample_until(now_us())).filter(|window| window.from_us >= healed_us);
         let last = match sampled(turn.stage, window.ok_or("the sample is not complete")?).await {
@@ -148,6 +153,10 @@ impl DelayedRequests {
         let times = &self.sample.times;
         let unanswered = times.iter().filter(|us| **us >= self.within_us).count();
         let finding = Unanswered { unanswered, of: times.len(), longest_us: *times.last()?, within_us: self.within_us };
-        if unanswered > 0 { Some(self.check.broken(finding)) } else { self.has_met_delay.then(|| self.check.held(finding)) }
+        if unanswered > 0 {
+            Some(self.check.broken(finding))
+        } else {
+            self.has_met_delay.then(|| self.check.held(finding))
+        }
     }
 }

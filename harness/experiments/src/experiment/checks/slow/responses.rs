@@ -1,11 +1,11 @@
 //! What a client's requests show of a slow dependency: those that never end, and latency and errors beside
 //! the control's. Pure.
 
-use serde::{Deserialize, Serialize};
 use gauntlet_core::quantile::quantile;
 use gauntlet_core::words::milliseconds;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::{Attempt, History, OperationGroup};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 

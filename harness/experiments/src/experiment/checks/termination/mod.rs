@@ -111,7 +111,8 @@ async fn check_requests(
         let Some(begun_us) = terminations.borrow().for_pod(&pod).map(|it| it.begun_us) else { continue };
         let check = ctx.check(SERVES_WHILE_TERMINATING, allowance::promise(ctx, service, &Situation::Restarted));
         let check = check.about(Subject::client(&service.name)).when(Situation::Restarted);
-        let input = DirectRequests { check, client: SERVICES.to_owned(), endpoint: direct.name, pod: pod.name_any(), begun_us };
+        let input =
+            DirectRequests { check, client: SERVICES.to_owned(), endpoint: direct.name, pod: pod.name_any(), begun_us };
         histories.judge(ctx, &input).into_iter().for_each(|result| ctx.record(ctx.unless_starved(result)));
     }
     Ok(())

@@ -1,12 +1,12 @@
 //! When pods began to terminate, and whether a container was killed at the end of its grace period. Pure.
 
-use kube::api::ObjectMeta;
-use serde::{Deserialize, Serialize};
 use gauntlet_cluster::running;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::{Check, CheckResult, Finding, check_kinds, findings};
 use k8s_openapi::api::core::v1::{Container, ContainerStateTerminated, ContainerStatus, Pod, PodSpec};
 use kube::ResourceExt;
+use kube::api::ObjectMeta;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 check_kinds! {
@@ -161,7 +161,11 @@ mod tests {
             seen.observe(pod(0, &state), 41_000_000);
             let pods: Vec<Termination> = seen.0.into_values().collect();
             assert_eq!(pods[0].begun_us, 11_000_000);
-            assert_eq!(Shutdowns::new(Check::new("s", "c", "p"), pods.to_vec(), |_| counts).check().unwrap().outcome, expected, "{state}");
+            assert_eq!(
+                Shutdowns::new(Check::new("s", "c", "p"), pods.to_vec(), |_| counts).check().unwrap().outcome,
+                expected,
+                "{state}"
+            );
         }
     }
 }

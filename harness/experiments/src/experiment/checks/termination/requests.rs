@@ -1,10 +1,10 @@
 //! Judges the requests that were sent directly to a pod around the beginning of its termination. Pure.
 
-use serde::{Deserialize, Serialize};
 use gauntlet_core::checks::answers::why_late;
 use gauntlet_core::checks::load::PRE_STOP_PAUSE;
 use gauntlet_core::{Check, CheckResult, Finding, check_kinds, findings};
 use gauntlet_histories::history::{Attempt, History, OperationGroup, Outcome};
+use serde::{Deserialize, Serialize};
 
 check_kinds! {
     pub SERVES_WHILE_TERMINATING = "serves-while-terminating",
