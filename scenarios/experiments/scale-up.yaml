@@ -4,7 +4,6 @@ experiments:
       Every workload that is scaled on CPU is under load. Its autoscaler scales up to the maximum, and all pods become
       ready. Then the targets that a contract promises are tested.
     promise: kubernetes.autoscales
-    clients: {pause: 200ms}
     steps:
       - faults:
           - cpu-load: $all
