@@ -149,7 +149,11 @@ fn recorded_runs_break_the_checks_that_they_list_and_no_others() {
         let others = results.iter().filter(|result| result.outcome != gauntlet_core::Outcome::Held);
         let found: BTreeSet<String> =
             others.map(|it| format!("{:?} {} {}", it.outcome, it.check.id, it.check.subject_name())).collect();
-        let listed = std::fs::read_to_string(folder.join("not-held.txt")).unwrap();
+        let file = folder.join("not-held.txt");
+        if std::env::var_os("GAUNTLET_BLESS").is_some() {
+            std::fs::write(&file, found.iter().map(|line| format!("{line}\n")).collect::<String>()).unwrap();
+        }
+        let listed = std::fs::read_to_string(file).unwrap();
         assert!(!results.is_empty(), "{}", folder.display());
         assert_eq!(found, listed.lines().map(str::to_owned).collect(), "{}", folder.display());
     }

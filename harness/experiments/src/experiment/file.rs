@@ -23,7 +23,7 @@ use gauntlet_stores::driver::replicated;
 findings! {
     NothingToUpgrade = "nothing-to-upgrade" => "the experiment has an `upgrade`, and --from names no previous release";
     OptionalSteps { experiment: String, steps: usize } = "optional-steps"
-        => format!("not tested: {} of the experiment {experiment}; select it with --only", plural(*steps, "optional step"));
+        => format!("not tested: {} of the experiment {experiment}, which --only adds", plural(*steps, "step"));
     RolesUnknown { workload: String } = "roles-unknown"
         => format!("no driver can ask {workload} for its primary: list it under `stores`, or name a `pod`");
     FaultNotSupported { lack: MissingCapability } = "fault-not-supported" => {

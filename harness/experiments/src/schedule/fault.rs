@@ -188,17 +188,24 @@ impl Fault {
         }
     }
 
-    /// Its [`Self::pods`] or [`Self::whole_workloads`], to change them.
-    pub fn targets_mut(&mut self) -> Option<&mut Targets> {
+    /// As [`Self::pods`], to change them.
+    pub fn pods_mut(&mut self) -> Option<&mut Targets> {
         match self {
             Self::Kill(of) | Self::Stop(of) | Self::Hold(of) => Some(of),
             Self::CutFromPeers(of) | Self::CutFromClients(of) | Self::ApiOutageAfterKill(of) => Some(of),
             Self::Pause(Pause { of, .. }) | Self::Cut(Cut { of, .. }) => Some(of),
             Self::HoldSidecar(Sidecar { of, .. }) | Self::DamageFiles(DamagedFiles { of, .. }) => Some(of),
             Self::StopNodeOf(of) | Self::FreezeNodeOf(of) | Self::IsolateNodeOf(of) | Self::DrainNodeOf(of) => Some(of),
+            _ => None,
+        }
+    }
+
+    /// Its [`Self::whole_workloads`] or [`Self::pods`], to change them.
+    pub(super) fn targets_mut(&mut self) -> Option<&mut Targets> {
+        match self {
             Self::Restart(of) | Self::FillVolumesOf(of) | Self::BadRelease(BadRelease { of, .. }) => Some(of),
             Self::CpuLoad(of) | Self::ModerateCpuLoad(of) | Self::LoadBelowTarget(of) => Some(of),
-            _ => None,
+            _ => self.pods_mut(),
         }
     }
 

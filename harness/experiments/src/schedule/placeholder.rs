@@ -124,7 +124,8 @@ impl Step {
         let mut step = self.with_targets(|target| names.iter().cloned().map(role(target)).collect());
         let timings = step.faults.iter_mut().map(|timed| &mut timed.value.timing);
         for condition in timings.flat_map(|timing| timing.after.iter_mut().chain(&mut timing.until)) {
-            if let (Condition::Ready(name), Some(first)) = (condition, names.first())
+            if let Condition::Ready(name) = condition
+                && let Some(first) = names.first()
                 && is_placeholder(name)
             {
                 name.clone_from(first);

@@ -173,7 +173,7 @@ impl Draw<'_> {
         let roles = roles.into_iter().map(|(role, weight)| (role.clone(), weight / f64::from(1 + uses(&role))));
         let Some(role) = self.choose(roles.collect()) else { return fault };
         *self.generator.roles.entry(key(&role)).or_default() += 1;
-        if let Some(targets) = fault.targets_mut() {
+        if let Some(targets) = fault.pods_mut() {
             *targets = role.into();
         }
         fault
@@ -190,7 +190,7 @@ impl Draw<'_> {
         }
         let mut changed = step.clone();
         let id = timing::id_of(&mut changed.faults[index - 1].value, index - 1);
-        let Some(targets) = changed.faults[index].value.fault.targets_mut() else { return step };
+        let Some(targets) = changed.faults[index].value.fault.pods_mut() else { return step };
         *targets = Target::SamePod(id).into();
         if changed.can_run() { changed } else { step }
     }
@@ -200,7 +200,7 @@ impl Draw<'_> {
 fn without_conflicts(mut step: Step) -> Step {
     for index in 0..step.faults.len() {
         let can_run = step.can_run();
-        let targets = step.faults[index].value.fault.targets_mut().into_iter().flat_map(|targets| &mut targets.0);
+        let targets = step.faults[index].value.fault.pods_mut().into_iter().flat_map(|targets| &mut targets.0);
         for target in targets.filter(|_| !can_run) {
             if let Target::All(name) = target {
                 *target = Target::One(name.clone());

@@ -110,8 +110,8 @@ impl Search {
         stage.finish(recovery).await.map(drop)
     }
 
-    /// Records the [`Course`] of a trial, and returns whether the system has recovered. Only the first step begins later
-    /// than `until`.
+    /// Records the [`Course`] of a trial, and returns whether the system has recovered. Only the first step begins
+    /// later than `until`.
     async fn take_steps(&self, stage: &Stage<'_>, steps: &[Step], until: Duration) -> Result<bool, Error> {
         let ctx = stage.ctx;
         for (number, step) in steps.iter().enumerate().take_while(|(number, _)| *number == 0 || self.now() < until) {

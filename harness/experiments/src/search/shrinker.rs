@@ -88,7 +88,7 @@ fn without_fault(step: &Step, index: usize) -> Step {
         timing.after.clone_from(&removed.timing.after);
     }
     for other in &mut step.faults {
-        let Some((targets, own)) = other.value.fault.targets_mut().zip(removed.fault.pods()) else { continue };
+        let Some((targets, own)) = other.value.fault.pods_mut().zip(removed.fault.pods()) else { continue };
         if removed.timing.id.clone().is_some_and(|id| targets.0 == [Target::SamePod(id)]) {
             targets.clone_from(own);
         }
@@ -113,7 +113,7 @@ fn references(timed: &TimedFault) -> impl Iterator<Item = &String> {
 fn fewer_targets(step: &Step) -> Vec<Step> {
     let with_one_pod = |index: usize| {
         let mut step = step.clone();
-        let targets = step.faults[index].value.fault.targets_mut()?;
+        let targets = step.faults[index].value.fault.pods_mut()?;
         let [Target::All(name) | Target::Majority(name)] = &targets.0[..] else { return None };
         *targets = Target::One(name.clone()).into();
         Some(step)

@@ -174,6 +174,19 @@ experiments:
       - faults: [{hold: {most-sentinels: $store}}]
         checks: [sentinel-quorum]
       - faults: [{kill: {each: $store}}]
+  - name: drains-under-load
+    clients: {pause: 100ms, timeout: 20s}
+    checks: [quorum-kept]
+    steps:
+      - faults: [exhaust-pdbs]
+      - faults:
+          - {id: member, hold: {pod: db-0}, until: {stalled: drain}}
+          - {id: drain, drain-node-of: {pod: db-1}, after: {unready: member}}
+      - faults: [{moderate-cpu-load: web}, {load-below-target: web}, {drain-node-of: web, id: a}, {kill: web, after: {stalled: a}}]
+        optional: true
+      - faults: [{stop-node-of: {all: db}}]
+        checks: [synced-writes-kept]
+        attempts: 3
   - name: bad-upgrade
     steps:
       - faults: [{dns-outage, for: 5s}, {upgrade, plus: 1s}, {reapply, after: {ready: web}}]

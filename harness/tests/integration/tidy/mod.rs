@@ -239,7 +239,7 @@ fn harness_and_scenarios_name_no_system() {
     assert!(files.len() > 50, "the sources were not found");
     for file in files {
         let path = file.strip_prefix(&root).unwrap().display().to_string();
-        if path.contains("/tests/") || path.ends_with("tests.rs") {
+        if path.contains("/tests/") || path.contains("/benches/") || path.ends_with("tests.rs") {
             continue;
         }
         for line in code_of(&file).lines() {

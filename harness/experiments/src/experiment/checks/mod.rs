@@ -1,5 +1,6 @@
 //! The checks that a file can name, by what their faults are about. Each is one function that follows the
-//! [moments](super::moments) of its step or of its experiment. Those of stores and of lost nodes are beside this module.
+//! [moments](super::moments) of its step or of its experiment. Those of stores and of lost nodes are beside this
+//! module.
 
 mod api;
 mod autoscalers;

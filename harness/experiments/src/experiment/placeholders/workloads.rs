@@ -135,7 +135,8 @@ pub async fn deployments(ctx: &ScenarioContext, step: &Step) -> Result<Turns, Er
     Ok(turns(ctx, step, vec![released], NoRollingDeployment))
 }
 
-/// One Deployment with several ready pods: stores may need all of theirs. An outage of the API is tested without one too.
+/// One Deployment with several ready pods: stores may need all of theirs. An outage of the API is also tested
+/// without one.
 pub fn replicated(ctx: &ScenarioContext, step: &Step) -> Turns {
     let snapshot = ctx.view().snapshot();
     let mut candidates = up(ctx);
