@@ -32,6 +32,14 @@ crate::check_inputs! {
     input::Unavailability = "unavailability", histories;
     input::LoadControl = "control", histories;
     input::Writes = "writes", history;
+    input::Messages = "messages", history;
+    input::Consumer = "consumer", history;
+    input::Jobs = "jobs", history;
+    input::Records = "records", history;
+    input::Failures = "failures", history;
+    input::Latency = "latency", history;
+    input::Revisions = "revisions", history;
+    input::Transactions = "transactions", history;
     input::Cuts = "cuts", history;
     input::Refusals = "refusals", history;
     input::NeedsQuorum = "needs-quorum", history;

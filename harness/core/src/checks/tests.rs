@@ -26,23 +26,6 @@ use gauntlet_histories::history::{
 };
 use std::collections::BTreeMap;
 
-/// A run saves these only as parts of a judgement.
-#[expect(dead_code)]
-mod parts {
-    use super::*;
-
-    crate::check_inputs! {
-        Messages = "messages", history;
-        Consumer = "consumer", history;
-        Jobs = "jobs", history;
-        Records = "records", history;
-        Failures = "failures", history;
-        Latency = "latency", history;
-        Revisions = "revisions", history;
-        Transactions = "transactions", history;
-    }
-}
-
 fn check(name: &'static str) -> Check {
     Check::new("redis.failover", name, "p").about(Subject::client("redis")).when(Situation::PodDown("r-1".into()))
 }
