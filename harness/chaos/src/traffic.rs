@@ -46,7 +46,7 @@ const BOTH_SIDES: &str = "pods to run on both sides of the traffic fault";
 /// How many times a path is dialled to generate traffic for the fault to affect.
 const TRIES: usize = 40;
 
-/// A cut, a refusal, a reset, a loss, a limited rate or a delay.
+/// A cut, a refusal, a reset, a loss or a delay.
 pub struct DisturbTraffic {
     id: String,
     fault: TrafficFault,
@@ -142,7 +142,7 @@ impl DisturbTraffic {
                 let rejected = self.degrades(fault_context, paths).await?.dropped;
                 Ok(ConnectionsRejected { connections, are_refused, rejected }.into())
             }
-            Effect::Loss { .. } | Effect::Rate { .. } => {
+            Effect::Loss { .. } => {
                 let Counters { dropped, seen, .. } = self.degrades(fault_context, paths).await?;
                 Ok(PacketsDropped { dropped, of: seen }.into())
             }
@@ -301,7 +301,6 @@ fn describe_effect(traffic: &str, effect: Effect) -> String {
         Effect::Refuse => format!("refuse {traffic}"),
         Effect::Reset => format!("reset the connections of {traffic}"),
         Effect::Loss { percent } => format!("drop {percent} % of {traffic}"),
-        Effect::Rate { kilobytes_per_second } => format!("limit {traffic} to {kilobytes_per_second} kB/s"),
         Effect::Delay { ms, jitter_ms: 0 } => format!("delay {traffic} by {ms} ms"),
         Effect::Delay { ms, jitter_ms } => format!("delay {traffic} by {ms} ± {jitter_ms} ms"),
     }

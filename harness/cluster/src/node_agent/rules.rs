@@ -75,14 +75,10 @@ fn drops(fault: &TrafficFault, direction: Direction, peers: &[&str]) -> Vec<Stri
         Direction::Input => "saddr",
         Direction::Output => "daddr",
     };
-    let limit = match fault.effect {
-        Effect::Rate { kilobytes_per_second } => rules::rate_over(kilobytes_per_second),
-        _ => String::new(),
-    };
     let (six, four): (Vec<&str>, Vec<&str>) = peers.iter().copied().partition(|peer| peer.contains(':'));
     let families = [("ip", four), ("ip6", six)].into_iter().filter(|(_, peers)| !peers.is_empty());
     let addresses = families.map(|(family, peers)| format!("{family} {side} {{ {} }}", peers.join(", ")));
-    addresses.flat_map(|addresses| rules::drops(fault, &addresses, &limit)).collect()
+    addresses.flat_map(|addresses| rules::drops(fault, &addresses)).collect()
 }
 
 fn party_members(party: &Party, snapshot: &Snapshot) -> Vec<Member> {
@@ -194,11 +190,10 @@ mod tests {
 
     #[test]
     fn peers_of_both_address_families_have_rules_of_their_own() {
-        let rate = Effect::Rate { kilobytes_per_second: 9 };
-        let fault = TrafficFault { effect: rate, ..cut(Party::pod("ns", "a"), Party::pod("ns", "b")) };
-        let limited = "counter name seen limit rate over 9 kbytes/second burst 128 kbytes counter name dropped drop";
+        let fault = cut(Party::pod("ns", "a"), Party::pod("ns", "b"));
+        let dropped = "counter name seen counter name dropped drop";
         let rules = drops(&fault, Direction::Output, &["10.0.0.1", "fd00::1"]);
-        assert_eq!(rules, [format!("ip daddr {{ 10.0.0.1 }} {limited}"), format!("ip6 daddr {{ fd00::1 }} {limited}")]);
+        assert_eq!(rules, [format!("ip daddr {{ 10.0.0.1 }} {dropped}"), format!("ip6 daddr {{ fd00::1 }} {dropped}")]);
         assert!(drops(&fault, Direction::Input, &[]).is_empty());
     }
 

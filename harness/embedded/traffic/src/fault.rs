@@ -18,7 +18,7 @@ pub struct TrafficFault {
     pub both_ways: bool,
     /// Empty means all traffic.
     pub ports: Vec<u16>,
-    /// A loss is from 1 to 100 %. A rate applies to each direction.
+    /// A loss is from 1 to 100 %.
     pub effect: Effect,
 }
 
@@ -52,8 +52,6 @@ pub enum Effect {
     Reset,
     /// Each is dropped with this probability.
     Loss { percent: u8 },
-    /// Those that exceed this rate are dropped.
-    Rate { kilobytes_per_second: u32 },
     /// Each is delayed by `ms`, plus or minus up to `jitter_ms`.
     Delay { ms: u32, jitter_ms: u32 },
 }
@@ -155,12 +153,12 @@ mod tests {
             to: vec![Party::address("10.0.0.1")],
             both_ways: true,
             ports: vec![],
-            effect: Effect::Rate { kilobytes_per_second: 9 },
+            effect: Effect::Loss { percent: 9 },
         };
         let written = serde_json::to_value(&fault).unwrap();
         let expected = json!({"from": [{"kind": "pod", "namespace": "a", "name": "b"}, {"kind": "node", "name": "n"}],
             "to": [{"kind": "address", "address": "10.0.0.1"}], "both_ways": true, "ports": [],
-            "effect": {"kind": "rate", "kilobytes_per_second": 9}});
+            "effect": {"kind": "loss", "percent": 9}});
         assert_eq!(written, expected);
         assert_eq!(serde_json::to_value(Effect::Cut).unwrap(), json!({"kind": "cut"}));
         assert_eq!(serde_json::from_value::<TrafficFault>(written).unwrap(), fault);

@@ -3,25 +3,16 @@
 use crate::fault::{Counters, Effect, TrafficFault};
 use serde_json::Value;
 
-/// What may exceed a limited rate at once, in kilobytes: the kernel hands packets over in bundles of up to 64.
-const BURST: u32 = 128;
-
 /// The declaration of the counters that the rules below use.
 pub const COUNTERS: &str = "\tcounter seen {}\n\tcounter dropped {}\n";
 
-/// A limit that only packets above the rate match, as a limit of nftables says it.
-pub fn rate_over(kilobytes_per_second: u32) -> String {
-    format!("rate over {kilobytes_per_second} kbytes/second burst {BURST} kbytes")
-}
-
 /// The rules that drop what the fault is about among the packets that `addresses` matches, as in `ip saddr 10.0.0.1`.
 ///
-/// `limit` matches what exceeds a limited rate; only that effect uses it. A delay drops nothing and has no rules here.
-pub fn drops(fault: &TrafficFault, addresses: &str, limit: &str) -> Vec<String> {
+/// A delay drops nothing and has no rules here.
+pub fn drops(fault: &TrafficFault, addresses: &str) -> Vec<String> {
     let share = match fault.effect {
         Effect::Cut => String::new(),
         Effect::Loss { percent } => format!("numgen random mod 100 < {percent} "),
-        Effect::Rate { .. } => format!("limit {limit} "),
         Effect::Refuse | Effect::Reset => return rejections(fault, addresses),
         Effect::Delay { .. } => return vec![],
     };
@@ -98,13 +89,9 @@ mod tests {
                     })
                     .to_vec(),
             ),
-            (
-                fault(false, &[], Effect::Rate { kilobytes_per_second: 9 }),
-                vec!["A counter name seen limit name \"there\" counter name dropped drop".to_owned()],
-            ),
             (fault(false, &[], Effect::Delay { ms: 9, jitter_ms: 0 }), vec![]),
         ] {
-            assert_eq!(drops(&fault, "A", "name \"there\""), expected);
+            assert_eq!(drops(&fault, "A"), expected);
         }
     }
 

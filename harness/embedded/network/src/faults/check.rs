@@ -16,9 +16,6 @@ pub fn check(name: &str, fault: &TrafficFault) -> Result<(), String> {
         Effect::Loss { percent } if !(1..=100).contains(&percent) => {
             return Err(format!("a loss of {percent} % is out of range: it must be from 1 to 100"));
         }
-        Effect::Rate { kilobytes_per_second: 0 } => {
-            return Err("a rate must be greater than 0; use a cut instead".into());
-        }
         Effect::Refuse | Effect::Reset if fault.ports.is_empty() => {
             return Err("only connections to given ports can be refused or reset".into());
         }
@@ -75,7 +72,6 @@ mod tests {
         assert!(refused("a b", fault(any_address(), Effect::Cut)).contains("the fault's name \"a b\""));
         assert!(refused("a", fault(Party::address("x"), Effect::Cut)).contains("\"x\" is not an IPv4"));
         assert!(refused("a", fault(any_address(), Effect::Loss { percent: 0 })).contains("a loss of 0 %"));
-        assert!(refused("a", fault(any_address(), Effect::Rate { kilobytes_per_second: 0 })).contains("a cut"));
         let delay = |ms| Effect::Delay { ms, jitter_ms: 0 };
         assert!(refused("a", fault(any_address(), delay(0))).contains("must be greater than 0"));
         assert!(refused("a", fault(any_address(), delay(9))).contains("0.0.0.0/0 is not within the pod CIDR"));

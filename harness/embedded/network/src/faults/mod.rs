@@ -1,4 +1,4 @@
-//! Network faults between parties: cuts, packet loss, delays and rate limits, one way or both ways, with counters.
+//! Network faults between parties: cuts, packet loss and delays, one way or both ways, with counters.
 //!
 //! - [`nft`]: the table of a fault (pure)
 //! - [`delay`]: how packets are delayed

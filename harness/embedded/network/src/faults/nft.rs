@@ -38,18 +38,13 @@ fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, way: Option<&Way>) 
         set(&mut text, &format!("set {name}"), "ipv4_addr\n\t\tflags interval", addresses.texts());
     }
     text.push_str(rules::COUNTERS);
-    if let Effect::Rate { kilobytes_per_second } = fault.effect {
-        for name in ["there", "back"] {
-            let _ = writeln!(text, "\tlimit {name} {{\n\t\t{}\n\t}}", rules::rate_over(kilobytes_per_second));
-        }
-    }
     if fault.effect == Effect::Cut {
         add_unanswered(&mut text);
     }
     text.push_str("\tchain judge {\n");
-    add_rules(&mut text, fault, "ip saddr @from ip daddr @to", "there", way);
+    add_rules(&mut text, fault, "ip saddr @from ip daddr @to", way);
     if fault.both_ways {
-        add_rules(&mut text, fault, "ip saddr @to ip daddr @from", "back", way);
+        add_rules(&mut text, fault, "ip saddr @to ip daddr @from", way);
     }
     text.push_str("\t}\n");
     // After DNAT, before connection state is checked; for a delay also before routing.
@@ -113,9 +108,9 @@ pub fn remove(name: &str) -> String {
     format!("table ip {table} {{\n}}\ndelete table ip {table}\n")
 }
 
-fn add_rules(text: &mut String, fault: &TrafficFault, parties: &str, limit: &str, way: Option<&Way>) {
+fn add_rules(text: &mut String, fault: &TrafficFault, parties: &str, way: Option<&Way>) {
     let rules = match way {
-        None => [remember_unanswered(fault, parties), rules::drops(fault, parties, &format!("name {limit}"))].concat(),
+        None => [remember_unanswered(fault, parties), rules::drops(fault, parties)].concat(),
         Some(Way { mark, .. }) => {
             let pods = format!("ip saddr {POD_CIDR} ip daddr {POD_CIDR}");
             let rule = |ports| format!("{parties} {pods} {ports}counter name seen meta mark set {mark:#x}");
@@ -138,18 +133,12 @@ mod tests {
     }
 
     #[test]
-    fn each_direction_has_its_own_parties_and_its_own_limit() {
-        let rate = fault(true, &[], Effect::Rate { kilobytes_per_second: 100 });
-        let text = table_of("x", &rate, &Sides::default(), None);
+    fn each_direction_has_its_own_parties() {
+        let text = table_of("x", &fault(true, &[], Effect::Cut), &Sides::default(), None);
         let rules: Vec<&str> = text.lines().map(str::trim).filter(|line| line.starts_with("ip saddr")).collect();
-        let drops = |addresses: &str, limit: &str| {
-            format!("{addresses} counter name seen limit name {limit} counter name dropped drop")
-        };
-        let there = "ip saddr @from ip daddr @to";
-        let back = "ip saddr @to ip daddr @from";
-        assert_eq!(rules, [drops(there, "there"), drops(back, "back")]);
+        let drops = |addresses| format!("{addresses} counter name seen counter name dropped drop");
+        assert_eq!(rules, ["ip saddr @from ip daddr @to", "ip saddr @to ip daddr @from"].map(drops));
         assert!(text.contains("table ip fault-x {"), "{text}");
-        assert!(text.contains("limit back {\n\t\trate over 100 kbytes/second"), "{text}");
     }
 
     #[test]

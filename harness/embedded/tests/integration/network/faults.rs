@@ -154,31 +154,19 @@ async fn a_cut_follows_a_pod_that_comes_back_with_another_address() {
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn loss_drops_its_share_and_a_rate_limit_drops_the_excess() {
+async fn loss_drops_its_share() {
     let cluster = Cluster::start().await;
     let [a, b, _] = three(&cluster).await;
     let loss = TrafficFault { effect: Effect::Loss { percent: 30 }, both_ways: false, ..cut(pod("a"), pod("b")) };
     cluster.network.disturb("f", loss).await.unwrap();
     let socket = embedded_network::netns::NetNs::open(&a.netns).unwrap();
     let socket = socket.bind_udp("0.0.0.0:0".parse().unwrap()).await.unwrap();
-    let flood = async |count: usize| {
-        for _ in 0..count {
-            socket.send_to(&[0; 1000], (b.address, 53)).await.unwrap();
-        }
-    };
-    flood(2000).await;
+    for _ in 0..2000 {
+        socket.send_to(&[0; 1000], (b.address, 53)).await.unwrap();
+    }
     let counters = cluster.network.counters("f").await.unwrap();
     let share = counters.dropped as f64 / counters.seen as f64;
     assert!(counters.seen >= 2000 && (0.2..0.4).contains(&share), "{counters:?}");
-    let rate = Effect::Rate { kilobytes_per_second: 100 };
-    cluster
-        .network
-        .disturb("f", TrafficFault { effect: rate, both_ways: false, ..cut(pod("a"), pod("b")) })
-        .await
-        .unwrap();
-    flood(2000).await;
-    let counters = cluster.network.counters("f").await.unwrap();
-    assert!(counters.dropped > 0 && counters.dropped < counters.seen, "{counters:?}");
     cluster.stop().await;
 }
 
@@ -232,7 +220,7 @@ async fn delayed_packets_are_filtered_like_others() {
     let effect = Effect::Delay { ms: 50, jitter_ms: 20 };
     cluster.network.disturb("late", TrafficFault { effect, ..cut(pod("a"), pod("b")) }).await.unwrap();
     // Other faults see a packet once.
-    let all = TrafficFault { effect: Effect::Rate { kilobytes_per_second: 10_000 }, ..cut(pod("a"), pod("b")) };
+    let all = TrafficFault { effect: Effect::Loss { percent: 1 }, ..cut(pod("a"), pod("b")) };
     cluster.network.disturb("counted", TrafficFault { both_ways: false, ports: vec![53], ..all }).await.unwrap();
     let socket = embedded_network::netns::NetNs::open(&a.netns).unwrap();
     let socket = socket.bind_udp("0.0.0.0:0".parse().unwrap()).await.unwrap();
@@ -240,8 +228,8 @@ async fn delayed_packets_are_filtered_like_others() {
     for _ in 0..10 {
         socket.send_to(b"x", (b.address, 53)).await.unwrap();
         let answered = tokio::time::timeout(SOON, socket.recv(&mut answer)).await;
-        let counters = [cluster.network.counters("late").await, cluster.network.counters("counted").await];
-        assert!(matches!(answered, Ok(Ok(1))), "{answered:?} after {counters:?}");
+        let counted = cluster.network.counters("counted").await.unwrap();
+        assert!(matches!(answered, Ok(Ok(1))) || counted.dropped > 0, "{answered:?} after {counted:?}");
     }
     assert_eq!(cluster.network.counters("counted").await.unwrap().seen, 10);
     let service = std::net::Ipv4Addr::new(10, 96, 1, 1);
@@ -272,7 +260,7 @@ pub fn tests() -> Vec<live_test::Test> {
         a_cut_may_be_one_way_and_of_some_ports_only,
         nodes_are_cut_with_their_pods_and_only_then_with_probes,
         a_cut_follows_a_pod_that_comes_back_with_another_address,
-        loss_drops_its_share_and_a_rate_limit_drops_the_excess,
+        loss_drops_its_share,
         a_delay_affects_only_the_named_parties_until_it_is_healed,
         delayed_packets_are_filtered_like_others,
     ]
