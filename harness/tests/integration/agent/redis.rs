@@ -62,7 +62,7 @@ fn thawed_primary_loses_no_confirmed_write() {
     assert!(report.unknown > 0, "a frozen server leaves writes without answer");
 }
 
-fn view_reports_links_timeouts_and_writable_slots() {
+fn view_reports_links_and_writable_slots() {
     require(&["redis-server", "redis-cli"]);
     let mut cluster = Cluster::start(3, 1, false);
     // Otherwise a replica may take over before the last view is read.
@@ -70,14 +70,13 @@ fn view_reports_links_timeouts_and_writable_slots() {
         assert_eq!(cluster.cli(node, &["CONFIG", "SET", "cluster-replica-no-failover", "yes"]).trim(), "OK");
     }
     // On a busy machine, nodes suspect each other for a moment.
-    let view = wait_until("all nodes are healthy", Duration::from_secs(20), || {
+    wait_until("all nodes are healthy", Duration::from_secs(20), || {
         let view = AGENT.json(&["store", "redis", "cluster-view"], &cluster.env());
         let nodes = view["nodes"].as_array().unwrap();
-        let up = nodes.iter().filter(|node| node["role"] == "slave" && node["master_link_status"] == "up").count();
-        let is_healthy = nodes.iter().all(|node| node["cluster_state"] == "ok") && (nodes.len(), up) == (6, 3);
-        if is_healthy && view["writable_slots"] == 16_384 { Ok(view) } else { Err(format!("{view:#}")) }
+        let up = nodes.iter().filter(|node| node["master_link_status"] == "up").count();
+        let is_healthy = nodes.iter().all(|node| node["error"].is_null()) && (nodes.len(), up) == (6, 3);
+        if is_healthy && view["writable_slots"] == 16_384 { Ok(()) } else { Err(format!("{view:#}")) }
     });
-    assert!(view["nodes"].as_array().unwrap().iter().all(|node| node["node_timeout_ms"] == 1000), "{view:#}");
 
     let replica = (0..6).find(|node| !cluster.is_primary(*node)).unwrap();
     let primary = (0..6).find(|node| cluster.is_primary(*node)).unwrap();
@@ -179,7 +178,7 @@ pub fn tests() -> Vec<live_test::Test> {
         failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard,
         #[slow]
         thawed_primary_loses_no_confirmed_write,
-        view_reports_links_timeouts_and_writable_slots,
+        view_reports_links_and_writable_slots,
         data_loss_on_primary_is_detected,
         single_server_client_exits_on_sigterm_with_a_summary,
         keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are,

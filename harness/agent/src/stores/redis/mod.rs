@@ -47,7 +47,7 @@ pub enum Command {
         /// `host:port` of the servers among which the primaries must be.
         members: Vec<String>,
     },
-    /// Print each node's view of the cluster, and the result of a write to each shard.
+    /// Print the state of each node of the cluster, and how many slots accept a write.
     ClusterView {
         /// Timeout of one query to one node, in milliseconds.
         #[arg(long, default_value_t = 2000)]
