@@ -148,16 +148,6 @@ impl Drop for Process {
     }
 }
 
-/// A child that does not outlive its test, where [`Process`] does not fit.
-pub struct ChildGuard(pub Child);
-
-impl Drop for ChildGuard {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
 /// Polls until `ask` succeeds. Panics with the last error when the deadline passes.
 pub fn wait_until<T>(what: &str, deadline: Duration, mut ask: impl FnMut() -> Result<T, String>) -> T {
     let until = Instant::now() + deadline;

@@ -20,12 +20,8 @@ pub struct Config {
     pub client: String,
     /// Where the history goes; must be writable.
     pub history_dir: PathBuf,
-    /// Whether to copy the history to standard output.
-    pub stream: bool,
     /// The address of the control API.
     pub control: SocketAddr,
-    /// Whether to start without waiting for the `start` command.
-    pub autostart: bool,
     /// How long a worker pauses between two operations.
     pub pause_ms: u64,
     /// How long one operation may take before its outcome is called unknown.
@@ -117,9 +113,7 @@ impl Default for Config {
         Self {
             client: "client".into(),
             history_dir: "/history".into(),
-            stream: true,
             control: SocketAddr::from(([0, 0, 0, 0], 7070)),
-            autostart: false,
             pause_ms: 20,
             op_timeout_ms: 1500,
             start_timeout_ms: 60_000,

@@ -2,9 +2,8 @@
 //!
 //! `agent client pipeline|records|services|STORE`. Servers and credentials come from the same environment
 //! variables that the system's services use (`REDIS_URL`, `PGHOST`, `NATS_URL`, …; see [`crate::stores`]).
-//! A client has *sessions*, each with a configuration ([`Config`]) and a history. One from `--config FILE` or
-//! `GAUNTLET_CLIENT_CONFIG` is the session without a name. Each operation is written to the history file before it is
-//! sent. Stdout carries a best-effort copy, which may lag or break.
+//! A client has *sessions*, each with a configuration ([`Config`]) and a history. One from `GAUNTLET_CLIENT_CONFIG` is
+//! the session without a name. Each operation is written to the history file before it is sent.
 //!
 //! A session is `idle`, `running`, `stopped`, `verifying` or `verified`. Control ([`control`]) is HTTP on port 7070,
 //! with `?session=NAME`: `POST /start` (opens the session if the body is a configuration, and responds once the system
@@ -29,8 +28,6 @@ mod sessions;
 mod store_clients;
 mod streams;
 
-use std::path::PathBuf;
-use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -42,7 +39,7 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 pub use config::Config;
-pub use control::ControlArgs;
+pub use control::{ControlArgs, send_command};
 
 use crate::settings::env;
 use crate::{lifecycle, output};
@@ -79,9 +76,6 @@ pub(crate) const OTHER_KINDS: &[&str] = &["pipeline", "records", "services"];
 pub struct ClientArgs {
     /// `pipeline`, `records`, `services`, or the protocol of a store.
     kind: String,
-    /// A JSON configuration file. Without it and GAUNTLET_CLIENT_CONFIG, no session is open at first.
-    #[arg(long)]
-    config: Option<PathBuf>,
 }
 
 /// Runs a client until TERM.
@@ -89,7 +83,8 @@ pub struct ClientArgs {
 /// # Errors
 /// Bad configuration, a port that is taken, or a history that cannot be written.
 pub(crate) async fn run(args: ClientArgs, store_client: fn(&str, &Config) -> Result<Arc<dyn Client>>) -> Result<()> {
-    let config = read_config(args.config)?;
+    let config = env("GAUNTLET_CLIENT_CONFIG").map(|text| serde_json::from_str::<Config>(&text)).transpose();
+    let config = config.context("GAUNTLET_CLIENT_CONFIG is not a valid client configuration")?;
     let earlier = records::EarlierRecords::default();
     let sessions = Arc::new(Sessions::new(Box::new(move |config| match args.kind.as_str() {
         "pipeline" => Ok(Arc::new(pipeline::PipelineClient::new(config)?)),
@@ -99,14 +94,7 @@ pub(crate) async fn run(args: ClientArgs, store_client: fn(&str, &Config) -> Res
     })));
     let shutdown = lifecycle::shutdown_on_signal()?;
     if let Some(config) = &config {
-        let runner = sessions.open("", config).await?;
-        if config.autostart {
-            tokio::spawn(async move {
-                if let Err(error) = runner.start().await {
-                    tracing::error!("the client did not start: {error:#}");
-                }
-            });
-        }
+        sessions.open("", config).await?;
     }
     let served = control::serve(config.unwrap_or_default().control, sessions.clone(), shutdown).await;
     for runner in sessions.runners() {
@@ -117,27 +105,4 @@ pub(crate) async fn run(args: ClientArgs, store_client: fn(&str, &Config) -> Res
         }
     }
     served
-}
-
-/// Sends one command to a client and prints the response. The exit code is 0 if the command succeeded.
-///
-/// # Errors
-/// The client does not respond.
-pub async fn send_command(args: ControlArgs) -> Result<ExitCode> {
-    control::send_command(args).await
-}
-
-fn read_config(path: Option<PathBuf>) -> Result<Option<Config>> {
-    let (text, origin) = match path {
-        Some(path) => {
-            let text =
-                std::fs::read_to_string(&path).with_context(|| format!("{} could not be read", path.display()))?;
-            (text, path.display().to_string())
-        }
-        None => match env("GAUNTLET_CLIENT_CONFIG") {
-            Some(text) => (text, "GAUNTLET_CLIENT_CONFIG".into()),
-            None => return Ok(None),
-        },
-    };
-    serde_json::from_str(&text).with_context(|| format!("{origin} is not a valid client configuration"))
 }

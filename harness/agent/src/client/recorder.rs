@@ -1,20 +1,16 @@
-//! Writes the history to a file, which is authoritative, and a best-effort copy to stdout.
+//! Writes the history to a file.
 
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::mpsc::{SyncSender, sync_channel};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result};
 use gauntlet_histories::history::{Entry, History, Observation, Operation, OperationGroup, Outcome, Reply, Stamp};
 use serde_json::{Value, json};
-
-/// Number of lines buffered for a slow stdout reader. Further lines are dropped from the copy.
-const STREAM_LAG: usize = 4096;
 
 /// The result of an operation.
 #[derive(Debug)]
@@ -57,8 +53,6 @@ pub struct Recorder {
     next_id: AtomicU64,
     /// `None` after a failed write: appending to a truncated line would make the whole history unreadable.
     file: Mutex<Option<File>>,
-    stream: Option<SyncSender<String>>,
-    dropped: Arc<AtomicU64>,
     tallies: Mutex<Tallies>,
 }
 
@@ -103,7 +97,7 @@ impl Recorder {
     ///
     /// # Errors
     /// The folder or the file cannot be created.
-    pub fn create(folder: &Path, client: &str, stream: bool) -> Result<Self> {
+    pub fn create(folder: &Path, client: &str) -> Result<Self> {
         let began_us = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_micros() as u64);
         let client = format!("{client}-{:x}", began_us / 1000);
         std::fs::create_dir_all(folder).with_context(|| format!("{} could not be created", folder.display()))?;
@@ -113,7 +107,6 @@ impl Recorder {
             .append(true)
             .open(&path)
             .with_context(|| format!("the history {} could not be created", path.display()))?;
-        let dropped = Arc::new(AtomicU64::new(0));
         Ok(Self {
             client,
             folder: folder.into(),
@@ -121,8 +114,6 @@ impl Recorder {
             began_us,
             next_id: AtomicU64::new(0),
             file: Mutex::new(Some(file)),
-            stream: stream.then(|| copy_to_stdout(dropped.clone())),
-            dropped,
             tallies: Mutex::default(),
         })
     }
@@ -227,7 +218,6 @@ impl Recorder {
         status["client"] = json!(self.client);
         status["under_way"] = json!(tallies.under_way.len());
         status["groups"] = json!(groups);
-        status["stream_dropped"] = json!(self.dropped.load(Ordering::Relaxed));
         status
     }
 
@@ -251,26 +241,8 @@ impl Recorder {
             *guard = None;
             return Err(error).context("the history cannot be written");
         }
-        if let Some(stream) = &self.stream
-            && stream.try_send(line).is_err()
-        {
-            self.dropped.fetch_add(1, Ordering::Relaxed);
-        }
         Ok(())
     }
-}
-
-/// Copies lines to stdout on a separate thread, since a stalled reader blocks the writer.
-fn copy_to_stdout(dropped: Arc<AtomicU64>) -> SyncSender<String> {
-    let (sender, lines) = sync_channel::<String>(STREAM_LAG);
-    std::thread::spawn(move || {
-        for line in lines {
-            if std::io::stdout().write_all(line.as_bytes()).is_err() {
-                dropped.fetch_add(1, Ordering::Relaxed);
-            }
-        }
-    });
-    sender
 }
 
 #[cfg(test)]
@@ -288,7 +260,7 @@ mod tests {
     #[test]
     fn a_group_that_has_not_begun_has_no_successes() {
         let folder = tempfile::tempdir().unwrap();
-        let recorder = Recorder::create(folder.path(), "c", false).unwrap();
+        let recorder = Recorder::create(folder.path(), "c").unwrap();
         recorder.expect(group());
         assert_eq!(recorder.status()["groups"]["service:g"]["ok"], 0);
     }
@@ -296,7 +268,7 @@ mod tests {
     #[test]
     fn invocation_is_in_the_file_before_the_operation_begins() {
         let folder = tempfile::tempdir().unwrap();
-        let recorder = Recorder::create(folder.path(), "c", false).unwrap();
+        let recorder = Recorder::create(folder.path(), "c").unwrap();
         let id = recorder.invoke(0, &group(), probe()).unwrap();
         assert_eq!(recorder.history().unwrap().attempts[0].outcome, Outcome::Unknown);
         recorder.complete(id, Completion::ok(Reply::HttpProbe { status: 200 })).unwrap();
@@ -308,7 +280,7 @@ mod tests {
     #[test]
     fn write_that_failed_closes_the_history_and_leaves_it_readable() {
         let folder = tempfile::tempdir().unwrap();
-        let recorder = Recorder::create(folder.path(), "c", false).unwrap();
+        let recorder = Recorder::create(folder.path(), "c").unwrap();
         recorder.invoke(0, &group(), probe()).unwrap();
         // A device that is always full.
         let real = recorder.file.lock().unwrap().replace(OpenOptions::new().write(true).open("/dev/full").unwrap());
@@ -324,7 +296,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("c-0.jsonl"), "{\"kind\":\"invoke\",\"client\":\"c-0\",\"process\":0,\"id\":1,\"at\":{\"mono_us\":1,\"wall_us\":1},\"op\":{\"type\":\"http_probe\",\"target\":\"t\"}}\n\
             {\"kind\":\"comp").unwrap();
-        let recorder = Recorder::create(folder.path(), "c", false).unwrap();
+        let recorder = Recorder::create(folder.path(), "c").unwrap();
         recorder.invoke(0, &group(), probe()).unwrap();
         let history = recorder.history().unwrap();
         assert_eq!(history.attempts.len(), 2);

@@ -30,7 +30,7 @@ impl Sessions {
     /// The configuration is invalid, or the history cannot be written.
     pub async fn open(&self, name: &str, config: &Config) -> Result<Arc<Runner>> {
         self.close(name).await?;
-        let recorder = Recorder::create(&config.history_dir, &config.client, config.stream)?;
+        let recorder = Recorder::create(&config.history_dir, &config.client)?;
         let runner = Arc::new(Runner::new((self.factory)(config)?, Arc::new(recorder), config));
         self.all().insert(name.to_owned(), runner.clone());
         Ok(runner)
@@ -100,7 +100,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let sessions = Sessions::new(Box::new(|_| Ok(Arc::new(OneOperation))));
         for name in ["a", "b", "a"] {
-            let config = Config { history_dir: folder.path().join(name), stream: false, ..Config::default() };
+            let config = Config { history_dir: folder.path().join(name), ..Config::default() };
             sessions.open(name, &config).await.unwrap().start().await.unwrap();
         }
         sessions.close("b").await.unwrap();

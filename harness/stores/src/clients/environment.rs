@@ -77,7 +77,6 @@ pub fn settings(deployment: Deployment<'_>, client: &Client<'_>, session: &Sessi
     let mut settings = json!({
         "client": session.name(client),
         "history_dir": format!("/history/{}", session.fleet),
-        "stream": false,
         "pause_ms": session.load.pause_ms,
     });
     let of_store = |store| driver::for_store(store).client(&connection(deployment, client, store, session)).settings;

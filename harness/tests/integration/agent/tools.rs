@@ -148,47 +148,12 @@ fn usage_errors_and_failures_have_different_exit_codes() {
         (&["client", "reddis"][..], "redis", 2),
         (&["nonsense"][..], "unrecognized subcommand", 2),
         (&["probe", "--help"][..], "--tcp", 0),
-        (&["client", "redis", "--config", "/nowhere.json"][..], "/nowhere.json could not be read", 1),
+        (&["control", "status", "--addr", "127.0.0.1:1"][..], "no client answers at 127.0.0.1:1", 1),
     ] {
         let output = agent().args(args).output().unwrap();
         assert_eq!(output.status.code(), Some(code), "{args:?}");
         assert!(output_text(&output).contains(wanted), "{args:?}: {}", output_text(&output));
     }
-}
-
-fn client_survives_closed_stdout() {
-    require(&["redis-server"]);
-    let redis = test_servers::redis::Single::start();
-    let folder = tempfile::tempdir().unwrap();
-    let port = free_port();
-    let config = serde_json::json!({
-        "client": "c", "history_dir": folder.path(), "control": format!("127.0.0.1:{port}"),
-        "pause_ms": 1, "autostart": true,
-    });
-    let child = agent()
-        .args(["client", "redis"])
-        .envs(redis.env())
-        .env("GAUNTLET_CLIENT_CONFIG", config.to_string())
-        .stdout(std::process::Stdio::piped())
-        .stderr(std::process::Stdio::null())
-        .spawn()
-        .unwrap();
-    let mut child = test_servers::ChildGuard(child);
-    drop(child.0.stdout.take());
-    let succeeded = || {
-        let status = test_servers::http_get(port, "/status").map_err(|error| error.to_string())?;
-        let (_, body) = status.split_once("\r\n\r\n").ok_or("no body")?;
-        let status: serde_json::Value = serde_json::from_str(body).map_err(|error| error.to_string())?;
-        if status["ok"].as_u64() >= Some(100) && status["stream_dropped"].as_u64() > Some(0) {
-            Ok(())
-        } else {
-            Err(status.to_string())
-        }
-    };
-    wait_until("the client works without a reader", Duration::from_secs(20), succeeded);
-    let pid = nix::unistd::Pid::from_raw(child.0.id() as i32);
-    nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGTERM).unwrap();
-    assert_eq!(child.0.wait().unwrap().code(), Some(0));
 }
 
 fn http_works_where_there_are_no_certificate_authorities() {
@@ -234,7 +199,6 @@ pub fn tests() -> Vec<live_test::Test> {
         a_request_is_answered_through_a_context,
         server_under_another_name_is_not_trusted,
         usage_errors_and_failures_have_different_exit_codes,
-        client_survives_closed_stdout,
         http_works_where_there_are_no_certificate_authorities,
         listener_answers_http_and_grpc_health_on_every_port_until_term,
         listener_in_place_of_a_job_exits_immediately,

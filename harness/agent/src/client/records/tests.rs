@@ -127,7 +127,7 @@ async fn session(
     let folder = tempfile::tempdir()?;
     let client = Arc::new(RecordsClient::new(&config, earlier)?);
     let running = CancellationToken::new();
-    let recorder = Arc::new(Recorder::create(folder.path(), "c", false)?);
+    let recorder = Arc::new(Recorder::create(folder.path(), "c")?);
     let workers = client.clone().start(recorder.clone(), running.clone(), Duration::from_secs(30)).await?;
     for (count, change) in [(before + 10, meanwhile), (before + until, |_| {})] {
         let enough = || async { (notes.lock().unwrap().texts.len() >= count).then_some(()).ok_or("too few notes") };
