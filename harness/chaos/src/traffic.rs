@@ -91,13 +91,6 @@ impl DisturbTraffic {
         }
     }
 
-    /// Restricts the fault to connections on these ports.
-    #[must_use]
-    pub fn on_ports(mut self, ports: impl IntoIterator<Item = u16>) -> Self {
-        self.fault.ports.extend(ports);
-        self
-    }
-
     /// Proves the fault by connections between these parties, where its own are blocks of addresses.
     #[must_use]
     pub fn proven_between(self, from: Vec<Party>, to: Party) -> Self {

@@ -67,7 +67,7 @@ impl Run {
         let scenario = run.scenario();
         std::fs::create_dir_all(&scenario).unwrap();
         let whole = entries(None);
-        let history = History::from_entries(whole.clone()).unwrap();
+        let history = History::parse(&text(&whole)).unwrap();
         let mut checked = Vec::new();
         for (part, input) in ["control", "fault"].into_iter().zip(inputs()) {
             let file = histories::write(&scenario, part, &text(&whole)).unwrap();

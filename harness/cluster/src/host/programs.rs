@@ -4,7 +4,7 @@ use crate::images;
 use gauntlet_core::Contract;
 use gauntlet_core::contract::workload::{Image, ImageSource, NearestProgram, OwnProgram};
 use gauntlet_core::manifests::image::short_name;
-use gauntlet_programs::{Finder, Release, releases};
+use gauntlet_programs::{Release, releases};
 pub use gauntlet_programs::{find, search_path};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -223,17 +223,6 @@ pub fn with_pulled(mut contract: Contract) -> Contract {
 
 pub fn missing(needed: &[Program]) -> Vec<Program> {
     needed.iter().copied().filter(|program| find(program.name).is_none()).collect()
-}
-
-/// The wanted releases whose program is missing or older.
-pub async fn outdated(needed: &[Program]) -> Vec<Release> {
-    let mut outdated = Vec::new();
-    for release in needed.iter().filter_map(Program::newer) {
-        if Finder::default().locate(&release).await.is_none() {
-            outdated.push(release);
-        }
-    }
-    outdated
 }
 
 /// The packages of these programs, without duplicates.

@@ -233,11 +233,6 @@ impl<'a> Deployment<'a> {
     pub fn migrations(self) -> impl Iterator<Item = &'a Migration> {
         self.contract.migrations.iter().filter(move |migration| migration.to.value == self.overlay_name)
     }
-
-    /// Where the document makes the promise. Empty for an unknown promise, which parsing rules out.
-    pub fn reference(self, promise: &Ref) -> &'a str {
-        self.contract.promise(&promise.value).map_or("", |promise| &promise.reference)
-    }
 }
 
 #[cfg(test)]

@@ -129,18 +129,6 @@ pub fn is_controlled_by(object: &Value, owner: &Value) -> bool {
     controller_ref(object).is_some_and(|r| str_at(r, "/uid") == uid(owner))
 }
 
-/// An owner reference that makes `owner` the controller and blocks its foreground deletion.
-pub fn controller_reference_to(owner: &Value) -> Value {
-    json!({
-        "apiVersion": api_version(owner),
-        "kind": kind(owner),
-        "name": name(owner),
-        "uid": uid(owner),
-        "controller": true,
-        "blockOwnerDeletion": true,
-    })
-}
-
 /// `metadata` as a mutable map, created if missing.
 pub fn metadata_mut(object: &mut Value) -> &mut Map<String, Value> {
     map_at_mut(object, &["metadata"])

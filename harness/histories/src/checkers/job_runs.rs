@@ -95,11 +95,6 @@ impl InterruptedJobs {
         by_job.values().any(|(_, _, runs)| !runs.is_empty())
     }
 
-    /// Whether further faults are needed to show that interrupted runs are repeated.
-    pub fn needs_more(&self) -> bool {
-        self.repeated + self.skipped + self.unfinished == 0
-    }
-
     /// A system may give up on some jobs, as its final states allow, but not on all. A job's time-out may pass while
     /// the workers are down, or after a later kill hit the worker that it was redelivered to;
     /// the history shows neither. If success is the only final state, every job must be repeated:
@@ -200,29 +195,25 @@ mod tests {
     #[test]
     fn only_a_repeated_interrupted_run_proves_that_runs_are_repeated() {
         let faults = [TimeWindow { from_us: 100, to_us: 200 }];
-        for (state, runs, outcome, needs_more) in [
-            ("SUCCEEDED", vec![cut_off(90), ended(300, 310)], Outcome::Held, false),
-            ("SUCCEEDED", vec![cut_off(90)], Outcome::Broken, false),
-            ("FAILED", vec![cut_off(90)], Outcome::Broken, true),
-            ("RUNNING", vec![cut_off(90)], Outcome::Unknown, false),
+        for (state, runs, outcome) in [
+            ("SUCCEEDED", vec![cut_off(90), ended(300, 310)], Outcome::Held),
+            ("SUCCEEDED", vec![cut_off(90)], Outcome::Broken),
+            ("FAILED", vec![cut_off(90)], Outcome::Broken),
+            ("RUNNING", vec![cut_off(90)], Outcome::Unknown),
             // The fault interrupted none of these.
-            ("SUCCEEDED", vec![], Outcome::Unknown, true),
-            ("SUCCEEDED", vec![ended(90, 110)], Outcome::Unknown, true),
-            ("SUCCEEDED", vec![ended(90, 160), cut_off(150)], Outcome::Unknown, true),
-            ("SUCCEEDED", vec![given_back(90, 110), ended(300, 310)], Outcome::Unknown, true),
-            ("SUCCEEDED", vec![cut_off(10), ended(50, 60)], Outcome::Unknown, true),
-            ("SUCCEEDED", vec![cut_off(210), ended(250, 260)], Outcome::Unknown, true),
+            ("SUCCEEDED", vec![], Outcome::Unknown),
+            ("SUCCEEDED", vec![ended(90, 110)], Outcome::Unknown),
+            ("SUCCEEDED", vec![ended(90, 160), cut_off(150)], Outcome::Unknown),
+            ("SUCCEEDED", vec![given_back(90, 110), ended(300, 310)], Outcome::Unknown),
+            ("SUCCEEDED", vec![cut_off(10), ended(50, 60)], Outcome::Unknown),
+            ("SUCCEEDED", vec![cut_off(210), ended(250, 260)], Outcome::Unknown),
         ] {
             let terminal = state != "RUNNING";
             let state = Some(state.to_owned());
             let seen = Observation::JobState { job: "1".into(), state, terminal, ends: 1, runs: runs.clone() };
             let mut jobs = InterruptedJobs::default();
             let has_runs = jobs.add_history(&history(vec![], vec![seen], Dump::Jobs), &faults, "succeeded");
-            assert_eq!(
-                (jobs.outcome(), jobs.needs_more(), has_runs),
-                (outcome, needs_more, !runs.is_empty()),
-                "{runs:?}"
-            );
+            assert_eq!((jobs.outcome(), has_runs), (outcome, !runs.is_empty()), "{runs:?}");
         }
         assert_eq!(InterruptedJobs { repeated: 1, failed: 1, ..InterruptedJobs::default() }.outcome(), Outcome::Held);
     }

@@ -73,25 +73,6 @@ impl History {
         Ok(builder.history)
     }
 
-    /// Builds a history from entries.
-    ///
-    /// # Errors
-    /// As [`History::parse`]; line numbers count entries from 1.
-    pub fn from_entries(entries: impl IntoIterator<Item = Entry>) -> Result<Self, ParseError> {
-        let mut builder = Builder::default();
-        for (index, entry) in entries.into_iter().enumerate() {
-            builder.add(index + 1, entry)?;
-        }
-        Ok(builder.history)
-    }
-
-    /// Adds another client's history. Attempts are ordered by wall clock.
-    pub fn merge(&mut self, other: History) {
-        self.attempts.extend(other.attempts);
-        self.attempts.sort_by_key(|attempt| attempt.invoked.wall_us);
-        self.observations.extend(other.observations);
-    }
-
     /// Whether the last attempt at a dump completed, and every observation that it announced is present.
     pub fn is_complete(&self, dump: &Dump) -> bool {
         let mut announced = None;

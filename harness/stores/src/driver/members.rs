@@ -49,12 +49,6 @@ impl<'a> Members<'a> {
         entry.map_or_else(Vec::new, |entry| ready::pods_of(entry, &self.ctx.view().snapshot()))
     }
 
-    /// The pods of its managers.
-    pub fn managers(&self) -> Vec<(Arc<Pod>, &'a Part)> {
-        let with_pods = |part: &'a Part| self.pods_of(&part.workload).into_iter().map(move |pod| (pod, part));
-        self.store.managers().iter().flat_map(with_pods).collect()
-    }
-
     /// `None` for a pod of the first workload.
     fn part(&self, pod: &str) -> Option<&'a Part> {
         self.store.others.iter().find(|part| self.pods_of(&part.workload).iter().any(|it| it.name_any() == pod))

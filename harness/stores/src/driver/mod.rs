@@ -196,11 +196,6 @@ pub fn is<D: Driver>(store: &Store) -> bool {
     downcast::<D>(store).is_some()
 }
 
-/// The stores of one kind, each with its driver.
-pub fn each<D: Driver>(deployment: Deployment<'_>) -> impl Iterator<Item = (&Store, &D)> {
-    deployment.stores().filter_map(|store| Some((store, downcast(store)?)))
-}
-
 /// The id of the promise that the store keeps its data, or else that of the expectation.
 pub fn durability(store: &Store) -> &str {
     store.durability().map_or(expectation::KEEPS_DATA.id, |promise| promise.as_str())

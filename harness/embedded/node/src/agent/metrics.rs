@@ -156,7 +156,7 @@ mod tests {
 
     #[test]
     fn a_rate_is_over_the_time_since_the_sample_before_or_the_start() {
-        let at = |seconds: i64| timestamp::later(timestamp::parse("2030-01-01T00:00:00Z").unwrap(), seconds);
+        let at = |seconds: i64| timestamp::parse("2030-01-01T00:00:00Z").unwrap() + chrono::TimeDelta::seconds(seconds);
         let sample = |seconds: i64, cpu: u64| Sample {
             usage: Usage { cpu: Duration::from_secs(cpu), memory: 2048 },
             at: at(seconds),

@@ -109,7 +109,8 @@ async fn an_ephemeral_volume_is_mounted_once_the_pod_owns_its_claim() {
     assert!(refusal.ends_with("PVC ns/p-data was not created for pod ns/p (pod is not owner)"), "{refusal}");
     let pod = node.pod(|_| true).await;
     node.store.edit(&PERSISTENT_VOLUME_CLAIMS, "ns", "p-data", |claim| {
-        claim["metadata"]["ownerReferences"] = json!([object::controller_reference_to(&pod)]);
+        claim["metadata"]["ownerReferences"] =
+            json!([{"kind": "Pod", "name": object::name(&pod), "uid": object::uid(&pod), "controller": true}]);
     });
     node.pod(object::pod_is_ready).await;
     let config = &node.runtime.configs()[0];
