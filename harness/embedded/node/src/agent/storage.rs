@@ -64,7 +64,7 @@ pub fn watch(node: &Arc<Node>, pod: &Object, outbox: &mpsc::UnboundedSender<Mess
 
 fn is_limited(pod: &Value) -> bool {
     let volumes = object::list_at(pod, "/spec/volumes").iter().any(|volume| size_limit(volume).is_some());
-    volumes || pod_resources::limits(pod).contains_key(RESOURCE)
+    volumes || pod_resources::limit(pod, RESOURCE).is_some()
 }
 
 fn size_limit(volume: &Value) -> Option<Quantity> {
@@ -82,7 +82,7 @@ fn exceeded(pod: &Value, usage: &Usage) -> Option<String> {
         }
     }
     let total = usage.volumes.values().chain(usage.containers.values()).sum();
-    if let Some(limit) = pod_resources::limits(pod).get(RESOURCE).filter(|limit| over(total, limit)) {
+    if let Some(limit) = pod_resources::limit(pod, RESOURCE).filter(|limit| over(total, limit)) {
         return Some(format!("Pod ephemeral local storage usage exceeds the total limit of containers {limit}. "));
     }
     object::list_at(pod, "/spec/containers").iter().find_map(|container| {
