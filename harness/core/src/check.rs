@@ -104,8 +104,6 @@ pub enum Subject {
     /// An entry of the contract that is no Kubernetes object, such as an alert, a symptom or a command.
     Entry(String),
     Store(String),
-    /// A shard of a store, by the address of its first primary.
-    Shard(String),
     /// A client of the load, by the store, endpoint or pipeline that it uses.
     Client(String),
     /// The clients that publish to the load's stream.
@@ -150,20 +148,18 @@ impl Subject {
             | Self::Object(name)
             | Self::Entry(name)
             | Self::Store(name)
-            | Self::Shard(name)
             | Self::Client(name)
             | Self::Source(name) => Some(name),
             Self::Publishers | Self::Consumer => None,
         }
     }
 
-    /// The subject without its random or cluster-assigned name: pods of a workload, nodes and shards are
+    /// The subject without its random or cluster-assigned name: pods of a workload and nodes are
     /// interchangeable, and which of them a fault hits differs between equal runs.
     pub fn role(&self) -> Self {
         match self {
             Self::Pod(_) => Self::Pod(String::new()),
             Self::Node(_) => Self::Node(String::new()),
-            Self::Shard(_) => Self::Shard(String::new()),
             other => other.clone(),
         }
     }

@@ -203,7 +203,6 @@ impl From<Expectation> for Promised {
 #[serde(rename_all = "kebab-case")]
 pub enum Stage {
     Start,
-    Packages,
     Render,
     Cluster,
     SelfTest,
@@ -219,7 +218,6 @@ impl Stage {
     pub fn title(self) -> &'static str {
         match self {
             Self::Start => "start the run",
-            Self::Packages => "install host packages",
             Self::Render => "render the overlay",
             Self::Cluster => "bring up the cluster",
             Self::SelfTest => "test the cluster",
