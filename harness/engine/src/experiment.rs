@@ -16,19 +16,10 @@ use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 use tokio_util::sync::CancellationToken;
 
-/// The observation made during a fault, with timestamps in microseconds since 1970.
+/// The observation made during a fault.
 #[derive(Debug, Clone, Copy)]
 pub struct Observed<T> {
     pub seen: T,
-    /// Right before the first fault was injected.
-    pub injected_us: u64,
-    /// All faults were proven to have taken effect.
-    pub effective_us: u64,
-    /// Observing was over, and healing began.
-    pub observed_us: u64,
-    /// The first of several faults was healed.
-    pub first_healed_us: u64,
-    pub healed_us: u64,
 }
 
 impl ScenarioContext {
@@ -64,14 +55,12 @@ impl ScenarioContext {
         let tests = self.begin_tests(has_api).await?;
         self.save_endangered_logs(faults.iter().map(Fault::disturbance).collect()).await;
         self.phase(Phase::Inject);
-        let injected_us = now_us();
         let mut ongoing = Vec::new();
         for fault in faults {
             let mut injected = self.inject(fault, control.clone()).await?;
             self.prove_effect(&mut injected).await;
             ongoing.push(injected);
         }
-        let effective_us = now_us();
         if !ongoing.iter().all(Ongoing::took_effect) {
             for mut fault in ongoing {
                 self.heal(&mut fault).await?;
@@ -80,18 +69,13 @@ impl ScenarioContext {
             return self.abandon_tests(tests).await.map(|()| None);
         }
         let seen = self.observe_beside(tests, observe).await?;
-        let observed_us = now_us();
         self.phase(Phase::Heal);
-        let mut first_healed_us = None;
         for mut fault in ongoing {
             self.heal(&mut fault).await?;
             self.prove_healing(fault).await;
-            first_healed_us.get_or_insert_with(now_us);
         }
-        let healed_us = now_us();
         self.phase(Phase::Recovery);
-        let first_healed_us = first_healed_us.unwrap_or(healed_us);
-        Ok(Some(Observed { seen, injected_us, effective_us, observed_us, first_healed_us, healed_us }))
+        Ok(Some(Observed { seen }))
     }
 
     /// Runs `work` under a fault that only prepares it, such as the release that a rollback needs. The fault is
