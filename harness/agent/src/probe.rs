@@ -13,7 +13,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::io::ErrorKind;
 use std::net::{IpAddr, SocketAddr};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use clap::Args;
 use futures::future::join_all;
@@ -50,7 +50,6 @@ pub struct Finding {
     pub target: String,
     pub outcome: Outcome,
     pub detail: String,
-    pub took_ms: u64,
 }
 
 /// Probes all targets at once, in the order given.
@@ -79,7 +78,6 @@ fn split(target: &str) -> Option<(&str, u16)> {
 }
 
 async fn one(protocol: &'static str, target: &str, timeout: Duration, names: &Names) -> Finding {
-    let began = Instant::now();
     let (outcome, detail) = match resolve(target, names) {
         Err(found) => found,
         Ok(address) => {
@@ -93,7 +91,7 @@ async fn one(protocol: &'static str, target: &str, timeout: Duration, names: &Na
             }
         }
     };
-    Finding { protocol, target: target.into(), outcome, detail, took_ms: began.elapsed().as_millis() as u64 }
+    Finding { protocol, target: target.into(), outcome, detail }
 }
 
 fn resolve(target: &str, names: &Names) -> Result<SocketAddr, (Outcome, String)> {

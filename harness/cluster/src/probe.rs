@@ -198,7 +198,6 @@ mod tests {
                 "target": target,
                 "outcome": outcome,
                 "detail": "",
-                "took_ms": 1,
             })
         };
         let all = json!([

@@ -31,8 +31,6 @@ pub struct Recheck {
     pub scenario: String,
     pub old: Verdict,
     pub new: Verdict,
-    /// Everything that the new verdict follows from.
-    pub observations: Observations,
     /// Differences first.
     pub rows: Vec<Row>,
     /// Controls whose result changed, as (recorded, new).
@@ -70,7 +68,7 @@ pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Ch
     // An error that is not among the observations, such as a fault of the machine, has voided them.
     let is_void = seen.errors.is_empty() && !old.errors().is_empty();
     let new = if is_void || matches!(old, Verdict::Skipped { .. }) { old.clone() } else { now.judge() };
-    Recheck { scenario: scenario.to_owned(), old: old.clone(), new, observations: now, rows, controls, kept }
+    Recheck { scenario: scenario.to_owned(), old: old.clone(), new, rows, controls, kept }
 }
 
 /// Carries the recorded qualifiers over to a new result: an unconfirmed promise stays unconfirmed, an accepted failure

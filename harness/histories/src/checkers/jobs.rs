@@ -28,8 +28,6 @@ findings! {
 pub struct Report {
     /// Accepted jobs. A job is lost if the system has no record of it afterwards.
     pub accepted: Tally,
-    pub ended: u64,
-    pub failed: u64,
     /// Submissions that may have made a job whose id is not known.
     pub unknown: u64,
     pub findings: Vec<Anomaly>,
@@ -190,7 +188,7 @@ impl Report {
                     self.unknown += 1;
                     self.insufficient.push(Shortfall::WithoutId { submission: name.clone() });
                 }
-                (Outcome::Refused | Outcome::Failed, _) => self.failed += 1,
+                (Outcome::Refused | Outcome::Failed, _) => {}
                 (Outcome::Unknown, _) => self.unknown += 1,
             }
         }
@@ -212,7 +210,7 @@ impl Report {
             Some(state) if !end.terminal => {
                 self.findings.push(Anomaly::NotEnded { what, state: state.to_owned() });
             }
-            Some(_) => self.ended += 1,
+            Some(_) => {}
         }
         if end.ends > 1 {
             self.findings.push(Anomaly::Duplicate { what: Item::JobEnd { id: job.to_owned() }, times: end.ends });

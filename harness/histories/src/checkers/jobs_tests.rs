@@ -13,7 +13,7 @@ fn judge(attempts: Vec<crate::history::Attempt>, jobs: Vec<Observation>) -> Repo
 fn accepted_and_ended_once_is_clean() {
     let report = judge(vec![submit("n", "1", 0, Outcome::Ok)], vec![job("1", Some("SUCCEEDED"), true, 1)]);
     assert_eq!(report.conclude(), Conclusion::Clean);
-    assert_eq!((report.accepted, report.ended), (Tally { acked: 1, lost: 0 }, 1));
+    assert_eq!(report.accepted, Tally { acked: 1, lost: 0 });
 }
 
 #[test]

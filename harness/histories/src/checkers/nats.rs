@@ -7,15 +7,13 @@ use serde::{Deserialize, Serialize};
 use super::TimeWindow;
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall, Tally};
 use super::order::{Clock, Placed, inversions};
-use crate::history::{Attempt, Dump, History, Observation, Operation, Outcome, Reply};
+use crate::history::{Attempt, Dump, History, Observation, Operation, Reply};
 use crate::item::Item;
 
 /// The result of checking the publishes to one stream.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Report {
     pub published: Tally,
-    pub failed: u64,
-    pub unknown: u64,
     pub findings: Vec<Anomaly>,
     pub insufficient: Vec<Shortfall>,
 }
@@ -38,13 +36,7 @@ impl Report {
 pub fn check(history: &History, stream: &str, needed: u64) -> Report {
     let mut report = Report::default();
     let publishes = publishes(history, stream);
-    for (_, attempt) in &publishes {
-        match attempt.outcome {
-            Outcome::Ok => report.published.acked += 1,
-            Outcome::Refused | Outcome::Failed => report.failed += 1,
-            Outcome::Unknown => report.unknown += 1,
-        }
-    }
+    report.published.acked = publishes.iter().filter(|(_, attempt)| attempt.is_ok()).count() as u64;
     let complete = history.is_complete(&Dump::Stream { stream: stream.to_owned() });
     let stored = stored(history, stream);
     let clock = Clock::new(history);

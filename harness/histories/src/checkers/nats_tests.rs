@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::checkers::testing::{history, message as stored_message, publish, republish, stream};
+use crate::history::Outcome;
 
 fn judge(attempts: Vec<Attempt>, messages: Vec<Observation>) -> Report {
     check(&history(attempts, messages, stream()), "S", 0)
