@@ -16,10 +16,11 @@ use gauntlet_core::{Error, Finding, Proof, findings};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Api;
 use kube::api::{DeleteParams, PostParams};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -85,7 +86,7 @@ impl Canary {
                 Ok(seen) => seen,
                 Err(error) => return Ok(Proof::Missing(error.into())),
             };
-            let mut tries = tries.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut tries = tries.lock();
             tries.push(Try { began, seen });
             if agreed(&tries, wanted).is_none() {
                 return Err(last_results(&tries)
@@ -99,7 +100,7 @@ impl Canary {
         let policy = if has_policy { "under a policy that denies it" } else { "without a policy" };
         let path = format!("{} → {} {policy}", self.pod, self.target);
         let polled = poll_with(Pace::Every(PROBE_INTERVAL), &Logged, &path, FOLLOWS_WITHIN, probe).await;
-        let tries = tries.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let tries = tries.into_inner();
         let proof = polled.unwrap_or_else(|_| Proof::Missing(self.observed(&tries, has_policy)));
         (proof, tries)
     }

@@ -3,13 +3,13 @@
 use crate::disturbance::Disturbance;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::fs::{File, OpenOptions};
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "entry")]
@@ -51,7 +51,7 @@ impl Journal {
     /// The entry could not be written, so the fault must not be injected.
     pub fn begin(&self, cluster: &str, disturbance: &dyn Disturbance) -> Result<u64, Error> {
         let json = disturbance.to_json().with_context(|| self.cannot_write())?;
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let id = state.next;
         state.next += 1;
         self.write(&mut state, &Entry::Begun { id, cluster: cluster.to_owned(), disturbance: json })?;
@@ -63,7 +63,7 @@ impl Journal {
     /// # Errors
     /// The entry could not be written. Healing the fault again is safe.
     pub fn healed(&self, id: u64) -> Result<(), Error> {
-        self.write(&mut self.lock(), &Entry::Healed { id })
+        self.write(&mut self.state.lock(), &Entry::Healed { id })
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -73,10 +73,6 @@ impl Journal {
     /// The entry of each complete line; `None` for a damaged line.
     pub(crate) fn entries(&self) -> Result<Vec<Option<Entry>>, Error> {
         Ok(entries(&complete_lines(&self.path)?).collect())
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
     fn cannot_write(&self) -> String {

@@ -20,9 +20,10 @@ use gauntlet_core::words::plural;
 use gauntlet_core::{Capability, Error, Proof, Seed, findings};
 use k8s_openapi::api::core::v1::Pod;
 use kube::{Api, ResourceExt};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 findings! {
@@ -137,7 +138,7 @@ impl MemberFilesDamaged {
         let look = async || {
             let member = self.member(cluster).await.map_err(|error| error.message)?;
             let member = member.filter(|pod| pod.metadata.deletion_timestamp.is_none());
-            let mut last_unready = last_unready.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut last_unready = last_unready.lock();
             match member {
                 Some(pod) if is_ready(&pod) && last_unready.elapsed() >= STAYS_READY_FOR => return Ok(true),
                 Some(pod) if is_ready(&pod) => {}

@@ -7,8 +7,8 @@ use crate::limit_range;
 use crate::poll::poll_until;
 use crate::progress::Progress;
 use gauntlet_core::Error;
+use parking_lot::Mutex;
 use serde_json::Value;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 /// The namespaces of a shared cluster in which objects may be created.
@@ -57,12 +57,12 @@ async fn attempt(
     pending: &Mutex<Vec<Value>>,
     among_others: bool,
 ) -> Result<Result<(), Error>, String> {
-    let pods: Vec<Value> = pending.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let pods: Vec<Value> = pending.lock().clone();
     match apply::apply_in(access, run, pods, among_others).await {
         Ok(_) => Ok(Ok(())),
         Err(NotApplied::Refused { refusals, .. }) if only_lack_room(&refusals) => {
             let is_refused = |pod: &Value| refusals.iter().any(|refusal| refusal.object == apply::name_of(pod));
-            pending.lock().unwrap_or_else(PoisonError::into_inner).retain(is_refused);
+            pending.lock().retain(is_refused);
             Err(refusals.first().map(|refusal| refusal.message.clone()).unwrap_or_default())
         }
         Err(error @ NotApplied::Refused { .. }) => Ok(Err(Error::from(error).hint(format!(

@@ -14,11 +14,12 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, yaml};
 use k8s_openapi::api::core::v1 as api;
 use kube::api::{Api, Patch, PatchParams};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 /// Creates the prerequisites. `folder` is the contract's folder.
 ///
@@ -174,7 +175,7 @@ fn text(piece: &Piece) -> Result<String, Error> {
         Piece::Given(text) | Piece::Invented { value: SecretValue::Literal(text), .. } => Ok(text.clone()),
         Piece::Invented { id, value: SecretValue::RandomHex(bytes) } => {
             let new = random_hex(*bytes)?;
-            Ok(DRAWN.lock().unwrap_or_else(PoisonError::into_inner).entry(id.clone()).or_insert(new).clone())
+            Ok(DRAWN.lock().entry(id.clone()).or_insert(new).clone())
         }
     }
 }

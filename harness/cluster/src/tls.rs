@@ -4,12 +4,13 @@
 use gauntlet_core::Error;
 use gauntlet_core::contract::prerequisites::{Authority, Certificate, KeyUsage, TlsKey};
 use gauntlet_core::error::WithContext;
+use parking_lot::Mutex;
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair,
     KeyUsagePurpose, date_time_ymd,
 };
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 /// An authority that signs certificates for one run.
 pub struct Issuer {
@@ -100,7 +101,7 @@ impl Signers {
         let data = issuer.issue(certificate)?;
         if let Some(pem) = data.get(TlsKey::Certificate.name()) {
             let signed = Signed { issuer: issuer.clone(), certificate: certificate.clone() };
-            self.issued.lock().unwrap_or_else(PoisonError::into_inner).insert(pem.clone(), signed);
+            self.issued.lock().insert(pem.clone(), signed);
         }
         Ok(data)
     }
@@ -111,7 +112,7 @@ impl Signers {
     /// # Errors
     /// As [`Issuer::issue`].
     pub fn renewed(&self, pem: &str) -> Result<Option<BTreeMap<String, String>>, Error> {
-        let issued = self.issued.lock().unwrap_or_else(PoisonError::into_inner);
+        let issued = self.issued.lock();
         let found = issued.get(pem).map(|signed| (signed.issuer.clone(), signed.certificate.clone()));
         drop(issued);
         found.map(|(issuer, certificate)| self.issue(&issuer, &certificate)).transpose()
@@ -122,7 +123,7 @@ impl Signers {
     /// # Errors
     /// As [`Issuer::issue`].
     pub(crate) fn expired(&self, pem: &str) -> Result<Option<BTreeMap<String, String>>, Error> {
-        let issued = self.issued.lock().unwrap_or_else(PoisonError::into_inner);
+        let issued = self.issued.lock();
         issued.get(pem).map(|signed| signed.issuer.issue_expired(&signed.certificate)).transpose()
     }
 }

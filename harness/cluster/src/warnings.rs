@@ -3,7 +3,8 @@
 
 use futures::future::BoxFuture;
 use http::{HeaderMap, Request, Response, header};
-use std::sync::{Arc, Mutex, PoisonError};
+use parking_lot::Mutex;
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use tower::Service;
 
@@ -14,13 +15,13 @@ pub(crate) struct Warnings(Arc<Mutex<Vec<String>>>);
 impl Warnings {
     /// The warnings received so far.
     pub fn take(&self) -> Vec<String> {
-        std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut *self.0.lock())
     }
 
     fn receive(&self, headers: &HeaderMap) {
         let values = headers.get_all(header::WARNING).into_iter();
         let texts = values.filter_map(|value| text(&String::from_utf8_lossy(value.as_bytes())));
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).extend(texts);
+        self.0.lock().extend(texts);
     }
 }
 

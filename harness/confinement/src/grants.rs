@@ -6,12 +6,13 @@
 use crate::repository::{GIT, owner_of_link, repository_of, top_above};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
+use parking_lot::Mutex;
 use rustix::fs::{Mode, OFlags};
 use std::collections::BTreeSet;
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::{fs, io};
 use tempfile::TempDir;
 
@@ -24,12 +25,8 @@ struct Grant {
     hidden: OnceLock<BTreeSet<PathBuf>>,
 }
 
-fn grants() -> MutexGuard<'static, Vec<Arc<Grant>>> {
-    GRANTS.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 fn grant(path: PathBuf) {
-    let mut grants = grants();
+    let mut grants = GRANTS.lock();
     if grants.iter().all(|known| known.path != path) {
         grants.push(Arc::new(Grant { path, hidden: OnceLock::new() }));
     }
@@ -73,7 +70,7 @@ pub fn check_output(named: &Path) -> Result<(), Error> {
 
 /// Whether a path, whose links are resolved, may be read.
 pub fn is_readable(resolved: &Path) -> bool {
-    grants().iter().any(|grant| is_beneath(resolved, &grant.path))
+    GRANTS.lock().iter().any(|grant| is_beneath(resolved, &grant.path))
 }
 
 fn is_beneath(path: &Path, top: &Path) -> bool {
@@ -102,7 +99,7 @@ impl Target {
 
 /// The granted paths, and the same as whole trees without a `.git`: Landlock cannot deny a part of what it allows.
 pub(crate) fn paths_and_trees() -> (Vec<PathBuf>, Vec<PathBuf>) {
-    let all: Vec<Arc<Grant>> = grants().iter().filter(|grant| grant.path.is_absolute()).cloned().collect();
+    let all: Vec<Arc<Grant>> = GRANTS.lock().iter().filter(|grant| grant.path.is_absolute()).cloned().collect();
     let trees = all.iter().flat_map(|grant| trees(&grant.path, grant.hidden.get_or_init(|| hidden_in(&grant.path))));
     // A rule for a link would allow its target.
     let trees = trees.filter(|path| !path.is_symlink()).collect();
@@ -169,7 +166,7 @@ impl Scratch {
 
 impl Drop for Scratch {
     fn drop(&mut self) {
-        grants().retain(|grant| !grant.path.starts_with(&self.path));
+        GRANTS.lock().retain(|grant| !grant.path.starts_with(&self.path));
     }
 }
 

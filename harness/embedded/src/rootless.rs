@@ -12,9 +12,9 @@ use std::io::{BufRead, BufReader};
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
-use std::sync::{Mutex, PoisonError};
 
 use embedded_node::programs::find_program;
+use parking_lot::Mutex;
 
 use crate::config::Config;
 use crate::error::{Doing, Error, Result};
@@ -138,7 +138,7 @@ fn own_program() -> Result<PathBuf> {
 fn copy(program: &Path, to: &Path) -> std::io::Result<()> {
     // Clusters of one run start at once.
     static ALONE: Mutex<()> = Mutex::new(());
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    let _alone = ALONE.lock();
     let original = fs::metadata(program)?;
     let is_copy = |copy: fs::Metadata| copy.len() == original.len() && copy.mtime() >= original.mtime();
     if fs::metadata(to).is_ok_and(is_copy) {

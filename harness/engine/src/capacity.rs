@@ -6,8 +6,8 @@
 //! there is one worker less for the rest of the run.
 
 use crate::options::Schedule;
+use parking_lot::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
@@ -85,10 +85,6 @@ impl Capacity {
         }
     }
 
-    fn samples(&self) -> MutexGuard<'_, Vec<Sample>> {
-        self.samples.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Takes samples, and never returns. Without them, no further worker is admitted.
     pub async fn measure(&self) {
         loop {
@@ -99,7 +95,7 @@ impl Capacity {
             let Some(busy) = Ticks::read().zip(before).map(|(now, before)| now.busy_since(before)) else { continue };
             let workers = self.workers.load(Ordering::Relaxed);
             let has_launch = was_launching || is_launching();
-            self.samples().push(Sample { busy: busy / self.processors as f64, workers, has_launch });
+            self.samples.lock().push(Sample { busy: busy / self.processors as f64, workers, has_launch });
         }
     }
 
@@ -108,7 +104,8 @@ impl Capacity {
     pub async fn admit(&self, is_first: bool, needed: impl Fn() -> bool) -> Option<Admission<'_>> {
         while needed() {
             let workers = self.workers.load(Ordering::Relaxed);
-            let fits = || has_room(&self.samples(), workers) && self.has_memory(workers) && self.has_reserve(workers);
+            let fits =
+                || has_room(&self.samples.lock(), workers) && self.has_memory(workers) && self.has_reserve(workers);
             if workers < self.most_workers.load(Ordering::Relaxed) && (is_first || !self.adapts || fits()) {
                 self.workers.fetch_add(1, Ordering::Relaxed);
                 return Some(Admission(self));
@@ -141,7 +138,7 @@ impl Capacity {
 
     /// Whether a worker should leave. The first leaves only if there are more than are allowed.
     pub fn is_too_many(&self, is_first: bool) -> bool {
-        let is_saturated = self.adapts && mean(&self.samples(), LASTING, |it| it.busy) >= SATURATED;
+        let is_saturated = self.adapts && mean(&self.samples.lock(), LASTING, |it| it.busy) >= SATURATED;
         self.workers.load(Ordering::Relaxed) > self.most_workers.load(Ordering::Relaxed) || (is_saturated && !is_first)
     }
 
@@ -153,12 +150,12 @@ impl Capacity {
 
     /// The present, for [`Self::was_crowded_since`].
     pub fn mark(&self) -> usize {
-        self.samples().len()
+        self.samples.lock().len()
     }
 
     /// Whether several workers that the user has not asked for have saturated the processors.
     pub fn was_crowded_since(&self, mark: usize) -> bool {
-        self.adapts && is_crowded(self.samples().get(mark..).unwrap_or_default())
+        self.adapts && is_crowded(self.samples.lock().get(mark..).unwrap_or_default())
     }
 }
 

@@ -7,7 +7,8 @@ use gauntlet_cluster::{Cluster, connections};
 use gauntlet_core::connections::{Edge, Graph, Peer, declared};
 use gauntlet_core::manifests::{Manifest, Manifests, replacement};
 use gauntlet_core::{Capability, Error, Event, Finding, Info, findings};
-use std::sync::{Arc, Mutex, PoisonError};
+use parking_lot::Mutex;
+use std::sync::Arc;
 use std::time::Duration;
 
 findings! {
@@ -41,11 +42,11 @@ impl Connections {
     }
 
     pub fn graph(&self) -> Graph {
-        self.graph.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.graph.lock().clone()
     }
 
     pub fn add(&self, edges: Vec<Edge>) {
-        let mut graph = self.graph.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut graph = self.graph.lock();
         let before = graph.clone();
         graph.add(edges);
         if *graph != before {

@@ -15,7 +15,6 @@ use gauntlet_core::{CheckResult, Observations, Outcome, Subject};
 use gauntlet_histories::history::OperationGroup;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::PoisonError;
 
 /// The names of the checks that compare what a store or an API holds with what it has acknowledged.
 const READ_BACK: [&str; 10] = [
@@ -53,7 +52,7 @@ pub(crate) fn of_scenario(ctx: &ResultContext, seen: &Observations) -> Vec<Cover
         deployment: Deployment { contract: running.as_ref().unwrap_or(planned.contract), ..planned },
         manifests: &manifests,
         endpoints: &ctx.endpoints,
-        clients: &ctx.clients.lock().unwrap_or_else(PoisonError::into_inner),
+        clients: &ctx.clients.lock(),
         seen,
     };
     let has_run = |it: &&Workload<'_>| it.kind != "CronJob" && it.initial_replicas() > 0;

@@ -14,10 +14,11 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::{Error, Redactor};
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::OnceCell;
 
@@ -140,23 +141,20 @@ impl Collector {
 
     /// The files that were collected below a folder, which is relative to the run's.
     pub(crate) fn files(&self, folder: &Path) -> Vec<DiagnosticsFile> {
-        let reported = self.reported.lock().unwrap_or_else(PoisonError::into_inner);
+        let reported = self.reported.lock();
         reported.iter().filter(|file| Path::new(&file.path).starts_with(folder)).cloned().collect()
     }
 
     /// Removes what was collected below a folder, so that it can be collected anew.
     pub(crate) fn discard(&self, folder: &Path) {
-        self.reported
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .retain(|file| !Path::new(&file.path).starts_with(folder));
+        self.reported.lock().retain(|file| !Path::new(&file.path).starts_with(folder));
         // Nothing may have been collected.
         let _ = std::fs::remove_dir_all(self.path(folder));
     }
 
     fn report(&self, folder: &Path, scenario: Option<&str>, problems: &[Missing]) {
         let scenario = scenario.map(str::to_owned);
-        let mut reported = self.reported.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut reported = self.reported.lock();
         let mut known = reported.iter().map(|file| file.path.clone()).collect();
         for file in excerpt::files(&self.folder, folder, &mut known) {
             reported.push(file.clone());

@@ -6,9 +6,9 @@ use crate::folder::Folder;
 use gauntlet_cluster::diagnostics::{Bounds, discard_logs, keep_logs};
 use gauntlet_cluster::{Access, Cluster};
 use k8s_openapi::api::core::v1::Pod;
+use parking_lot::Mutex;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// The maximum time by which collecting diagnostics prolongs a fault.
@@ -74,18 +74,14 @@ impl DiagnosticsSession {
         Self { scenario: scenario.to_owned(), folder, collector, state: Mutex::new(state) }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Marks a suspected failure, so that diagnostics are collected before the next fault is healed.
     pub fn suspect(&self) {
-        self.state().reasons.suspicion = true;
+        self.state.lock().reasons.suspicion = true;
     }
 
     /// Collects diagnostics before a fault is healed, if a collection is due.
     pub async fn before_healing(&self, cluster: &dyn Cluster) {
-        let part = self.state().reasons.take();
+        let part = self.state.lock().reasons.take();
         if let Some(part) = part {
             self.during(cluster, &part).await;
         }
@@ -93,7 +89,7 @@ impl DiagnosticsSession {
 
     /// Collects diagnostics when the scenario aborts with a fault still active.
     pub async fn collect_on_abort(&self, cluster: &dyn Cluster) {
-        let part = self.state().reasons.next();
+        let part = self.state.lock().reasons.next();
         self.during(cluster, &part).await;
     }
 
@@ -119,11 +115,11 @@ impl DiagnosticsSession {
 
     /// Bounds for `1 / part` of the remaining budget.
     fn bounds(&self, part: usize) -> Bounds {
-        self.state().room.bounds(self.collector.bounds(), part)
+        self.state.lock().room.bounds(self.collector.bounds(), part)
     }
 
     fn took(&self, bytes: usize) {
-        self.state().room.take(bytes);
+        self.state.lock().room.take(bytes);
     }
 
     /// Saves the logs of a pod that is about to go.
@@ -144,7 +140,7 @@ impl DiagnosticsSession {
         let _ = std::fs::remove_dir_all(folder.join(DELETED_POD_LOGS));
         let _ = std::fs::remove_dir(folder.join("logs"));
         let _ = std::fs::remove_dir(&folder);
-        (self.state().reasons.collected > 0).then(|| self.folder.display().to_string())
+        (self.state.lock().reasons.collected > 0).then(|| self.folder.display().to_string())
     }
 }
 

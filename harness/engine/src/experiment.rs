@@ -12,7 +12,6 @@ use gauntlet_core::verdict::{Control, FaultId, FaultRecord};
 use gauntlet_core::{Error, Proof};
 use gauntlet_histories::checkers::TimeWindow;
 use std::sync::Arc;
-use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 use tokio_util::sync::CancellationToken;
 
@@ -141,7 +140,7 @@ impl ScenarioContext {
     pub async fn inject<F: Fault>(&self, fault: F, control: Control) -> Result<Ongoing<F>, Error> {
         self.end_undisturbed().await;
         let disturbance = fault.disturbance();
-        self.faults.injected.lock().unwrap_or_else(PoisonError::into_inner).push(disturbance.clone());
+        self.faults.injected.lock().push(disturbance.clone());
         let scenario = self.name.clone();
         let description = disturbance.description();
         let snapshot = self.view().snapshot();

@@ -14,8 +14,9 @@ use gauntlet_core::event::Event;
 use k8s_openapi::api::core::v1;
 use kube::runtime::{WatchStreamExt, watcher};
 use kube::{Api, Client, ResourceExt};
+use parking_lot::Mutex;
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
@@ -84,8 +85,8 @@ async fn follow_pods(ctx: InspectionContext) {
         changes.mark_unchanged();
         let snapshot = view.snapshot();
         let at_us = now_us();
-        serving_pods.lock().unwrap_or_else(PoisonError::into_inner).observe(&ctx.endpoints, &snapshot, at_us);
-        pod_addresses.lock().unwrap_or_else(PoisonError::into_inner).observe(&snapshot, at_us);
+        serving_pods.lock().observe(&ctx.endpoints, &snapshot, at_us);
+        pod_addresses.lock().observe(&snapshot, at_us);
         ctx.intervals().observe(&ctx.current_workloads(), &snapshot, at_us);
         if changes.changed().await.is_err() {
             return;
@@ -148,7 +149,7 @@ async fn record_events(
         match event {
             Ok(watcher::Event::Apply(event)) => {
                 let seen = timeline::event_seen(&event);
-                warnings.lock().unwrap_or_else(PoisonError::into_inner).notice(&event, ready::now());
+                warnings.lock().notice(&event, ready::now());
                 let is_of_node = event.involved_object.kind.as_deref() == Some("Node");
                 if !is_of_node && !run_namespaces.has(&seen.namespace).await {
                     continue;

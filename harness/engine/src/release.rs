@@ -18,9 +18,10 @@ use gauntlet_core::manifests::sync;
 use gauntlet_core::manifests::undeclared::{UndeclaredPort, undeclared_ports};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::supply::Supplies;
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 /// What the controllers of a deployment have done. Custom resources are given as `Kind namespace/name`.
 #[derive(Debug, Clone, Default)]
@@ -174,12 +175,12 @@ impl InProgress {
     }
 
     pub fn current(&self) -> Release {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.lock().clone()
     }
 
     /// See [`Release::with_rendered`].
     pub fn add_rendered(&self, chart: &Package, rendered: Vec<Value>) {
-        let mut release = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut release = self.0.lock();
         *release = release.with_rendered(chart, rendered);
     }
 }

@@ -25,9 +25,10 @@ use gauntlet_core::property::PropertyDifference;
 use gauntlet_core::supply::{self, Supplies};
 use gauntlet_core::words::by_kind;
 use gauntlet_core::{Error, ExitCode, Finding, findings};
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Instant;
 use tokio_util::sync::CancellationToken;
 

@@ -15,6 +15,7 @@ use gauntlet_cluster::Kubernetes;
 use gauntlet_core::cause::Explanation;
 use gauntlet_core::manifests::{Manifest, lines};
 use gauntlet_core::run::judged_nothing;
+use parking_lot::Mutex;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ use gauntlet_core::verdict::SkipReason;
 use gauntlet_core::{Capability, CheckResult, Error, ExitCode, Observations, Verdict};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 
 /// State shared by the workers of a run.
@@ -48,16 +49,12 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The next scenario of a worker, by its position in the plan.
     /// The first worker takes the likely failures first, and the others also see to it that the run ends early.
     /// `disturbed_by` is the furthest scenario that has changed the worker's cluster.
     pub fn next(&self, is_first: bool, disturbed_by: Option<usize>) -> Option<Queued> {
         let workers = if is_first { 1 } else { u32::try_from(self.options.schedule.parallel).unwrap_or(1) };
-        queue::take(&mut self.state().queue, disturbed_by, workers)
+        queue::take(&mut self.state.lock().queue, disturbed_by, workers)
     }
 
     pub fn planned(&self, queued: Queued) -> Planned {
@@ -67,7 +64,7 @@ impl Shared {
     /// Whether the queue has work for a worker. A further cluster that the user has not asked for must be
     /// worth its start.
     pub fn has_work(&self, is_first: bool) -> bool {
-        let queue = &self.state().queue;
+        let queue = &self.state.lock().queue;
         match is_first || !self.options.schedule.adapts {
             true => !queue.is_empty(),
             false => queue.iter().map(|it| it.expected).sum::<Duration>() >= plan::USUAL_START,
@@ -76,32 +73,32 @@ impl Shared {
 
     /// Keeps a scenario until the others are done.
     pub fn postpone(&self, queued: Queued) {
-        self.state().postponed.push(queued);
+        self.state.lock().postponed.push(queued);
     }
 
     /// Queues the scenarios that were postponed, and returns whether there are any.
     pub fn queue_postponed(&self) -> bool {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.queue = std::mem::take(&mut state.postponed);
         !state.queue.is_empty()
     }
 
     /// The number of a new worker, which is part of the ids of its clusters.
     pub fn new_worker(&self) -> usize {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.workers += 1;
         state.workers
     }
 
     /// Cancelled once no further cluster is needed.
     pub fn abandoned(&self) -> CancellationToken {
-        self.state().abandoned.clone()
+        self.state.lock().abandoned.clone()
     }
 
     /// The controls that a scenario shares with others; `None` if its cluster is not like theirs.
     pub fn controls(&self, planned: &Planned) -> Option<Arc<Controls>> {
         let is_usual = !planned.cluster(&self.options.system).is_particular();
-        is_usual.then(|| self.state().controls.entry(planned.repetition).or_default().clone())
+        is_usual.then(|| self.state.lock().controls.entry(planned.repetition).or_default().clone())
     }
 
     /// The explanations of the broken checks, with the lines of their fields.
@@ -123,7 +120,7 @@ impl Shared {
         if self.interrupted.is_cancelled() {
             return Some(Verdict::error("interrupted before it started"));
         }
-        self.state().given_up.as_ref().map(|why| match why {
+        self.state.lock().given_up.as_ref().map(|why| match why {
             GivenUp::Error(_) => Verdict::error("not run: the system could not be set up for an earlier scenario"),
             GivenUp::NotStarted => Verdict::Skipped { reason: SkipReason::NotStarted },
             GivenUp::ClusterEnded(error) => Verdict::error(format!("not run: {error}")),
@@ -135,7 +132,7 @@ impl Shared {
         if self.interrupted.is_cancelled() {
             return Some("interrupted".to_owned());
         }
-        self.state().given_up.as_ref().map(|why| match why {
+        self.state.lock().given_up.as_ref().map(|why| match why {
             GivenUp::Error(error) => format!("the system could not be set up: {error}"),
             GivenUp::NotStarted => "the deployment did not start".to_owned(),
             GivenUp::ClusterEnded(error) => error.to_string(),
@@ -171,7 +168,7 @@ impl Shared {
             let expected = expected.unwrap_or_default();
             Queued { position, repetition: planned.repetition, trial: None, rank, expected, is_last }
         };
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.queue = positions.map(queued).collect();
         state.abandoned = self.stopped.child_token();
         state.controls.clear();
@@ -180,23 +177,23 @@ impl Shared {
 
     /// Keeps a scenario's placement for the command that repeats it.
     pub fn record_placement(&self, scenario: &str, placement: String) {
-        self.state().placements.insert(scenario.to_owned(), placement);
+        self.state.lock().placements.insert(scenario.to_owned(), placement);
     }
 
     pub fn placement(&self, scenario: &str) -> Option<String> {
-        self.state().placements.get(scenario).cloned()
+        self.state.lock().placements.get(scenario).cloned()
     }
 
     /// Aborts the run. The first reason counts.
     pub fn give_up(&self, why: GivenUp) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.given_up.get_or_insert(why);
         state.abandoned.cancel();
     }
 
     /// Aborts the run, and keeps the failure until it is reported. Other workers meet the same one.
     pub fn fail_start(&self, failure: StartFailure) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if !matches!(state.given_up, Some(GivenUp::NotStarted)) {
             state.start_failure.get_or_insert(failure);
         }
@@ -205,23 +202,23 @@ impl Shared {
     }
 
     pub fn take_start_failure(&self) -> Option<StartFailure> {
-        self.state().start_failure.take()
+        self.state.lock().start_failure.take()
     }
 
     /// The name of the scenario's first repetition that has no verdict.
     pub fn unjudged_name(&self, scenario: &str, kubernetes: Option<Kubernetes>) -> String {
-        let state = self.state();
+        let state = self.state.lock();
         let mut names = (1..u32::MAX).map(|repetition| plan::name_of(scenario, kubernetes, repetition));
         names.find(|name| !state.judged.contains(name)).unwrap_or_else(|| scenario.to_owned())
     }
 
     pub fn mark_leftovers(&self) {
-        self.state().left_something = true;
+        self.state.lock().left_something = true;
     }
 
     /// Records a verdict.
     pub fn judged(&self, scenario: &str, verdict: Verdict) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if verdict == Verdict::Failed && self.options.fail_fast {
             self.stopped.cancel();
         }
@@ -230,7 +227,7 @@ impl Shared {
     }
 
     pub fn exit(&self) -> ExitCode {
-        let state = self.state();
+        let state = self.state.lock();
         let open = state.left_something || is_disallowed_empty_run(&state.verdicts, self.options.allow_empty);
         let exit = ExitCode::from_verdicts(&state.verdicts, open, self.interrupted.is_cancelled());
         match (&state.given_up, exit) {

@@ -1,10 +1,10 @@
 //! The bundled systems are embedded in the binary. Renderers need real files, so each version is unpacked once into the
 //! user's cache.
 
+use parking_lot::Mutex;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
 /// The path of each file below the folder of systems, and its size in bytes.
 static FILES: &[(&str, usize)] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
@@ -19,7 +19,7 @@ static CONTENTS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/contents.defl
 /// A file cannot be written.
 pub fn unpack(cache: &Path) -> io::Result<PathBuf> {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let _unpacking = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+    let _unpacking = ONE_AT_A_TIME.lock();
     let mut hasher = DefaultHasher::new();
     (FILES, CONTENTS).hash(&mut hasher);
     // The hash only names the folder: file contents are still compared.

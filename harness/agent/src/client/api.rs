@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use gauntlet_core::contract::request::{Part, Request, Response, Values, fill, placeholders};
 use gauntlet_histories::history::Outcome;
+use parking_lot::Mutex;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, COOKIE, HeaderMap, HeaderName};
 use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder, Method, RequestBuilder, Url};
@@ -99,10 +99,6 @@ impl Api {
         })
     }
 
-    fn session(&self) -> MutexGuard<'_, Session> {
-        self.session.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Sends the steps that prepare, each until it is answered.
     ///
     /// # Errors
@@ -135,7 +131,7 @@ impl Api {
         }
         for (name, part) in &step.save {
             let value = self.part(step, &none, &response, part)?;
-            self.session().values.insert(name.clone(), value);
+            self.session.lock().values.insert(name.clone(), value);
         }
         Ok(())
     }
@@ -191,7 +187,7 @@ impl Api {
 
     /// The start of a text from the server on one line, with placeholders in place of secrets.
     pub fn quoted(&self, text: &str) -> String {
-        let session = self.session();
+        let session = self.session.lock();
         let secrets = session.values.iter().chain(&session.cookies).filter(|(_, it)| it.len() >= SHORTEST_SECRET);
         let text = secrets.fold(text.to_owned(), |text, (name, secret)| text.replace(secret, &format!("{{{name}}}")));
         excerpt(&text)
@@ -221,7 +217,7 @@ impl Api {
             _ if error.is_timeout() => unanswered(Completion::unknown, innermost(&error)),
             _ => unanswered(Completion::cut, innermost(&error)),
         })?;
-        self.session().cookies.extend(cookies(&response));
+        self.session.lock().cookies.extend(cookies(&response));
         Ok(response)
     }
 
@@ -229,7 +225,7 @@ impl Api {
         let mut values = self.with_client(own);
         let mut headers = HeaderMap::new();
         let cookies: Vec<String> = {
-            let session = self.session();
+            let session = self.session.lock();
             values.extend(session.values.clone());
             session.cookies.iter().map(|(name, value)| format!("{name}={value}")).collect()
         };

@@ -5,11 +5,11 @@ use std::fs::{File, OpenOptions};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result};
 use gauntlet_histories::history::{Entry, History, Observation, Operation, OperationGroup, Outcome, Reply, Stamp};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 /// The result of an operation.
@@ -125,7 +125,7 @@ impl Recorder {
 
     /// Registers a group before its first operation, so that callers waiting for successes do not overlook it.
     pub fn expect(&self, group: OperationGroup) {
-        self.tallies.lock().unwrap_or_else(PoisonError::into_inner).groups.entry(group).or_default();
+        self.tallies.lock().groups.entry(group).or_default();
     }
 
     /// Must be called before the operation leaves the process. Operations of a `group` fail together.
@@ -134,7 +134,7 @@ impl Recorder {
     /// The history cannot be written; then the operation must not happen.
     pub fn invoke(&self, process: u32, group: &OperationGroup, op: Operation) -> Result<u64> {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
-        self.tallies.lock().unwrap_or_else(PoisonError::into_inner).under_way.insert(id, group.clone());
+        self.tallies.lock().under_way.insert(id, group.clone());
         let group = Some(group.clone());
         self.write(&Entry::Invoke { client: self.client.clone(), process, id, at: self.now(), group, op })?;
         Ok(id)
@@ -146,7 +146,7 @@ impl Recorder {
         let Completion { outcome, reply, error } = completion;
         let at = self.now();
         {
-            let mut tallies = self.tallies.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut tallies = self.tallies.lock();
             tallies.overall.add(outcome);
             if let Some(group) = tallies.under_way.remove(&id) {
                 tallies.groups.entry(group).or_default().add(outcome);
@@ -211,7 +211,7 @@ impl Recorder {
 
     /// Operation counters, for users and for callers that wait for the client to make progress.
     pub fn status(&self) -> Value {
-        let tallies = self.tallies.lock().unwrap_or_else(PoisonError::into_inner);
+        let tallies = self.tallies.lock();
         let groups: BTreeMap<_, _> =
             tallies.groups.iter().map(|(group, tally)| (group.to_string(), tally.json())).collect();
         let mut status = tallies.overall.json();
@@ -223,7 +223,7 @@ impl Recorder {
 
     /// How many operations have ended without success.
     pub fn unsuccessful(&self) -> u64 {
-        let overall = &self.tallies.lock().unwrap_or_else(PoisonError::into_inner).overall;
+        let overall = &self.tallies.lock().overall;
         overall.refused + overall.failed + overall.unknown
     }
 
@@ -235,7 +235,7 @@ impl Recorder {
 
     fn write(&self, entry: &Entry) -> Result<()> {
         let line = entry.line().context("a record cannot be written as JSON")?;
-        let mut guard = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut guard = self.file.lock();
         let file = guard.as_mut().context("the history could not be written before and is closed")?;
         if let Err(error) = file.write_all(line.as_bytes()) {
             *guard = None;
@@ -283,7 +283,7 @@ mod tests {
         let recorder = Recorder::create(folder.path(), "c").unwrap();
         recorder.invoke(0, &group(), probe()).unwrap();
         // A device that is always full.
-        let real = recorder.file.lock().unwrap().replace(OpenOptions::new().write(true).open("/dev/full").unwrap());
+        let real = recorder.file.lock().replace(OpenOptions::new().write(true).open("/dev/full").unwrap());
         let error = format!("{:#}", recorder.invoke(0, &group(), probe()).unwrap_err());
         assert!(error.contains("No space left"), "{error}");
         assert!(recorder.invoke(0, &group(), probe()).unwrap_err().to_string().contains("is closed"));

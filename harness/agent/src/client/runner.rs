@@ -1,9 +1,10 @@
 //! The phases of a session.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
@@ -129,7 +130,7 @@ impl Runner {
     /// The phase, the counters, and the client's own last error.
     pub fn status(&self) -> Value {
         let mut status = self.recorder.status();
-        let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let state = self.state.lock();
         status["phase"] = json!(state.phase.name());
         status["error"] = json!(state.error);
         status
@@ -158,11 +159,11 @@ impl Runner {
     }
 
     fn error(&self) -> Option<String> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner).error.clone()
+        self.state.lock().error.clone()
     }
 
     fn enter(&self, phase: Phase, error: Option<String>) {
         tracing::info!("the client is {}", phase.name());
-        *self.state.lock().unwrap_or_else(PoisonError::into_inner) = State { phase, error };
+        *self.state.lock() = State { phase, error };
     }
 }

@@ -4,10 +4,11 @@
 //! another reason, and otherwise *unknown*.
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::error::Error as _;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Chain, Result};
@@ -237,7 +238,7 @@ impl ServicesClient {
     /// Like [`Self::check`], but reuses the previous connection unless its request failed: an unresponsive pod may
     /// never recover, and other pods may be serving.
     async fn check_kept(&self, service: &ServiceConfig) -> Completion {
-        let channels = || self.channels.lock().unwrap_or_else(PoisonError::into_inner);
+        let channels = || self.channels.lock();
         let known = channels().get(&service.url).cloned();
         let channel = known.map_or_else(|| self.tls.channel(service), Ok);
         let Ok(channel) = channel else { return self.check(service, None).await };
@@ -596,7 +597,7 @@ mod tests {
         for _ in 0..2 {
             assert_eq!(client.check_kept(&service).await.error, None);
         }
-        assert_eq!(client.channels.lock().unwrap().len(), 1);
+        assert_eq!(client.channels.lock().len(), 1);
         server.abort();
     }
 }

@@ -1,9 +1,10 @@
 //! The sessions of a client. Each has its own configuration, connections and history.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use anyhow::{Context, Result};
+use parking_lot::Mutex;
 
 use super::Client;
 use super::config::Config;
@@ -32,14 +33,14 @@ impl Sessions {
         self.close(name).await?;
         let recorder = Recorder::create(&config.history_dir, &config.client)?;
         let runner = Arc::new(Runner::new((self.factory)(config)?, Arc::new(recorder), config));
-        self.all().insert(name.to_owned(), runner.clone());
+        self.open.lock().insert(name.to_owned(), runner.clone());
         Ok(runner)
     }
 
     /// # Errors
     /// It is not open.
     pub fn get(&self, name: &str) -> Result<Arc<Runner>> {
-        let runner = self.all().get(name).cloned();
+        let runner = self.open.lock().get(name).cloned();
         runner.with_context(|| format!("no session {name:?} is open: the client may have been restarted"))
     }
 
@@ -48,7 +49,7 @@ impl Sessions {
     /// # Errors
     /// The history cannot be deleted.
     pub async fn close(&self, name: &str) -> Result<()> {
-        let Some(runner) = self.all().remove(name) else { return Ok(()) };
+        let Some(runner) = self.open.lock().remove(name) else { return Ok(()) };
         runner.stop().await;
         runner.delete_history()
     }
@@ -65,11 +66,7 @@ impl Sessions {
     }
 
     pub fn runners(&self) -> Vec<Arc<Runner>> {
-        self.all().values().cloned().collect()
-    }
-
-    fn all(&self) -> MutexGuard<'_, BTreeMap<String, Arc<Runner>>> {
-        self.open.lock().unwrap_or_else(PoisonError::into_inner)
+        self.open.lock().values().cloned().collect()
     }
 }
 

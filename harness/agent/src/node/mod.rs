@@ -15,13 +15,14 @@ mod traffic;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
 use embedded_processes::ProcessRequest;
 use gauntlet_core::node_agent::{Container, Request, Response};
+use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
@@ -167,8 +168,8 @@ impl Node {
 
     /// Heals faults left by an instance that died.
     fn heal_leftovers(&self) {
-        lock(&self.holds).load_persisted(&self.proc);
-        let left = lock(&self.faults).remove_left(&self.proc);
+        self.holds.lock().load_persisted(&self.proc);
+        let left = self.faults.lock().remove_left(&self.proc);
         if let Err(error) = left {
             tracing::warn!(error = format!("{error:#}"), "network faults may still be in effect");
         }
@@ -176,17 +177,17 @@ impl Node {
     }
 
     fn look(&self) {
-        lock(&self.holds).stop_new_processes(&self.proc);
-        if lock(&self.renewed_at).elapsed() > self.lease {
+        self.holds.lock().stop_new_processes(&self.proc);
+        if self.renewed_at.lock().elapsed() > self.lease {
             self.heal_all("the lease has expired");
-            *lock(&self.renewed_at) = Instant::now();
+            *self.renewed_at.lock() = Instant::now();
         }
     }
 
     fn heal_all(&self, why: &str) {
-        let released = lock(&self.holds).release_all(&self.proc);
-        let removed = lock(&self.faults).remove_all();
-        let resumed = lock(&self.pauses).resume_all(&self.proc);
+        let released = self.holds.lock().release_all(&self.proc);
+        let removed = self.faults.lock().remove_all();
+        let resumed = self.pauses.lock().resume_all(&self.proc);
         if released + removed + resumed > 0 {
             tracing::info!(why, released, removed, resumed, "all faults are healed");
         }
@@ -199,7 +200,7 @@ impl Node {
         let answer = match serde_json::from_str::<Asked>(&line) {
             Err(error) => Response::Failed(format!("the request cannot be parsed: {error}")),
             Ok(request) => {
-                *lock(&self.renewed_at) = Instant::now();
+                *self.renewed_at.lock() = Instant::now();
                 // Signals, namespaces, nft and connection attempts all block.
                 let done = tokio::task::spawn_blocking(move || self.handle(request))
                     .await
@@ -215,21 +216,21 @@ impl Node {
         let request = match asked {
             Asked::Node(request) => request,
             Asked::Process(request) => {
-                let is_held = lock(&self.holds).has(&request.container);
-                return lock(&self.pauses).handle(&self.proc, is_held, request);
+                let is_held = self.holds.lock().has(&request.container);
+                return self.pauses.lock().handle(&self.proc, is_held, request);
             }
         };
         match request {
             Request::Renew => {}
-            Request::Hold(container) => lock(&self.holds).hold(&self.proc, container)?,
+            Request::Hold(container) => self.holds.lock().hold(&self.proc, container)?,
             Request::Release(container) => {
-                let ran = lock(&self.holds).release(&self.proc, &container)?;
+                let ran = self.holds.lock().release(&self.proc, &container)?;
                 return Ok(ran.map_or(Response::NotInEffect, |ran| Response::Released { ran_ms: millis(ran) }));
             }
             Request::Look(container) => return Ok(hold::processes(&self.proc, &container)),
-            Request::Disturb { id, rules } => lock(&self.faults).put(&self.proc, &id, rules)?,
-            Request::Restore { id } => return lock(&self.faults).remove(&id).map(heal_answer),
-            Request::Count { id } => return lock(&self.faults).count(&id),
+            Request::Disturb { id, rules } => self.faults.lock().put(&self.proc, &id, rules)?,
+            Request::Restore { id } => return self.faults.lock().remove(&id).map(heal_answer),
+            Request::Count { id } => return self.faults.lock().count(&id),
             Request::Network => return netns::rules_and_routes(&self.proc).map(Response::Text),
             Request::Dial { pod, address, within_ms } => {
                 let to: SocketAddr =
@@ -248,9 +249,4 @@ fn millis(span: Duration) -> u64 {
 
 fn heal_answer(was_in_effect: bool) -> Response {
     if was_in_effect { Response::Done } else { Response::NotInEffect }
-}
-
-/// Ignores lock poisoning: healing relies on the node's observed state.
-fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -6,8 +6,9 @@
 use super::error_message;
 use http::{Method, Request, Response, StatusCode};
 use kube::client::{Body, UpgradeConnectionError};
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tower::BoxError;
 use tower::retry::Policy;
@@ -27,13 +28,13 @@ pub struct RetryStats(Arc<Mutex<BTreeMap<String, u64>>>);
 
 impl RetryStats {
     fn count(&self, what: &str) {
-        let mut counts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = self.0.lock();
         *counts.entry(what.to_owned()).or_default() += 1;
     }
 
     /// Summarizes and resets the counts; `None` if there are none.
     pub fn take_summary(&self) -> Option<String> {
-        let counts = std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let counts = std::mem::take(&mut *self.0.lock());
         let parts: Vec<String> = counts.iter().map(|(what, count)| format!("{what}: {count}")).collect();
         (!parts.is_empty()).then(|| format!("requests that the API server did not serve at once: {}", parts.join(", ")))
     }

@@ -36,11 +36,11 @@ use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Pod, Secret};
 use kube::ResourceExt;
 use kube::api::{Api, ApiResource, DynamicObject, ListParams, TypeMeta};
 use objects::Found;
+use parking_lot::Mutex;
 use serde_json::Value;
 use sink::{Keep, Sink};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
 
 /// The number of concurrent requests: enough to be quick, few enough not to disturb the system.
 const AT_ONCE: usize = 8;
@@ -100,19 +100,19 @@ pub async fn collect(scope: Scope<'_>, folder: &Path, bounds: Bounds) -> Collect
         tasks.extend(logs::tasks(scope, &pods, &sink));
         tasks.extend(network::tasks(scope, &found, &pods, &sink));
         let names: BTreeSet<String> = tasks.iter().map(|task| task.name.clone()).collect();
-        *pending.lock().unwrap_or_else(PoisonError::into_inner) = names;
+        *pending.lock() = names;
         let mut each = Vec::new();
         for Task { name, work } in tasks {
             let pending = &pending;
             each.push(async move {
                 work.await;
-                pending.lock().unwrap_or_else(PoisonError::into_inner).remove(&name);
+                pending.lock().remove(&name);
             });
         }
         futures::stream::iter(each).buffer_unordered(AT_ONCE).collect::<()>().await;
     };
     if tokio::time::timeout(bounds.within, everything).await.is_err() {
-        let unfinished = pending.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let unfinished = pending.into_inner();
         let unfinished: Vec<String> = unfinished.into_iter().collect();
         sink.missing(format!("not collected within {}", HumanDuration(bounds.within)), unfinished.join(", "));
     }

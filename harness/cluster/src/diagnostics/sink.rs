@@ -1,10 +1,10 @@
 //! The files of diagnostics: redacted before they are written, bounded in size, and a list of what is missing.
 
 use gauntlet_core::Redactor;
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 const NO_ROOM: &str = "there is no room for them";
@@ -77,7 +77,7 @@ impl<'a> Sink<'a> {
 
     /// Records an item that could not be collected.
     pub fn missing(&self, what: impl Display, why: impl Display) {
-        self.missing.lock().unwrap_or_else(PoisonError::into_inner).push(Missing::new(what, why));
+        self.missing.lock().push(Missing::new(what, why));
     }
 
     /// Writes a text, or as much of it as there is room for.
@@ -113,11 +113,11 @@ impl<'a> Sink<'a> {
     }
 
     fn room(&self) -> usize {
-        self.file.min(*self.left.lock().unwrap_or_else(PoisonError::into_inner))
+        self.file.min(*self.left.lock())
     }
 
     fn took(&self, name: &str, kept: usize, whole: usize) {
-        let mut left = self.left.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut left = self.left.lock();
         *left = left.saturating_sub(kept);
         if kept < whole {
             self.missing(format!("{} of {whole} bytes of {name}", whole - kept), NO_ROOM);
@@ -135,8 +135,8 @@ impl<'a> Sink<'a> {
 
     /// Returns the result and writes the missing items to `missing.txt`. Removes empty folders.
     pub fn finish(self) -> Collected {
-        let bytes = self.all - self.left.into_inner().unwrap_or_else(PoisonError::into_inner).min(self.all);
-        let missing = self.missing.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let bytes = self.all - self.left.into_inner().min(self.all);
+        let missing = self.missing.into_inner();
         let redacted = |it: &Missing| Missing::new(self.redactor.text(&it.what), self.redactor.text(&it.why));
         let missing: Vec<Missing> = missing.iter().map(redacted).collect();
         for part in ["objects", "logs", "stores", "network"] {

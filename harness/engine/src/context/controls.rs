@@ -2,9 +2,9 @@
 
 use super::ScenarioContext;
 use gauntlet_core::{Control, Error};
+use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
-use std::sync::{Mutex, PoisonError};
 
 /// The clients whose load was read back whole, in one repetition on one version of Kubernetes.
 #[derive(Default)]
@@ -24,7 +24,7 @@ impl ScenarioContext {
         // After a fault, the system may no longer be the one that the control has seen.
         let shared =
             self.controls.clone().filter(|_| !self.faults.is_disturbed.load(Ordering::Relaxed)).unwrap_or_default();
-        let clean = || shared.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let clean = || shared.0.lock();
         if clean().contains(&clients) {
             return Ok(None);
         }

@@ -31,9 +31,10 @@ use gauntlet_cluster::Provider;
 use gauntlet_core::Error;
 use gauntlet_core::event::Phase;
 use gauntlet_core::timeline::Action;
+use parking_lot::Mutex;
 use std::ops::Deref;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex};
 
 /// The context of a scenario that may disturb the deployment.
 #[derive(Clone)]

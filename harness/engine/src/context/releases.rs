@@ -19,8 +19,8 @@ use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::sync;
 use gauntlet_core::{Check, CheckResult, Error};
 use serde_json::Value;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 /// How long the garbage collector may take to begin with the pods of a pruned workload.
@@ -123,7 +123,7 @@ impl ScenarioContext {
                     _ => ctx.roll_out_phases(&release, beside).await,
                 };
                 let has_succeeded = ended.is_ok();
-                *ctx.rolled_out.lock().unwrap_or_else(PoisonError::into_inner) = Some(ended);
+                *ctx.rolled_out.lock() = Some(ended);
                 Ok::<bool, Error>(has_succeeded)
             };
             work.boxed()
@@ -222,7 +222,7 @@ impl ScenarioContext {
     /// The cluster or the harness keeps it from coming up.
     pub async fn check_release(&self, release: &Release, check: &Check) -> Result<bool, Error> {
         let namespaces = diagnostics::namespaces(&release.system);
-        let rolled_out = self.rolled_out.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let rolled_out = self.rolled_out.lock().take();
         let started = match rolled_out.transpose() {
             Ok(rendered) => self.start(rendered.as_ref().unwrap_or(release), &namespaces).finish(self.progress()).await,
             Err(failed) => Err(failed),

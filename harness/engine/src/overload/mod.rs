@@ -22,8 +22,9 @@ use k8s_openapi::api::core::v1::{Event, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
+use parking_lot::Mutex;
 use pressure::{Reading, Readings};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::MissedTickBehavior;
 use tokio_util::task::AbortOnDropHandle;
@@ -62,17 +63,17 @@ impl Processors {
 
     /// Changes the outcome to unknown if a limit was narrowly exceeded while the machine was overloaded.
     pub fn unless_overloaded(&self, result: CheckResult) -> CheckResult {
-        limits::unless_overloaded(result, &self.readings.lock().unwrap_or_else(PoisonError::into_inner), now_us())
+        limits::unless_overloaded(result, &self.readings.lock(), now_us())
     }
 
     /// Changes the outcome to unknown if the overload since sampling began explains that a workload did not start.
     pub fn unless_start_overloaded(&self, result: CheckResult) -> CheckResult {
-        let readings = self.readings.lock().unwrap_or_else(PoisonError::into_inner);
+        let readings = self.readings.lock();
         limits::unless_start_overloaded(result, &readings, self.begun.as_microsecond().unsigned_abs(), now_us())
     }
 
     pub fn unless_pods_starved(&self, result: CheckResult) -> CheckResult {
-        limits::unless_pods_starved(result, &self.readings.lock().unwrap_or_else(PoisonError::into_inner), now_us())
+        limits::unless_pods_starved(result, &self.readings.lock(), now_us())
     }
 
     /// A finding that attributes these pods' unreadiness or restarts since `since` to CPU overload. `None` if anything
@@ -93,7 +94,7 @@ impl Processors {
                 return None;
             }
         };
-        let readings = self.readings.lock().unwrap_or_else(PoisonError::into_inner);
+        let readings = self.readings.lock();
         why_late(&events, pods, since, ready::now(), &readings)
     }
 }
@@ -106,7 +107,7 @@ async fn measure(readings: Arc<Mutex<Readings>>) {
     loop {
         ticks.tick().await;
         if let Some(reading) = Reading::parse(now_us(), &read("/proc/pressure/cpu"), &read("/proc/stat")) {
-            readings.lock().unwrap_or_else(PoisonError::into_inner).add(reading);
+            readings.lock().add(reading);
         }
     }
 }

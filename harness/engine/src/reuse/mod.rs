@@ -28,10 +28,11 @@ use gauntlet_core::manifests::sync;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::supply::Supply;
 use gauntlet_core::{Capability, Error, Finding, Info, findings};
+use parking_lot::Mutex;
 use record::{Record, RecordFile};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 findings! {
@@ -102,7 +103,7 @@ impl Reuse {
                 Ok(reused) => {
                     let rolled_out = Vec::from_iter(reused.changes.names());
                     remark(&self.emitter, ClusterReused { cluster: old.cluster.clone(), rolled_out });
-                    *self.record() = Some(Record { contents, runs: old.runs + 1, is_intact: false, ..old });
+                    *self.record.lock() = Some(Record { contents, runs: old.runs + 1, is_intact: false, ..old });
                     return Ok(Some(reused));
                 }
                 Err(error) => remark(&self.emitter, ClusterNotReused { why: error.message }),
@@ -112,14 +113,14 @@ impl Reuse {
         }
         let new = Record { cluster: wanted.id.clone(), contents, runs: 1, ..Record::default() };
         self.file.write(&new)?;
-        *self.record() = Some(new);
+        *self.record.lock() = Some(new);
         Ok(None)
     }
 
     /// Why the history of a cluster keeps this run from using it.
     fn obstacle(&self, old: &Record, options: &Options, planned: &Planned) -> Option<String> {
         let mut applying = options.scenarios.iter().filter(|it| it.applies(&options.system).is_ok());
-        if self.record().is_some() || planned.cluster(&options.system) != ClusterNeed::Shared {
+        if self.record.lock().is_some() || planned.cluster(&options.system) != ClusterNeed::Shared {
             Some(format!("{} cannot follow other scenarios on the retained one", planned.name()))
         } else if !old.is_intact {
             Some("the last run was broken off, or has left no running deployment".to_owned())
@@ -134,17 +135,17 @@ impl Reuse {
 
     /// Notes that the deployment is in its steady state.
     pub async fn deployed(&self, cluster: &dyn Cluster, release: &Release) {
-        let Some(mut record) = self.record().clone() else { return };
+        let Some(mut record) = self.record.lock().clone() else { return };
         let live = inspection::live_digests(cluster.access(), &record.contents).await;
         let Ok(live) = live.inspect_err(|error| self.note_not_kept(&error.message)) else { return };
         record.found.extend(cluster.found());
         let has_operators = release.deployed.len() > release.objects.len();
-        *self.record() = Some(Record { live, has_operators, is_intact: true, ..record });
+        *self.record.lock() = Some(Record { live, has_operators, is_intact: true, ..record });
     }
 
     /// Notes that a scenario has run on a cluster. `is_complete` is whether it has ended and healed without an error.
     pub fn used(&self, cluster: &str, scenario: Info, is_complete: bool) {
-        if let Some(record) = self.record().as_mut().filter(|record| record.cluster == cluster) {
+        if let Some(record) = self.record.lock().as_mut().filter(|record| record.cluster == cluster) {
             record.has_had_faults |= !scenario.disturbs_nothing;
             if !is_complete || scenario.uninstalls {
                 record.is_intact = false;
@@ -155,15 +156,11 @@ impl Reuse {
 
     /// Leaves a cluster to the next run. Returns whether it is fit for that.
     pub fn retain(&self, cluster: &str, calls: &Graph) -> bool {
-        let Some(record) = self.record().clone().filter(|it| it.cluster == cluster && it.is_intact) else {
+        let Some(record) = self.record.lock().clone().filter(|it| it.cluster == cluster && it.is_intact) else {
             return false;
         };
         let calls = calls.edges().iter().filter(|it| it.is_observed && it.obstacles.is_empty()).cloned().collect();
         self.file.write(&Record { calls, ..record }).inspect_err(|error| self.note_not_kept(&error.message)).is_ok()
-    }
-
-    fn record(&self) -> MutexGuard<'_, Option<Record>> {
-        self.record.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn note_not_kept(&self, why: &str) {

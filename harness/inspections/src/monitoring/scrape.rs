@@ -29,10 +29,10 @@ use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::Api;
 use kube::api::ListParams;
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 check_kinds! {
     METRIC_THERE = "metric-there", "the metric {subject} exists";
@@ -164,7 +164,7 @@ impl Judge<'_> {
                 let seen = prometheus.get(Side::Live, "targets?state=active").await?;
                 has_targets.store(!monitor_targets(&seen, &target.name).is_empty(), Ordering::Relaxed);
                 let silent = {
-                    let mut answered = answered.lock().unwrap_or_else(PoisonError::into_inner);
+                    let mut answered = answered.lock();
                     unscraped(&seen, &target.name, &mut answered)
                 };
                 match silent {
@@ -179,7 +179,7 @@ impl Judge<'_> {
             let failure = self.ctx.poll_until(&what, SEEN_WITHIN, look).await.err().map(|late| late.finding(None));
             let own = monitors(self.ctx.deployed_objects()).filter(|(name, _)| *name == target.name);
             let left_out: Vec<LeftOut> = own.flat_map(|(_, monitor)| relabelings::left_out(monitor)).collect();
-            let has_answers = !answered.into_inner().unwrap_or_else(PoisonError::into_inner).is_empty();
+            let has_answers = !answered.into_inner().is_empty();
             let found = Found { has_targets: has_targets.into_inner(), has_answers };
             let own = monitors(self.ctx.deployed_objects()).filter(|(name, _)| *name == target.name);
             // No setting of a scrape gives a monitor targets.

@@ -12,11 +12,12 @@ use gauntlet_core::event::{Event, Record, RunHeader};
 use gauntlet_core::terminal::printable;
 use gauntlet_core::words::shortened;
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
+use parking_lot::Mutex;
 use progress::Progress;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Write as _};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 /// How progress is shown.
@@ -96,7 +97,7 @@ impl Terminal {
         if let Event::RunStarted(header) = &record.event {
             self.header = Some(header.clone());
         }
-        let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut progress = self.progress.lock();
         progress.add(record);
         let is_milestone = match record.event {
             Event::ScenarioStarted { .. } => progress.is_search(),
@@ -161,7 +162,7 @@ impl Live {
         // It is computed whenever it is drawn, since minutes may pass without an event.
         let write = move |_: &ProgressState, out: &mut dyn std::fmt::Write| {
             let now_ms = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| micros(since) / 1000);
-            let text = progress.lock().unwrap_or_else(PoisonError::into_inner).text(now_ms);
+            let text = progress.lock().text(now_ms);
             let _ = out.write_str(text.as_deref().unwrap_or("preparing"));
         };
         let style = ProgressStyle::with_template("{progress:.bold} ({elapsed} so far)")

@@ -11,7 +11,7 @@ use gauntlet_core::status::{Sample, Status};
 use gauntlet_core::{Check, CheckKind, Error, Situation, Subject};
 use gauntlet_engine::InspectionContext;
 use gauntlet_engine::bus::now_us;
-use std::sync::{Mutex, PoisonError};
+use parking_lot::Mutex;
 use std::time::Duration;
 
 /// Longer than the first sync of a small dataset, and than a manager needs to turn a second primary into a replica.
@@ -72,7 +72,7 @@ impl<'a> Question<'a> {
         let expected = Mutex::new(expected);
         let look = async || {
             let sample = self.sample().await;
-            let mut expected = expected.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut expected = expected.lock();
             expected.samples.push(sample);
             match expected.decide().state {
                 State::Pending(missing) => Err(missing),
@@ -81,7 +81,7 @@ impl<'a> Question<'a> {
         };
         // The samples show what was missing at the end.
         let _ = self.members.ctx.poll_until(&what, patience, look).await;
-        expected.into_inner().unwrap_or_else(PoisonError::into_inner)
+        expected.into_inner()
     }
 
     /// Waits for the condition within its limit, records the results, and returns whether it was met.

@@ -2,9 +2,10 @@
 //!
 //! A session answers only for those that it finds intact when it begins.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use futures::{StreamExt, stream};
+use parking_lot::Mutex;
 
 use super::record::{Record, any_of};
 use super::{CONCURRENCY, RecordsClient};
@@ -27,30 +28,26 @@ pub(super) struct Inherited {
 
 impl EarlierRecords {
     pub(super) fn add(&self, of_session: impl Iterator<Item = Record>) {
-        let mut sample = self.sample();
+        let mut sample = self.0.lock();
         sample.extend(of_session.take(PER_SESSION));
         while sample.len() > MOST {
             let dropped = any_of(&sample[PER_SESSION..]).cloned();
             sample.retain(|record| Some(record) != dropped.as_ref());
         }
     }
-
-    fn sample(&self) -> MutexGuard<'_, Vec<Record>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl RecordsClient {
     /// Reads the sample. Records that are no longer intact leave it: an earlier session has answered for them.
     pub(super) async fn intact_earlier_records(&self) -> Vec<Record> {
-        let sample = self.earlier.sample().clone();
+        let sample = self.earlier.0.lock().clone();
         let reads = sample.into_iter().map(|it| async move { (self.read(&it, ConnectionMode::New).await, it) });
         let mut reads = stream::iter(Vec::from_iter(reads)).buffered(CONCURRENCY);
         let mut intact = Vec::new();
         while let Some((read, record)) = reads.next().await {
             match read {
                 Ok(Some(found)) if found == record.value => intact.push(record),
-                Ok(_) => self.earlier.sample().retain(|it| *it != record),
+                Ok(_) => self.earlier.0.lock().retain(|it| *it != record),
                 Err(failure) => tracing::warn!("an earlier record is left out: {}", failure.message()),
             }
         }
@@ -66,9 +63,9 @@ mod tests {
     fn the_sample_does_not_grow_and_keeps_the_oldest_records() {
         let earlier = EarlierRecords::default();
         earlier.add(std::iter::repeat_with(Record::new));
-        let oldest = earlier.sample().clone();
+        let oldest = earlier.0.lock().clone();
         (0..50).for_each(|_| earlier.add(std::iter::repeat_with(Record::new)));
-        let sample = earlier.sample();
+        let sample = earlier.0.lock();
         assert_eq!((sample.len(), &sample[..PER_SESSION]), (MOST, oldest.as_slice()));
     }
 }

@@ -15,7 +15,8 @@ mod shared;
 mod tests;
 mod trial;
 
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use parking_lot::Mutex;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -93,10 +94,6 @@ impl RecordsClient {
         Ok(record.found_in(&self.config.read, &response).map(|found| self.api.quoted(&found)))
     }
 
-    fn visible(&self) -> MutexGuard<'_, Vec<Record>> {
-        self.visible.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Turns begin at a steady rate, whatever becomes of earlier ones.
     async fn work(self: Arc<Self>, recorder: Arc<Recorder>, running: CancellationToken) -> Result<()> {
         let pause = Duration::from_secs(1) / self.config.writes_per_second.max(1);
@@ -121,7 +118,7 @@ impl RecordsClient {
     }
 
     async fn take_turn(self: Arc<Self>, recorder: Arc<Recorder>, turn: usize) -> Result<()> {
-        let old = any_of(&self.visible()).filter(|_| turn.is_multiple_of(TURNS_PER_OLD_READ)).cloned();
+        let old = any_of(&self.visible.lock()).filter(|_| turn.is_multiple_of(TURNS_PER_OLD_READ)).cloned();
         tokio::try_join!(self.write_and_read(&recorder), self.read_back(&recorder, old), self.share(&recorder, turn))?;
         Ok(())
     }
@@ -137,12 +134,12 @@ impl RecordsClient {
             Ok(record) => {
                 recorder.complete(number, Completion::ok(Reply::WriteRecord { id: record.id.clone() }))?;
                 tokio::time::sleep(self.visible_within).await;
-                self.visible().push(record.clone());
+                self.visible.lock().push(record.clone());
                 Some(record)
             }
             Err(failure) => {
                 recorder.complete(number, failure.completion)?;
-                self.visible().last().cloned()
+                self.visible.lock().last().cloned()
             }
         };
         self.read_back(recorder, record).await

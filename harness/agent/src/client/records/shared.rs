@@ -4,7 +4,6 @@
 //! fill the application's caches. Reads after it begin once its changes have to be visible.
 
 use std::collections::VecDeque;
-use std::sync::{MutexGuard, PoisonError};
 
 use anyhow::Result;
 use futures::future::try_join_all;
@@ -88,16 +87,12 @@ impl Pool {
 }
 
 impl RecordsClient {
-    fn pool(&self) -> MutexGuard<'_, Pool> {
-        self.pool.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Does nothing without `update` and `delete`.
     pub(super) async fn share(&self, recorder: &Recorder, turn: usize) -> Result<()> {
         if self.config.update.is_none() && self.config.delete.is_none() {
             return Ok(());
         }
-        let task = self.pool().task(turn);
+        let task = self.pool.lock().task(turn);
         match task {
             Task::Create => self.create(recorder).await,
             Task::Race(shared, number) => self.race(recorder, shared, number).await,
@@ -121,7 +116,7 @@ impl RecordsClient {
         recorder.complete(number, Completion::ok(Reply::WriteRecord { id: shared.record.id.clone() }))?;
         sleep(self.visible_within).await;
         if let Some(saved) = self.look(recorder, &shared).await? {
-            self.pool().add(Shared { saved, ..shared });
+            self.pool.lock().add(Shared { saved, ..shared });
         }
         Ok(())
     }
@@ -146,7 +141,7 @@ impl RecordsClient {
         tokio::try_join!(try_join_all(sends), self.look(recorder, &shared))?;
         sleep(self.visible_within).await;
         self.look(recorder, &shared).await?;
-        self.pool().changed.push(shared);
+        self.pool.lock().changed.push(shared);
         Ok(())
     }
 

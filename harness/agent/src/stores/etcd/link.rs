@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 use std::error::Error;
 use std::fmt::{self, Display, Formatter};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
@@ -13,6 +13,7 @@ use base64::engine::general_purpose::STANDARD;
 use futures::future::join_all;
 use gauntlet_core::login::Login;
 use gauntlet_core::manifests::list;
+use parking_lot::Mutex;
 use reqwest::Client;
 use reqwest::header::AUTHORIZATION;
 use serde::de::{DeserializeOwned, Error as _};
@@ -183,18 +184,14 @@ impl EtcdLink {
         Ok(())
     }
 
-    fn tokens(&self) -> MutexGuard<'_, HashMap<String, String>> {
-        self.tokens.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The token that a member gives for the password, if there is one.
     pub(super) async fn token(&self, member: usize) -> Result<Option<String>, Failure> {
-        let known = self.tokens().get(&self.endpoint(member)).cloned();
+        let known = self.tokens.lock().get(&self.endpoint(member)).cloned();
         let Some(password) = self.login.password.as_ref().filter(|_| known.is_none()) else { return Ok(known) };
         let login = json!({"name": self.login.user.as_deref().unwrap_or("root"), "password": password});
         let answer = self.send(member, "auth/authenticate", &login, None).await;
         let Authenticated { token } = answer.map_err(|why| Failure::Refused(format!("cannot log in: {why}")))?;
-        self.tokens().insert(self.endpoint(member), token.clone());
+        self.tokens.lock().insert(self.endpoint(member), token.clone());
         Ok(Some(token))
     }
 
@@ -205,7 +202,7 @@ impl EtcdLink {
             Err(Failure::Refused(why)) if why.contains("invalid auth token") => {}
             answer => return answer,
         }
-        self.tokens().remove(&self.endpoint(member));
+        self.tokens.lock().remove(&self.endpoint(member));
         self.send(member, path, body, self.token(member).await?).await
     }
 

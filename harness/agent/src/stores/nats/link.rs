@@ -1,7 +1,6 @@
 //! Connects to NATS: a list of servers, with or without TLS.
 
 use std::future::{Ready, ready};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
@@ -11,6 +10,7 @@ use async_nats::jetstream::stream::{Config, DiscardPolicy, RetentionPolicy, Stor
 use async_nats::jetstream::{self, ErrorCode};
 use async_nats::{Client, ConnectOptions, Event, ReconnectToServer, Server, ServerAddr, ServerInfo};
 use gauntlet_core::login::{Login, is_nkey_seed};
+use parking_lot::Mutex;
 
 use crate::settings::env;
 use crate::stores::login;
@@ -164,7 +164,7 @@ pub(super) fn options(login: &Login) -> Result<ConnectOptions> {
 fn in_turn() -> impl Fn(Vec<Server>, ServerInfo) -> Ready<Option<ReconnectToServer>> + Send + Sync + 'static {
     let tried: Mutex<Option<usize>> = Mutex::default();
     move |servers, _| {
-        let mut tried = tried.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tried = tried.lock();
         let connected: Vec<bool> = servers.iter().map(|server| server.did_connect).collect();
         *tried = next(&connected, *tried);
         let server = tried.and_then(|place| servers.get(place));

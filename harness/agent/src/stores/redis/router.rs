@@ -5,13 +5,14 @@
 //! internally guarantees neither.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use futures::StreamExt;
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
+use parking_lot::Mutex;
 use redis::aio::MultiplexedConnection;
 use redis::{ConnectionAddr, FromRedisValue, IntoConnectionInfo, Value};
 use tokio::sync::Notify;
@@ -75,11 +76,11 @@ impl Router {
     }
 
     pub fn map(&self) -> SlotMap {
-        self.map.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.map.lock().clone()
     }
 
     pub fn owner(&self, slot: u16) -> Option<String> {
-        self.map.lock().unwrap_or_else(PoisonError::into_inner).owner(slot).map(str::to_owned)
+        self.map.lock().owner(slot).map(str::to_owned)
     }
 
     /// Marks the map as stale, which triggers a refresh.
@@ -94,7 +95,7 @@ impl Router {
     pub async fn refresh(&self) -> Result<()> {
         if !self.settings.is_cluster() {
             let range = Range { from: 0, to: u16::MAX, owner: self.only_primary().await? };
-            *self.map.lock().unwrap_or_else(PoisonError::into_inner) = SlotMap { epoch: 0, ranges: vec![range] };
+            *self.map.lock() = SlotMap { epoch: 0, ranges: vec![range] };
             return Ok(());
         }
         let mut nodes = self.settings.cluster.clone();
@@ -119,7 +120,7 @@ impl Router {
             }
         }
         let Some(map) = best else { bail!("no node returned a slot map; last seen: {last}") };
-        let mut current = self.map.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut current = self.map.lock();
         if rank(&map) >= (current.epoch, 0) {
             *current = map;
         }
@@ -209,7 +210,7 @@ impl Router {
     }
 
     async fn query_slots(&self, node: &str) -> Result<SlotMap> {
-        let known = self.query_connections.lock().unwrap_or_else(PoisonError::into_inner).remove(node);
+        let known = self.query_connections.lock().remove(node);
         let mut connection = match known {
             Some(connection) => connection,
             None => self.inspect(node).await?,
@@ -220,7 +221,7 @@ impl Router {
             .query_async(&mut connection)
             .await
             .with_context(|| format!("querying the slots of {node} failed"))?;
-        self.query_connections.lock().unwrap_or_else(PoisonError::into_inner).insert(node.to_owned(), connection);
+        self.query_connections.lock().insert(node.to_owned(), connection);
         let host = node.rsplit_once(':').map_or(node, |(host, _)| host);
         Ok(SlotMap { epoch: epoch(&info), ranges: ranges(&slots, host)? })
     }

@@ -5,8 +5,9 @@ use super::intervals::Intervals;
 use crate::bus::now_us;
 use gauntlet_chaos::Disturbance;
 use gauntlet_core::interval::FaultInterval;
+use parking_lot::{Mutex, MutexGuard};
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 #[derive(Clone, Default)]
 pub(crate) struct Faults {
@@ -20,7 +21,7 @@ pub(crate) struct Faults {
 
 impl InspectionContext {
     pub(crate) fn intervals(&self) -> MutexGuard<'_, Intervals> {
-        self.faults.intervals.lock().unwrap_or_else(PoisonError::into_inner)
+        self.faults.intervals.lock()
     }
 
     /// The scenario's faults so far. What has not ended yet ends now.

@@ -17,10 +17,11 @@ use gauntlet_core::matrix::Matrix;
 use gauntlet_core::{Capability, Check, CheckKind, CheckResult, Finding, Metric, Outcome, Situation, Subject};
 use gauntlet_core::{Info, Observations, Redactor, timeline};
 use gauntlet_histories::history::{History, OperationGroup};
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 /// The context of code that reads the deployment, and records results and notes about it.
 #[derive(Clone)]
@@ -159,12 +160,7 @@ impl ResultContext {
     /// Reports a client's per-second statistics from its history.
     pub fn client_series(&self, client: &str, part: &str, history: &History) {
         let groups = history.attempts.iter().filter_map(|attempt| attempt.group.clone());
-        self.clients
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .entry(client.to_owned())
-            .or_default()
-            .extend(groups);
+        self.clients.lock().entry(client.to_owned()).or_default().extend(groups);
         for series in timeline::series(history, client, part) {
             self.emitter.emit(Event::ClientSeries { scenario: self.name.clone(), series });
         }
@@ -203,6 +199,6 @@ impl ResultContext {
     }
 
     pub(crate) fn observe<T>(&self, change: impl FnOnce(&mut Observations) -> T) -> T {
-        change(&mut self.observations.lock().unwrap_or_else(PoisonError::into_inner))
+        change(&mut self.observations.lock())
     }
 }

@@ -1,13 +1,14 @@
 //! A stand-in's health report.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::routing::get;
 use axum::{Json, Router};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
@@ -29,7 +30,7 @@ impl Health {
 
     /// Records the result of a dependency probe.
     pub fn seen(&self, name: &'static str, outcome: Result<(), String>) {
-        let mut dependencies = self.dependencies.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut dependencies = self.dependencies.lock();
         let dependency =
             dependencies.entry(name).or_insert_with(|| Dependency { usable_at: Instant::now(), error: None });
         if dependency.error.is_none() != outcome.is_ok() {
@@ -46,7 +47,7 @@ impl Health {
 
     /// Whether the stand-in is healthy, and the details.
     pub fn report(&self) -> (bool, Value) {
-        let dependencies = self.dependencies.lock().unwrap_or_else(PoisonError::into_inner);
+        let dependencies = self.dependencies.lock();
         let gone = |dependency: &Dependency| dependency.error.is_some().then(|| dependency.usable_at.elapsed());
         let healthy = dependencies.values().filter_map(gone).all(|gone| gone <= self.grace);
         let details: BTreeMap<_, _> = dependencies

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
@@ -10,6 +10,7 @@ use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
 use axum::routing::get;
+use parking_lot::Mutex;
 
 /// Upper bounds of the buckets of every histogram, in seconds.
 const BUCKETS: [f64; 11] = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0];
@@ -37,7 +38,7 @@ struct Histogram {
 impl Metrics {
     /// Counts one event.
     pub fn count(&self, name: &'static str, labels: &[(&str, &str)]) {
-        let mut families = self.families.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut families = self.families.lock();
         if let Family::Counter(series) = families.entry(name).or_insert_with(|| Family::Counter(BTreeMap::new())) {
             *series.entry(written(labels)).or_default() += 1;
         }
@@ -45,7 +46,7 @@ impl Metrics {
 
     /// Records a duration.
     pub fn observe(&self, name: &'static str, labels: &[(&str, &str)], took: Duration) {
-        let mut families = self.families.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut families = self.families.lock();
         if let Family::Histogram(series) = families.entry(name).or_insert_with(|| Family::Histogram(BTreeMap::new())) {
             let histogram = series.entry(written(labels)).or_default();
             let seconds = took.as_secs_f64();
@@ -59,7 +60,7 @@ impl Metrics {
 
     /// All metrics in the text exposition format.
     pub fn text(&self) -> String {
-        let families = self.families.lock().unwrap_or_else(PoisonError::into_inner);
+        let families = self.families.lock();
         let mut out = String::new();
         for (name, family) in families.iter() {
             write_family(&mut out, name, family);

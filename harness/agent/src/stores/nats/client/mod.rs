@@ -6,8 +6,9 @@
 mod read_back;
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use serde::Deserialize;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -92,13 +93,13 @@ impl NatsClient {
 
     /// The shared connection, opened on first use. It reconnects automatically.
     pub async fn jetstream(&self) -> Result<jetstream::Context> {
-        let made = self.jetstream.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let made = self.jetstream.lock().clone();
         if let Some(js) = made {
             return Ok(js);
         }
         let client = self.settings.connect("gauntlet").await?;
         let js = jetstream::ContextBuilder::new().timeout(self.op_timeout).ack_timeout(self.op_timeout).build(client);
-        *self.jetstream.lock().unwrap_or_else(PoisonError::into_inner) = Some(js.clone());
+        *self.jetstream.lock() = Some(js.clone());
         Ok(js)
     }
 }

@@ -6,7 +6,6 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_histories::checkers::dns::PodAddress;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use std::sync::PoisonError;
 
 /// Address changes in chronological order.
 #[derive(Debug, Default)]
@@ -28,7 +27,7 @@ impl PodAddresses {
 impl InspectionContext {
     /// The addresses of ready StatefulSet pods since the scenario began, in chronological order.
     pub fn pod_addresses(&self) -> Vec<PodAddress> {
-        self.noticed.pod_addresses.lock().unwrap_or_else(PoisonError::into_inner).0.clone()
+        self.noticed.pod_addresses.lock().0.clone()
     }
 }
 

@@ -7,7 +7,6 @@ use crate::killed;
 use gauntlet_core::findings;
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
 use kube::ResourceExt;
-use std::sync::PoisonError;
 
 findings! {
     BystanderExited { pod: String, exit_code: i32, scenario: String } = "bystander-exited" => format!(
@@ -19,7 +18,7 @@ findings! {
 impl InspectionContext {
     /// Reports the first such container of each workload since the scenario began. OOM kills have their own check.
     pub(crate) async fn report_bystanders(&self) {
-        let disturbances = self.faults.injected.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let disturbances = self.faults.injected.lock().clone();
         if disturbances.is_empty() {
             return;
         }

@@ -25,11 +25,12 @@ use gauntlet_core::{Check, CheckKind, CheckResult, Finding, Situation, Subject, 
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
+use parking_lot::Mutex;
 use pods::ReadyPods;
 use serving::ServingPods;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, PoisonError};
 use warnings::Repeated;
 
 check_kinds! {
@@ -152,7 +153,7 @@ impl InspectionContext {
 
     fn repeated_warnings(&self, snapshot: &Snapshot) -> Vec<Change> {
         let Noticed { begun, ready_pods, warnings, .. } = &self.noticed;
-        let warnings = warnings.lock().unwrap_or_else(PoisonError::into_inner);
+        let warnings = warnings.lock();
         let repeated = warnings.repeated(&self.workloads, ready_pods, snapshot, *begun).into_iter();
         let change = |(about, repeated): (String, Repeated)| {
             let Repeated { namespace, messages, pods, is_of_others, is_of_workload } = repeated;

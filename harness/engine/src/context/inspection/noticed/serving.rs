@@ -9,7 +9,6 @@ use gauntlet_histories::checkers::TimeWindow;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
-use std::sync::PoisonError;
 
 /// Per endpoint: changes in the number of serving pods, with times in microseconds since 1970.
 #[derive(Debug, Default)]
@@ -45,7 +44,7 @@ impl InspectionContext {
     /// The longest time without a serving pod for a Service; empty if there always was one, `None` if it was not
     /// observed.
     pub fn longest_without_pods(&self, endpoint: &Endpoint, window: TimeWindow) -> Option<TimeWindow> {
-        let serving = self.noticed.serving_pods.lock().unwrap_or_else(PoisonError::into_inner);
+        let serving = self.noticed.serving_pods.lock();
         serving.longest_without(&endpoint.name, window)
     }
 }
