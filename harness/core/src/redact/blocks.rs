@@ -1,14 +1,11 @@
 //! Secrets recognized by their format in any context: private keys, service tokens, webhook URLs.
 
+use super::compiled;
 use super::harmless;
 use super::names::{ENDS, NAMES};
 use super::spans::{Span, shifted};
 use regex::Regex;
 use std::sync::LazyLock;
-
-fn compiled(pattern: &str) -> Regex {
-    Regex::new(pattern).expect("the pattern is a constant of this module")
-}
 
 /// PEM-style blocks of private keys, seeds and credentials. Matches to the end of the text if the END line is
 /// truncated.

@@ -1,6 +1,7 @@
 //! The forms in which a secret value is searched for: the value, the secrets embedded in it, and the encodings that
 //! [`view`] does not decode.
 
+use super::compiled;
 use super::{shape, view};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
@@ -22,10 +23,9 @@ const LONGEST_LISTED: usize = 512;
 
 /// Configuration lines that reveal nothing: brackets, headings, comments, and boolean or numeric settings.
 static STRUCTURE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(
+    compiled(
         r"(?i)^(?:-----.*|#.*|.*[{\[:]|\[.*\]|[\w.-]+(?:\s*[:=]\s*|\s+)(?:\d+\w{0,3}|true|false|yes|no|on|off)[,;]?)$",
     )
-    .expect("the pattern is a constant of this module")
 });
 
 /// A value and the secrets embedded in it.

@@ -1,14 +1,13 @@
 //! Values that appear in the position of a secret but are not secrets.
 
 use super::REDACTED;
+use super::compiled;
 use regex::Regex;
 use std::sync::LazyLock;
 
 /// A shell or Kubernetes variable expansion. Expansions with a default value do not match: the default may be a secret.
-static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"^\$(?:[A-Z_][A-Z0-9_]*|[0-9@*#]|\([^()]*\)|\{[A-Za-z_]\w*(?::?[-=]|:?\?[^}]*)?\})$")
-        .expect("the pattern is a constant of this module")
-});
+static REFERENCE: LazyLock<Regex> =
+    LazyLock::new(|| compiled(r"^\$(?:[A-Z_][A-Z0-9_]*|[0-9@*#]|\([^()]*\)|\{[A-Za-z_]\w*(?::?[-=]|:?\?[^}]*)?\})$"));
 
 /// Words from messages about secrets, and boolean-like values.
 const WORDS: [&str; 39] = [

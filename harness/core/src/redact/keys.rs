@@ -1,12 +1,9 @@
 //! Values in variables and ConfigMaps that look like keys, whatever they are called. Digests and commit ids are none.
 
+use super::compiled;
 use super::tokens;
 use regex::Regex;
 use std::sync::LazyLock;
-
-fn compiled(pattern: &str) -> Regex {
-    Regex::new(pattern).expect("the pattern is a constant of this module")
-}
 
 /// Public, though random: certificates and public keys, and digests after the name of their algorithm.
 static PUBLIC: LazyLock<Regex> = LazyLock::new(|| {

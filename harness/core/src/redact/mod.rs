@@ -40,6 +40,7 @@ use crate::contract::Contract;
 use crate::event::Record;
 use known::Known;
 use learned::Learned;
+use regex::Regex;
 use serde_json::Value;
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -171,6 +172,10 @@ impl Redactor {
             sparing(&words.iter().filter(is_of_schema).cloned().collect())
         })
     }
+}
+
+fn compiled(pattern: &str) -> Regex {
+    Regex::new(pattern).expect("the pattern is a constant")
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! Names and flags that indicate a secret value.
 
+use super::compiled;
 use regex::Regex;
 use std::sync::LazyLock;
 
@@ -20,10 +21,6 @@ pub const ENDS: &str = r"(?:[_-]?(?:value|key|id|data|hash|[0-9]+))?";
 
 /// Flags whose next word is a secret.
 pub const FLAGS: &str = r"passw(?:or)?d|pass|passphrase|secret|token|api-?key|auth";
-
-fn compiled(pattern: &str) -> Regex {
-    Regex::new(pattern).expect("the pattern is a constant of this module")
-}
 
 static NAME: LazyLock<Regex> = LazyLock::new(|| compiled(&format!(r"(?i)^[\w./-]*(?:{NAMES}){ENDS}(?:\.txt)?$")));
 static SURE: LazyLock<Regex> = LazyLock::new(|| compiled(&format!(r"(?i)^[\w./-]*(?:{}){ENDS}(?:\.txt)?$", sure!())));

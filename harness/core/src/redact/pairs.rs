@@ -1,5 +1,6 @@
 //! Secrets in name/value pairs in text, as in lists of variables and headers: `name: DB_PASSWORD`, then `value:`.
 
+use super::compiled;
 use super::names;
 use super::spans::Span;
 use regex::Regex;
@@ -7,12 +8,11 @@ use std::sync::LazyLock;
 
 /// A name and its value, perhaps on the next line. Without quotes the value goes to the end of its line.
 static PAIR: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(concat!(
+    compiled(concat!(
         r#"(?-u:\b)[Nn]ame\\?["']?[ \t]*[:=][ \t]*\\?["']?([0-9A-Za-z_./-]+)\\?["']?[ \t]*,?\s*"#,
         r#"\\?["']?[Vv]alue\\?["']?[ \t]*[:=][ \t]*"#,
         r#"(\\"(?:[^"\\]|\\\\(?:\\"|\\\\|[^"\\]))*\\"|"(?:[^"\\]|\\.)*"|'[^']*'|[^\s"'{}\[\]\\](?:[^\n"'{}]*[^\s"'{}])?)"#
     ))
-    .expect("the pattern is a constant of this module")
 });
 
 /// The spans of values with secret-like names, including their quotes.

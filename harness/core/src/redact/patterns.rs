@@ -1,6 +1,7 @@
 //! Regexes for the context around secrets in text, and keywords that prefilter them: most log lines contain no keyword.
 
 use super::blocks::MIXED;
+use super::compiled;
 use super::names::{ENDS, FLAGS, NAMES};
 use super::spans::Span;
 use aho_corasick::AhoCorasick;
@@ -71,10 +72,6 @@ fn mask(words: &[&str]) -> u32 {
 
 pub static URLS: LazyLock<u32> = LazyLock::new(|| mask(OF_URLS));
 pub static NAMED: LazyLock<u32> = LazyLock::new(|| mask(OF_NAMES));
-
-fn compiled(pattern: &str) -> Regex {
-    Regex::new(pattern).expect("the pattern is a constant of this module")
-}
 
 /// Restricts `\w` and `\b` to ASCII, like the names. Unicode classes make the automata huge, and slow on non-ASCII
 /// text.

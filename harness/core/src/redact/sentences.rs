@@ -1,5 +1,6 @@
 //! Secrets in log messages: an unquoted word after a keyword such as `password`.
 
+use super::compiled;
 use super::spans::Span;
 use super::{REDACTED, harmless, tokens};
 use regex::Regex;
@@ -8,10 +9,6 @@ use std::sync::LazyLock;
 /// Shorter words count as secrets only where the context is unambiguous.
 const SHORTEST_RANDOM: usize = 8;
 const SHORTEST: usize = 4;
-
-fn compiled(pattern: &str) -> Regex {
-    Regex::new(pattern).expect("the pattern is a constant of this module")
-}
 
 /// A keyword that denotes a secret, and the word after it.
 static KEYWORD_AND_VALUE: LazyLock<Regex> = LazyLock::new(|| {

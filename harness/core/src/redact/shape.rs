@@ -1,5 +1,6 @@
 //! Pattern-based secret detection: private keys, tokens, URL credentials, and values after a name such as `password`.
 
+use super::compiled;
 use super::spans::{self, Span, shifted};
 use super::{blocks, harmless, pairs, patterns, sentences, url, view};
 use regex::Regex;
@@ -112,8 +113,7 @@ fn secret(text: &str, value: &Span) -> Option<Span> {
     (!harmless::is_harmless(&whole[inner.clone()])).then(|| shifted(&inner, value.start))
 }
 
-static PAIR: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^[,;&|]+\s*(?:$|\\?[\w.-]+[=:])").expect("the pattern is a constant of this module"));
+static PAIR: LazyLock<Regex> = LazyLock::new(|| compiled(r"^[,;&|]+\s*(?:$|\\?[\w.-]+[=:])"));
 
 /// The end of an unquoted value: before the next name/value pair, and before an unmatched closing bracket.
 fn end(value: &str) -> usize {

@@ -1,6 +1,7 @@
 //! Candidate secrets in a document stored in a Secret, regardless of its format and key names: a user file, a
 //! configuration file, a plain list.
 
+use super::compiled;
 use regex::Regex;
 use std::sync::LazyLock;
 
@@ -24,7 +25,7 @@ static ORDINARY: LazyLock<Regex> = LazyLock::new(|| {
         // Algorithms.
         r"(?i:(?:[a-z]+[0-9]*[_-])*(?:aes|sha|tls|utf|x)[_-]?[0-9]+(?:[_-][a-z0-9]+)*)",
     ];
-    Regex::new(&format!("^(?:{})$", forms.join("|"))).expect("the pattern is a constant of this module")
+    compiled(&format!("^(?:{})$", forms.join("|")))
 });
 
 /// The random-looking words of a document.

@@ -1,5 +1,6 @@
 //! Secrets in the user info of URLs.
 
+use super::compiled;
 use super::harmless;
 use super::spans::{Span, shifted};
 use regex::Regex;
@@ -10,10 +11,6 @@ static URL: LazyLock<Regex> = LazyLock::new(|| compiled(r#"\b([a-zA-Z][a-zA-Z0-9
 static NEXT: LazyLock<Regex> = LazyLock::new(|| compiled(r"[,;|][a-zA-Z][a-zA-Z0-9+.-]*://"));
 /// `user:password@tcp(host)`, the DSN format of Go drivers.
 static DRIVER: LazyLock<Regex> = LazyLock::new(|| compiled(r#"\b[\w.-]+:([^\s"'<>]+)@(?:tcp|unix)\("#));
-
-fn compiled(pattern: &str) -> Regex {
-    Regex::new(pattern).expect("the pattern is a constant of this module")
-}
 
 /// The secrets of all URLs of a line.
 pub fn found(line: &str) -> Vec<Span> {
