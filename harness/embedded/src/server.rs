@@ -11,7 +11,6 @@ use nix::errno::Errno;
 use nix::libc;
 use nix::mount::{MsFlags, mount};
 use nix::sched::{CloneFlags, unshare};
-use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 use tracing_subscriber::EnvFilter;
 
@@ -19,6 +18,7 @@ use crate::config::Config;
 use crate::error::{Doing, Error, Result};
 use crate::protocol::Report;
 use crate::state::write_whole;
+use crate::termination::termination_signal;
 use crate::{compose, disk};
 
 /// Runs the server to its end. Called before anything else in the process, as long as it has one thread.
@@ -81,7 +81,8 @@ fn serve(host_pid: i32) -> Result<()> {
     let ended = runtime.block_on(async {
         let signals = shutdown.clone();
         tokio::spawn(async move {
-            end_on_signals().await;
+            // The first process of a PID namespace is spared signals that it does not handle.
+            termination_signal().await;
             signals.cancel();
         });
         disk::unless_full(config.paths().directory(), run(&config, host_pid, shutdown)).await
@@ -104,16 +105,4 @@ async fn run(config: &Config, host_pid: i32, shutdown: CancellationToken) -> Res
     write_whole(&config.paths().info(), config.file_mode(), &text)?;
     Report::Ready(info).send();
     parts.meanwhile(shutdown.cancelled()).await
-}
-
-/// The first process of a PID namespace is spared signals that it does not handle.
-async fn end_on_signals() {
-    let (Ok(mut terminate), Ok(mut interrupt)) = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()))
-    else {
-        return std::future::pending().await;
-    };
-    tokio::select! {
-        _ = terminate.recv() => {}
-        _ = interrupt.recv() => {}
-    }
 }
