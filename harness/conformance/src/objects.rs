@@ -5,6 +5,7 @@ use super::{Comparison, Context, effective, identity};
 use gauntlet_core::admission::Answers;
 use gauntlet_core::check::{CheckResult, Subject};
 use gauntlet_core::contract::object::ObjectFields;
+use gauntlet_core::manifests::nested;
 use gauntlet_core::manifests::pod_template::spec_path;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::property::or_absent;
@@ -113,15 +114,8 @@ fn compare_objects(
 /// Whether an object has forbidden fields, as written or in effect.
 /// `null` does not match a field that it has in effect.
 fn has(context: &Context<'_>, matching: Matching<'_>, forbidden: &Value) -> bool {
-    fn has_null(value: &Value) -> bool {
-        match value {
-            Value::Object(fields) => fields.values().any(has_null),
-            Value::Array(items) => items.iter().any(has_null),
-            other => other.is_null(),
-        }
-    }
     matching.matches("", forbidden, &effective::object(context, matching.manifest))
-        || (!has_null(forbidden) && matching.matches("", forbidden, &matching.manifest.object))
+        || (!nested(forbidden).any(Value::is_null) && matching.matches("", forbidden, &matching.manifest.object))
 }
 
 /// The name of a volume only links its source to its mounts. This gives expected volumes the names that

@@ -3,6 +3,7 @@
 
 use super::{Lint, has_any, rules_for, siblings};
 use gauntlet_core::manifests::autoscaler::KEDA;
+use gauntlet_core::manifests::nested;
 use gauntlet_core::manifests::pod_template::service_account;
 use gauntlet_core::manifests::{Manifest, custom, is_of_kubernetes, list};
 use serde::Serialize;
@@ -105,11 +106,7 @@ impl<'w> Wanted<'w> {
 
 /// Whether this string is anywhere in the value.
 fn has(value: &Value, text: &str) -> bool {
-    match value {
-        Value::Array(items) => items.iter().any(|item| has(item, text)),
-        Value::Object(fields) => fields.values().any(|field| has(field, text)),
-        other => *other == *text,
-    }
+    nested(value).any(|part| *part == *text)
 }
 
 impl<'a> Lint<'a, '_> {

@@ -3,6 +3,7 @@
 use super::{Lint, Problem, is_named_after};
 use gauntlet_core::expectation::{Expectation, KEEPS_DATA};
 use gauntlet_core::findings;
+use gauntlet_core::manifests::nested;
 use gauntlet_core::manifests::stores::is_store;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, list};
@@ -53,14 +54,8 @@ pub(super) fn unused(lint: &Lint<'_, '_>, claim: &Manifest) -> Vec<(Expectation,
 
 /// Whether a field that is about claims has this name, at any depth: in a pod template, or in a custom resource.
 fn names_claim(value: &Value, name: &str) -> bool {
-    match value {
-        Value::Array(items) => items.iter().any(|item| names_claim(item, name)),
-        Value::Object(fields) => fields.iter().any(|(key, field)| {
-            (*field == *name && ["claim", "pvc"].iter().any(|it| key.to_lowercase().contains(it)))
-                || names_claim(field, name)
-        }),
-        _ => false,
-    }
+    let mut fields = nested(value).filter_map(Value::as_object).flatten();
+    fields.any(|(key, field)| *field == *name && ["claim", "pvc"].iter().any(|word| key.to_lowercase().contains(word)))
 }
 
 #[cfg(test)]

@@ -342,6 +342,17 @@ pub fn count(value: &Value) -> Option<u64> {
     value.as_u64().map(|count| count.min(i32::MAX as u64))
 }
 
+/// The value and everything in it, at any depth.
+pub fn nested(value: &Value) -> impl Iterator<Item = &Value> {
+    let mut open = vec![value];
+    std::iter::from_fn(move || {
+        let value = open.pop()?;
+        open.extend(value.as_array().into_iter().flatten());
+        open.extend(value.as_object().into_iter().flat_map(|fields| fields.values()));
+        Some(value)
+    })
+}
+
 /// The items of a list field; empty if the field is absent.
 pub fn list<'a>(object: &'a Value, key: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
     object[key].as_array().into_iter().flatten()

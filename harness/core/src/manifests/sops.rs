@@ -69,11 +69,7 @@ fn base64_field(object: &Value) -> Option<&'static str> {
 }
 
 fn is_anywhere(value: &Value) -> bool {
-    match value {
-        Value::Array(items) => items.iter().any(is_anywhere),
-        Value::Object(fields) => fields.values().any(is_anywhere),
-        other => other.as_str().is_some_and(is_encrypted),
-    }
+    super::nested(value).filter_map(Value::as_str).any(is_encrypted)
 }
 
 fn replace_settings(within: &mut Value, value: &dyn Fn(&str) -> String) {

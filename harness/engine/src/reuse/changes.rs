@@ -4,6 +4,7 @@
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::images;
 use gauntlet_core::digest::hash_objects;
+use gauntlet_core::manifests::nested;
 use gauntlet_core::manifests::pod_template::spec_path;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -132,13 +133,8 @@ fn uses(workload: &Value, object: &Value) -> bool {
 
 /// Whether a field at any depth that begins with `prefix`, such as `secretKeyRef`, has this name.
 fn refers(value: &Value, prefix: &str, name: &Value) -> bool {
-    match value {
-        Value::Array(items) => items.iter().any(|item| refers(item, prefix, name)),
-        Value::Object(fields) => fields.iter().any(|(key, field)| {
-            (key.starts_with(prefix) && (field == name || field["name"] == *name)) || refers(field, prefix, name)
-        }),
-        _ => false,
-    }
+    let mut fields = nested(value).filter_map(Value::as_object).flatten();
+    fields.any(|(key, field)| key.starts_with(prefix) && (field == name || field["name"] == *name))
 }
 
 #[cfg(test)]
