@@ -10,6 +10,7 @@ use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::{Access, RUN_LABEL, error_message};
 use gauntlet_cluster::images::migrates;
 use gauntlet_cluster::jobs;
+use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::database_migration::{FAILED_HALFWAY, FAILS, RELEASE};
 use gauntlet_core::{Error, Proof, findings};
@@ -229,9 +230,7 @@ impl Fault for FailingMigration {
 fn failed_attempts(migration: &DatabaseMigration, snapshot: &Snapshot) -> Result<u32, String> {
     let statuses = snapshot.pods.iter().filter_map(|pod| {
         let name = &migration.container(pod)?.name;
-        let status = pod.status.as_ref()?;
-        let mut all = status.init_container_statuses.iter().chain(&status.container_statuses).flatten();
-        all.find(|status| status.name == *name)
+        ready::statuses(pod).find(|status| status.name == *name)
     });
     let mut attempts = 0;
     let mut is_halfway = false;

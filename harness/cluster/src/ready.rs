@@ -154,8 +154,7 @@ pub fn pod_problem(pod: &Pod) -> Option<String> {
     }
     let name = pod.name_any();
     let status = pod.status.clone().unwrap_or_default();
-    let containers = [status.init_container_statuses, status.container_statuses].into_iter().flatten().flatten();
-    let reasons: Vec<String> = containers.filter_map(|container| container_problem(&container)).collect();
+    let reasons: Vec<String> = statuses(pod).filter_map(container_problem).collect();
     if !reasons.is_empty() {
         return Some(format!("{name}: {}", reasons.join(", ")));
     }
@@ -190,8 +189,7 @@ pub fn port_of(pod: &Pod, port: &Value) -> Option<u64> {
 
 /// The known ends of a container, the latest first.
 pub fn terminations<'a>(pod: &'a Pod, container: &'a str) -> impl Iterator<Item = &'a ContainerStateTerminated> {
-    let lists = pod.status.iter().flat_map(|status| [&status.init_container_statuses, &status.container_statuses]);
-    let statuses = lists.flatten().flatten().filter(move |status| status.name == container);
+    let statuses = statuses(pod).filter(move |status| status.name == container);
     statuses.flat_map(|status| [&status.state, &status.last_state]).flatten().filter_map(|it| it.terminated.as_ref())
 }
 

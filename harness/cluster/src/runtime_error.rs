@@ -68,8 +68,7 @@ fn error(what: &str, message: &str) -> Error {
 
 /// The containers that the runtime has refused, each with its message.
 fn refusals(pod: &Pod, since: Timestamp) -> impl Iterator<Item = (&str, &str)> {
-    let lists = pod.status.iter().flat_map(|status| [&status.init_container_statuses, &status.container_statuses]);
-    lists.flatten().flatten().filter_map(move |status| Some((status.name.as_str(), refusal(status, since)?)))
+    crate::ready::statuses(pod).filter_map(move |status| Some((status.name.as_str(), refusal(status, since)?)))
 }
 
 fn refusal(container: &ContainerStatus, since: Timestamp) -> Option<&str> {

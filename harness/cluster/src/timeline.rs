@@ -1,5 +1,6 @@
 //! Pure conversions of pods and Kubernetes events to entries of a run's timeline.
 
+use crate::ready::is_running;
 use crate::view::Snapshot;
 use gauntlet_core::timeline::{KubernetesEvent, PodObservation, PodState};
 use k8s_openapi::api::core::v1::{ContainerStatus, Event, Pod};
@@ -50,10 +51,6 @@ fn pod_seen(pod: &Pod) -> PodObservation {
         state,
         detail: (!details.is_empty()).then(|| details.join(", ")),
     }
-}
-
-fn is_running(container: &ContainerStatus) -> bool {
-    container.state.as_ref().is_some_and(|state| state.running.is_some())
 }
 
 /// Why a container is not running, unless it simply has not started yet.

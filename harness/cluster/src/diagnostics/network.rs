@@ -4,6 +4,7 @@ use super::objects::Found;
 use super::sink::{Keep, Sink};
 use super::{Scope, Task, not_running};
 use crate::exec::{self, ContainerRef};
+use crate::{ready, running};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::Value;
@@ -74,7 +75,6 @@ fn names(found: &Found) -> Vec<String> {
 }
 
 fn running_container(pod: &Pod) -> Option<String> {
-    let statuses = pod.status.as_ref()?.container_statuses.as_ref()?;
-    let runs = statuses.iter().find(|c| c.state.as_ref().is_some_and(|state| state.running.is_some()));
+    let runs = running::statuses(pod).iter().find(|status| ready::is_running(status));
     runs.map(|container| container.name.clone())
 }

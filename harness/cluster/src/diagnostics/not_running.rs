@@ -1,13 +1,13 @@
 //! Pure functions that describe why a pod or container is not running and so cannot be queried.
 
+use crate::{ready, running};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
 
 /// `not running (CrashLoopBackOff)`; `None` where a container runs.
 pub fn not_running(pod: &Pod) -> Option<String> {
-    let statuses: Vec<ContainerStatus> =
-        pod.status.as_ref().and_then(|status| status.container_statuses.clone()).unwrap_or_default();
-    if statuses.iter().any(|status| status.state.as_ref().is_some_and(|state| state.running.is_some())) {
+    let statuses = running::statuses(pod);
+    if statuses.iter().any(ready::is_running) {
         return None;
     }
     let reason = statuses.iter().find_map(reason).or_else(|| pod.status.as_ref()?.phase.clone());
@@ -18,10 +18,8 @@ pub fn not_running(pod: &Pod) -> Option<String> {
 pub fn never_started(pod: &Pod) -> Vec<(String, String)> {
     let status = pod.status.clone().unwrap_or_default();
     let spec = pod.spec.clone().unwrap_or_default();
-    let known: Vec<ContainerStatus> =
-        [status.init_container_statuses, status.container_statuses].into_iter().flatten().flatten().collect();
     let names = spec.init_containers.into_iter().flatten().chain(spec.containers).map(|container| container.name);
-    let absent = names.filter_map(|name| match known.iter().find(|status| status.name == name) {
+    let absent = names.filter_map(|name| match ready::statuses(pod).find(|status| status.name == name) {
         None => Some((name, status.phase.clone().unwrap_or_else(|| "not on a node".to_owned()))),
         Some(status) => {
             let waits = status.state.as_ref().is_none_or(|state| state.running.is_none() && state.terminated.is_none());

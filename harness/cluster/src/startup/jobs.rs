@@ -2,10 +2,9 @@
 
 use super::endless::endless;
 use super::problems::{WorkloadRef, has_succeeded};
-use super::standstill::runs;
 use super::steady::unmet_conditions;
 use crate::images::{ENDS, PROGRAM};
-use crate::ready::{find, is_finished, is_ready, job_condition, statuses};
+use crate::ready::{find, is_finished, is_ready, is_running, job_condition, statuses};
 use crate::view::Snapshot;
 use k8s_openapi::api::core::v1::{Container, Pod};
 use k8s_openapi::jiff::Timestamp;
@@ -62,7 +61,8 @@ impl WorkloadRef {
     /// The pod and container in which this workload starts or works, which may be an init container.
     pub fn working(&self, snapshot: &Snapshot) -> Option<(String, String)> {
         let mut pods = self.pods(snapshot).filter(|pod| !self.is_serving() || !is_ready(pod));
-        let initial = |pod: &Pod| Some((pod.name_any(), statuses(pod).filter(|it| runs(it)).last()?.name.clone()));
+        let initial =
+            |pod: &Pod| Some((pod.name_any(), statuses(pod).filter(|status| is_running(status)).last()?.name.clone()));
         self.awaited(snapshot).into_iter().next().or_else(|| pods.find_map(|pod| initial(pod)))
     }
 
@@ -112,7 +112,7 @@ impl WorkloadRef {
 fn running(pod: &Pod) -> impl Iterator<Item = &Container> {
     let runs = move |container: &&Container| {
         let status = statuses(pod).find(|status| status.name == container.name);
-        status.is_some_and(|status| status.state.as_ref().is_some_and(|state| state.running.is_some()))
+        status.is_some_and(is_running)
     };
     pod.spec.iter().flat_map(|spec| &spec.containers).filter(runs)
 }

@@ -5,7 +5,7 @@
 use super::STILL_FOR;
 use super::job_log::JobLog;
 use super::problems::{Problem, WorkloadRef, has_succeeded};
-use crate::ready::{is_finished, is_ready, statuses};
+use crate::ready::{is_finished, is_ready, is_running, statuses};
 use crate::view::Snapshot;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, Probe};
 use kube::ResourceExt;
@@ -125,7 +125,7 @@ impl Standstill {
             let probed = workload.pods(snapshot).map(|pod| ready_within(pod)).max().unwrap_or(STILL_FOR);
             return self.is_simulated && quiet >= if self.has_unknown_programs { probed.max(within) } else { probed };
         }
-        (self.is_simulated || workload.pods(snapshot).any(|pod| statuses(pod).any(runs))) && quiet >= within
+        (self.is_simulated || workload.pods(snapshot).any(|pod| statuses(pod).any(is_running))) && quiet >= within
     }
 }
 
@@ -146,18 +146,14 @@ fn steps(workload: &WorkloadRef, snapshot: &Snapshot) -> HashSet<Step> {
     steps
 }
 
-pub(super) fn runs(status: &ContainerStatus) -> bool {
-    status.state.as_ref().is_some_and(|state| state.running.is_some())
-}
-
 pub(super) fn pod_state(pod: &Pod) -> PodState {
-    (pod.name_any(), is_ready(pod), statuses(pod).map(|it| (runs(it), it.restart_count)).collect())
+    (pod.name_any(), is_ready(pod), statuses(pod).map(|it| (is_running(it), it.restart_count)).collect())
 }
 
 /// How long an unchanged pod may take to become ready: the time that its probes allow once its containers run.
 pub(super) fn ready_within(pod: &Pod) -> Duration {
     let statuses = pod.status.as_ref().and_then(|status| status.container_statuses.as_ref());
-    if !statuses.is_some_and(|statuses| statuses.iter().all(runs)) {
+    if !statuses.is_some_and(|statuses| statuses.iter().all(is_running)) {
         return STILL_FOR;
     }
     let seconds = |probe: &Probe| {

@@ -4,6 +4,7 @@ use super::problems::WorkloadRef;
 use super::references::Existing;
 use crate::ready::{is_ready, statuses};
 use crate::view::Snapshot;
+use crate::volumes::claims_of;
 use gauntlet_core::startup::StartupCause;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -20,11 +21,12 @@ impl WorkloadRef {
         if has_begun || !existing.was_kept_out(&self.namespace, &pod.name_any()) {
             return None;
         }
-        let wanted: Vec<&str> = claims(pod).filter(|claim| existing.is_exclusive(&self.namespace, claim)).collect();
+        let mut wanted = claims_of(pod);
+        wanted.retain(|claim| existing.is_exclusive(&self.namespace, claim));
         let mut others = self.pods(snapshot).filter(|other| is_ready(other) && node(other) != node(pod));
         let (claim, other) = others.find_map(|other| {
-            let claim = claims(other).find(|claim| wanted.contains(claim))?;
-            Some((claim.to_owned(), other))
+            let claim = claims_of(other).into_iter().find(|claim| wanted.contains(claim))?;
+            Some((claim, other))
         })?;
         let is_update = self.kind == "Deployment" && other.labels().get(REVISION) != pod.labels().get(REVISION);
         Some(StartupCause::VolumeInUse { claim, pod: other.name_any(), is_update })
@@ -33,11 +35,6 @@ impl WorkloadRef {
 
 fn node(pod: &Pod) -> Option<&str> {
     pod.spec.as_ref()?.node_name.as_deref()
-}
-
-fn claims(pod: &Pod) -> impl Iterator<Item = &str> {
-    let volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
-    volumes.filter_map(|volume| Some(volume.persistent_volume_claim.as_ref()?.claim_name.as_str()))
 }
 
 #[cfg(test)]

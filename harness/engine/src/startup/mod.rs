@@ -432,8 +432,7 @@ pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redacto
 /// A missing object is no such mistake: another workload may have been meant to create it.
 fn is_mistake(problem: &Problem, outcome: Outcome, snapshot: &Snapshot) -> bool {
     let Some(pod) = problem.pod_in(snapshot).filter(|_| outcome == Outcome::Broken) else { return false };
-    let statuses =
-        pod.status.iter().flat_map(|it| it.init_container_statuses.iter().chain(&it.container_statuses)).flatten();
+    let statuses = gauntlet_cluster::ready::statuses(pod);
     let mut reasons = statuses.filter_map(|status| status.state.as_ref()?.waiting.as_ref()?.reason.as_deref());
     let is_misconfigured = matches!(problem.cause, StartupCause::ContainerNotCreated { .. })
         && reasons.any(|reason| reason == "CreateContainerConfigError");

@@ -2,7 +2,8 @@
 //! a file that they cannot write, or a probe.
 
 use super::fields::{container_field, mount_of, outlasts_pod, with_value};
-use super::suspects::{Broken, statuses};
+use super::suspects::Broken;
+use gauntlet_cluster::ready::statuses;
 use gauntlet_cluster::ready::was_oom_killed;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::findings;

@@ -1,6 +1,7 @@
 //! Which writes were lost, in relation to the fault.
 
-use super::suspects::{Broken, pods_of, statuses};
+use super::suspects::{Broken, pods_of};
+use gauntlet_cluster::ready::statuses;
 use gauntlet_core::interval::FaultInterval;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::timeline::Loss;

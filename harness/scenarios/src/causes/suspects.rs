@@ -1,6 +1,7 @@
 //! A broken check with the workloads that it is about, and what was seen of their pods.
 
 use gauntlet_cluster::ready::is_ready;
+use gauntlet_cluster::ready::statuses;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::interval::Target;
 use gauntlet_core::manifests::workload::Workload;
@@ -148,9 +149,4 @@ pub(super) fn pods_of<'p>(workload: &Workload<'_>, pods: &'p [Arc<Pod>]) -> impl
         is_named && pod.namespace().as_deref() == Some(workload.namespace) && selector::carries(pod.labels(), &labels)
     };
     pods.iter().map(Arc::as_ref).filter(is_own).collect::<Vec<&Pod>>().into_iter()
-}
-
-/// The statuses of a pod's init and regular containers.
-pub(super) fn statuses(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
-    pod.status.iter().flat_map(|it| [&it.init_container_statuses, &it.container_statuses]).flatten().flatten()
 }

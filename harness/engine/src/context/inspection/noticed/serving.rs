@@ -2,6 +2,7 @@
 //! programs do not, so any time without a serving pod matters, not only the unavailability that clients saw.
 
 use crate::context::InspectionContext;
+use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::selector;
@@ -17,7 +18,8 @@ pub struct ServingPods(BTreeMap<String, Vec<(u64, usize)>>);
 impl ServingPods {
     pub fn observe(&mut self, endpoints: &[Endpoint], snapshot: &Snapshot, at_us: u64) {
         for endpoint in endpoints {
-            let serving = snapshot.pods.iter().filter(|pod| is_of(endpoint, pod) && serves(pod)).count();
+            // Terminating pods do not count: a `preStop` hook may outlast a stand-in's startup, but no real program's.
+            let serving = snapshot.pods.iter().filter(|pod| is_of(endpoint, pod) && is_ready(pod)).count();
             let moments = self.0.entry(endpoint.name.clone()).or_default();
             if moments.last().is_none_or(|(_, last)| *last != serving) {
                 moments.push((at_us, serving));
@@ -51,13 +53,6 @@ impl InspectionContext {
 
 fn is_of(endpoint: &Endpoint, pod: &Pod) -> bool {
     pod.namespace().as_deref() == Some(&endpoint.namespace) && selector::carries(pod.labels(), &endpoint.labels)
-}
-
-/// Terminating pods do not count: a `preStop` hook may outlast a stand-in's startup, but not a real program's.
-fn serves(pod: &Pod) -> bool {
-    let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
-    let is_ready = conditions.any(|condition| condition.type_ == "Ready" && condition.status == "True");
-    is_ready && pod.metadata.deletion_timestamp.is_none()
 }
 
 #[cfg(test)]
