@@ -139,8 +139,8 @@ impl DisturbTraffic {
                 let Counters { dropped, seen, .. } = self.degrades(fault_context, paths).await?;
                 Ok(PacketsDropped { dropped, of: seen }.into())
             }
-            Effect::Delay { ms, jitter_ms } => {
-                let shortest = Duration::from_millis(ms.saturating_sub(jitter_ms).into());
+            Effect::Delay { ms } => {
+                let shortest = Duration::from_millis(ms.into());
                 let packets = self.delays(fault_context, paths, shortest).await?;
                 Ok(ConnectionsDelayed { connections, us: micros(shortest), packets }.into())
             }
@@ -294,8 +294,7 @@ fn describe_effect(traffic: &str, effect: Effect) -> String {
         Effect::Refuse => format!("refuse {traffic}"),
         Effect::Reset => format!("reset the connections of {traffic}"),
         Effect::Loss { percent } => format!("drop {percent} % of {traffic}"),
-        Effect::Delay { ms, jitter_ms: 0 } => format!("delay {traffic} by {ms} ms"),
-        Effect::Delay { ms, jitter_ms } => format!("delay {traffic} by {ms} ± {jitter_ms} ms"),
+        Effect::Delay { ms } => format!("delay {traffic} by {ms} ms"),
     }
 }
 

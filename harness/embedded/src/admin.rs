@@ -667,7 +667,7 @@ mod tests {
             to: vec![Party::address("10.0.0.0/8")],
             both_ways: true,
             ports: vec![6222],
-            effect: Effect::Delay { ms: 9, jitter_ms: 0 },
+            effect: Effect::Delay { ms: 9 },
         };
         assert!(refusal(client.disturb_network("f", &fault).await).contains(&format!("asked for {fault:?} as f")));
         client.restore_network("f").await.unwrap();

@@ -201,7 +201,7 @@ mod tests {
     fn faults_that_cannot_be_applied_are_rejected() {
         let gone = cut(Party::pod("ns", "gone"), Party::pod("ns", "gone"));
         assert!(by_node(&gone, &snapshot()).unwrap_err().contains("none of its parties"));
-        let delay = Effect::Delay { ms: 5, jitter_ms: 0 };
+        let delay = Effect::Delay { ms: 5 };
         let late = TrafficFault { effect: delay, ..cut(Party::pod("ns", "a"), Party::pod("ns", "b")) };
         assert!(by_node(&late, &snapshot()).unwrap_err().contains("cannot delay"));
     }

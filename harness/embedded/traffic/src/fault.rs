@@ -52,8 +52,8 @@ pub enum Effect {
     Reset,
     /// Each is dropped with this probability.
     Loss { percent: u8 },
-    /// Each is delayed by `ms`, plus or minus up to `jitter_ms`.
-    Delay { ms: u32, jitter_ms: u32 },
+    /// Each is delayed by `ms`.
+    Delay { ms: u32 },
 }
 
 /// Packet counters of a fault.

@@ -89,7 +89,7 @@ mod tests {
                     })
                     .to_vec(),
             ),
-            (fault(false, &[], Effect::Delay { ms: 9, jitter_ms: 0 }), vec![]),
+            (fault(false, &[], Effect::Delay { ms: 9 }), vec![]),
         ] {
             assert_eq!(drops(&fault, "A"), expected);
         }

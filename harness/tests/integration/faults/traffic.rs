@@ -63,7 +63,7 @@ async fn a_delay_is_proven_by_how_long_it_took(fault_context: &FaultContext) -> 
         to: vec![pod("b")],
         both_ways: false,
         ports: vec![],
-        effect: Effect::Delay { ms: 200, jitter_ms: 50 },
+        effect: Effect::Delay { ms: 200 },
     };
     let late = inject(fault_context, DisturbTraffic::new(fault)).await.map_err(text)?;
     shown(late.effect())?;

@@ -19,7 +19,7 @@ pub fn check(name: &str, fault: &TrafficFault) -> Result<(), String> {
         Effect::Refuse | Effect::Reset if fault.ports.is_empty() => {
             return Err("only connections to given ports can be refused or reset".into());
         }
-        Effect::Delay { ms: 0, jitter_ms: 0 } => return Err("a delay or its jitter must be greater than 0".into()),
+        Effect::Delay { ms: 0 } => return Err("a delay must be greater than 0".into()),
         Effect::Delay { .. } => between_pods(fault)?,
         _ => {}
     }
@@ -72,7 +72,7 @@ mod tests {
         assert!(refused("a b", fault(any_address(), Effect::Cut)).contains("the fault's name \"a b\""));
         assert!(refused("a", fault(Party::address("x"), Effect::Cut)).contains("\"x\" is not an IPv4"));
         assert!(refused("a", fault(any_address(), Effect::Loss { percent: 0 })).contains("a loss of 0 %"));
-        let delay = |ms| Effect::Delay { ms, jitter_ms: 0 };
+        let delay = |ms| Effect::Delay { ms };
         assert!(refused("a", fault(any_address(), delay(0))).contains("must be greater than 0"));
         assert!(refused("a", fault(any_address(), delay(9))).contains("0.0.0.0/0 is not within the pod CIDR"));
         let no_destination = TrafficFault { to: vec![], ..fault(any_address(), Effect::Cut) };

@@ -28,7 +28,7 @@ use crate::error::{Doing, Result};
 use crate::netns::NetNs;
 use crate::nft as tables;
 use check::{check, check_name};
-use delay::{Detour, Wait};
+use delay::Detour;
 
 /// Where each pod is.
 pub(crate) type PodAddresses = Vec<(PodIdentity, Ipv4Addr)>;
@@ -82,10 +82,9 @@ impl Faults {
         }
         let sides = sides(&fault, &state.pods, &state.nodes);
         let detour = match fault.effect {
-            Effect::Delay { ms, jitter_ms } => {
-                let [delay, jitter] = [ms, jitter_ms].map(|ms| Duration::from_millis(ms.into()));
+            Effect::Delay { ms } => {
                 state.detours = state.detours.wrapping_add(1);
-                Some(Detour::open(namespace, state.detours, Wait { delay, jitter }).await?)
+                Some(Detour::open(namespace, state.detours, Duration::from_millis(ms.into())).await?)
             }
             _ => None,
         };

@@ -143,7 +143,7 @@ mod tests {
 
     #[test]
     fn delayed_packets_are_marked_on_their_way_out_and_left_alone_on_their_way_back() {
-        let fault = fault(false, &[80], Effect::Delay { ms: 9, jitter_ms: 0 });
+        let fault = fault(false, &[80], Effect::Delay { ms: 9 });
         let text = table_of("x", &fault, &Sides::default(), Some(&Way { device: "delay7".into(), mark: 0x4400_0007 }));
         let pods = "ip saddr 10.244.0.0/16 ip daddr 10.244.0.0/16";
         let ports = "meta l4proto { tcp, udp, sctp } th dport { 80 }";

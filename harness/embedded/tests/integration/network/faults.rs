@@ -188,7 +188,7 @@ async fn a_delay_affects_only_the_named_parties_until_it_is_healed() {
     let [a, b, client] = three(&cluster).await;
     let mut named = Connection::open(&a, (b.address, 80).into()).await;
     let mut other = Connection::open(&client, (b.address, 80).into()).await;
-    let effect = Effect::Delay { ms: 300, jitter_ms: 0 };
+    let effect = Effect::Delay { ms: 300 };
     cluster.network.disturb("late", TrafficFault { effect, ..cut(pod("a"), pod("b")) }).await.unwrap();
     // Both ways: an echo is delayed twice, also on an established connection.
     let late = round_trip(&mut named).await;
@@ -217,7 +217,7 @@ async fn a_delay_affects_only_the_named_parties_until_it_is_healed() {
 async fn delayed_packets_are_filtered_like_others() {
     let cluster = Cluster::start().await;
     let [a, b, _] = three(&cluster).await;
-    let effect = Effect::Delay { ms: 50, jitter_ms: 20 };
+    let effect = Effect::Delay { ms: 50 };
     cluster.network.disturb("late", TrafficFault { effect, ..cut(pod("a"), pod("b")) }).await.unwrap();
     // Other faults see a packet once.
     let all = TrafficFault { effect: Effect::Loss { percent: 1 }, ..cut(pod("a"), pod("b")) };

@@ -79,7 +79,7 @@ fn effect(are: CallsAre) -> Effect {
         CallsAre::Refused => Effect::Refuse,
         CallsAre::Unanswered => Effect::Cut,
         CallsAre::Reset => Effect::Reset,
-        CallsAre::Delayed(by) => Effect::Delay { ms: by.0.as_millis() as u32, jitter_ms: 0 },
+        CallsAre::Delayed(by) => Effect::Delay { ms: by.0.as_millis() as u32 },
         CallsAre::Lossy(share) => Effect::Loss { percent: share.0.round() as u8 },
     }
 }

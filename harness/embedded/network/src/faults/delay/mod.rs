@@ -34,14 +34,6 @@ const PACKET: usize = 1 << 16;
 /// The number of packets to read before checking again for due ones.
 const BATCH: usize = 64;
 
-/// For how long packets are held.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Wait {
-    pub delay: Duration,
-    /// Each packet waits up to this much more or less, but packets of one flow are not reordered.
-    pub jitter: Duration,
-}
-
 /// A detour that is open until it is closed or dropped.
 pub(crate) struct Detour {
     number: u16,
@@ -58,12 +50,12 @@ struct Counts {
 
 impl Detour {
     /// `number` must not belong to another detour of the namespace, including a recently closed one.
-    pub async fn open(namespace: &NetNs, number: u16, wait: Wait) -> Result<Self> {
+    pub async fn open(namespace: &NetNs, number: u16, delay: Duration) -> Result<Self> {
         let device = namespace.run(move || Device::create(number)).await?;
         let device = watched(device).map_err(io::Error::from).doing(|| "watch the interface of a delay")?;
         let counts = Arc::<Counts>::default();
         let closing = CancellationToken::new();
-        tokio::spawn(relay(device, Held::new(wait), counts.clone(), closing.clone()));
+        tokio::spawn(relay(device, Held::new(delay), counts.clone(), closing.clone()));
         Ok(Self { number, namespace: namespace.clone(), counts, closing })
     }
 
@@ -128,7 +120,7 @@ async fn relay(device: AsyncFd<Device>, mut held: Held, counts: Arc<Counts>, clo
                 for _ in 0..BATCH {
                     match ready.try_io(|device| device.get_ref().read(&mut buffer)) {
                         Ok(Ok(length)) => {
-                            if !held.hold(&buffer[..length], Instant::now(), rand::random()) {
+                            if !held.hold(&buffer[..length], Instant::now()) {
                                 counts.dropped.fetch_add(1, Ordering::Relaxed);
                             }
                         }
