@@ -4,10 +4,7 @@ use crate::support::{Ended, Place};
 
 /// Asserts exit code 2, these messages on stderr, and that no report or cluster state is left.
 fn assert_refused(place: &Place, ended: &Ended, says: &[&str]) {
-    assert_eq!(ended.code, 2, "{}{}", ended.stdout, ended.stderr);
-    for expected in says {
-        assert!(ended.stderr.contains(expected), "{expected:?} is not in stderr:\n{}", ended.stderr);
-    }
+    ended.assert_stderr(2, says);
     assert!(!place.path("reports").exists(), "a report was begun");
     let clusters = std::fs::read_dir(place.path("state/clusters")).map_or(0, Iterator::count);
     assert_eq!(clusters, 0, "a cluster was left");

@@ -15,19 +15,13 @@ fn place() -> Place {
 
 fn a_run_compared_with_itself_is_the_same() {
     let ended = place().gauntlet(&["diff", "failed", "failed"]);
-    assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
-    assert!(
-        ended.stdout.contains("verdict: failed\n") && ended.stdout.contains("results are the same"),
-        "{}",
-        ended.stdout
-    );
+    ended.assert_stdout(0, &["verdict: failed\n", "results are the same"]);
     assert!(!ended.stdout.contains("held → broken"), "{}", ended.stdout);
 }
 
 fn a_run_that_does_not_exist_is_invalid_input() {
     let ended = place().gauntlet(&["diff", "failed", "nothing"]);
-    assert_eq!(ended.code, 2, "{}", ended.stderr);
-    assert!(ended.stderr.contains("no run `nothing`") && ended.stderr.contains("hint:"), "{}", ended.stderr);
+    ended.assert_stderr(2, &["no run `nothing`", "hint:"]);
 }
 
 fn a_recorded_scenario_can_be_run_again_by_the_command_in_its_report() {

@@ -138,16 +138,16 @@ fn events(checked: &[Checked]) -> String {
 
 fn an_untouched_run_is_the_same() {
     let ended = Run::new().check();
-    assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
-    for expected in [
-        "redis.failover: passed, as before",
-        "writes to redis that a replica acknowledged are not lost: held",
-        "1 results were not rechecked, since no data was saved for them; promises: redis.failover",
-        "the system returns to its steady state (held)",
-        "rechecked: no result changed",
-    ] {
-        assert!(ended.stdout.contains(expected), "{expected:?} is not in\n{}", ended.stdout);
-    }
+    ended.assert_stdout(
+        0,
+        &[
+            "redis.failover: passed, as before",
+            "writes to redis that a replica acknowledged are not lost: held",
+            "1 results were not rechecked, since no data was saved for them; promises: redis.failover",
+            "the system returns to its steady state (held)",
+            "rechecked: no result changed",
+        ],
+    );
 }
 
 fn a_planted_loss_is_found() {

@@ -30,8 +30,7 @@ fn nodes_that_are_not_ready_hold_the_run_up_and_a_killed_run_is_cleaned_up() {
     run.wait().expect("the run ends");
     assert!(!machine.left().is_empty());
     let cleaned = machine.clean();
-    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
-    assert!(cleaned.stdout.contains("removed cluster"), "{}", cleaned.stdout);
+    cleaned.assert_stdout(0, &["removed cluster"]);
     machine.assert_nothing_is_left();
     assert_eq!(machine.clean().stdout, "nothing to clean\n");
 }
@@ -81,8 +80,7 @@ fn late_nodes_are_removed_after_an_interrupt() {
 fn late_nodes_are_removed_after_kind_fails() {
     let machine = Machine::new(NOWHERE);
     let ended = machine.run(&[], &[("FAKE_LATE", "fails")]);
-    assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
-    assert!(ended.stdout.contains("no luck with another node"), "{}", ended.stdout);
+    ended.assert_stdout(3, &["no luck with another node"]);
     machine.wait_until("the engine to make a node", || machine.place.path("fake/made").exists());
     machine.assert_nothing_is_left();
 }

@@ -12,8 +12,7 @@ fn clean_heals_node_faults_of_a_killed_run() {
     let cluster = Elsewhere::start();
     let machine = Machine::new(&cluster.kubeconfig);
     let ended = machine.run(&["--keep"], &[]);
-    assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
-    assert!(ended.stdout.contains("no other node reported its view of the cluster"), "{}", ended.stdout);
+    ended.assert_stdout(3, &["no other node reported its view of the cluster"]);
     let id = machine.created().concat();
 
     // Recreate the state of a run that was killed while its faults were active.
@@ -48,12 +47,10 @@ fn clean_heals_node_faults_of_a_killed_run() {
 
     // A fault that cannot be healed stays in the journal, and the others are healed.
     let cleaned = machine.clean_with(&[("FAKE_FAIL", "docker unpause")]);
-    assert_eq!(cleaned.code, 3, "{}{}", cleaned.stdout, cleaned.stderr);
-    assert!(cleaned.stderr.contains("cannot heal `node-outage node-2`"), "{}", cleaned.stderr);
+    cleaned.assert_stderr(3, &["cannot heal `node-outage node-2`"]);
     assert_eq!(machine.node("node-2"), "paused kind");
     let cleaned = machine.clean();
-    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
-    assert!(cleaned.stdout.contains("healed the faults of a dead run in cluster"), "{}", cleaned.stdout);
+    cleaned.assert_stdout(0, &["healed the faults of a dead run in cluster"]);
     for node in ["node-1", "node-2", "node-3"] {
         assert_eq!(machine.node(node), "running kind", "{node}: {:?}", machine.calls());
     }

@@ -16,9 +16,8 @@ fn clusters_without_a_record_are_deleted_only_with_yes() {
     machine.has_cluster(mine);
     for arguments in [&["clean"][..], &["clean", "--cluster", "kind"]] {
         let cleaned = machine.gauntlet(arguments);
-        assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
-        assert!(cleaned.stdout.contains(&format!("unrecorded kind cluster: {STRANGE}")), "{}", cleaned.stdout);
-        assert!(cleaned.stdout.contains("gauntlet clean --cluster kind --yes"), "{}", cleaned.stdout);
+        cleaned
+            .assert_stdout(0, &[&format!("unrecorded kind cluster: {STRANGE}"), "gauntlet clean --cluster kind --yes"]);
         assert!(machine.lists_cluster(&strange), "{:?}", machine.calls());
     }
     let cleaned = machine.gauntlet(&["clean", "--cluster", "kind", "--yes"]);
@@ -42,8 +41,7 @@ fn unrecorded_clusters_of_local_dead_runs_are_deleted() {
     machine.has_cluster(&name);
     machine.has_cluster(&kept_name);
     let cleaned = machine.clean();
-    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
-    assert!(cleaned.stdout.contains(&format!("removed cluster {id}")), "{}", cleaned.stdout);
+    cleaned.assert_stdout(0, &[&format!("removed cluster {id}")]);
     assert!(!machine.lists_cluster(&name), "{:?}", machine.calls());
     assert!(machine.lists_cluster(&kept_name), "what was to be kept: {:?}", machine.calls());
     assert!(machine.gauntlet(&["cluster", "list"]).stdout.contains(&format!("{kept}-1-1")));
@@ -83,8 +81,7 @@ fn a_docker_failure_is_reported_only_with_cluster_kind() {
     assert_eq!(machine.clean_with(&fails).stdout, "nothing to clean\n");
     let command = machine.command(&["clean", "--cluster", "kind"], &fails).output();
     let cleaned = crate::support::ended(command.expect("the program starts"));
-    assert_eq!(cleaned.code, 3, "{}{}", cleaned.stdout, cleaned.stderr);
-    assert!(cleaned.stderr.contains("no luck with docker ps"), "{}", cleaned.stderr);
+    cleaned.assert_stderr(3, &["no luck with docker ps"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {

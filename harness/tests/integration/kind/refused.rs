@@ -16,8 +16,7 @@ fn all_missing_programs_are_reported_and_nothing_is_started() {
     }
 
     let ended = machine.run(&[], &[("FAKE_KIND", "0.29.0"), ("FAKE_FAIL", "docker version")]);
-    assert_eq!(ended.code, 2, "{}{}", ended.stdout, ended.stderr);
-    assert!(ended.stderr.contains("kind 0.29.0 is too old: 0.33.0 or later"), "{}", ended.stderr);
+    ended.assert_stderr(2, &["kind 0.29.0 is too old: 0.33.0 or later"]);
     assert!(ended.stderr.contains("no luck with docker version"), "an engine that does not answer: {}", ended.stderr);
     assert!(!machine.was_called("kind create"), "{:?}", machine.calls());
     assert!(!machine.place.path("reports").exists(), "a run was begun");
@@ -26,10 +25,10 @@ fn all_missing_programs_are_reported_and_nothing_is_started() {
 fn an_outdated_program_is_reported_with_the_required_version() {
     let machine = Machine::new(NOWHERE);
     let ended = machine.run(&[], &[("FAKE_DOCKER", "19.03.15"), ("FAKE_KUBECTL", "1.26.9")]);
-    assert_eq!(ended.code, 2, "{}{}", ended.stdout, ended.stderr);
-    for gap in ["docker 19.3.15 is too old: 20.10.0 or later", "kubectl 1.26.9 is too old: 1.27.0 or later"] {
-        assert!(ended.stderr.contains(gap), "{gap}: {}", ended.stderr);
-    }
+    ended.assert_stderr(
+        2,
+        &["docker 19.3.15 is too old: 20.10.0 or later", "kubectl 1.26.9 is too old: 1.27.0 or later"],
+    );
     assert!(!machine.was_called("kind create"), "{:?}", machine.calls());
 }
 

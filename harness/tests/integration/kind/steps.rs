@@ -25,8 +25,7 @@ fn an_invalid_kubeconfig_is_reported_and_nothing_is_left() {
     std::fs::write(&kubeconfig, "no: [kubeconfig").unwrap();
     let machine = Machine::new(&kubeconfig);
     let ended = machine.run(&[], &[]);
-    assert_eq!(ended.code, 2, "{}{}", ended.stdout, ended.stderr);
-    assert!(ended.stdout.contains("the kubeconfig"), "{}", ended.stdout);
+    ended.assert_stdout(2, &["the kubeconfig"]);
     assert!(machine.was_called("kind create"), "{:?}", machine.calls());
     machine.assert_nothing_is_left();
 }

@@ -1,8 +1,7 @@
 //! The real Argo CD syncs the repository of `docs/gitops` on one cluster, and Gauntlet deploys it on another.
 //! Both API servers add the same defaults, so all other fields can be compared.
 
-use super::operators::assert_says;
-use crate::support::{Place, copy_folder, ended, releases};
+use crate::support::{Place, assert_says, copy_folder, ended, releases};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::host::apt;
 use serde_json::{Value, json};

@@ -32,8 +32,7 @@ pub(super) fn assert_ends(manifests: &str, options: &str, code: i32, says: &[&st
     let arguments = format!("run shop.yaml --nodes 1 --ideal --parallel 1 {options}");
     let ended = place.gauntlet(&arguments.split(' ').collect::<Vec<_>>());
     let words = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert_eq!(ended.code, code, "{}{}", ended.stdout, ended.stderr);
-    says.iter().for_each(|expected| assert!(words.contains(expected), "{expected:?} is not in\n{}", ended.stdout));
+    ended.assert_in(&words, code, says);
 }
 
 fn a_scenario_that_is_named_in_full_has_to_run() {

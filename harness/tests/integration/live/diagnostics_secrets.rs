@@ -48,8 +48,7 @@ fn no_planted_secret_is_in_the_run_folder_or_output() {
     let system = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/planted");
     let system = system.to_str().expect("the path is UTF-8");
     let ended = place.gauntlet(&["run", system, "--only", "network.matrix", "--verbose"]);
-    assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
-    assert!(ended.stdout.contains("its last log line: REDACTED"), "{}{}", ended.stdout, ended.stderr);
+    ended.assert_stdout(1, &["its last log line: REDACTED"]);
     let all = files(&place.path("reports"));
     let read = |path: &PathBuf| String::from_utf8_lossy(&std::fs::read(path).unwrap()).into_owned();
     let mut outputs: Vec<(String, String)> = all.iter().map(|path| (path.display().to_string(), read(path))).collect();

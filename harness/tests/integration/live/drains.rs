@@ -1,6 +1,6 @@
 //! `drain.quorum` without a contract, and the warnings of a spare node.
 
-use crate::support::Place;
+use crate::support::{Place, assert_says};
 
 const NATS: &str = include_str!("../../../../scenarios/tests/deployments/jetstream/deploy/nats.yaml");
 const NATS_CONF: &str = include_str!("../../../../scenarios/tests/deployments/jetstream/deploy/nats.conf");
@@ -11,12 +11,7 @@ pub fn assert_run(manifests: &str, options: &str, code: i32, says: &[&str]) {
     std::fs::write(place.path("all.yaml"), manifests).expect("the manifests can be written");
     let command = format!("run all.yaml --namespace bus --dns-ttl 1 --verbose {options}");
     let ended = place.gauntlet(&command.split(' ').collect::<Vec<&str>>());
-    let output = format!("{}{}", ended.stdout, ended.stderr);
-    assert_eq!(ended.code, code, "{output}");
-    let words = output.split_whitespace().collect::<Vec<_>>().join(" ");
-    for expected in says {
-        assert!(words.contains(expected), "{expected:?} is not in the output:\n{output}");
-    }
+    assert_says(&ended, code, says);
 }
 
 pub fn jetstream(min_available: u8) -> String {

@@ -28,8 +28,7 @@ fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up(cluster: &El
     cluster.kubectl(&["create", "namespace", "cordum"]);
     cluster.kubectl(&["-n", "cordum", "create", "configmap", "precious"]);
     let refused = cluster.run("run", &["--yes", "--only", "redis.failover"]);
-    assert_eq!(refused.code, 2, "{}{}", refused.stdout, refused.stderr);
-    assert!(refused.stdout.contains("cordum (not created by Gauntlet)"), "{}", refused.stdout);
+    refused.assert_stdout(2, &["cordum (not created by Gauntlet)"]);
     cluster.run("clean", &["--yes"]);
     cluster.kubectl(&["-n", "cordum", "get", "configmap", "precious"]);
     cluster.kubectl(&["delete", "namespace", "cordum"]);
@@ -47,8 +46,7 @@ fn without_an_image_for_the_agent_nothing_is_created(cluster: &Elsewhere) {
     let namespaces = cluster.names("namespaces");
     let which = ["--cluster", "kubeconfig", "--context", CLUSTER, "--kubeconfig", &cluster.kubeconfig];
     let refused = cluster.place.gauntlet(&[&["run", "guestbook", "--yes"], &which[..]].concat());
-    assert_eq!(refused.code, 2, "{}{}", refused.stdout, refused.stderr);
-    assert!(refused.stderr.contains("gauntlet agent-image REGISTRY/"), "{}", refused.stderr);
+    refused.assert_stderr(2, &["gauntlet agent-image REGISTRY/"]);
     assert_eq!(cluster.names("namespaces"), namespaces);
 }
 
@@ -75,8 +73,7 @@ fn orphans_of_a_killed_run_are_found_by_label(cluster: &Elsewhere) {
     let refused = cluster.run("clean", &[]);
     assert_eq!(refused.code, 2, "not confirmed: {}{}", refused.stdout, refused.stderr);
     let cleaned = cluster.run("clean", &["--yes"]);
-    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
-    assert!(cleaned.stdout.contains("removed namespace guestbook"), "{}", cleaned.stdout);
+    cleaned.assert_stdout(0, &["removed namespace guestbook"]);
     assert_eq!(cluster.names("namespaces"), namespaces);
     let again = cluster.run("clean", &[]);
     assert_eq!((again.code, again.stdout.as_str()), (0, "nothing to clean\n"));
@@ -146,8 +143,7 @@ fn the_listed_permissions_suffice_and_a_missing_one_skips_only_its_scenarios() {
     let ran = support::ended(
         run.env("RUST_LOG", "gauntlet_cluster::access::retry=debug").output().expect("the program starts"),
     );
-    assert_eq!(ran.code, 0, "{}{}", ran.stdout, ran.stderr);
-    assert!(ran.stdout.contains("1 passed (manifests only), 1 skipped"), "{}", ran.stdout);
+    ran.assert_stdout(0, &["1 passed (manifests only), 1 skipped"]);
     let why = "drain-nodes (the cluster does not allow you to: create pods/eviction)";
     assert!(ran.stdout.contains(why), "{}", ran.stdout);
     // Cleanup lists objects of every kind; a kind that may not be listed was not created either.

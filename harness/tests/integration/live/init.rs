@@ -43,10 +43,7 @@ fn write(path: &Path, text: &str) {
 
 /// Asserts exit code 2, these messages on stderr, and that nothing was written.
 fn assert_refused(place: &Place, ended: &Ended, says: &[&str]) {
-    assert_eq!(ended.code, 2, "{}{}", ended.stdout, ended.stderr);
-    for expected in says {
-        assert!(ended.stderr.contains(expected), "{expected:?} is not in stderr:\n{}", ended.stderr);
-    }
+    ended.assert_stderr(2, says);
     assert!(!place.path("gauntlet").exists(), "something was written");
 }
 
@@ -86,13 +83,11 @@ fn an_existing_contract_is_never_replaced() {
     let contract = place.path("gauntlet/system.yaml");
     write(&contract, "confirmed: long ago\n");
     let ended = place.gauntlet(&["init", "shop.yaml"]);
-    assert_eq!(ended.code, 2, "{}", ended.stderr);
-    assert!(ended.stderr.contains("system.yaml exists already, and nothing was written"), "{}", ended.stderr);
+    ended.assert_stderr(2, &["system.yaml exists already, and nothing was written"]);
     assert_eq!(std::fs::read_to_string(&contract).unwrap(), "confirmed: long ago\n");
 
     let ended = place.gauntlet(&["init", "shop.yaml", "--into", "shop.yaml/there"]);
-    assert_eq!(ended.code, 2, "{}", ended.stderr);
-    assert!(ended.stderr.contains("is a file, so nothing can be put into"), "{}", ended.stderr);
+    ended.assert_stderr(2, &["is a file, so nothing can be put into"]);
 
     std::fs::remove_file(&contract).unwrap();
     assert_eq!(place.gauntlet(&["init", "shop.yaml"]).code, 0);
@@ -141,9 +136,7 @@ fn accept_requires_an_existing_proposal() {
     let place = Place::new();
     write(&place.path("good/shop.yaml"), SHOP);
     let early = place.gauntlet(&["init", "good", "--into", "con", "--accept"]);
-    assert_eq!(early.code, 2, "{}", early.stderr);
-    assert!(early.stderr.contains("--accept confirms a proposal that you have read"), "{}", early.stderr);
-    assert!(early.stderr.contains("gauntlet init --accept con"), "{}", early.stderr);
+    early.assert_stderr(2, &["--accept confirms a proposal that you have read", "gauntlet init --accept con"]);
     assert!(!place.path("con").exists(), "something was written");
 
     assert_eq!(place.gauntlet(&["init", "good", "--into", "con"]).code, 0);
@@ -169,22 +162,21 @@ fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
     write(&manifests, &open);
 
     let unconfirmed = matrix(&place);
-    assert_eq!(unconfirmed.code, 0, "{}{}", unconfirmed.stdout, unconfirmed.stderr);
-    for expected in [
-        "network.matrix  passed",
-        "unconfirmed, looks broken: ",
-        "1 of 1 promises are unconfirmed and affect no verdict: network",
-        "stand-ins ran in place of the programs of",
-    ] {
-        assert!(unconfirmed.stdout.contains(expected), "{expected} is not in\n{}", unconfirmed.stdout);
-    }
+    unconfirmed.assert_stdout(
+        0,
+        &[
+            "network.matrix  passed",
+            "unconfirmed, looks broken: ",
+            "1 of 1 promises are unconfirmed and affect no verdict: network",
+            "stand-ins ran in place of the programs of",
+        ],
+    );
     assert!(!unconfirmed.stderr.contains("BROKEN"), "{}", unconfirmed.stderr);
 
     let text = std::fs::read_to_string(&contract).unwrap();
     write(&contract, &text.replace("unconfirmed: true", "unconfirmed: false"));
     let confirmed = matrix(&place);
-    assert_eq!(confirmed.code, 1, "{}{}", confirmed.stdout, confirmed.stderr);
-    assert!(confirmed.stdout.contains("network.matrix  failed"), "{}", confirmed.stdout);
+    confirmed.assert_stdout(1, &["network.matrix  failed"]);
     assert!(confirmed.stderr.contains("BROKEN"), "{}", confirmed.stderr);
 
     write(&manifests, SHOP);

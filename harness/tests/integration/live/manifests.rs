@@ -38,11 +38,7 @@ fn ended(place: &Place, manifests: &str, only: &str) -> Ended {
 }
 
 fn assert_says(ended: &Ended, code: i32, says: &[&str]) {
-    let output = format!("{}{}", ended.stdout, ended.stderr);
-    assert_eq!(ended.code, code, "{output}");
-    for expected in says {
-        assert!(output.contains(expected), "{expected:?} is not in the output:\n{output}");
-    }
+    ended.assert_in(&format!("{}{}", ended.stdout, ended.stderr), code, says);
 }
 
 fn a_healthy_deployment_passes_and_generated_secrets_are_reported() {

@@ -1,6 +1,6 @@
 //! Custom resources with and without their operator, which is that of `docs/operator`, and versions of Kubernetes.
 
-use crate::support::{Ended, Place};
+use crate::support::{Ended, Place, assert_says};
 use gauntlet_cluster::host::{self, apt, programs};
 use gauntlet_programs::{Finder, releases};
 use std::path::Path;
@@ -43,14 +43,6 @@ pub(super) fn with_files(files: &[(&str, &str)], arguments: &[&str]) -> Ended {
     let place = Place::new();
     files.iter().for_each(|(name, text)| std::fs::write(place.path(name), text).unwrap());
     place.gauntlet(arguments)
-}
-
-#[track_caller]
-pub(super) fn assert_says(ended: &Ended, code: i32, says: &[&str]) {
-    let output = format!("{}{}", ended.stdout, ended.stderr);
-    let words = output.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert_eq!(ended.code, code, "{output}");
-    says.iter().for_each(|expected| assert!(words.contains(expected), "{expected:?} is not in:\n{output}"));
 }
 
 fn lint_judges_rules_of_definitions_unless_it_has_no_api_server() {

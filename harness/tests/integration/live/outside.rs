@@ -22,20 +22,17 @@ fn clients_are_answered_over_every_protocol() {
 
 fn another_certificate_than_that_of_the_ingress_is_found() {
     let ended = ready("other-certificate");
-    assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
-    assert!(ended.stdout.contains("the certificate is not that of the Secret"), "{}", ended.stdout);
+    ended.assert_stdout(1, &["the certificate is not that of the Secret"]);
 }
 
 fn a_route_that_its_controller_refuses_is_found_though_a_proxy_answers() {
     let ended = ready("refused-route");
-    assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
-    assert!(ended.stdout.contains("HTTPRoute outside/cart is not accepted"), "{}", ended.stdout);
+    ended.assert_stdout(1, &["HTTPRoute outside/cart is not accepted"]);
 }
 
 fn a_promise_with_endpoints_that_have_no_address_is_partly_judged() {
     let ended = ready("no-address");
-    assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
-    assert!(ended.stdout.contains("partly judged: outside"), "{}", ended.stdout);
+    ended.assert_stdout(0, &["partly judged: outside"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {

@@ -10,9 +10,8 @@ fn output_of(manifests: &str, options: &[&str], code: i32) -> String {
     let place = Place::new();
     std::fs::write(place.path("all.yaml"), manifests).expect("the manifests can be written");
     let ended = place.gauntlet(&[&["run", "all.yaml", "--only", "network.matrix"][..], options].concat());
-    let output = format!("{}{}", ended.stdout, ended.stderr);
-    assert_eq!(ended.code, code, "{output}");
-    output.split_whitespace().collect::<Vec<_>>().join(" ")
+    ended.assert_stdout(code, &[]);
+    ended.words()
 }
 
 fn blocked_needs_fail_and_likely_mistakes_warn() {

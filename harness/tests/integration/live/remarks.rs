@@ -20,13 +20,13 @@ fn mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts() {
     let system = system.to_str().expect("a temporary path is text");
     // The manifests alone decide this scenario.
     let ended = place.gauntlet(&["run", system, "--only", "deployment.conformance"]);
-    assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
-    for expected in [
-        "the overlay does not match the contract: cordum-safety-kernel (replicas: 2, promised 3)",
-        "omitted because nothing on this cluster serves them: 1 APIService",
-    ] {
-        assert!(ended.stderr.contains(expected), "{expected:?} is not in stderr:\n{}", ended.stderr);
-    }
+    ended.assert_stderr(
+        1,
+        &[
+            "the overlay does not match the contract: cordum-safety-kernel (replicas: 2, promised 3)",
+            "omitted because nothing on this cluster serves them: 1 APIService",
+        ],
+    );
     assert!(!ended.stderr.contains("bring up the cluster"), "{}", ended.stderr);
 }
 
@@ -47,8 +47,7 @@ fn a_contract_without_promises_is_compared_with_the_manifests_too() {
     }
     std::fs::write(place.path("shop.yaml"), web(2)).expect("the manifests can be written");
     let ended = place.gauntlet(&["run", "./gauntlet", "--only", "deployment.ready"]);
-    assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
-    assert!(ended.stderr.contains("web (replicas: 2, promised 3)"), "{}", ended.stderr);
+    ended.assert_stderr(1, &["web (replicas: 2, promised 3)"]);
     assert!(!ended.stderr.contains("bring up the cluster"), "{}", ended.stderr);
 }
 

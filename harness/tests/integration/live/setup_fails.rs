@@ -4,10 +4,7 @@ use crate::support::{self, Ended, Place};
 use std::path::Path;
 
 fn assert_failed(place: &Place, ended: &Ended, code: i32, says: &[&str]) {
-    assert_eq!(ended.code, code, "{}{}", ended.stdout, ended.stderr);
-    for expected in says {
-        assert!(ended.stderr.contains(expected), "{expected:?} is not in stderr:\n{}", ended.stderr);
-    }
+    ended.assert_stderr(code, says);
     let clusters = std::fs::read_dir(place.path("state/clusters")).map_or(0, Iterator::count);
     assert_eq!(clusters, 0, "a cluster was left");
 }
@@ -116,8 +113,7 @@ fn a_full_disk_is_reported() {
     let ended = place.gauntlet(&["run"]);
     let unmounted = std::process::Command::new("umount").arg(&small).status();
     assert!(unmounted.expect("umount runs").success());
-    assert_eq!(ended.code, 3, "{}", ended.stderr);
-    assert!(ended.stderr.contains("the disk of") && ended.stderr.contains("hint: free some space"), "{}", ended.stderr);
+    ended.assert_stderr(3, &["the disk of", "hint: free some space"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {

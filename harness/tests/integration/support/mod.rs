@@ -16,6 +16,40 @@ pub struct Ended {
     pub stderr: String,
 }
 
+impl Ended {
+    /// Both outputs, with single spaces between their words, so that it does not matter where lines are wrapped.
+    pub fn words(&self) -> String {
+        format!("{}{}", self.stdout, self.stderr).split_whitespace().collect::<Vec<_>>().join(" ")
+    }
+
+    /// Asserts the exit code, and that standard output has each of these texts.
+    #[track_caller]
+    pub fn assert_stdout(&self, code: i32, texts: &[&str]) {
+        self.assert_in(&self.stdout, code, texts);
+    }
+
+    /// Asserts the exit code, and that standard error has each of these texts.
+    #[track_caller]
+    pub fn assert_stderr(&self, code: i32, texts: &[&str]) {
+        self.assert_in(&self.stderr, code, texts);
+    }
+
+    /// Asserts the exit code, and that `output` has each of these texts.
+    #[track_caller]
+    pub fn assert_in(&self, output: &str, code: i32, texts: &[&str]) {
+        assert_eq!(self.code, code, "{}{}", self.stdout, self.stderr);
+        for text in texts {
+            assert!(output.contains(text), "{text:?} is not where it is expected:\n{}{}", self.stdout, self.stderr);
+        }
+    }
+}
+
+/// Asserts the exit code, and that the [words](Ended::words) of a command have each of these texts.
+#[track_caller]
+pub fn assert_says(ended: &Ended, code: i32, texts: &[&str]) {
+    ended.assert_in(&ended.words(), code, texts);
+}
+
 /// Folders that belong to one test.
 pub struct Place {
     pub folder: tempfile::TempDir,

@@ -18,7 +18,7 @@ mod servers;
 mod unusual;
 mod verdicts;
 
-use crate::support::{Ended, Place, ended};
+use crate::support::{Ended, Place, assert_says, ended};
 use serde_json::{Value, json};
 use std::process::Command;
 
@@ -52,16 +52,6 @@ fn run(place: &Place, objects: &[Value], options: &[&str]) -> Ended {
 /// Objects whose run gets an image and starts no cluster, since a second image is absent.
 fn only_getting(image: &str) -> Vec<Value> {
     vec![deployment("web", json!({"image": image})), deployment("absent", json!({"image": "127.0.0.1:1/absent:1"}))]
-}
-
-#[track_caller]
-fn assert_says(ended: &Ended, code: i32, says: &[&str]) {
-    let output = format!("{}{}", ended.stdout, ended.stderr);
-    let words = output.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert_eq!(ended.code, code, "{output}");
-    for expected in says {
-        assert!(words.contains(expected), "{expected:?} is not in the output:\n{output}");
-    }
 }
 
 /// The number of layers in the cache, complete or not.

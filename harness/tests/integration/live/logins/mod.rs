@@ -14,8 +14,7 @@ fn assert_ends(file: &str, code: i32, says: &[&str]) {
     let path = format!("{FOLDER}/{file}");
     let ended = place.gauntlet(&["run", &path, "--only", "pod.kill", "--nodes", "1", "--ideal"]);
     let words = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert_eq!(ended.code, code, "{}{}", ended.stdout, ended.stderr);
-    says.iter().for_each(|expected| assert!(words.contains(expected), "{expected:?} is not in\n{}", ended.stdout));
+    ended.assert_in(&words, code, says);
     let found = Command::new("grep").args(["-rE", SECRETS]).arg(place.path("reports")).output().unwrap();
     assert_eq!(found.status.code(), Some(1), "{found:?}");
 }

@@ -1,7 +1,7 @@
 //! What controllers create, and replacements of hosts outside of the cluster.
 
-use super::operators::{assert_says, with_files};
-use crate::support::Ended;
+use super::operators::with_files;
+use crate::support::{Ended, assert_says};
 use gauntlet_cluster::host::apt;
 
 const CONTROLLER: &str = include_str!("controller.yaml");

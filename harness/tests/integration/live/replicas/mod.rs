@@ -33,8 +33,7 @@ fn a_contract_that_lists_only_the_primary_keeps_its_replica_tested() {
     std::fs::write(place.path("shop.yaml"), VALKEY.replace("cart 6379", "cart 6380")).unwrap();
     let ended = place.gauntlet(&["run", ".", "--nodes", "1", "--ideal", "--only", "redis.failover"]);
     let words = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert_eq!(ended.code, 1, "{words}{}", ended.stderr);
-    assert!(words.contains("cart-replica-0 does not replicate"), "{words}");
+    ended.assert_in(&words, 1, &["cart-replica-0 does not replicate"]);
 }
 
 fn sentinels_in_a_workload_of_their_own_must_promote_a_replica() {

@@ -1,7 +1,7 @@
 //! Runs on repositories, and the order of Flux and Argo CD.
 
-use super::operators::{assert_says, with_files};
-use crate::support::{Ended, Place, copy_folder};
+use super::operators::with_files;
+use crate::support::{Ended, Place, assert_says, copy_folder};
 use std::path::Path;
 
 const WAVES: &str = include_str!("waves.yaml");

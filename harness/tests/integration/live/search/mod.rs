@@ -1,7 +1,7 @@
 //! Searches on a server whose defect takes two faults, and steps that only searches have drawn so far.
 
-use super::operators::{assert_says, with_files};
-use crate::support::Place;
+use super::operators::with_files;
+use crate::support::{Place, assert_says};
 
 const INDEX: &str = include_str!("index.yaml");
 

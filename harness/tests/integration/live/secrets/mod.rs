@@ -1,7 +1,7 @@
 //! Secrets that only their sources describe, and workloads that depend on an absent operator.
 
-use super::operators::{assert_says, with_files};
-use crate::support::Ended;
+use super::operators::with_files;
+use crate::support::{Ended, assert_says};
 use serde_json::json;
 
 const SOURCES: &str = include_str!("sources.yaml");
