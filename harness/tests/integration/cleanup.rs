@@ -2,6 +2,7 @@
 //! not remove. Tried at several moments.
 
 use crate::support::{self, Place, host};
+use gauntlet_engine::bus::now_ms;
 use std::process::{Child, Command};
 
 /// The stages of a run's set-up, by the line that announces them.
@@ -32,11 +33,6 @@ fn run_until(place: &Place, moment: &str) -> (String, Child) {
 fn signal(child: &Child, signal: nix::sys::signal::Signal) {
     let pid = nix::unistd::Pid::from_raw(i32::try_from(child.id()).expect("a process id"));
     nix::sys::signal::kill(pid, signal).expect("the run can be signalled");
-}
-
-fn now_ms() -> u64 {
-    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).expect("it is after 1970");
-    u64::try_from(now.as_millis()).expect("milliseconds fit")
 }
 
 /// The time of the first event whose line contains all of `says`.

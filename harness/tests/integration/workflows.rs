@@ -1,16 +1,11 @@
 //! The shell steps of the action run with a fake program, and the CLI accepts the arguments that they pass.
 
-use crate::support::{Ended, Place, ended};
+use crate::support::{Ended, Place, ended, root};
 use gauntlet_core::yaml;
 use serde_json::Value;
-use std::path::{Path, PathBuf};
 use std::process::Command;
 
 const ACTION: &str = ".github/actions/run/action.yml";
-
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
-}
 
 fn text(file: &str) -> String {
     std::fs::read_to_string(root().join(file)).unwrap_or_else(|error| panic!("{file}: {error}"))

@@ -1,6 +1,7 @@
 //! Tests the job queue stand-ins with workers that are killed.
 
-use std::time::{Duration, SystemTime};
+use gauntlet_engine::bus::now_us;
+use std::time::Duration;
 
 use super::{AGENT, PROGRAM};
 use gauntlet_histories::checkers::jobs::{Report, check};
@@ -8,10 +9,6 @@ use gauntlet_histories::checkers::{Anomaly, Conclusion, TimeWindow, job_runs};
 use serde_json::json;
 use test_servers::postgres::Server;
 use test_servers::{Process, free_port, require, strings, wait_until};
-
-fn now_us() -> u64 {
-    SystemTime::UNIX_EPOCH.elapsed().unwrap().as_micros() as u64
-}
 
 /// Kills and restarts one worker while another keeps running, and returns the checkers' report.
 fn after_a_loss(worker: &[(&str, &str)]) -> Report {

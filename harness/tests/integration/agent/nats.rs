@@ -1,5 +1,6 @@
 //! Tests the JetStream client and its checker against real servers.
 
+use gauntlet_engine::bus::now_us;
 use std::time::Duration;
 
 use super::AGENT;
@@ -140,10 +141,6 @@ fn messages_of_a_stream_that_is_gone_are_found_lost() {
     );
     let report = nats::check(&client.verified_history(), "GAUNTLET", 100);
     assert!(report.published.lost >= 100, "{report:?}");
-}
-
-fn now_us() -> u64 {
-    std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap().as_micros() as u64
 }
 
 fn delete_message(server: &str, sequence: u64) {

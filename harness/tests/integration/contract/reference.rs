@@ -2,7 +2,8 @@
 //!
 //! Examples are taken from `example.yaml` and from the bundled contracts.
 
-use super::schema::{assert_published, bundled, in_repository, schema};
+use super::schema::{bundled, schema};
+use crate::support::{assert_published, root};
 use gauntlet_core::yaml;
 use gauntlet_proposal::flow;
 use gauntlet_scenarios::registry;
@@ -227,7 +228,7 @@ fn block(value: &Value) -> String {
 }
 
 fn text_of(path: &str) -> String {
-    std::fs::read_to_string(in_repository(path)).unwrap()
+    std::fs::read_to_string(root().join(path)).unwrap()
 }
 
 /// A valid contract as plain data.
@@ -240,7 +241,7 @@ fn the_published_reference_describes_every_key_with_an_example() {
     let contracts: Vec<Value> = [text_of(EXAMPLE)].into_iter().chain(bundled()).map(|text| checked(&text)).collect();
     let (page, gaps) = Reference::new(&schema(), &contracts).page();
     assert!(gaps.is_empty(), "{}", gaps.join("\n"));
-    assert_published("docs/reference/contract.md", &(text_of(INTRODUCTION) + &page));
+    assert_published(&root().join("docs/reference/contract.md"), &(text_of(INTRODUCTION) + &page));
 }
 
 fn the_introduction_shows_a_contract_with_only_the_required_keys() {

@@ -2,6 +2,7 @@
 //!
 //! `GAUNTLET_BLESS=1 cargo test --workspace --test integration contract::` regenerates it, and the reference page too.
 
+use crate::support::{assert_published, root};
 use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Contract, yaml};
@@ -11,31 +12,16 @@ use schemars::Schema;
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
 use serde_json::{Value, json};
-use std::path::{Path, PathBuf};
-
-/// A path in the repository.
-pub(super) fn in_repository(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(path)
-}
+use std::path::PathBuf;
 
 /// The texts of the bundled contracts, by the names of their systems.
 pub(super) fn bundled() -> Vec<String> {
-    let folders = std::fs::read_dir(in_repository("scenarios/systems")).unwrap();
+    let folders = std::fs::read_dir(root().join("scenarios/systems")).unwrap();
     let mut files: Vec<PathBuf> = folders.map(|folder| folder.unwrap().path().join("system.yaml")).collect();
     files.retain(|file| file.is_file());
     files.sort();
     assert!(!files.is_empty(), "the bundled contracts were not found");
     files.iter().map(|file| std::fs::read_to_string(file).unwrap()).collect()
-}
-
-/// Asserts that a generated file of the repository has this text. With `GAUNTLET_BLESS` it writes the file first.
-pub(super) fn assert_published(path: &str, text: &str) {
-    if std::env::var_os("GAUNTLET_BLESS").is_some() {
-        std::fs::create_dir_all(in_repository(path).parent().unwrap()).unwrap();
-        std::fs::write(in_repository(path), text).unwrap();
-    }
-    let published = std::fs::read_to_string(in_repository(path)).unwrap();
-    assert!(published == text, "{path} is stale: run this test with GAUNTLET_BLESS=1");
 }
 
 /// The schema, in draft 7, which most editors support.
@@ -78,7 +64,7 @@ fn for_editors(schema: &mut Schema) {
 }
 
 fn the_published_schema_is_that_of_the_contract() {
-    assert_published(&format!("scenarios/systems/{SCHEMA_FILE}"), &format!("{:#}\n", schema()));
+    assert_published(&root().join("scenarios/systems").join(SCHEMA_FILE), &format!("{:#}\n", schema()));
 }
 
 fn bundled_contracts_name_the_schema_in_their_first_line() {

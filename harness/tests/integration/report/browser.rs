@@ -4,14 +4,11 @@
 //! Chromium is installed where that is possible; elsewhere these tests are ignored.
 
 use super::chromium::{Browser, Loaded};
-use gauntlet_core::event::{self, Event, Record};
+use super::records;
+use gauntlet_core::event::Event;
 use gauntlet_report::{RunModel, page};
 use serde_json::Value;
 use std::collections::BTreeSet;
-
-fn records() -> Vec<Record> {
-    event::parse(include_str!("failed.jsonl")).unwrap()
-}
 
 /// The recorded run in a browser, after `script` has run.
 fn load(script: &str) -> Loaded {

@@ -2,15 +2,12 @@
 //! differ) and for other screens.
 
 use super::chromium::{Browser, Loaded};
-use gauntlet_core::event::{self, Event, Record, Stage};
+use super::records;
+use gauntlet_core::event::{Event, Record, Stage};
 use gauntlet_core::verdict::SkipReason;
 use gauntlet_core::{Finding, Observations, Outcome, Verdict};
 use gauntlet_report::{RunModel, page};
 use serde_json::Value;
-
-fn records() -> Vec<Record> {
-    event::parse(include_str!("failed.jsonl")).unwrap()
-}
 
 /// Loads the page of these records and returns the value of `script`. Asserts that the console is empty and that every
 /// link within the page resolves.

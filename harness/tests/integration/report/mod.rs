@@ -8,6 +8,13 @@ mod ci_log;
 mod python;
 mod readers;
 
+use gauntlet_core::event::{self, Record};
+
+/// The events of a recorded run that has failed.
+fn records() -> Vec<Record> {
+    event::parse(include_str!("failed.jsonl")).unwrap()
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::concat([
         browser::tests(),

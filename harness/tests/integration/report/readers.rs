@@ -2,7 +2,8 @@
 //! JSON Schema validator.
 
 use super::python;
-use gauntlet_core::event::{self, Event, Record};
+use super::records;
+use gauntlet_core::event::{Event, Record};
 use gauntlet_report::{RunModel, junit, promises};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -10,10 +11,6 @@ use std::path::{Path, PathBuf};
 
 fn here(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
-}
-
-fn records() -> Vec<Record> {
-    event::parse(include_str!("failed.jsonl")).unwrap()
 }
 
 /// Renders these records as JUnit and returns the parsers' result.

@@ -134,6 +134,20 @@ pub fn ended(output: Output) -> Ended {
     }
 }
 
+/// The root of the repository.
+pub fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
+}
+
+/// Asserts that a generated file has this text. With `GAUNTLET_BLESS` it writes the file first.
+pub fn assert_published(file: &Path, text: &str) {
+    if std::env::var_os("GAUNTLET_BLESS").is_some() {
+        std::fs::write(file, text).unwrap();
+    }
+    let is_current = std::fs::read_to_string(file).is_ok_and(|published| published == text);
+    assert!(is_current, "{} is stale: run this test with GAUNTLET_BLESS=1", file.display());
+}
+
 pub fn copy_folder(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).expect("a folder can be made");
     for entry in std::fs::read_dir(from).expect("the folder is there").flatten() {

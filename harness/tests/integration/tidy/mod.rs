@@ -12,9 +12,7 @@ mod scenario_pages;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
-}
+use crate::support::root;
 
 /// The crates that have only data and pure functions.
 const PURE_CRATES: [&str; 9] = [

@@ -2,13 +2,11 @@
 //!
 //! `GAUNTLET_BLESS=1 cargo test --workspace --test integration tidy::` writes it anew.
 
-use std::path::Path;
-
 use gauntlet_core::Info;
 use gauntlet_core::scenario::ClusterNeed;
 
 use super::documents::markdown_files;
-use super::root;
+use crate::support::{assert_published, root};
 
 const REFERENCE: &str = "docs/reference/scenarios";
 const HEADINGS: [&str; 4] = ["What it does", "Checks", "Example of a failure", "Limits"];
@@ -86,14 +84,6 @@ fn index(current: &str, pages: &[Page]) -> String {
         format!("| [`{0}`]({0}.md) | {1} | {2} |\n", info.name, with_relative_links(summary), needs_contract(info))
     };
     format!("{before}{HEAD}{}\n{after}", pages.iter().map(row).collect::<String>())
-}
-
-fn assert_published(file: &Path, text: &str) {
-    if std::env::var_os("GAUNTLET_BLESS").is_some() {
-        std::fs::write(file, text).unwrap();
-    }
-    let is_current = std::fs::read_to_string(file).is_ok_and(|published| published == text);
-    assert!(is_current, "{} is stale: run this test with GAUNTLET_BLESS=1", file.display());
 }
 
 fn the_reference_has_the_current_page_of_every_scenario_and_no_other() {
