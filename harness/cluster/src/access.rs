@@ -279,6 +279,22 @@ mod tests {
     use kube::core::GroupVersionKind;
     use serde_json::{Value, json};
 
+    impl Access {
+        /// Access through a client of a fake API.
+        pub(crate) fn fake(client: Client, is_shared: bool) -> Self {
+            Self {
+                client,
+                kubeconfig: PathBuf::new(),
+                context: None,
+                server: String::new(),
+                is_shared,
+                retry_stats: RetryStats::default(),
+                certificate_expired: None,
+                signers: Signers::default(),
+            }
+        }
+    }
+
     /// A server that lists a group whose own document is gone.
     fn with_a_deleted_group() -> Access {
         let list = |items: Value| {
@@ -301,16 +317,7 @@ mod tests {
             };
             async move { http::Response::builder().status(code).body(Body::from(answer.into_bytes())) }
         });
-        Access {
-            client: Client::new(service, "default"),
-            kubeconfig: PathBuf::new(),
-            context: None,
-            server: String::new(),
-            is_shared: true,
-            retry_stats: RetryStats::default(),
-            certificate_expired: None,
-            signers: Signers::default(),
-        }
+        Access::fake(Client::new(service, "default"), true)
     }
 
     #[tokio::test]

@@ -213,12 +213,9 @@ pub fn is_suspended_by_author(cron_job: &Value) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::access::retry::RetryStats;
-    use crate::tls::Signers;
     use http::{Request, Response};
     use kube::client::Body;
     use std::convert::Infallible;
-    use std::path::PathBuf;
     use std::sync::Arc;
 
     #[tokio::test]
@@ -230,16 +227,7 @@ mod tests {
             let answer = Response::builder().status(404).body(Body::from(status.to_string().into_bytes()));
             Ok::<_, Infallible>(answer.unwrap())
         });
-        let access = Access {
-            client: kube::Client::new(service, "default"),
-            kubeconfig: PathBuf::new(),
-            context: None,
-            server: String::new(),
-            is_shared: false,
-            retry_stats: RetryStats::default(),
-            certificate_expired: None,
-            signers: Signers::default(),
-        };
+        let access = Access::fake(kube::Client::new(service, "default"), false);
         let job = json!({"metadata": {"name": "j"}});
         restore(&access, "ns", "j", job.clone()).await.unwrap();
         assert!(create(&access, "ns", job).await.unwrap_err().message.contains("no namespace ns"));

@@ -43,13 +43,10 @@ impl RunNamespaces {
 mod tests {
     use super::*;
     use crate::access::RUN_LABEL;
-    use crate::access::retry::RetryStats;
-    use crate::tls::Signers;
     use http::{Request, Response};
     use kube::client::Body;
     use serde_json::json;
     use std::convert::Infallible;
-    use std::path::PathBuf;
     use std::sync::Arc;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -63,17 +60,7 @@ mod tests {
                 json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}});
             async move { Ok::<_, Infallible>(Response::new(Body::from(namespace.to_string().into_bytes()))) }
         });
-        let client = kube::Client::new(service, "default");
-        Access {
-            client,
-            kubeconfig: PathBuf::new(),
-            context: None,
-            server: String::new(),
-            is_shared,
-            retry_stats: RetryStats::default(),
-            certificate_expired: None,
-            signers: Signers::default(),
-        }
+        Access::fake(kube::Client::new(service, "default"), is_shared)
     }
 
     #[tokio::test]
