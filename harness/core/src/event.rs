@@ -82,7 +82,7 @@ pub fn parse(text: &str) -> Result<Vec<Record>, String> {
 }
 
 /// Describes a run; recorded once at its start.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RunHeader {
     pub run: RunId,
@@ -158,7 +158,7 @@ impl RunHeader {
 }
 
 /// A promise that a document makes about the deployment.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Promised {
     pub id: String,
@@ -189,10 +189,7 @@ impl From<Expectation> for Promised {
             says: expectation.says.to_owned(),
             reference: expectation.reference.to_owned(),
             at: Some(expectation.url()),
-            unconfirmed: false,
-            judged_by: BTreeSet::new(),
-            judged_in: None,
-            absent_program: None,
+            ..Self::default()
         }
     }
 }

@@ -43,12 +43,12 @@ fn line(cell: &Cell) -> String {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
     use gauntlet_core::contract::network::{Expected, Protocol};
     use gauntlet_core::matrix::{CellFinding, ConnectionEnd, PolicyEffect, ProbeResult};
 
-    fn cell(from: &str, outcome: Option<Outcome>) -> Cell {
+    pub(crate) fn cell(from: &str, outcome: Option<Outcome>) -> Cell {
         Cell {
             from: from.into(),
             to: "db".into(),

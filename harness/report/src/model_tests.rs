@@ -11,30 +11,18 @@ pub(crate) fn header(scenarios: &[&str]) -> Event {
         seed: Seed(42),
         system: "shop".into(),
         overlay: "production".into(),
-        mutant: None,
         provider: "embedded".into(),
         versions: [("redis-server".to_owned(), "7.0.15".to_owned())].into(),
         scenarios: scenarios.iter().map(|s| (*s).to_owned()).collect(),
         rerun: "gauntlet run --seed 42".into(),
-        options: String::new(),
         expected_ms: scenarios.iter().map(|name| ((*name).to_owned(), 60_000)).collect(),
-        part_of: None,
-        commit: None,
-        document: None,
         promises: vec![Promised {
             id: "redis.failover".into(),
             says: "A replica takes over".into(),
             reference: "guide, chapter 5".into(),
-            at: None,
-            unconfirmed: false,
-            judged_by: std::collections::BTreeSet::new(),
-            judged_in: None,
-            absent_program: None,
+            ..Promised::default()
         }],
-        stand_ins: BTreeMap::new(),
-        has_real_programs: false,
-        accepted: vec![],
-        remarks: vec![],
+        ..RunHeader::default()
     })
 }
 

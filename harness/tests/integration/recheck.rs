@@ -109,21 +109,10 @@ fn events(checked: &[Checked]) -> String {
         seed: Seed(1),
         system: "shop".into(),
         overlay: "production".into(),
-        mutant: None,
         provider: "embedded".into(),
-        versions: [].into(),
         scenarios: vec![SCENARIO.into()],
         rerun: "gauntlet run".into(),
-        options: String::new(),
-        expected_ms: Default::default(),
-        part_of: None,
-        commit: None,
-        document: None,
-        promises: vec![],
-        stand_ins: [].into(),
-        has_real_programs: false,
-        accepted: vec![],
-        remarks: vec![],
+        ..RunHeader::default()
     };
     let finished = Event::ScenarioFinished {
         scenario: SCENARIO.into(),

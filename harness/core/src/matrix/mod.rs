@@ -212,7 +212,7 @@ impl Matrix {
 mod tests {
     use super::*;
 
-    fn cell(seen: &[(ProbeResult, u32)], outcome: Option<Outcome>) -> Cell {
+    pub(super) fn cell(seen: &[(ProbeResult, u32)], outcome: Option<Outcome>) -> Cell {
         Cell {
             from: "a".into(),
             to: "b".into(),

@@ -113,22 +113,11 @@ pub(super) fn reached(first: &Cell, others: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::contract::network::Protocol;
     use crate::matrix::ProbeResult;
 
     #[test]
     fn probe_counts_are_shown_only_for_mixed_results() {
-        let cell = |seen: &[(ProbeResult, u32)]| Cell {
-            from: "a".into(),
-            to: "b".into(),
-            port: 80,
-            protocol: Protocol::Tcp,
-            expected: Expected::Denied("row".into()),
-            seen: seen.iter().copied().collect(),
-            outcome: None,
-            finding: None,
-            policies: vec![],
-        };
+        let cell = |seen| crate::matrix::tests::cell(seen, None);
         assert_eq!(seen(&cell(&[(ProbeResult::Open, 4)])), "open");
         assert_eq!(seen(&cell(&[(ProbeResult::Open, 4), (ProbeResult::Timeout, 1)])), "4 open, 1 timeout");
         assert_eq!(seen(&cell(&[])), "not probed");

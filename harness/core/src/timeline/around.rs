@@ -145,23 +145,13 @@ fn describe_reply(reply: &Reply) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_histories::history::Stamp;
+    use gauntlet_histories::checkers::testing;
 
     fn history(outcomes: &[Outcome]) -> History {
         let attempt = |(n, outcome): (usize, &Outcome)| {
-            let at = |ms: u64| Stamp { mono_us: ms * 1000, wall_us: ms * 1000 };
-            Attempt {
-                client: "c".into(),
-                process: 0,
-                id: n as u64,
-                group: None,
-                op: Operation::JobSubmit { name: n.to_string() },
-                invoked: at(n as u64 * 10),
-                completed: Some(at(n as u64 * 10 + 2)),
-                outcome: *outcome,
-                reply: None,
-                error: None,
-            }
+            let begin_us = n as u64 * 10_000;
+            let op = Operation::JobSubmit { name: n.to_string() };
+            Attempt { id: n as u64, ..testing::attempt(op, begin_us, Some(begin_us + 2000), *outcome, None) }
         };
         History { attempts: outcomes.iter().enumerate().map(attempt).collect(), observations: vec![] }
     }

@@ -102,26 +102,17 @@ fn quantile_ms(sorted_us: &[u64], percent: usize) -> Option<f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_histories::history::{Operation, Stamp};
+    use gauntlet_histories::checkers::testing;
+    use gauntlet_histories::history::Operation;
 
     fn shard(name: &str) -> OperationGroup {
         OperationGroup::Shard(name.into())
     }
 
     fn attempt(id: u64, group: &str, begin_ms: u64, end_ms: Option<u64>, outcome: Outcome) -> Attempt {
-        let stamp = |ms: u64| Stamp { mono_us: ms * 1000, wall_us: ms * 1000 };
-        Attempt {
-            client: "c".into(),
-            process: 0,
-            id,
-            group: Some(shard(group)),
-            op: Operation::JobSubmit { name: id.to_string() },
-            invoked: stamp(begin_ms),
-            completed: end_ms.map(stamp),
-            outcome,
-            reply: None,
-            error: None,
-        }
+        let op = Operation::JobSubmit { name: id.to_string() };
+        let attempt = testing::attempt(op, begin_ms * 1000, end_ms.map(|ms| ms * 1000), outcome, None);
+        Attempt { id, group: Some(shard(group)), ..attempt }
     }
 
     #[test]

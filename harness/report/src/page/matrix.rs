@@ -228,20 +228,17 @@ fn data(sources: &[&str], columns: &[Column<'_>], grid: &[Vec<Option<&Cell>>]) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::contract::network::{Expected, Protocol};
-    use gauntlet_core::matrix::{ConnectionEnd, PolicyEffect, ProbeResult};
+    use gauntlet_core::contract::network::Expected;
+    use gauntlet_core::matrix::{ConnectionEnd, PolicyEffect};
 
     fn cell(from: &str, to: &str, port: u16, outcome: Option<Outcome>) -> Cell {
         Cell {
-            from: from.into(),
             to: to.into(),
             port,
-            protocol: Protocol::Tcp,
             expected: if port == 80 { Expected::Allowed("row".into()) } else { Expected::Denied("row".into()) },
-            seen: [(ProbeResult::Open, 2)].into(),
-            outcome,
             finding: None,
             policies: vec![],
+            ..crate::matrix::tests::cell(from, outcome)
         }
     }
 

@@ -2,10 +2,9 @@
 
 use super::*;
 use crate::model::tests::{finished, header, observations, skipped, unconfirmed_events};
-use gauntlet_core::contract::network::{Expected, Protocol};
 use gauntlet_core::event::{Event, Phase, Record, Stage};
 use gauntlet_core::finding::{AsExpected, TimedOut};
-use gauntlet_core::matrix::{Cell, ConnectionEnd, Matrix, PolicyEffect, ProbeResult};
+use gauntlet_core::matrix::{Cell, Matrix};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::timeline::{DiagnosticsFile, KubernetesEvent, PodObservation, PodState};
 use gauntlet_core::verdict::{FaultId, SkipReason};
@@ -205,17 +204,7 @@ fn metrics_are_shown_as_measured() {
 
 #[test]
 fn matrix_differences_precede_the_grid() {
-    let cell = |from: &str, outcome| Cell {
-        from: from.into(),
-        to: "db".into(),
-        port: 5432,
-        protocol: Protocol::Tcp,
-        expected: Expected::Denied("Ingress Rules".into()),
-        seen: [(ProbeResult::Open, 2)].into(),
-        outcome: Some(outcome),
-        finding: None,
-        policies: vec![PolicyEffect::not_selected(ConnectionEnd::Destination)],
-    };
+    let cell = |from: &str, outcome| Cell { finding: None, ..crate::matrix::tests::cell(from, Some(outcome)) };
     let matrix = Matrix { cells: vec![cell("api", Outcome::Held), cell("web", Outcome::Broken)] };
     let held = observations(Outcome::Held);
     let seen = Event::NetworkMatrix { scenario: "a".into(), matrix };

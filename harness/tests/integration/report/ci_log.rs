@@ -32,21 +32,15 @@ fn header(scenarios: &[&str], promises: Vec<Promised>) -> Event {
         seed: Seed(42),
         system: "cordum".to_owned(),
         overlay: "production".to_owned(),
-        mutant: None,
         provider: "embedded".to_owned(),
-        versions: BTreeMap::new(),
         scenarios: scenarios.iter().map(|name| (*name).to_owned()).collect(),
         rerun: "gauntlet run cordum --seed 42".to_owned(),
-        options: String::new(),
         expected_ms: scenarios.iter().map(|name| ((*name).to_owned(), 60_000)).collect(),
-        part_of: None,
-        commit: None,
-        document: None,
         promises,
         stand_ins: BTreeMap::from([("cordum/gateway".to_owned(), "a stand-in that answers on 8080".to_owned())]),
         has_real_programs: true,
-        accepted: vec![],
         remarks: vec![Finding::from(OverlayNote { text: "a remark that is as long as remarks are ".repeat(6) })],
+        ..RunHeader::default()
     })
 }
 
@@ -134,11 +128,7 @@ fn log(failures: &[String]) -> Vec<String> {
             id: promise.id.value.clone(),
             says: promise.says.clone(),
             reference: promise.reference.clone(),
-            at: None,
-            unconfirmed: false,
-            judged_by: std::collections::BTreeSet::new(),
-            judged_in: None,
-            absent_program: None,
+            ..Promised::default()
         })
         .collect();
     let promise = promises[0].id.clone();
