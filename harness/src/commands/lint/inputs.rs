@@ -3,7 +3,7 @@
 use super::lines::Lines;
 use crate::cli::LintArgs;
 use crate::deployment::manifests::{self, Read, STANDARD_INPUT};
-use crate::deployment::repository::{self, Application, Content, NotRead, Options, Tool};
+use crate::deployment::repository::{self, Application, Content, NotRead, Options};
 use crate::deployment::selection::choice;
 use crate::deployment::{check_names, ensure_renderer, overlay};
 use gauntlet_cluster::chart::Settings;
@@ -183,21 +183,9 @@ impl Input {
     }
 
     fn application(&self, content: Result<Content, NotRead>) -> Application {
-        Application {
-            name: self.path.display().to_string(),
-            tool: Tool::Overlay,
-            declaration: None,
-            path: self.path.canonicalize().ok(),
-            cluster: String::new(),
-            parent: None,
-            depends_on: vec![],
-            namespace: self.namespace.clone(),
-            overlays: vec![],
-            suppliers: vec![],
-            content,
-            unknowns: vec![],
-            remarks: vec![],
-        }
+        let name = self.path.display().to_string();
+        let overlay = Application::from_overlay(name, self.path.canonicalize().ok(), content);
+        Application { namespace: self.namespace.clone(), ..overlay }
     }
 }
 

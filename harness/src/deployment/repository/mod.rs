@@ -76,6 +76,27 @@ pub struct Application {
     pub remarks: Vec<String>,
 }
 
+impl Application {
+    /// One that no object declares, without relations to others.
+    pub fn from_overlay(name: String, path: Option<PathBuf>, content: Result<Content, NotRead>) -> Self {
+        Self {
+            name,
+            tool: Tool::Overlay,
+            declaration: None,
+            path,
+            cluster: String::new(),
+            suppliers: vec![],
+            parent: None,
+            depends_on: vec![],
+            namespace: None,
+            overlays: vec![],
+            content,
+            unknowns: vec![],
+            remarks: vec![],
+        }
+    }
+}
+
 #[derive(Clone)]
 pub struct Content {
     /// With declarations, hooks, and every definition of an object that has several.
@@ -120,23 +141,8 @@ enum Role {
 
 impl Node {
     fn from_overlay(name: String, path: Option<PathBuf>, content: Result<Content, NotRead>) -> Self {
-        let application = Application {
-            name,
-            tool: Tool::Overlay,
-            declaration: None,
-            path,
-            cluster: String::new(),
-            suppliers: vec![],
-            parent: None,
-            depends_on: vec![],
-            namespace: None,
-            overlays: vec![],
-            content,
-            unknowns: vec![],
-            remarks: vec![],
-        };
         Self {
-            application,
+            application: Application::from_overlay(name, path, content),
             parent: None,
             place: Place::default(),
             reads: BTreeSet::new(),

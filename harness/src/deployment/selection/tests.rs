@@ -18,20 +18,13 @@ fn pod(name: &str, settings: &str) -> Value {
 }
 
 fn application(name: &str, objects: &[Value]) -> Application {
+    let content = Content { manifests: Manifest::rendered(objects), by: Renderer::File(name.into()) };
+    let overlay = Application::from_overlay(name.to_owned(), None, Ok(content));
     Application {
-        name: name.to_owned(),
         tool: Tool::FluxKustomization,
-        declaration: None,
-        path: None,
         cluster: "live".to_owned(),
-        parent: None,
-        depends_on: vec![],
         namespace: Some("shop".to_owned()),
-        overlays: vec![],
-        suppliers: vec![],
-        content: Ok(Content { manifests: Manifest::rendered(objects), by: Renderer::File(name.into()) }),
-        unknowns: vec![],
-        remarks: vec![],
+        ..overlay
     }
 }
 
