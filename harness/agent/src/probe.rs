@@ -17,6 +17,7 @@ use std::time::Duration;
 
 use clap::Args;
 use futures::future::join_all;
+use gauntlet_core::matrix::ProbeResult;
 use serde::Serialize;
 use tokio::net::{TcpStream, UdpSocket, lookup_host};
 
@@ -33,22 +34,12 @@ pub struct ProbeArgs {
     timeout_ms: u64,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Outcome {
-    Open,
-    Refused,
-    Timeout,
-    Unresolved,
-    ProbeFailed,
-}
-
 /// The result of one probe.
 #[derive(Debug, Serialize)]
 pub struct Finding {
     pub protocol: &'static str,
     pub target: String,
-    pub outcome: Outcome,
+    pub outcome: ProbeResult,
     pub detail: String,
 }
 
@@ -62,7 +53,7 @@ pub async fn probe(args: &ProbeArgs) -> Vec<Finding> {
 }
 
 /// Resolved host names. Each is resolved once, however many of its ports are probed.
-type Names = HashMap<String, Result<IpAddr, (Outcome, String)>>;
+type Names = HashMap<String, Result<IpAddr, (ProbeResult, String)>>;
 
 async fn look_up(targets: impl Iterator<Item = &String>, timeout: Duration) -> Names {
     let hosts = targets.filter(|target| target.parse::<SocketAddr>().is_err()).filter_map(|target| split(target));
@@ -85,27 +76,27 @@ async fn one(protocol: &'static str, target: &str, timeout: Duration, names: &Na
                 if protocol == "tcp" { TcpStream::connect(address).await.map(drop) } else { query_dns(address).await }
             };
             match tokio::time::timeout(timeout, asked).await {
-                Ok(Ok(())) => (Outcome::Open, format!("{address} answered")),
+                Ok(Ok(())) => (ProbeResult::Open, format!("{address} answered")),
                 Ok(Err(error)) => (judge(error.kind()), format!("{address}: {error}")),
-                Err(_) => (Outcome::Timeout, format!("{address} gave no answer in {timeout:?}")),
+                Err(_) => (ProbeResult::Timeout, format!("{address} gave no answer in {timeout:?}")),
             }
         }
     };
     Finding { protocol, target: target.into(), outcome, detail }
 }
 
-fn resolve(target: &str, names: &Names) -> Result<SocketAddr, (Outcome, String)> {
+fn resolve(target: &str, names: &Names) -> Result<SocketAddr, (ProbeResult, String)> {
     if let Ok(address) = target.parse() {
         return Ok(address);
     }
-    let failed = || (Outcome::ProbeFailed, format!("{target:?} is not host:port"));
+    let failed = || (ProbeResult::ProbeFailed, format!("{target:?} is not host:port"));
     let (host, port) = split(target).ok_or_else(failed)?;
     let address = names.get(host).cloned().ok_or_else(failed)??;
     Ok(SocketAddr::new(address, port))
 }
 
-async fn address_of(host: &str, timeout: Duration) -> Result<IpAddr, (Outcome, String)> {
-    let unresolved = |why: String| Err((Outcome::Unresolved, why));
+async fn address_of(host: &str, timeout: Duration) -> Result<IpAddr, (ProbeResult, String)> {
+    let unresolved = |why: String| Err((ProbeResult::Unresolved, why));
     match tokio::time::timeout(timeout, lookup_host((host, 0))).await {
         Ok(Ok(mut addresses)) => match addresses.next() {
             Some(address) => Ok(address.ip()),
@@ -118,11 +109,11 @@ async fn address_of(host: &str, timeout: Duration) -> Result<IpAddr, (Outcome, S
 
 /// An unreachable network is a local error. An unreachable host did not answer neighbor discovery, and counts as a
 /// timeout.
-fn judge(kind: ErrorKind) -> Outcome {
+fn judge(kind: ErrorKind) -> ProbeResult {
     match kind {
-        ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset => Outcome::Refused,
-        ErrorKind::TimedOut | ErrorKind::HostUnreachable => Outcome::Timeout,
-        _ => Outcome::ProbeFailed,
+        ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset => ProbeResult::Refused,
+        ErrorKind::TimedOut | ErrorKind::HostUnreachable => ProbeResult::Timeout,
+        _ => ProbeResult::ProbeFailed,
     }
 }
 
@@ -147,13 +138,13 @@ async fn query_dns(address: SocketAddr) -> std::io::Result<()> {
 mod tests {
     use super::*;
 
-    async fn probe_outcome(protocol: &'static str, target: &str, timeout_ms: u64) -> Outcome {
+    async fn probe_outcome(protocol: &'static str, target: &str, timeout_ms: u64) -> ProbeResult {
         let timeout = Duration::from_millis(timeout_ms);
         let names = look_up([target.to_owned()].iter(), timeout).await;
         one(protocol, target, timeout, &names).await.outcome
     }
 
-    async fn tcp(target: &str) -> Outcome {
+    async fn tcp(target: &str) -> ProbeResult {
         probe_outcome("tcp", target, 500).await
     }
 
@@ -161,9 +152,9 @@ mod tests {
     async fn listener_is_open_and_its_absence_refused() {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
-        assert_eq!(tcp(&address).await, Outcome::Open);
+        assert_eq!(tcp(&address).await, ProbeResult::Open);
         drop(listener);
-        assert_eq!(tcp(&address).await, Outcome::Refused);
+        assert_eq!(tcp(&address).await, ProbeResult::Refused);
     }
 
     #[tokio::test]
@@ -171,14 +162,14 @@ mod tests {
         let silent = UdpSocket::bind("127.0.0.1:0").await.unwrap();
         let address = silent.local_addr().unwrap().to_string();
         let udp = || probe_outcome("udp", &address, 300);
-        assert_eq!(udp().await, Outcome::Timeout);
+        assert_eq!(udp().await, ProbeResult::Timeout);
         drop(silent);
-        assert_eq!(udp().await, Outcome::Refused);
+        assert_eq!(udp().await, ProbeResult::Refused);
     }
 
     #[tokio::test]
     async fn target_without_port_says_nothing_of_the_target() {
-        assert_eq!(tcp("localhost").await, Outcome::ProbeFailed);
-        assert_eq!(tcp("does-not-exist.invalid:80").await, Outcome::Unresolved);
+        assert_eq!(tcp("localhost").await, ProbeResult::ProbeFailed);
+        assert_eq!(tcp("does-not-exist.invalid:80").await, ProbeResult::Unresolved);
     }
 }

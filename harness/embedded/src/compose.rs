@@ -243,5 +243,6 @@ async fn make_network(config: &Config, directory: &Path) -> Result<ClusterNetwor
 }
 
 fn outside_host(host: &Host) -> OutsideHost {
-    OutsideHost { name: host.name.to_owned(), address: host.address, tcp: host.tcp.to_vec(), udp: host.udp.to_vec() }
+    let address = host.address.into();
+    OutsideHost { name: host.name.to_owned(), address, tcp: host.tcp.to_vec(), udp: host.udp.to_vec() }
 }

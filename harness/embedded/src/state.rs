@@ -2,12 +2,12 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{ErrorKind, Write};
-use std::net::Ipv4Addr;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
 
+pub use embedded_traffic::OutsideHost;
 use nix::errno::Errno;
 use nix::fcntl::{Flock, FlockArg};
 use serde::{Deserialize, Serialize};
@@ -33,17 +33,6 @@ pub struct ClusterInfo {
     /// Hosts that are not the cluster's, which its pods reach where policies allow it.
     #[serde(default)]
     pub outside: Vec<OutsideHost>,
-}
-
-/// A host outside the cluster, played by the cluster's network itself: nothing leaves the machine.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OutsideHost {
-    /// `outside` for a public host, `metadata` for the cloud's metadata service; any name for a private address.
-    pub name: String,
-    pub address: Ipv4Addr,
-    /// The ports that answer.
-    pub tcp: Vec<u16>,
-    pub udp: Vec<u16>,
 }
 
 /// A cluster as the state directory shows it.

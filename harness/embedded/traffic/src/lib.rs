@@ -10,6 +10,8 @@
 pub mod activity;
 pub mod diversion;
 pub mod fault;
+mod outside;
 pub mod rules;
 
 pub use fault::{Counters, Effect, Party, PodIdentity, TrafficFault, workload_of};
+pub use outside::OutsideHost;

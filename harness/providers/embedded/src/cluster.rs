@@ -22,7 +22,7 @@ use gauntlet_embedded::{ClusterInfo, Handle, Load};
 use gauntlet_histories::checkers::TimeWindow;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 use tokio::sync::Mutex;
@@ -38,7 +38,6 @@ pub struct Running {
     pub info: ClusterInfo,
     pub access: Access,
     pub workers: Vec<String>,
-    pub outside: Vec<OutsideHost>,
     /// Set if this process launched the cluster.
     pub handle: Mutex<Option<Handle>>,
     pub state_dir: PathBuf,
@@ -47,15 +46,6 @@ pub struct Running {
     pub nodes: Nodes,
     /// How long DNS caches an answer, if this process launched the cluster.
     pub dns_cache_seconds: Option<u32>,
-}
-
-pub fn outside_host(host: &gauntlet_embedded::OutsideHost) -> OutsideHost {
-    OutsideHost {
-        name: host.name.clone(),
-        address: IpAddr::V4(host.address),
-        tcp: host.tcp.clone(),
-        udp: host.udp.clone(),
-    }
 }
 
 impl Running {
@@ -349,7 +339,7 @@ impl Cluster for Running {
     }
 
     fn outside_hosts(&self) -> &[OutsideHost] {
-        &self.outside
+        &self.info.outside
     }
 
     async fn ended(&self, progress: &dyn Progress) -> Error {

@@ -379,13 +379,11 @@ impl Embedded {
 
     fn running(&self, info: ClusterInfo, access: Access) -> Running {
         let workers = info.nodes.iter().filter(|node| *node != RESERVED_NODE).cloned().collect();
-        let outside = info.outside.iter().map(cluster::outside_host).collect();
         let state_dir = self.state_dir.clone();
         Running {
             info,
             access,
             workers,
-            outside,
             handle: Mutex::new(None),
             state_dir,
             nodes: self.nodes(),
