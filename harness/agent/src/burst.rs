@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use clap::Args;
 use futures::{StreamExt, stream};
+use gauntlet_core::ingress_probe::Burst;
 use http::StatusCode;
 use reqwest::{Client, Url};
-use serde::Serialize;
 
 use crate::http_client;
 
@@ -27,15 +27,6 @@ pub struct BurstArgs {
     /// Number of requests.
     #[arg(long, value_name = "REQUESTS")]
     pub count: u32,
-}
-
-/// The result of a burst.
-#[derive(Debug, Serialize)]
-pub struct Burst {
-    /// Answered with 503 or 429 by the proxy itself.
-    pub refused: u32,
-    /// The time from the first request to the last answer, in milliseconds.
-    pub ms: u64,
 }
 
 /// Sends all requests.

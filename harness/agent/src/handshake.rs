@@ -9,10 +9,10 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use clap::Args;
+use gauntlet_core::ingress_probe::Handshakes;
 use rustls::pki_types::ServerName;
 use rustls::version::{TLS12, TLS13};
 use rustls::{AlertDescription, Error, SupportedProtocolVersion};
-use serde::Serialize;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -39,15 +39,6 @@ pub struct HandshakeArgs {
     pub at: SocketAddr,
 }
 
-/// The result of one handshake for each version.
-#[derive(Debug, Default, Serialize)]
-pub struct Handshakes {
-    /// The accepted versions as nginx names them, the oldest first.
-    pub versions: Vec<&'static str>,
-    /// The server's certificate in DER, if a handshake was completed. It is not verified.
-    pub certificate: Option<Vec<u8>>,
-}
-
 /// Tries TLS 1.0 to 1.3.
 ///
 /// # Errors
@@ -60,13 +51,13 @@ async fn each_version(args: &HandshakeArgs) -> Result<Handshakes> {
     let mut found = Handshakes::default();
     for (name, minor) in [("TLSv1", 1), ("TLSv1.1", 2)] {
         if accepts_old(args, minor).await.with_context(|| format!("the {name} handshake failed"))? {
-            found.versions.push(name);
+            found.versions.push(name.to_owned());
         }
     }
     for (name, version) in [("TLSv1.2", &TLS12), ("TLSv1.3", &TLS13)] {
         let presented = complete(args, version).await.with_context(|| format!("the {name} handshake failed"))?;
         if presented.is_some() {
-            found.versions.push(name);
+            found.versions.push(name.to_owned());
             found.certificate = presented;
         }
     }

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use futures::{SinkExt, StreamExt};
+use gauntlet_core::ingress_probe::Response;
 use http::{HeaderMap, Method, header};
-use serde::Serialize;
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 use tokio_tungstenite::client_async;
@@ -46,34 +46,6 @@ pub struct RequestArgs {
     /// Send `{}` by `POST`, like a client that submits a job.
     #[arg(long, conflicts_with_all = ["idle", "preflight"])]
     pub post: bool,
-}
-
-/// The response to a request.
-#[derive(Debug, Default, Serialize)]
-pub struct Response {
-    pub status: u16,
-    /// A delay was requested, and the response took at least that long.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub is_delayed: bool,
-    /// `X-Upstream`, if present.
-    pub upstream: Option<String>,
-    /// `X-Upstream-Address`, if present.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub address: Option<String>,
-    /// `Location`, if present.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub location: Option<String>,
-    /// The `Cookie` header that a client would send back, if the response sets cookies.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub cookie: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub body: Option<String>,
-    /// `Access-Control-Allow-Origin`, if present.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub allow_origin: Option<String>,
-    /// `Access-Control-Allow-Methods`, if present.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub allow_methods: Option<String>,
 }
 
 /// Sends one request.

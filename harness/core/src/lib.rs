@@ -24,6 +24,7 @@
 //! - [`event`]: the events of a run, the only input of reports
 //! - [`login`]: how a client logs in to a store
 //! - [`node_agent`]: requests and responses of the node agent
+//! - [`ingress_probe`]: what the agent reports of a proxy
 //! - [`database_migration`]: requests and responses of the stand-in that migrates a database schema
 //! - [`search`]: the progress, the findings and the coverage of a search
 //! - [`seed`]: random choices that a run can repeat
@@ -62,6 +63,7 @@ pub mod dns;
 pub mod error;
 pub mod event;
 pub mod expectation;
+pub mod ingress_probe;
 pub mod interval;
 pub mod login;
 pub mod manifests;

@@ -5,10 +5,9 @@ use gauntlet_clients::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_core::Error;
+pub use gauntlet_core::ingress_probe::{Burst, Handshakes, Response};
 use gauntlet_engine::InspectionContext;
-use serde::Deserialize;
 use serde_json::{Value, json};
-use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
 
 /// Where the documentation of ingress-nginx installs the controller, and how its pods are labelled there.
@@ -37,59 +36,6 @@ pub struct Proxy<'a> {
     pub configuration: String,
     /// Whether its own errors look like answers of a Service, too.
     hides_errors: bool,
-}
-
-/// The response to a request through the proxy.
-#[derive(Debug, Deserialize)]
-pub struct Response {
-    pub status: u16,
-    /// It took at least as long as the delay that was requested.
-    #[serde(default)]
-    pub is_delayed: bool,
-    /// Absent where nginx answered itself.
-    upstream: Option<String>,
-    /// Where nginx got the answer: the address of a pod where it chooses among them, else that of a Service.
-    pub address: Option<String>,
-    /// The redirect target.
-    pub location: Option<String>,
-    /// What a client sends back as `Cookie`.
-    pub cookie: Option<String>,
-    /// `Access-Control-Allow-Origin`
-    pub allow_origin: Option<String>,
-    /// `Access-Control-Allow-Methods`
-    pub allow_methods: Option<String>,
-}
-
-/// The result of a burst of concurrent requests.
-#[derive(Debug, Deserialize)]
-pub struct Burst {
-    /// Refused by nginx itself.
-    pub refused: u32,
-    /// How long they took, in milliseconds.
-    pub ms: u64,
-}
-
-/// The result of one TLS handshake for each version.
-#[derive(Debug, Deserialize)]
-pub struct Handshakes {
-    /// The accepted versions.
-    pub versions: Vec<String>,
-    /// The certificate that nginx presented, in DER. Absent if it accepts neither TLS 1.2 nor 1.3.
-    pub certificate: Option<Vec<u8>>,
-}
-
-/// For progress.
-impl Display for Burst {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        write!(f, "{} refused", self.refused)
-    }
-}
-
-impl Response {
-    /// Whether the answer is that of a pod, whatever it says.
-    pub fn is_from_pod(&self) -> bool {
-        self.status == 101 || self.upstream.as_deref().is_some_and(|time| !time.is_empty() && time != "-")
-    }
 }
 
 impl<'a> Proxy<'a> {

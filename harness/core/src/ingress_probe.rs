@@ -1,0 +1,64 @@
+//! What the agent prints about the requests and the handshakes with which it probes a proxy.
+
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+/// The response to a request.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Response {
+    pub status: u16,
+    /// A delay was requested, and the response took at least that long.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_delayed: bool,
+    /// `X-Upstream`, which is absent where nginx answered itself.
+    pub upstream: Option<String>,
+    /// `X-Upstream-Address`: the address of a pod where nginx chooses among them, else that of a Service.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
+    /// `Location`, if present.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
+    /// The `Cookie` header that a client would send back, if the response sets cookies.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cookie: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub body: Option<String>,
+    /// `Access-Control-Allow-Origin`, if present.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub allow_origin: Option<String>,
+    /// `Access-Control-Allow-Methods`, if present.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub allow_methods: Option<String>,
+}
+
+impl Response {
+    /// Whether the answer is that of a pod, whatever it says.
+    pub fn is_from_pod(&self) -> bool {
+        self.status == 101 || self.upstream.as_deref().is_some_and(|time| !time.is_empty() && time != "-")
+    }
+}
+
+/// The result of a burst of concurrent requests.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Burst {
+    /// Answered with 503 or 429 by the proxy itself.
+    pub refused: u32,
+    /// The time from the first request to the last answer, in milliseconds.
+    pub ms: u64,
+}
+
+/// For progress.
+impl fmt::Display for Burst {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} refused", self.refused)
+    }
+}
+
+/// The result of one TLS handshake for each version.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Handshakes {
+    /// The accepted versions as nginx names them, the oldest first.
+    pub versions: Vec<String>,
+    /// The server's certificate in DER, which is not verified. Absent if it accepts neither TLS 1.2 nor 1.3.
+    pub certificate: Option<Vec<u8>>,
+}
