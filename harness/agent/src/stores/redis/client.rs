@@ -33,10 +33,6 @@ const DISCOVERED_WITHIN: Duration = Duration::from_secs(25);
 pub struct RedisConfig {
     /// Prefix of the keys that are written once.
     pub prefix: String,
-    /// Workers per shard that write without `WAIT`.
-    pub plain_workers: u32,
-    /// Workers per shard that follow each write by `WAIT`.
-    pub wait_workers: u32,
     /// The replica count and the timeout of `WAIT`.
     pub wait_replicas: u32,
     pub wait_ms: u64,
@@ -44,7 +40,7 @@ pub struct RedisConfig {
 
 impl Default for RedisConfig {
     fn default() -> Self {
-        Self { prefix: "gauntlet".into(), plain_workers: 1, wait_workers: 1, wait_replicas: 1, wait_ms: 500 }
+        Self { prefix: "gauntlet".into(), wait_replicas: 1, wait_ms: 500 }
     }
 }
 
@@ -113,26 +109,23 @@ impl Client for RedisClient {
                 true => OperationGroup::Shard(owner.to_owned()),
                 false => OperationGroup::Service("redis".to_owned()),
             };
-            let kinds =
-                [(self.config.plain_workers, None), (self.config.wait_workers, Some(self.config.wait_replicas))];
-            for (count, wait) in kinds {
-                for _ in 0..count {
-                    let writer = Writer {
-                        client: self.clone(),
-                        recorder: recorder.clone(),
-                        process,
-                        group: group.clone(),
-                        slots: slots.clone(),
-                        wait,
-                        written: 0,
-                        connection: None,
-                    };
-                    workers.spawn(writer.run(running.clone()));
-                    process += 1;
-                }
+            // One worker of each shard writes without `WAIT`, and the other follows each write by it.
+            for wait in [None, Some(self.config.wait_replicas)] {
+                let writer = Writer {
+                    client: self.clone(),
+                    recorder: recorder.clone(),
+                    process,
+                    group: group.clone(),
+                    slots: slots.clone(),
+                    wait,
+                    written: 0,
+                    connection: None,
+                };
+                workers.spawn(writer.run(running.clone()));
+                process += 1;
             }
         }
-        let pause = self.pause / (self.config.plain_workers + self.config.wait_workers).max(1);
+        let pause = self.pause / 2;
         workers.spawn(async move {
             changed_keys::work(RedisKeys::new(&self.router), "redis", &recorder, pause, running).await
         });
