@@ -1,12 +1,12 @@
 //! Capabilities that a cluster provider may have. A scenario names the ones it needs and is skipped if one is missing.
 
 use serde::{Deserialize, Serialize};
-use std::fmt;
 
 /// Something that a cluster can do beyond ordinary use of the Kubernetes API.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, strum::Display)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum Capability {
     /// Kill the process of a container and keep it from starting again until released.
     HoldContainer,
@@ -40,27 +40,4 @@ pub enum Capability {
     FillVolumes,
     /// Keep pods from reaching hosts outside of the cluster, and let a pod answer for such hosts.
     DivertHosts,
-}
-
-impl fmt::Display for Capability {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::HoldContainer => "hold-container",
-            Self::StopNode => "stop-node",
-            Self::LoseUnsynced => "lose-unsynced",
-            Self::StopApi => "stop-api",
-            Self::ShapeNetwork => "shape-network",
-            Self::EnforcePolicies => "enforce-policies",
-            Self::DrainNodes => "drain-nodes",
-            Self::EnterPods => "enter-pods",
-            Self::LoadPods => "load-pods",
-            Self::RestoreData => "restore-data",
-            Self::MeasureProcessors => "measure-processors",
-            Self::ReviewAccess => "review-access",
-            Self::MakeVolumes => "make-volumes",
-            Self::DelayTraffic => "delay-traffic",
-            Self::FillVolumes => "fill-volumes",
-            Self::DivertHosts => "divert-hosts",
-        })
-    }
 }

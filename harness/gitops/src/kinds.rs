@@ -1,15 +1,17 @@
 //! The kinds of Flux and Argo CD.
 
 use gauntlet_core::manifests::Manifest;
-use std::fmt;
 
 /// What deploys an application.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display)]
 pub enum Tool {
     /// A kustomization, a chart or a folder that no object declares.
+    #[strum(to_string = "overlay")]
     Overlay,
+    #[strum(to_string = "Flux Kustomization")]
     FluxKustomization,
     HelmRelease,
+    #[strum(to_string = "Argo CD Application")]
     ArgoCd,
 }
 
@@ -26,17 +28,6 @@ impl Tool {
             ("argoproj.io", "Application" | "ApplicationSet") => Some(Self::ArgoCd),
             _ => None,
         }
-    }
-}
-
-impl fmt::Display for Tool {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Overlay => "overlay",
-            Self::FluxKustomization => "Flux Kustomization",
-            Self::HelmRelease => "HelmRelease",
-            Self::ArgoCd => "Argo CD Application",
-        })
     }
 }
 

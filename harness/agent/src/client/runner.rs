@@ -12,7 +12,8 @@ use super::config::Config;
 use super::recorder::Recorder;
 use super::{Client, Workers, lookups};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "lowercase")]
 pub enum Phase {
     Idle,
     Starting,
@@ -20,19 +21,6 @@ pub enum Phase {
     Stopped,
     Verifying,
     Verified,
-}
-
-impl Phase {
-    fn name(self) -> &'static str {
-        match self {
-            Self::Idle => "idle",
-            Self::Starting => "starting",
-            Self::Running => "running",
-            Self::Stopped => "stopped",
-            Self::Verifying => "verifying",
-            Self::Verified => "verified",
-        }
-    }
 }
 
 /// One client and its phase.
@@ -131,7 +119,7 @@ impl Runner {
     pub fn status(&self) -> Value {
         let mut status = self.recorder.status();
         let state = self.state.lock();
-        status["phase"] = json!(state.phase.name());
+        status["phase"] = json!(state.phase.to_string());
         status["error"] = json!(state.error);
         status
     }
@@ -163,7 +151,7 @@ impl Runner {
     }
 
     fn enter(&self, phase: Phase, error: Option<String>) {
-        tracing::info!("the client is {}", phase.name());
+        tracing::info!("the client is {phase}");
         *self.state.lock() = State { phase, error };
     }
 }

@@ -43,7 +43,7 @@ impl Cause {
 }
 
 /// The kinds of objects that can have the mistake.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema, strum::IntoStaticStr)]
 pub enum CauseKind {
     Deployment,
     StatefulSet,
@@ -59,18 +59,7 @@ pub enum CauseKind {
 
 impl CauseKind {
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Deployment => "Deployment",
-            Self::StatefulSet => "StatefulSet",
-            Self::DaemonSet => "DaemonSet",
-            Self::Job => "Job",
-            Self::Service => "Service",
-            Self::ConfigMap => "ConfigMap",
-            Self::Secret => "Secret",
-            Self::Ingress => "Ingress",
-            Self::NetworkPolicy => "NetworkPolicy",
-            Self::HorizontalPodAutoscaler => "HorizontalPodAutoscaler",
-        }
+        self.into()
     }
 
     pub fn runs_pods(self) -> bool {

@@ -9,7 +9,6 @@ use super::reference::{OverlayFilter, Ref};
 use crate::manifests::selector::Labels;
 use crate::yaml::Located;
 use serde::{Deserialize, Serialize};
-use std::fmt;
 
 /// The allowed connections between workloads and peers. A connection must be allowed at both of its ends.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
@@ -90,20 +89,25 @@ fn tcp() -> Vec<Protocol> {
     vec![Protocol::Tcp]
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, schemars::JsonSchema)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    schemars::JsonSchema,
+    strum::Display,
+)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum Protocol {
     Tcp,
     Udp,
-}
-
-impl fmt::Display for Protocol {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Tcp => "tcp",
-            Self::Udp => "udp",
-        })
-    }
 }
 
 /// Peers that every cluster has: its DNS, API server and nodes, external hosts, and the cloud's metadata service.

@@ -72,7 +72,7 @@ fn default_namespace() -> Ref {
 }
 
 /// The kinds of Kubernetes objects that a contract knows as workloads.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, schemars::JsonSchema, strum::IntoStaticStr)]
 pub enum WorkloadKind {
     Deployment,
     StatefulSet,
@@ -86,14 +86,7 @@ pub enum WorkloadKind {
 
 impl WorkloadKind {
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Deployment => "Deployment",
-            Self::StatefulSet => "StatefulSet",
-            Self::DaemonSet => "DaemonSet",
-            Self::Job => "Job",
-            Self::CronJob => "CronJob",
-            Self::Pod => "Pod",
-        }
+        self.into()
     }
 
     /// Whether its pods are long-running.

@@ -1,7 +1,6 @@
 //! Damage to files: the kinds for a backup, and flipped bits for a store.
 
 use serde::{Deserialize, Serialize};
-use std::fmt;
 use std::str::FromStr;
 
 /// The lowest bit of one byte of a file is flipped.
@@ -16,8 +15,9 @@ pub struct BitFlip {
 }
 
 /// How a backup file is damaged.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum Damage {
     /// Its second half is missing.
     #[default]
@@ -30,16 +30,6 @@ pub enum Damage {
 
 impl Damage {
     pub const ALL: [Self; 3] = [Self::Half, Self::Empty, Self::LastByte];
-}
-
-impl fmt::Display for Damage {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Half => "half",
-            Self::Empty => "empty",
-            Self::LastByte => "last-byte",
-        })
-    }
 }
 
 impl FromStr for Damage {

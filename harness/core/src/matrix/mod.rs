@@ -12,12 +12,12 @@ use crate::check::Outcome;
 use crate::contract::network::{Expected, Protocol};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::fmt;
 
 /// The result of one probe.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::Display)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "lowercase")]
 pub enum ProbeResult {
     /// The target answered.
     Open,
@@ -28,19 +28,8 @@ pub enum ProbeResult {
     /// The name did not resolve.
     Unresolved,
     /// The probe itself failed; nothing is known of the target.
+    #[strum(to_string = "probe failed")]
     ProbeFailed,
-}
-
-impl fmt::Display for ProbeResult {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Open => "open",
-            Self::Refused => "refused",
-            Self::Timeout => "timeout",
-            Self::Unresolved => "unresolved",
-            Self::ProbeFailed => "probe failed",
-        })
-    }
 }
 
 /// One source against one port of one destination. Both may be several pods.

@@ -42,15 +42,17 @@ pub struct PodObservation {
 }
 
 /// A summary of a pod's status.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::IntoStaticStr)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "lowercase")]
 pub enum PodState {
     /// Not scheduled yet.
     Pending,
     /// Scheduled, but not all containers are running yet.
     Starting,
     /// All containers are running, but not all are ready.
+    #[strum(to_string = "not ready")]
     NotReady,
     Ready,
     /// A container waits after a failure, or failed to start.
@@ -67,17 +69,7 @@ pub enum PodState {
 
 impl PodState {
     pub fn title(self) -> &'static str {
-        match self {
-            Self::Pending => "pending",
-            Self::Starting => "starting",
-            Self::NotReady => "not ready",
-            Self::Ready => "ready",
-            Self::Failing => "failing",
-            Self::Terminating => "terminating",
-            Self::Succeeded => "succeeded",
-            Self::Failed => "failed",
-            Self::Gone => "gone",
-        }
+        self.into()
     }
 }
 

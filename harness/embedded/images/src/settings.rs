@@ -46,7 +46,8 @@ impl Settings {
 }
 
 /// When a registry is asked.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
+#[strum(serialize_all = "lowercase")]
 pub enum Policy {
     /// For an image that is not on this machine.
     Missing,
@@ -61,16 +62,6 @@ impl FromStr for Policy {
     fn from_str(text: &str) -> Result<Self, String> {
         let found = [Self::Missing, Self::Always, Self::Never].into_iter().find(|policy| policy.to_string() == text);
         found.ok_or_else(|| "expected missing, always or never".to_owned())
-    }
-}
-
-impl fmt::Display for Policy {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Missing => "missing",
-            Self::Always => "always",
-            Self::Never => "never",
-        })
     }
 }
 

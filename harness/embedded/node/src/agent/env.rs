@@ -123,7 +123,7 @@ fn reference(
 }
 
 /// The two kinds of objects that carry configuration.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 pub enum Kind {
     ConfigMap,
     Secret,
@@ -131,10 +131,7 @@ pub enum Kind {
 
 impl Kind {
     fn title(self) -> &'static str {
-        match self {
-            Self::ConfigMap => "ConfigMap",
-            Self::Secret => "Secret",
-        }
+        self.into()
     }
 
     pub fn find(self, name: &str, lookup: &dyn Lookup) -> Result<Object, String> {

@@ -1,28 +1,15 @@
 //! Applies a probe's success and failure thresholds to its outcomes.
 
-use std::fmt;
-
 use super::attempt::Outcome;
 use embedded_apimachinery::object::int_at;
 use serde_json::Value;
 
-/// The kind of a probe.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The kind of a probe, named as in events: `Readiness probe failed: ...`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
 pub enum Kind {
     Startup,
     Readiness,
     Liveness,
-}
-
-/// As in events: `Readiness probe failed: ...`.
-impl fmt::Display for Kind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Startup => "Startup",
-            Self::Readiness => "Readiness",
-            Self::Liveness => "Liveness",
-        })
-    }
 }
 
 /// A verdict that differs from the one before.

@@ -32,8 +32,9 @@ pub struct Job {
     pub submitted_ms: u64,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
 #[serde(rename_all = "UPPERCASE")]
+#[strum(serialize_all = "UPPERCASE")]
 pub enum State {
     Pending,
     Running,
@@ -44,13 +45,7 @@ pub enum State {
 
 impl State {
     pub fn name(self) -> &'static str {
-        match self {
-            Self::Pending => "PENDING",
-            Self::Running => "RUNNING",
-            Self::Succeeded => "SUCCEEDED",
-            Self::Denied => "DENIED",
-            Self::Failed => "FAILED",
-        }
+        self.into()
     }
 
     pub fn is_terminal(name: &str) -> bool {
