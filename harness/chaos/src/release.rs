@@ -186,10 +186,7 @@ impl Release {
     }
 
     fn found<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a Deployment> {
-        let is_it = |it: &&Arc<Deployment>| {
-            it.name_any() == self.deployment && it.namespace().as_deref() == Some(self.namespace.as_str())
-        };
-        snapshot.deployments.iter().find(is_it).map(AsRef::as_ref)
+        gauntlet_cluster::ready::find(&snapshot.deployments, (&self.namespace, &self.deployment)).map(AsRef::as_ref)
     }
 
     /// Whether the API rejects new pods of the Deployment: an exhausted quota also stops a release.

@@ -169,8 +169,7 @@ pub struct Ended {
 /// # Errors
 /// The Job has not finished; the error describes its current state.
 pub fn ended(snapshot: &Snapshot, namespace: &str, name: &str) -> Result<Ended, String> {
-    let is_it = |job: &&std::sync::Arc<Job>| job.name_any() == name && job.namespace().as_deref() == Some(namespace);
-    let job = snapshot.jobs.iter().find(is_it).ok_or("it is not there")?;
+    let job = crate::ready::find(&snapshot.jobs, (namespace, name)).ok_or("it is not there")?;
     let status = json!(job.status);
     let conditions = status["conditions"].as_array().cloned().unwrap_or_default();
     let end =

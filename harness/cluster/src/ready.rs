@@ -22,13 +22,10 @@ pub(crate) fn job_condition<'a>(job: &'a Job, kind: &str) -> Option<&'a JobCondi
 }
 
 /// The namespace and name of an object.
-pub(crate) type NamespacedName<'a> = (&'a str, &'a str);
+pub type NamespacedName<'a> = (&'a str, &'a str);
 
 /// Finds an object by namespace and name.
-pub(crate) fn find<'a, K: ResourceExt>(
-    objects: &'a [Arc<K>],
-    (namespace, name): NamespacedName<'_>,
-) -> Option<&'a Arc<K>> {
+pub fn find<'a, K: ResourceExt>(objects: &'a [Arc<K>], (namespace, name): NamespacedName<'_>) -> Option<&'a Arc<K>> {
     objects.iter().find(|object| object.name_any() == name && object.namespace().as_deref() == Some(namespace))
 }
 

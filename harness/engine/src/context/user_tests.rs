@@ -13,8 +13,7 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::words::seconds;
 use gauntlet_core::{CheckResult, Error, Outcome, Situation, Subject, check_kinds, findings};
-use k8s_openapi::api::core::v1::{ContainerState, Pod};
-use kube::ResourceExt;
+use k8s_openapi::api::core::v1::ContainerState;
 use serde_json::{Value, json};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant};
@@ -212,8 +211,7 @@ impl ScenarioContext {
 
 /// The state of a test's container once it has started.
 fn state(snapshot: &Snapshot, run: &Started<'_>) -> Result<ContainerState, String> {
-    let is_it = |pod: &&Pod| pod.name_any() == run.pod && pod.namespace().as_ref() == Some(&run.namespace);
-    let pod = snapshot.pods.iter().map(AsRef::as_ref).find(is_it).ok_or("its pod does not exist")?;
+    let pod = snapshot.pod(&run.namespace, &run.pod).ok_or("its pod does not exist")?;
     let mut statuses = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
     let state = statuses.find(|status| status.name == CONTAINER).and_then(|status| status.state.clone());
     state

@@ -37,7 +37,6 @@ use gauntlet_core::startup::{Delay, NotStarted, StartupCause};
 use gauntlet_core::supply::Supply;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, expectation, findings};
 use k8s_openapi::api::core::v1::Pod;
-use kube::ResourceExt;
 use logs::StartLogs;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -419,8 +418,7 @@ pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redacto
         }
     }
     // A container that failed to start has no log, only a termination message.
-    let ended =
-        snapshot.pods.iter().find(|it| it.name_any() == *pod && it.namespace().as_deref() == Some(place.namespace));
+    let ended = snapshot.pod(place.namespace, pod);
     ended
         .and_then(|pod| ready::termination_message(pod, container))
         .map(|text| redactor.text(&text))

@@ -7,8 +7,6 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::Outcome;
 use gauntlet_core::manifests::{Manifest, deadlock};
 use gauntlet_core::startup::StartupCause;
-use k8s_openapi::api::batch::v1::Job;
-use kube::ResourceExt;
 
 #[derive(Default)]
 pub(crate) struct Part {
@@ -65,8 +63,6 @@ fn has_succeeded(workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
         let pod = snapshot.pod(&workload.namespace, &workload.name);
         return pod.and_then(|pod| pod.status.as_ref()?.phase.as_deref()) == Some("Succeeded");
     }
-    let is_it =
-        |job: &&Job| job.name_any() == workload.name && job.metadata.namespace.as_ref() == Some(&workload.namespace);
-    let job = snapshot.jobs.iter().map(|job| &**job).find(is_it);
+    let job = gauntlet_cluster::ready::find(&snapshot.jobs, (&workload.namespace, &workload.name));
     job.map_or(workload.is_deleted_at_end, |job| job.status.as_ref().is_some_and(|it| it.completion_time.is_some()))
 }

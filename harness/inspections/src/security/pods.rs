@@ -339,9 +339,7 @@ async fn enter(
 /// # Errors
 /// Why it is not running.
 fn is_running(snapshot: &Snapshot, inspected: ContainerRef<'_>) -> Result<(), String> {
-    let is_it =
-        |pod: &&Arc<Pod>| pod.name_any() == inspected.pod && pod.namespace().as_deref() == Some(inspected.namespace);
-    let status = snapshot.pods.iter().find(is_it).and_then(|pod| pod.status.as_ref());
+    let status = snapshot.pod(inspected.namespace, inspected.pod).and_then(|pod| pod.status.as_ref());
     let mut added = status.iter().flat_map(|status| status.ephemeral_container_statuses.iter().flatten());
     let state = added.find(|status| status.name == inspected.container).and_then(|status| status.state.as_ref());
     match state {

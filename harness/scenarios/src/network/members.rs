@@ -253,8 +253,7 @@ async fn template(ctx: &ScenarioContext, workload: &WorkloadEntry) -> Result<Val
 /// The pod or container is not running yet.
 pub fn member(snapshot: &Snapshot, place: &ProbeSource) -> Result<Member, String> {
     let ProbeSource { who, namespace, pod: name, container, role } = place;
-    let named = |pod: &&Arc<Pod>| pod.name_any() == *name && pod.namespace().as_deref() == Some(namespace);
-    let pod = snapshot.pods.iter().find(named).ok_or_else(|| format!("{namespace}/{name} does not exist"))?;
+    let pod = snapshot.pod(namespace, name).ok_or_else(|| format!("{namespace}/{name} does not exist"))?;
     let status = pod.status.as_ref().ok_or_else(|| format!("{namespace}/{name} has no status"))?;
     let statuses = status.container_statuses.iter().chain(&status.ephemeral_container_statuses).flatten();
     let running = |state: &k8s_openapi::api::core::v1::ContainerState| state.running.is_some();

@@ -94,8 +94,7 @@ impl<'a> OwnVolumes<'a> {
 
     /// A test pod by its name.
     pub fn find(&self, snapshot: &Snapshot, name: &str) -> Option<Arc<Pod>> {
-        let is_it = |pod: &&Arc<Pod>| pod.name_any() == name && pod.namespace().as_ref() == Some(&self.namespace);
-        snapshot.pods.iter().find(is_it).cloned()
+        snapshot.pod(&self.namespace, name).cloned()
     }
 
     /// Writes a note to a pod's volume.
