@@ -7,7 +7,7 @@ use crate::fault::{Fault, FaultContext};
 use crate::release::ReleaseGone;
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
-use gauntlet_cluster::access::{Access, RUN_LABEL, error_message};
+use gauntlet_cluster::access::{Access, RUN_LABEL, error_message, unless_missing};
 use gauntlet_cluster::images::migrates;
 use gauntlet_cluster::jobs;
 use gauntlet_cluster::ready;
@@ -102,10 +102,8 @@ impl DatabaseMigration {
             Self::Job { namespace, job, .. } => jobs::delete(access, namespace, job).await,
             Self::InitContainer { namespace, deployment, container, .. } => {
                 let env = [RELEASE, FAILS].map(|name| json!({"name": name, "$patch": "delete"}));
-                match change(access, namespace, deployment, container, &env).await {
-                    Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-                    removed => removed.map_err(|error| refused("revert the migration of", self, &error)),
-                }
+                let removed = unless_missing(change(access, namespace, deployment, container, &env).await);
+                removed.map_err(|error| refused("revert the migration of", self, &error))
             }
         }
     }

@@ -5,7 +5,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
-use gauntlet_cluster::access::{RUN_LABEL, error_message};
+use gauntlet_cluster::access::{RUN_LABEL, error_message, unless_missing};
 use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::poll::{Pace, poll_with};
 use gauntlet_cluster::probe::{self, Target};
@@ -254,13 +254,9 @@ impl Disturbance for PolicyCreated {
     async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
         let Self { namespace, policy } = self;
         let api: Api<NetworkPolicy> = Api::namespaced(cluster.access().client.clone(), namespace);
-        match api.delete(policy, &DeleteParams::default()).await {
-            Ok(_) => Ok(()),
-            Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-            Err(error) => {
-                Err(Error::harness(format!("cannot remove policy {namespace}/{policy}: {}", error_message(&error))))
-            }
-        }
+        unless_missing(api.delete(policy, &DeleteParams::default()).await).map_err(|error| {
+            Error::harness(format!("cannot remove policy {namespace}/{policy}: {}", error_message(&error)))
+        })
     }
 }
 

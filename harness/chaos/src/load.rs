@@ -4,7 +4,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
-use gauntlet_cluster::access::{Access, error_message};
+use gauntlet_cluster::access::{Access, error_message, unless_missing};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
@@ -78,13 +78,9 @@ impl Scaled {
     /// Removes the load and scales back down. An autoscaler would wait for minutes first.
     pub(crate) async fn restore(&self, cluster: &dyn gauntlet_cluster::Cluster) -> Result<(), Error> {
         self.remove_load(cluster).await?;
-        let scaled = self.scale(cluster.access()).await;
-        match scaled {
-            Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-            scaled => scaled.map_err(|error| {
-                Error::harness(format!("cannot scale {} to {}: {}", self.name, self.replicas, error_message(&error)))
-            }),
-        }
+        unless_missing(self.scale(cluster.access()).await).map_err(|error| {
+            Error::harness(format!("cannot scale {} to {}: {}", self.name, self.replicas, error_message(&error)))
+        })
     }
 
     async fn scale(&self, access: &Access) -> Result<(), kube::Error> {

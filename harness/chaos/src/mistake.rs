@@ -9,7 +9,7 @@ mod secret;
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
-use gauntlet_cluster::access::{Access, error_message};
+use gauntlet_cluster::access::{Access, error_message, unless_missing};
 use gauntlet_cluster::{Cluster, apply, jobs};
 use gauntlet_core::contract::cause::{Cause, CauseKind};
 use gauntlet_core::{Error, Proof, findings};
@@ -76,10 +76,7 @@ impl Changed {
         if self.kind == CauseKind::Job {
             jobs::restore(access, &self.namespace, &self.name, self.before.clone()).await?;
         } else {
-            match self.revert(access).await {
-                Err(kube::Error::Api(status)) if status.code == 404 => {}
-                corrected => corrected.map_err(|error| self.error("correct", &error))?,
-            }
+            unless_missing(self.revert(access).await).map_err(|error| self.error("correct", &error))?;
         }
         apply::delete(access, &self.created).await?;
         // A deleted workload needs no restart.

@@ -9,7 +9,7 @@ use crate::rollout_history;
 use async_trait::async_trait;
 use futures::future::try_join_all;
 use gauntlet_cluster::Cluster;
-use gauntlet_cluster::access::{Access, error_message};
+use gauntlet_cluster::access::{Access, error_message, unless_missing};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
@@ -97,10 +97,8 @@ impl Release {
             Defect::Program => json!({"command": self.command}),
             Defect::Settings | Defect::Unnoticed => json!({"env": [{"name": VARIABLE, "$patch": "delete"}]}),
         };
-        match self.patch(access, before, &PatchParams::default()).await {
-            Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-            restored => restored.map_err(|error| self.error("revert the release of", &error)),
-        }
+        let restored = unless_missing(self.patch(access, before, &PatchParams::default()).await);
+        restored.map_err(|error| self.error("revert the release of", &error))
     }
 
     /// The API's message if it would refuse the release, as a policy that allows only some registries does.

@@ -259,6 +259,17 @@ fn minor_version(version: &str) -> Option<(u32, u32)> {
     Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?))
 }
 
+/// Treats a request about an object that does not exist as done.
+///
+/// # Errors
+/// The API has refused the request for another reason.
+pub fn unless_missing<T>(answer: Result<T, kube::Error>) -> Result<(), kube::Error> {
+    match answer {
+        Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
+        answer => answer.map(drop),
+    }
+}
+
 /// A Kubernetes error as a one-line message, without the noise of its debug form.
 pub fn error_message(error: &kube::Error) -> String {
     match error {

@@ -1,6 +1,6 @@
 //! Server-side apply of many objects, with every error reported and none hiding another.
 
-use crate::access::{Access, MANAGER, RUN_LABEL, error_message};
+use crate::access::{Access, MANAGER, RUN_LABEL, error_message, unless_missing};
 use crate::apply_order;
 use crate::ownership;
 use crate::warnings::Warnings;
@@ -135,10 +135,7 @@ pub async fn delete(access: &Access, objects: &[Value]) -> Result<(), Error> {
         {
             continue;
         }
-        match api.delete(name, &DeleteParams::default()).await {
-            Err(kube::Error::Api(status)) if status.code == 404 => {}
-            deleted => drop(deleted.with_context(doing)?),
-        }
+        unless_missing(api.delete(name, &DeleteParams::default()).await).with_context(doing)?;
     }
     Ok(())
 }

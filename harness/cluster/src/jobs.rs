@@ -1,6 +1,6 @@
 //! Creates Jobs from a CronJob's template, like `kubectl create job --from`, and reruns Jobs.
 
-use crate::access::{Access, RUN_LABEL, error_message};
+use crate::access::{Access, RUN_LABEL, error_message, unless_missing};
 use crate::view::Snapshot;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -115,11 +115,8 @@ pub async fn delete(access: &Access, namespace: &str, name: &str) -> Result<(), 
     let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
     let parameters =
         DeleteParams { propagation_policy: Some(PropagationPolicy::Background), ..DeleteParams::default() };
-    match api.delete(name, &parameters).await {
-        Ok(_) => Ok(()),
-        Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-        Err(error) => Err(Error::harness(format!("cannot delete the job {name}: {}", error_message(&error)))),
-    }
+    unless_missing(api.delete(name, &parameters).await)
+        .map_err(|error| Error::harness(format!("cannot delete the job {name}: {}", error_message(&error))))
 }
 
 /// Deletes the Job of that name, waits until it is gone, and creates this one in its place.

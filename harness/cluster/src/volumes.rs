@@ -1,6 +1,6 @@
 //! Claims of StatefulSets, and their replicas.
 
-use crate::access::{Access, error_message};
+use crate::access::{Access, error_message, unless_missing};
 use gauntlet_core::Error;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
@@ -55,9 +55,6 @@ pub async fn claim(access: &Access, namespace: &str, name: &str) -> Result<Optio
 /// The API request failed. A missing claim counts as deleted.
 pub async fn delete_claim(access: &Access, namespace: &str, name: &str) -> Result<(), Error> {
     let api: Api<PersistentVolumeClaim> = Api::namespaced(access.client.clone(), namespace);
-    match api.delete(name, &DeleteParams::default()).await {
-        Ok(_) => Ok(()),
-        Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-        Err(error) => Err(Error::harness(format!("cannot delete claim {name}: {}", error_message(&error)))),
-    }
+    unless_missing(api.delete(name, &DeleteParams::default()).await)
+        .map_err(|error| Error::harness(format!("cannot delete claim {name}: {}", error_message(&error))))
 }

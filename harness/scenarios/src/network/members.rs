@@ -5,7 +5,7 @@ use super::enter::{Refused, enter_pods, one_of_each};
 use super::parties::{self, Names, StandInPod};
 use super::plan::{Plan, ProbeIdentity};
 use super::prober::{Member, ProbeSource, Role, is_opaque};
-use gauntlet_cluster::access::error_message;
+use gauntlet_cluster::access::{error_message, unless_missing};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{apply, namespaces};
@@ -221,11 +221,7 @@ impl Members {
 }
 
 fn gone<T>(deleted: Result<T, kube::Error>, what: &str) -> Option<String> {
-    match deleted {
-        Ok(_) => None,
-        Err(kube::Error::Api(status)) if status.code == 404 => None,
-        Err(error) => Some(format!("{what}: {}", error_message(&error))),
-    }
+    unless_missing(deleted).err().map(|error| format!("{what}: {}", error_message(&error)))
 }
 
 /// The pod template of a Job or CronJob.

@@ -2,6 +2,7 @@
 
 use super::client::Client;
 use super::{admission, pods, record_hosts};
+use gauntlet_cluster::access::unless_missing;
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::own_pods::{self, Namespaces};
@@ -85,10 +86,8 @@ impl<'a> ToolPod<'a> {
     /// The API refuses.
     pub async fn remove(&self) -> Result<(), Error> {
         let pods = Api::<Pod>::namespaced(self.ctx.access().client.clone(), &self.namespace);
-        match pods.delete(&self.name, &DeleteParams::default().grace_period(0)).await {
-            Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-            deleted => deleted.map(drop).with_context(|| format!("cannot remove {}", self.name)),
-        }
+        let deleted = pods.delete(&self.name, &DeleteParams::default().grace_period(0)).await;
+        unless_missing(deleted).with_context(|| format!("cannot remove {}", self.name))
     }
 
     async fn start(self, objects: Vec<Value>) -> Result<Self, Error> {

@@ -1,6 +1,7 @@
 //! The run's test claims and pods, in a dedicated namespace that is deleted with them.
 
 use super::class;
+use gauntlet_cluster::access::unless_missing;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::poll::TimedOut;
@@ -163,10 +164,8 @@ impl<'a> OwnVolumes<'a> {
     /// Patches the volume of a test claim. A deleted volume is ignored.
     pub async fn change_volume(&self, name: &str, change: &Value) -> Result<(), Error> {
         let api: Api<PersistentVolume> = Api::all(self.ctx.access().client.clone());
-        match api.patch(name, &PatchParams::default(), &Patch::Merge(change)).await {
-            Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-            changed => changed.map(drop).with_context(|| format!("cannot change the volume {name}")),
-        }
+        let changed = api.patch(name, &PatchParams::default(), &Patch::Merge(change)).await;
+        unless_missing(changed).with_context(|| format!("cannot change the volume {name}"))
     }
 
     /// Deletes everything that was created.
