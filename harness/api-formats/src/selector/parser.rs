@@ -1,171 +1,119 @@
 //! The string form of label selectors. Errors are worded as in k8s.io/apimachinery/pkg/labels.
 
+use std::collections::VecDeque;
+
 use super::requirement::Requirement;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Token {
-    Word(String),
-    Symbol(&'static str),
+const SYMBOLS: [&str; 9] = ["==", "!=", "=", "!", ",", "(", ")", ">", "<"];
+
+/// The token that follows the last one.
+const END: &str = "";
+
+fn is_word(token: &str) -> bool {
+    token != END && !SYMBOLS.contains(&token)
 }
 
-fn tokens(text: &str) -> Vec<Token> {
-    const SYMBOLS: [&str; 9] = ["==", "!=", "=", "!", ",", "(", ")", ">", "<"];
-    let mut tokens = Vec::new();
-    let mut rest = text.trim_start();
-    while !rest.is_empty() {
-        if let Some(symbol) = SYMBOLS.into_iter().find(|s| rest.starts_with(s)) {
-            tokens.push(Token::Symbol(symbol));
-            rest = &rest[symbol.len()..];
-        } else {
-            let end = rest.find(|c: char| c.is_whitespace() || "=!,()<>".contains(c)).unwrap_or(rest.len());
-            tokens.push(Token::Word(rest[..end].to_owned()));
-            rest = &rest[end..];
+/// The tokens that are left.
+pub(super) struct Parser<'a>(VecDeque<&'a str>);
+
+impl<'a> Parser<'a> {
+    pub fn new(text: &'a str) -> Self {
+        let mut tokens = VecDeque::new();
+        let mut rest = text.trim_start();
+        while !rest.is_empty() {
+            let symbol = SYMBOLS.into_iter().find(|symbol| rest.starts_with(symbol));
+            let word_end = rest.find(|letter: char| letter.is_whitespace() || "=!,()<>".contains(letter));
+            let (token, after) = rest.split_at(symbol.map(str::len).or(word_end).unwrap_or(rest.len()));
+            tokens.push_back(token);
+            rest = after.trim_start();
         }
-        rest = rest.trim_start();
-    }
-    tokens
-}
-
-pub(super) struct Parser {
-    tokens: Vec<Token>,
-    at: usize,
-}
-
-impl Parser {
-    pub fn new(text: &str) -> Self {
-        Self { tokens: tokens(text), at: 0 }
+        Self(tokens)
     }
 
-    fn next(&mut self) -> Option<Token> {
-        let token = self.tokens.get(self.at).cloned();
-        self.at += 1;
-        token
+    fn next(&mut self) -> &'a str {
+        self.0.pop_front().unwrap_or(END)
     }
 
-    fn peek(&self) -> Option<&Token> {
-        self.tokens.get(self.at)
+    fn ends_requirement(&self) -> bool {
+        self.0.front().is_none_or(|token| *token == ",")
     }
 
     pub fn selector(mut self) -> Result<Vec<Requirement>, String> {
         let mut requirements = Vec::new();
-        if self.tokens.is_empty() {
-            return Ok(requirements);
-        }
-        loop {
+        while !self.0.is_empty() {
             requirements.push(self.requirement()?);
             match self.next() {
-                None => return Ok(requirements),
-                Some(Token::Symbol(",")) if self.peek().is_some() => {}
-                Some(Token::Symbol(",")) => return Err("found '', expected: identifier after ','".into()),
-                Some(other) => return Err(format!("found '{}', expected: ',' or 'end of string'", other.text())),
+                "," if self.0.is_empty() => return Err("found '', expected: identifier after ','".into()),
+                "," | END => {}
+                other => return Err(format!("found '{other}', expected: ',' or 'end of string'")),
             }
         }
+        Ok(requirements)
     }
 
     fn requirement(&mut self) -> Result<Requirement, String> {
         match self.next() {
-            Some(Token::Symbol("!")) => Ok(Requirement::DoesNotExist(self.key()?)),
-            Some(Token::Word(key)) => {
-                check_key(&key)?;
-                self.operation(key)
-            }
-            other => Err(format!("found '{}', expected: !, identifier, or 'end of string'", text(other.as_ref()))),
-        }
-    }
-
-    fn key(&mut self) -> Result<String, String> {
-        match self.next() {
-            Some(Token::Word(key)) => check_key(&key).map(|()| key),
-            other => Err(format!("found '{}', expected: identifier", text(other.as_ref()))),
+            "!" => match self.next() {
+                key if is_word(key) => checked_key(key).map(Requirement::DoesNotExist),
+                other => Err(format!("found '{other}', expected: identifier")),
+            },
+            key if is_word(key) => self.operation(checked_key(key)?),
+            other => Err(format!("found '{other}', expected: !, identifier, or 'end of string'")),
         }
     }
 
     fn operation(&mut self, key: String) -> Result<Requirement, String> {
-        match self.peek().cloned() {
-            None | Some(Token::Symbol(",")) => Ok(Requirement::Exists(key)),
-            Some(Token::Symbol("=" | "==")) => {
-                self.at += 1;
-                Ok(Requirement::In(key, vec![self.value()?]))
-            }
-            Some(Token::Symbol("!=")) => {
-                self.at += 1;
-                Ok(Requirement::NotIn(key, vec![self.value()?]))
-            }
-            Some(Token::Symbol(sign @ (">" | "<"))) => {
-                self.at += 1;
-                let value = self.value()?;
-                let bound =
-                    value.parse().map_err(|_| "for 'Gt', 'Lt' operators, the value must be an integer".to_owned())?;
-                Ok(if sign == ">" { Requirement::GreaterThan(key, bound) } else { Requirement::LessThan(key, bound) })
-            }
-            Some(Token::Word(word)) if word == "in" || word == "notin" => {
-                self.at += 1;
-                let values = self.values()?;
-                Ok(if word == "in" { Requirement::In(key, values) } else { Requirement::NotIn(key, values) })
-            }
-            Some(other) => Err(format!(
-                "found '{}', expected: in, notin, =, ==, !=, gt, lt, or ',' or 'end of string'",
-                other.text()
-            )),
+        if self.ends_requirement() {
+            return Ok(Requirement::Exists(key));
+        }
+        let bound = |value: String| value.parse().map_err(|_| "for 'Gt', 'Lt' operators, the value must be an integer");
+        match self.next() {
+            "=" | "==" => Ok(Requirement::In(key, vec![self.value()?])),
+            "!=" => Ok(Requirement::NotIn(key, vec![self.value()?])),
+            ">" => Ok(Requirement::GreaterThan(key, bound(self.value()?)?)),
+            "<" => Ok(Requirement::LessThan(key, bound(self.value()?)?)),
+            "in" => Ok(Requirement::In(key, self.values()?)),
+            "notin" => Ok(Requirement::NotIn(key, self.values()?)),
+            other => Err(format!("found '{other}', expected: in, notin, =, ==, !=, gt, lt, or ',' or 'end of string'")),
         }
     }
 
     /// The value of an equality, which may be empty.
     fn value(&mut self) -> Result<String, String> {
-        match self.peek().cloned() {
-            None | Some(Token::Symbol(",")) => Ok(String::new()),
-            Some(Token::Word(value)) => {
-                self.at += 1;
-                check_value(&value).map(|()| value)
-            }
-            Some(other) => Err(format!("found '{}', expected: identifier", other.text())),
+        if self.ends_requirement() {
+            return Ok(String::new());
+        }
+        match self.next() {
+            value if is_word(value) => checked_value(value),
+            other => Err(format!("found '{other}', expected: identifier")),
         }
     }
 
     fn values(&mut self) -> Result<Vec<String>, String> {
-        match self.next() {
-            Some(Token::Symbol("(")) => {}
-            other => return Err(format!("found '{}' expected: '('", text(other.as_ref()))),
+        let opening = self.next();
+        if opening != "(" {
+            return Err(format!("found '{opening}' expected: '('"));
         }
         let mut values = Vec::new();
         loop {
-            match self.next() {
-                Some(Token::Word(value)) => {
-                    check_value(&value)?;
-                    values.push(value);
-                    match self.next() {
-                        Some(Token::Symbol(")")) => return Ok(values),
-                        Some(Token::Symbol(",")) => {}
-                        other => return Err(format!("found '{}', expected: ',' or ')'", text(other.as_ref()))),
-                    }
-                }
-                Some(Token::Symbol(",")) => values.push(String::new()),
-                Some(Token::Symbol(")")) => {
-                    values.push(String::new());
-                    return Ok(values);
-                }
-                other => return Err(format!("found '{}', expected: ',', ')' or identifier", text(other.as_ref()))),
+            let (value, after) = match self.next() {
+                value if is_word(value) => (checked_value(value)?, self.next()),
+                after @ ("," | ")") => (String::new(), after),
+                other => return Err(format!("found '{other}', expected: ',', ')' or identifier")),
+            };
+            values.push(value);
+            match after {
+                ")" => return Ok(values),
+                "," => {}
+                other => return Err(format!("found '{other}', expected: ',' or ')'")),
             }
         }
     }
 }
 
-impl Token {
-    fn text(&self) -> &str {
-        match self {
-            Self::Word(word) => word,
-            Self::Symbol(symbol) => symbol,
-        }
-    }
-}
-
-fn text(token: Option<&Token>) -> &str {
-    token.map_or("", Token::text)
-}
-
-fn check_key(key: &str) -> Result<(), String> {
+fn checked_key(key: &str) -> Result<String, String> {
     let name = key.rsplit('/').next().unwrap_or(key);
-    check_label_text(name).filter(|()| !name.is_empty()).ok_or_else(|| {
+    (is_label_text(name) && !name.is_empty()).then(|| key.to_owned()).ok_or_else(|| {
         format!(
             "unable to parse requirement: key: Invalid value: \"{key}\": name part must consist of alphanumeric \
              characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyName',  or \
@@ -174,8 +122,8 @@ fn check_key(key: &str) -> Result<(), String> {
     })
 }
 
-fn check_value(value: &str) -> Result<(), String> {
-    check_label_text(value).ok_or_else(|| {
+fn checked_value(value: &str) -> Result<String, String> {
+    is_label_text(value).then(|| value.to_owned()).ok_or_else(|| {
         format!(
             "unable to parse requirement: values[0][value]: Invalid value: \"{value}\": \
              a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', \
@@ -185,8 +133,8 @@ fn check_value(value: &str) -> Result<(), String> {
     })
 }
 
-fn check_label_text(text: &str) -> Option<()> {
+fn is_label_text(text: &str) -> bool {
     let ends = |c: Option<char>| c.is_none_or(|c| c.is_ascii_alphanumeric());
     let inner = text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c));
-    (inner && text.len() <= 63 && ends(text.chars().next()) && ends(text.chars().last())).then_some(())
+    inner && text.len() <= 63 && ends(text.chars().next()) && ends(text.chars().last())
 }
