@@ -33,43 +33,60 @@ const STATUS: &[StatusQuery] = &[
     StatusQuery::Cli(&["CLUSTER", "INFO"]),
 ];
 
-const DUMP_COMMANDS: &[&str] = &["--rdb", "--cluster backup"];
-
 fn kind() -> StoreKind {
     StoreKind { image: "redis", status: &STATUS[..2], password_variable: Some("REDISCLI_AUTH"), ..StoreKind::default() }
 }
 
-fn unsaved(status: &str) -> Option<&'static str> {
-    status.contains("aof_enabled:0").then_some("it writes no append-only file (INFO has aof_enabled:0)")
+/// The methods of [`Driver`] in which the three kinds do not differ.
+macro_rules! common_methods {
+    () => {
+        fn protocol(&self) -> &'static str {
+            "redis"
+        }
+
+        fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+            super::needs(server)
+        }
+
+        fn restores(&self) -> Option<&dyn Restores> {
+            Some(&super::restore::Snapshots)
+        }
+
+        fn dump_commands(&self) -> &'static [&'static str] {
+            &["--rdb", "--cluster backup"]
+        }
+
+        fn model(&self) -> Model {
+            Model::Writes
+        }
+
+        fn unsaved(&self, status: &str) -> Option<&'static str> {
+            status.contains("aof_enabled:0").then_some("it writes no append-only file (INFO has aof_enabled:0)")
+        }
+
+        fn login(&self) -> &dyn LoginRules {
+            &super::login::Rules
+        }
+
+        fn survey(&self) -> &dyn Survey {
+            &RedisSurvey
+        }
+
+        fn test_data(&self) -> &dyn TestData {
+            self
+        }
+
+        fn synced_within(&self) -> Option<Duration> {
+            self.append_only.then_some(SYNC_INTERVAL)
+        }
+    };
 }
 
 impl Driver for Cluster {
-    fn protocol(&self) -> &'static str {
-        "redis"
-    }
-
-    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
-        super::needs(server)
-    }
-
-    fn restores(&self) -> Option<&dyn Restores> {
-        Some(&super::restore::Snapshots)
-    }
-
-    fn dump_commands(&self) -> &'static [&'static str] {
-        DUMP_COMMANDS
-    }
-
-    fn model(&self) -> Model {
-        Model::Writes
-    }
+    common_methods!();
 
     fn kind(&self) -> StoreKind {
         StoreKind { exporter: Some("oliver006/redis_exporter"), status: STATUS, ..kind() }
-    }
-
-    fn unsaved(&self, status: &str) -> Option<&'static str> {
-        unsaved(status)
     }
 
     fn client(&self, connection: &Connection<'_>) -> ClientSpec {
@@ -78,24 +95,8 @@ impl Driver for Cluster {
         spec
     }
 
-    fn login(&self) -> &dyn LoginRules {
-        &super::login::Rules
-    }
-
-    fn survey(&self) -> &dyn Survey {
-        &RedisSurvey
-    }
-
     fn follows_addresses(&self) -> bool {
         true
-    }
-
-    fn test_data(&self) -> &dyn TestData {
-        self
-    }
-
-    fn synced_within(&self) -> Option<Duration> {
-        self.append_only.then_some(SYNC_INTERVAL)
     }
 
     fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
@@ -146,52 +147,14 @@ impl Driver for Cluster {
 }
 
 impl Driver for Single {
-    fn protocol(&self) -> &'static str {
-        "redis"
-    }
-
-    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
-        super::needs(server)
-    }
-
-    fn restores(&self) -> Option<&dyn Restores> {
-        Some(&super::restore::Snapshots)
-    }
-
-    fn dump_commands(&self) -> &'static [&'static str] {
-        DUMP_COMMANDS
-    }
-
-    fn model(&self) -> Model {
-        Model::Writes
-    }
+    common_methods!();
 
     fn kind(&self) -> StoreKind {
         kind()
     }
 
-    fn unsaved(&self, status: &str) -> Option<&'static str> {
-        unsaved(status)
-    }
-
     fn client(&self, connection: &Connection<'_>) -> ClientSpec {
         client(connection)
-    }
-
-    fn login(&self) -> &dyn LoginRules {
-        &super::login::Rules
-    }
-
-    fn survey(&self) -> &dyn Survey {
-        &RedisSurvey
-    }
-
-    fn test_data(&self) -> &dyn TestData {
-        self
-    }
-
-    fn synced_within(&self) -> Option<Duration> {
-        self.append_only.then_some(SYNC_INTERVAL)
     }
 
     fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
@@ -224,32 +187,10 @@ impl Driver for Single {
 }
 
 impl Driver for Sentinel {
-    fn protocol(&self) -> &'static str {
-        "redis"
-    }
-
-    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
-        super::needs(server)
-    }
-
-    fn restores(&self) -> Option<&dyn Restores> {
-        Some(&super::restore::Snapshots)
-    }
-
-    fn dump_commands(&self) -> &'static [&'static str] {
-        DUMP_COMMANDS
-    }
-
-    fn model(&self) -> Model {
-        Model::Writes
-    }
+    common_methods!();
 
     fn kind(&self) -> StoreKind {
         StoreKind { is_indirect: true, ..kind() }
-    }
-
-    fn unsaved(&self, status: &str) -> Option<&'static str> {
-        unsaved(status)
     }
 
     /// Any replica may be promoted, so a write counts as confirmed only once all have it.
@@ -259,24 +200,8 @@ impl Driver for Sentinel {
         ClientSpec { settings: Some(json!({"prefix": connection.session, "wait_replicas": self.replicas})), ..spec }
     }
 
-    fn login(&self) -> &dyn LoginRules {
-        &super::login::Rules
-    }
-
-    fn survey(&self) -> &dyn Survey {
-        &RedisSurvey
-    }
-
     fn follows_addresses(&self) -> bool {
         true
-    }
-
-    fn test_data(&self) -> &dyn TestData {
-        self
-    }
-
-    fn synced_within(&self) -> Option<Duration> {
-        self.append_only.then_some(SYNC_INTERVAL)
     }
 
     fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
