@@ -2,12 +2,14 @@
 //! and workloads whose pods the API refuses.
 
 use crate::access::Access;
+use gauntlet_core::manifests::workload;
 use k8s_openapi::api::core::v1::{
-    ConfigMap, Container, Event, PersistentVolumeClaim, PodSpec, Secret, ServiceAccount, Volume,
+    ConfigMap, Event, PersistentVolumeClaim, PodSpec, Secret, ServiceAccount, VolumeMount,
 };
 use k8s_openapi::api::storage::v1::{CSIDriver, StorageClass};
 use kube::ResourceExt;
 use kube::api::{Api, ApiResource, DynamicObject, ListParams};
+use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The names of existing objects by kind and namespace. A kind that could not be listed is absent and is never reported
@@ -157,14 +159,13 @@ impl Existing {
 
     /// A driver with a `CSIDriver` object that has yet to provision a volume of these pods.
     pub(super) fn awaited_driver(&self, namespace: &str, spec: &PodSpec) -> Option<String> {
-        let mut drivers = references(spec).into_iter().filter_map(|(kind, name)| match kind {
-            DRIVER => Some(name),
-            CLAIM => {
-                let claim = (namespace.to_owned(), name);
-                let class = self.classes.get(&claim).filter(|_| !self.bound.contains(&claim))?;
-                self.provisioners.get(class).cloned()
+        let mut drivers = spec.volumes.iter().flatten().filter_map(|volume| {
+            if let Some(source) = &volume.csi {
+                return Some(source.driver.clone());
             }
-            _ => None,
+            let claim = (namespace.to_owned(), volume.persistent_volume_claim.as_ref()?.claim_name.clone());
+            let class = self.classes.get(&claim).filter(|_| !self.bound.contains(&claim))?;
+            self.provisioners.get(class).cloned()
         });
         drivers.find(|driver| self.has(DRIVER, "", driver))
     }
@@ -192,70 +193,22 @@ fn is_exclusive(claim: &DynamicObject) -> bool {
 
 /// Kind and name of everything without which the pod does not start.
 fn references(spec: &PodSpec) -> Vec<(&'static str, String)> {
-    let account = spec.service_account_name.iter().filter(|name| !name.is_empty());
-    let mut references: Vec<_> = account.map(|name| (ACCOUNT, name.clone())).collect();
+    let mut spec = spec.clone();
     let containers = spec.init_containers.iter().flatten().chain(&spec.containers);
-    for volume in spec.volumes.iter().flatten() {
-        let is_mounted =
-            containers.clone().flat_map(|it| it.volume_mounts.iter().flatten()).any(|it| it.name == volume.name);
-        let is_needed = |(kind, _): &(&str, String)| is_mounted || ![CONFIG_MAP, SECRET].contains(kind);
-        references.extend(volume_references(volume).into_iter().filter(is_needed));
+    let mounts: Vec<&VolumeMount> = containers.flat_map(|container| container.volume_mounts.iter().flatten()).collect();
+    // ConfigMaps and Secrets are only needed by volumes that are mounted.
+    for volume in
+        spec.volumes.iter_mut().flatten().filter(|volume| mounts.iter().all(|mount| mount.name != volume.name))
+    {
+        volume.config_map = None;
+        volume.secret = None;
+        volume.projected = None;
     }
-    references.extend(containers.flat_map(container_references));
-    references
-}
-
-fn volume_references(volume: &Volume) -> Vec<(&'static str, String)> {
-    let mut references = Vec::new();
-    let mut add = |kind, name: Option<&String>, optional: Option<bool>| {
-        references.extend(name.filter(|_| optional != Some(true)).map(|name| (kind, name.clone())));
-    };
-    if let Some(source) = &volume.config_map {
-        add(CONFIG_MAP, Some(&source.name), source.optional);
-    }
-    if let Some(source) = &volume.secret {
-        add(SECRET, source.secret_name.as_ref(), source.optional);
-    }
-    if let Some(source) = &volume.persistent_volume_claim {
-        add(CLAIM, Some(&source.claim_name), None);
-    }
+    let written = json!(spec);
+    let needed = workload::references(&written).into_iter().filter(|(_, is_optional)| !is_optional);
+    let needed = needed.map(|(object, _)| (object.kind, object.name.to_owned()));
+    let account = spec.service_account_name.filter(|name| !name.is_empty()).map(|name| (ACCOUNT, name));
     // Only a driver whose CSIDriver says so has volumes that live as long as their pod.
-    if let Some(source) = &volume.csi {
-        add(DRIVER, Some(&source.driver), None);
-    }
-    for source in volume.projected.iter().flat_map(|projected| projected.sources.iter().flatten()) {
-        if let Some(source) = &source.config_map {
-            add(CONFIG_MAP, Some(&source.name), source.optional);
-        }
-        if let Some(source) = &source.secret {
-            add(SECRET, Some(&source.name), source.optional);
-        }
-    }
-    references
-}
-
-fn container_references(container: &Container) -> Vec<(&'static str, String)> {
-    let mut references = Vec::new();
-    let mut add = |kind, name: &str, optional: Option<bool>| {
-        if optional != Some(true) && !name.is_empty() {
-            references.push((kind, name.to_owned()));
-        }
-    };
-    for source in container.env.iter().flatten().filter_map(|variable| variable.value_from.as_ref()) {
-        if let Some(key) = &source.config_map_key_ref {
-            add(CONFIG_MAP, &key.name, key.optional);
-        }
-        if let Some(key) = &source.secret_key_ref {
-            add(SECRET, &key.name, key.optional);
-        }
-    }
-    for source in container.env_from.iter().flatten() {
-        if let Some(all) = &source.config_map_ref {
-            add(CONFIG_MAP, &all.name, all.optional);
-        }
-        if let Some(all) = &source.secret_ref {
-            add(SECRET, &all.name, all.optional);
-        }
-    }
-    references
+    let drivers = spec.volumes.into_iter().flatten().filter_map(|volume| Some((DRIVER, volume.csi?.driver)));
+    needed.chain(account).chain(drivers).collect()
 }

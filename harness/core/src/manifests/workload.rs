@@ -191,54 +191,54 @@ impl<'a> Workload<'a> {
 
     /// Secrets, ConfigMaps and claims that its pods cannot start without.
     pub fn needs(&self) -> Vec<RequiredObject<'a>> {
-        self.references().into_iter().filter(|(_, is_optional)| !is_optional).map(|(needed, _)| needed).collect()
+        references(self.spec()).into_iter().filter(|(_, is_optional)| !is_optional).map(|(needed, _)| needed).collect()
     }
 
     /// Secrets that the pods use, including optional ones.
     pub fn secrets(&self) -> impl Iterator<Item = RequiredObject<'a>> {
-        self.references().into_iter().map(|(needed, _)| needed).filter(|needed| needed.kind == "Secret")
+        references(self.spec()).into_iter().map(|(needed, _)| needed).filter(|needed| needed.kind == "Secret")
     }
 
     /// Optional Secrets of the pods.
     pub fn optional_secrets(&self) -> impl Iterator<Item = RequiredObject<'a>> {
-        let references = self.references().into_iter();
-        references.filter(|(needed, is_optional)| *is_optional && needed.kind == "Secret").map(|(needed, _)| needed)
+        let all = references(self.spec()).into_iter();
+        all.filter(|(needed, is_optional)| *is_optional && needed.kind == "Secret").map(|(needed, _)| needed)
     }
+}
 
-    /// The objects that the pods refer to, and whether each is optional.
-    fn references(&self) -> Vec<(RequiredObject<'a>, bool)> {
-        let mut needs = Vec::new();
-        let mut need = |kind, source: &'a Value, field: &str, key: Option<&'a str>| {
-            let name = source[field].as_str().filter(|name| !name.is_empty());
-            needs.extend(name.map(|name| (RequiredObject { kind, name, key }, source["optional"] == true)));
-        };
-        let volumes = || list(self.spec(), "volumes");
-        let projected = volumes().flat_map(|volume| list(&volume["projected"], "sources"));
-        for (volume, secret_name) in volumes().map(|it| (it, "secretName")).chain(projected.map(|it| (it, "name"))) {
-            for (kind, source, field) in [
-                ("Secret", &volume["secret"], secret_name),
-                ("ConfigMap", &volume["configMap"], "name"),
-                ("PersistentVolumeClaim", &volume["persistentVolumeClaim"], "claimName"),
-            ] {
-                let keys: Vec<Option<&str>> = list(source, "items").map(|item| item["key"].as_str()).collect();
-                let keys = if keys.is_empty() { vec![None] } else { keys };
-                keys.into_iter().for_each(|key| need(kind, source, field, key));
-            }
+/// The objects that the spec of a pod refers to, and whether each is optional.
+pub fn references<'a>(spec: &'a Value) -> Vec<(RequiredObject<'a>, bool)> {
+    let mut needs = Vec::new();
+    let mut need = |kind, source: &'a Value, field: &str, key: Option<&'a str>| {
+        let name = source[field].as_str().filter(|name| !name.is_empty());
+        needs.extend(name.map(|name| (RequiredObject { kind, name, key }, source["optional"] == true)));
+    };
+    let volumes = || list(spec, "volumes");
+    let projected = volumes().flat_map(|volume| list(&volume["projected"], "sources"));
+    for (volume, secret_name) in volumes().map(|it| (it, "secretName")).chain(projected.map(|it| (it, "name"))) {
+        for (kind, source, field) in [
+            ("Secret", &volume["secret"], secret_name),
+            ("ConfigMap", &volume["configMap"], "name"),
+            ("PersistentVolumeClaim", &volume["persistentVolumeClaim"], "claimName"),
+        ] {
+            let keys: Vec<Option<&str>> = list(source, "items").map(|item| item["key"].as_str()).collect();
+            let keys = if keys.is_empty() { vec![None] } else { keys };
+            keys.into_iter().for_each(|key| need(kind, source, field, key));
         }
-        for container in self.all_containers() {
-            for variable in list(container, "env") {
-                let secret = &variable["valueFrom"]["secretKeyRef"];
-                let map = &variable["valueFrom"]["configMapKeyRef"];
-                need("Secret", secret, "name", secret["key"].as_str());
-                need("ConfigMap", map, "name", map["key"].as_str());
-            }
-            for source in list(container, "envFrom") {
-                need("Secret", &source["secretRef"], "name", None);
-                need("ConfigMap", &source["configMapRef"], "name", None);
-            }
-        }
-        needs
     }
+    for container in list(spec, "initContainers").chain(list(spec, "containers")) {
+        for variable in list(container, "env") {
+            let secret = &variable["valueFrom"]["secretKeyRef"];
+            let map = &variable["valueFrom"]["configMapKeyRef"];
+            need("Secret", secret, "name", secret["key"].as_str());
+            need("ConfigMap", map, "name", map["key"].as_str());
+        }
+        for source in list(container, "envFrom") {
+            need("Secret", &source["secretRef"], "name", None);
+            need("ConfigMap", &source["configMapRef"], "name", None);
+        }
+    }
+    needs
 }
 
 /// A container's probe fields, most informative first.
