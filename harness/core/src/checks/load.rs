@@ -683,20 +683,18 @@ impl LoadControl {
         match client.model {
             Model::Writes => {
                 let waited = u64::from(client.has_replicas);
-                writes::check(history, writes::Needs { plain: NEEDED, waited }).conclude(0.0)
+                writes::check(history, writes::Needs { plain: NEEDED, waited }).conclude()
             }
             Model::Transactions => {
-                match writes::check(history, writes::Needs { plain: NEEDED, waited: 0 }).conclude(0.0) {
+                match writes::check(history, writes::Needs { plain: NEEDED, waited: 0 }).conclude() {
                     Conclusion::Clean => transactions(history),
                     conclusion => conclusion,
                 }
             }
-            Model::Revisions => {
-                match writes::check(history, writes::Needs { plain: NEEDED, waited: 0 }).conclude(0.0) {
-                    Conclusion::Clean => revisions::check(history, NEEDED).conclude(),
-                    conclusion => conclusion,
-                }
-            }
+            Model::Revisions => match writes::check(history, writes::Needs { plain: NEEDED, waited: 0 }).conclude() {
+                Conclusion::Clean => revisions::check(history, NEEDED).conclude(),
+                conclusion => conclusion,
+            },
             Model::Records => match records::check(history, NEEDED, false).conclude() {
                 Conclusion::Clean => Conclusion::new(&shared::check(history, Consistency::Current).anomalies(), &[]),
                 conclusion => conclusion,

@@ -52,15 +52,9 @@ impl Report {
         }
     }
 
-    /// The conclusion where at most `allowed_share` (0 to 1) of plainly acknowledged writes may be lost, and no
-    /// confirmed one.
-    pub fn conclude(&self, allowed_share: f64) -> Conclusion {
-        let mut findings = self.lost_waited.clone();
-        findings.extend(self.phantoms.iter().cloned());
-        if self.plain.share_lost().is_some_and(|share| share > allowed_share) {
-            findings.extend(self.lost_plain.iter().cloned());
-        }
-        Conclusion::new(&findings, &self.insufficient)
+    /// The conclusion where no write may be lost.
+    pub fn conclude(&self) -> Conclusion {
+        Conclusion::new(&[self.lost_waited.as_slice(), &self.phantoms, &self.lost_plain].concat(), &self.insufficient)
     }
 }
 

@@ -51,7 +51,7 @@ fn go_on(client: &Client) -> History {
 
 fn assert_redis_kept(history: &History) {
     let report = writes::check(history, NEEDS);
-    assert_eq!(report.conclude(0.0), Conclusion::Clean, "{report:?}");
+    assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
 }
 
 fn assert_nats_kept(history: &History) {
@@ -100,7 +100,7 @@ fn data_loss_of_a_killed_in_memory_redis_is_detected() {
     server.start();
     let report = writes::check(&go_on(&client), NEEDS);
     assert!(report.plain.lost >= ENOUGH, "{report:?}");
-    let Conclusion::Found(found) = report.conclude(0.05) else { panic!("no anomaly in {report:?}") };
+    let Conclusion::Found(found) = report.conclude() else { panic!("no anomaly in {report:?}") };
     assert!(found.iter().all(|anomaly| matches!(anomaly, Anomaly::Lost { .. })), "{found:?}");
 }
 

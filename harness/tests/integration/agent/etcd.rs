@@ -33,7 +33,7 @@ fn without_a_quorum_nothing_is_acknowledged_and_everything_is_kept() {
     cluster.restart(1);
     client.await_ok(50, Duration::from_secs(30));
     let history = client.verified_history();
-    assert_eq!(writes::check(&history, NEEDS).conclude(0.0), Conclusion::Clean);
+    assert_eq!(writes::check(&history, NEEDS).conclude(), Conclusion::Clean);
     assert_changes_kept(&history);
     assert_eq!(revisions::check(&history, 100).conclude(), Conclusion::Clean);
 }

@@ -22,7 +22,7 @@ fn killed_database_keeps_committed_writes() {
     client.await_ok(50, Duration::from_secs(30));
     let history = client.verified_history();
     let report = check(&history, NEEDS);
-    assert_eq!(report.conclude(0.0), Conclusion::Clean, "{report:?}");
+    assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
     assert!(report.failed + report.unknown > 0, "no operation failed while the server was down");
     assert_changes_kept(&history);
     assert_eq!(registers::check(&history, 10).conclude(), Conclusion::Clean);

@@ -103,7 +103,7 @@ fn data_loss_on_primary_is_detected() {
     assert!(report.plain.lost >= 100, "{:?} of which lost", report.plain);
     let share = report.plain.share_lost().unwrap();
     assert!(share < 0.7, "two shards of three kept theirs, yet {share} is lost");
-    let Conclusion::Found(found) = report.conclude(0.05) else { panic!("no anomaly in {report:?}") };
+    let Conclusion::Found(found) = report.conclude() else { panic!("no anomaly in {report:?}") };
     assert!(found.iter().all(|anomaly| matches!(anomaly, Anomaly::Lost { found: None, .. })), "{found:?}");
 }
 
@@ -113,7 +113,7 @@ fn single_server_client_exits_on_sigterm_with_a_summary() {
     let mut client = AGENT.client("redis", &redis.env(), json!({}));
     client.await_ok(100, Duration::from_secs(20));
     let report = check(&client.verified_history(), Needs { plain: 100, waited: 0 });
-    assert_eq!(report.conclude(0.0), Conclusion::Clean, "{report:?}");
+    assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
     assert_eq!(client.process.terminate(), Some(0));
     assert!(client.process.log().lines().any(|line| line.starts_with("{\"summary\":")), "{}", client.process.log());
 }
@@ -128,7 +128,7 @@ fn keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are() {
     let client = AGENT.client("redis", &redis.env(), json!({}));
     client.await_ok(20, Duration::from_secs(20));
     let report = check(&client.verified_history(), needs);
-    assert_eq!(report.conclude(0.0), Conclusion::Clean, "{report:?}");
+    assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
 
     let key = format!("gauntlet:{}:0:999999", client.status()["client"].as_str().unwrap());
     assert_eq!(redis.cli(&["SET", &key, "v"]).trim(), "OK");
@@ -168,7 +168,7 @@ fn unreadable_final_state_is_not_data_loss() {
     let history = gauntlet_histories::history::History::parse(&client.send_command("history").unwrap()).unwrap();
     let report = check(&history, Needs { plain: 10, waited: 0 });
     assert_eq!(report.plain.lost, 0);
-    assert!(matches!(report.conclude(0.0), Conclusion::Insufficient(_)), "{report:?}");
+    assert!(matches!(report.conclude(), Conclusion::Insufficient(_)), "{report:?}");
     assert!(matches!(report.insufficient[..], [Shortfall::NotReadToEnd { .. }, ..]), "{report:?}");
 }
 
