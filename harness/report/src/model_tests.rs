@@ -4,6 +4,7 @@ use super::*;
 use gauntlet_core::digest::Expected;
 use gauntlet_core::verdict::{FaultId, FaultRecord, SkipReason};
 use gauntlet_core::{Check, Finding, Proof, RunId, Seed, names};
+use std::path::Path;
 
 pub(crate) fn header(scenarios: &[&str]) -> Event {
     Event::RunStarted(RunHeader {
@@ -62,6 +63,23 @@ pub(crate) fn finished(scenario: &str, verdict: Verdict, observations: Observati
 
 pub(crate) fn skipped() -> Verdict {
     Verdict::Skipped { reason: SkipReason::NotApplicable { cause: Finding::quote("nothing to test") } }
+}
+
+fn model<const N: usize>(events: [Event; N]) -> RunModel {
+    RunModel::from_records(&events.map(|event| Record::new(0, event)))
+}
+
+/// The table, the Markdown and the page.
+fn for_people(run: &RunModel) -> [String; 3] {
+    [crate::table::render(run, Path::new("r"), false), crate::markdown::render(run), crate::page::render(run).unwrap()]
+}
+
+fn junit(run: &RunModel) -> String {
+    crate::junit::render(run, Path::new("r")).unwrap()
+}
+
+fn every_report(run: &RunModel) -> impl Iterator<Item = String> {
+    for_people(run).into_iter().chain([junit(run)])
 }
 
 /// One scenario of each verdict.
@@ -160,11 +178,8 @@ fn unconfirmed_promises_and_stand_ins_are_caveats() {
 #[test]
 fn a_run_that_judged_nothing_says_so_in_every_report() {
     let events = [header(&["a"]), finished("a", skipped(), Observations::default())];
-    let run = RunModel::from_records(&events.map(|event| Record::new(0, event)));
-    let folder = std::path::Path::new("r");
-    for report in
-        [crate::table::render(&run, folder, false), crate::markdown::render(&run), crate::page::render(&run).unwrap()]
-    {
+    let run = model(events);
+    for report in for_people(&run) {
         assert!(report.contains("every scenario was skipped"), "{report}");
     }
 }
@@ -191,12 +206,8 @@ fn a_run_of_stand_ins_alone_has_passed_for_its_manifests_only() {
     let header = RunHeader { stand_ins, remarks, ..header };
     let held = observations(Outcome::Held);
     let events = [Event::RunStarted(header), cluster_ready(), finished("a", held.judge(), held)];
-    let records = events.map(|event| Record::new(0, event));
-    let run = RunModel::from_records(&records);
-    let folder = std::path::Path::new("r");
-    for report in
-        [crate::table::render(&run, folder, false), crate::markdown::render(&run), crate::page::render(&run).unwrap()]
-    {
+    let run = model(events);
+    for report in for_people(&run) {
         assert!(report.contains("manifests only"), "{report}");
         assert!(report.contains("1 Certificate"), "{report}");
         let images = "ran for these images: nginx, shop/web";
@@ -227,15 +238,9 @@ fn duplicate_remarks_appear_once_in_every_report() {
     let remark = || Event::Remark { remark: Finding::quote(SAYS.to_owned()) };
     let held = observations(Outcome::Held);
     let events = [header(&["a"]), remark(), remark(), finished("a", held.judge(), held)];
-    let run = RunModel::from_records(&events.map(|event| Record::new(0, event)));
-    let folder = std::path::Path::new("r");
+    let run = model(events);
     assert_eq!(run.caveats(), [SAYS]);
-    for report in [
-        crate::table::render(&run, folder, false),
-        crate::markdown::render(&run),
-        crate::page::render(&run).unwrap(),
-        crate::junit::render(&run, folder).unwrap(),
-    ] {
+    for report in every_report(&run) {
         // The page begins it with a capital letter.
         assert!(report.contains(&SAYS[1..]), "{report}");
     }
@@ -261,17 +266,11 @@ fn an_accepted_failure_is_in_every_report_with_its_reason_until_it_holds_again()
     };
     let broken = run(Outcome::Broken);
     let held = run(Outcome::Held);
-    let folder = std::path::Path::new("r");
     assert_eq!((broken.count("passed"), broken.caveats()), (1, vec![]));
     assert_eq!(held.caveats(), ["accepted as broken, but held in this run: redis.failover"]);
-    let table = crate::table::render(&broken, folder, false);
+    let table = crate::table::render(&broken, Path::new("r"), false);
     assert!(table.contains("  accepted failure (redis.failover): the new release is late, "), "{table}");
-    for report in [
-        crate::table::render(&broken, folder, false),
-        crate::markdown::render(&broken),
-        crate::page::render(&broken).unwrap(),
-        crate::junit::render(&broken, folder).unwrap(),
-    ] {
+    for report in every_report(&broken) {
         for expected in ["accepted failure", "the new release is late", "issues.example/7"] {
             assert!(report.contains(expected), "{expected}: {report}");
         }
@@ -284,16 +283,12 @@ fn a_mutant_is_named_in_every_report() {
     let header = RunHeader { mutant: Some("redis.failover/no-replicas".into()), ..header };
     let held = observations(Outcome::Held);
     let events = [Event::RunStarted(header), finished("a", held.judge(), held)];
-    let records = events.map(|event| Record::new(0, event));
-    let run = RunModel::from_records(&records);
-    let folder = std::path::Path::new("r");
-    for report in
-        [crate::table::render(&run, folder, false), crate::markdown::render(&run), crate::page::render(&run).unwrap()]
-    {
+    let run = model(events);
+    for report in for_people(&run) {
         assert!(report.to_lowercase().contains("a mutant of production was deployed"), "{report}");
         assert!(report.contains("on purpose: redis.failover/no-replicas"), "{report}");
     }
-    let junit = crate::junit::render(&run, folder).unwrap();
+    let junit = junit(&run);
     assert!(junit.contains(r#"name="mutant" value="redis.failover/no-replicas""#), "{junit}");
 }
 
@@ -306,15 +301,11 @@ fn images_and_packaged_programs_are_in_every_report() {
     let real = Supply::Real { digest: "sha256:0123".to_owned(), source: "the local docker".to_owned() };
     let images = [("redis:7.2".to_owned(), packaged), ("web:1".to_owned(), real)].into();
     let events = [header(&["a"]), cluster_ready(), Event::Images { images }, finished("a", held.judge(), held)];
-    let records = events.map(|event| Record::new(0, event));
-    let run = RunModel::from_records(&records);
-    let folder = std::path::Path::new("r");
-    for report in
-        [crate::table::render(&run, folder, false), crate::markdown::render(&run), crate::page::render(&run).unwrap()]
-    {
+    let run = model(events);
+    for report in for_people(&run) {
         assert!(report.contains(SAYS) && report.contains(REAL), "{report}");
     }
-    let junit = crate::junit::render(&run, folder).unwrap();
+    let junit = junit(&run);
     assert!(junit.contains("program, redis-server 7.0.15,") && junit.contains(REAL), "{junit}");
 }
 
@@ -323,15 +314,8 @@ fn another_deployment_than_expected_is_pointed_out_in_every_report_and_changes_n
     const SAYS: &str = "rendered overlay has changed: expected 99999999, found 0123456789ab";
     let held = observations(Outcome::Held);
     let events = [header(&["a"]), digested(), finished("a", held.judge(), held)];
-    let records = events.map(|event| Record::new(0, event));
-    let run = RunModel::from_records(&records);
-    let folder = std::path::Path::new("r");
-    for report in [
-        crate::table::render(&run, folder, false),
-        crate::markdown::render(&run),
-        crate::junit::render(&run, folder).unwrap(),
-        crate::page::render(&run).unwrap(),
-    ] {
+    let run = model(events);
+    for report in every_report(&run) {
         assert_eq!(report.matches(SAYS).count(), 1, "{report}");
     }
     assert_eq!(run.count("passed"), 1);
