@@ -139,12 +139,7 @@ async fn a_dead_container_is_stopped_as_any_other_and_started_again() {
 #[tokio::main(flavor = "current_thread")]
 async fn a_container_whose_readiness_probe_fails_again_is_not_ready() {
     let node = TestNode::start();
-    let path = node.provisioned.path().join("volume");
-    std::fs::create_dir(&path).unwrap();
-    let volume = json!({"metadata": {"name": "pv"}, "spec": {"hostPath": {"path": path}}});
-    node.store.add(&PERSISTENT_VOLUMES, "", volume);
-    let claim = json!({"metadata": {"name": "data"}, "spec": {"volumeName": "pv"}, "status": {"phase": "Bound"}});
-    node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
+    volumes::claim(&node, "ReadWriteOnce");
     let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let socket = json!({"host": "127.0.0.1", "port": server.local_addr().unwrap().port()});
     node.create(&["run"], |spec| {
@@ -220,10 +215,7 @@ async fn a_pod_waits_without_complaint_until_its_claim_is_bound() {
     let node = TestNode::start();
     let claim = json!({"metadata": {"name": "data"}, "spec": {}, "status": {"phase": "Pending"}});
     node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
-    node.create(&["run"], |spec| {
-        spec["volumes"] = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]);
-        spec["containers"][0]["volumeMounts"] = json!([{"name": "data", "mountPath": "/data"}]);
-    });
+    node.create(&["run"], volumes::mount_claim);
     node.pod(|pod| container_status_field(pod, "/state/waiting/reason") == "ContainerCreating").await;
     let path = node.provisioned.path().join("volume");
     std::fs::create_dir(&path).unwrap();

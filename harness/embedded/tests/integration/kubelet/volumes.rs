@@ -48,27 +48,21 @@ async fn configuration_is_read_only_whatever_its_mount_says() {
 #[tokio::main(flavor = "current_thread")]
 async fn fs_group_leaves_host_path_volumes_as_they_are() {
     let node = TestNode::start();
-    let path = node.provisioned.path().join("v");
-    std::fs::create_dir(&path).unwrap();
+    let path = claim(&node, "ReadWriteOnce");
     std::fs::write(path.join("file"), "").unwrap();
     std::fs::set_permissions(path.join("file"), std::fs::Permissions::from_mode(0o600)).unwrap();
     let look = || ["", "file"].map(|name| std::fs::metadata(path.join(name)).map(|m| (m.gid(), m.mode())).unwrap());
     let before = look();
-    let volume = json!({"metadata": {"name": "pv"}, "spec": {"hostPath": {"path": path}}});
-    node.store.add(&PERSISTENT_VOLUMES, "", volume);
-    let claim = json!({"metadata": {"name": "data"}, "spec": {"volumeName": "pv"}, "status": {"phase": "Bound"}});
-    node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
     node.create(&["run"], |spec| {
         spec["securityContext"] = json!({"fsGroup": 2000});
-        spec["volumes"] = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]);
-        spec["containers"][0]["volumeMounts"] = json!([{"name": "data", "mountPath": "/data"}]);
+        mount_claim(spec);
     });
     node.pod(object::pod_is_ready).await;
     assert_eq!(look(), before);
 }
 
 /// Makes claim `data` with a provisioned volume, whose directory is returned.
-fn claim(node: &TestNode, access_mode: &str) -> PathBuf {
+pub fn claim(node: &TestNode, access_mode: &str) -> PathBuf {
     let path = node.provisioned.path().join("v");
     std::fs::create_dir(&path).unwrap();
     let spec = json!({"hostPath": {"path": path}, "accessModes": [access_mode]});
@@ -80,7 +74,7 @@ fn claim(node: &TestNode, access_mode: &str) -> PathBuf {
 }
 
 /// Has the pod's container use that claim.
-fn mount_claim(spec: &mut Value) {
+pub fn mount_claim(spec: &mut Value) {
     spec["volumes"] = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]);
     spec["containers"][0]["volumeMounts"] = json!([{"name": "data", "mountPath": "/data"}]);
 }
