@@ -10,6 +10,7 @@ pub use protocol::{Protocol, Response};
 use crate::access::{Access, retry};
 use crate::forward::{self, Port};
 use crate::tls;
+use embedded_transfer::trust;
 use gauntlet_core::Error;
 use gauntlet_core::contract::prerequisites::TlsKey;
 use gauntlet_core::error::WithContext;
@@ -135,7 +136,7 @@ impl Clients {
                 right_certificate: configuration(&verifier, Some(right))?,
             })
         };
-        let any_name = configurations(Arc::new(AnyName::new(verifier.clone())))?;
+        let any_name = configurations(trust::verifier(Arc::new(AnyName::new(verifier.clone()))))?;
         let verifying_names = configurations(verifier.clone())?;
         Ok(Self { verifier, verifying_names, any_name })
     }
@@ -182,7 +183,7 @@ impl Clients {
         let mut clients = self.clone();
         let verifier = Arc::new(AnyName::new(self.verifier.clone()));
         let configuration: &mut ClientConfig = Arc::make_mut(&mut clients.any_name.right_certificate);
-        configuration.dangerous().set_certificate_verifier(verifier.clone());
+        configuration.dangerous().set_certificate_verifier(trust::verifier(verifier.clone()));
         (clients, verifier)
     }
 

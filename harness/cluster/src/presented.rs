@@ -3,10 +3,10 @@
 
 use crate::access::Access;
 use crate::forward::{self, Port};
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use embedded_transfer::trust::{self, Presented, Trust};
+use rustls::ClientConfig;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::{ClientConfig, DigitallySignedStruct, SignatureScheme};
+use rustls::pki_types::{CertificateDer, ServerName};
 use std::io;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -94,7 +94,8 @@ async fn handshake(
     }
     let builder = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
     let builder = builder.with_safe_default_protocol_versions().map_err(io::Error::other)?;
-    let configuration = builder.dangerous().with_custom_certificate_verifier(witness).with_no_client_auth();
+    let configuration =
+        builder.dangerous().with_custom_certificate_verifier(trust::verifier(witness)).with_no_client_auth();
     let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
     TlsConnector::from(Arc::new(configuration)).connect(name, stream).await.map(drop)
 }
@@ -103,39 +104,11 @@ async fn handshake(
 #[derive(Debug, Default)]
 struct Witness(OnceLock<Chain>);
 
-impl ServerCertVerifier for Witness {
-    fn verify_server_cert(
-        &self,
-        own: &CertificateDer<'_>,
-        others: &[CertificateDer<'_>],
-        _: &ServerName<'_>,
-        _: &[u8],
-        _: UnixTime,
-    ) -> Result<ServerCertVerified, rustls::Error> {
-        self.0.get_or_init(|| std::iter::once(own).chain(others).map(|it| it.to_vec()).collect());
+impl Trust for Witness {
+    fn judge(&self, presented: &Presented<'_>) -> Result<(), rustls::Error> {
+        let chain = std::iter::once(presented.certificate).chain(presented.intermediates);
+        self.0.get_or_init(|| chain.map(|certificate| certificate.to_vec()).collect());
         Err(rustls::Error::HandshakeNotComplete)
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        _: &[u8],
-        _: &CertificateDer<'_>,
-        _: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        Err(rustls::Error::HandshakeNotComplete)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        _: &[u8],
-        _: &CertificateDer<'_>,
-        _: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        Err(rustls::Error::HandshakeNotComplete)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        rustls::crypto::ring::default_provider().signature_verification_algorithms.supported_schemes()
     }
 }
 

@@ -8,22 +8,19 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use anyhow::Chain;
+use embedded_transfer::trust::{self, Presented, Trust};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use gauntlet_core::contract::objective::is_over_tls;
 use gauntlet_core::manifests::certificate::ServerCertificate;
 use http::Uri;
 use hyper_util::rt::TokioIo;
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{Resumption, verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
+use rustls::crypto::WebPkiSupportedAlgorithms;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
-use rustls::{
-    CertificateError, ClientConfig, DigitallySignedStruct, Error, OtherError, RootCertStore, SignatureScheme,
-    SupportedProtocolVersion,
-};
+use rustls::{CertificateError, ClientConfig, Error, OtherError, RootCertStore, SupportedProtocolVersion};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
@@ -100,8 +97,9 @@ impl Tls {
         let with_certificate = services.iter().filter(|service| service.certificate != ServerCertificate::Any);
         let builder = ClientConfig::builder();
         let algorithms = builder.crypto_provider().signature_verification_algorithms;
-        let verifier = Verifier { by_host: with_certificate.filter_map(of).collect(), algorithms };
-        let mut config = builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth();
+        let verifier =
+            trust::verifier(Arc::new(Verifier { by_host: with_certificate.filter_map(of).collect(), algorithms }));
+        let mut config = builder.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth();
         // A resumed session presents no certificate.
         config.resumption = Resumption::disabled();
         Self(config)
@@ -148,8 +146,8 @@ impl Tls {
 pub fn accepting_any(version: &'static SupportedProtocolVersion) -> ClientConfig {
     let builder = ClientConfig::builder_with_protocol_versions(&[version]);
     let algorithms = builder.crypto_provider().signature_verification_algorithms;
-    let verifier = Verifier { by_host: HashMap::new(), algorithms };
-    builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth()
+    let verifier = trust::verifier(Arc::new(Verifier { by_host: HashMap::new(), algorithms }));
+    builder.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth()
 }
 
 /// Connects for a [`Channel`].
@@ -218,41 +216,10 @@ fn refusal(text: &str) -> Error {
     Error::Other(OtherError(Arc::from(Box::<dyn StdError + Send + Sync>::from(text))))
 }
 
-impl ServerCertVerifier for Verifier {
-    fn verify_server_cert(
-        &self,
-        end_entity: &CertificateDer<'_>,
-        _intermediates: &[CertificateDer<'_>],
-        server_name: &ServerName<'_>,
-        _ocsp_response: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        if let Some(expected) = self.by_host.get(&server_name.to_str().to_ascii_lowercase()) {
-            self.check(end_entity, expected, server_name, now)?;
-        }
-        Ok(ServerCertVerified::assertion())
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        dss: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls12_signature(message, cert, dss, &self.algorithms)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        dss: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls13_signature(message, cert, dss, &self.algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.algorithms.supported_schemes()
+impl Trust for Verifier {
+    fn judge(&self, presented: &Presented<'_>) -> Result<(), Error> {
+        let expected = self.by_host.get(&presented.name.to_str().to_ascii_lowercase());
+        expected.map_or(Ok(()), |expected| self.check(presented.certificate, expected, presented.name, presented.now))
     }
 }
 

@@ -4,20 +4,21 @@
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
+use embedded_transfer::trust::{self, Presented, Trust};
 use gauntlet_core::login::Tls;
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::verify_server_name;
 use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::ParsedCertificate;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme};
+use rustls::{ClientConfig, Error};
 
 /// # Errors
 /// The client's certificate or key is unusable.
 pub fn client_config(tls: &Tls) -> Result<ClientConfig> {
-    let builder = ClientConfig::builder().dangerous().with_custom_certificate_verifier(Arc::new(AnyServer::default()));
+    let verifier = trust::verifier(Arc::new(AnyServer::default()));
+    let builder = ClientConfig::builder().dangerous().with_custom_certificate_verifier(verifier);
     let Some(identity) = &tls.identity else { return Ok(builder.with_no_client_auth()) };
     let unusable = || format!("the certificate from {} is unusable", identity.origin);
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(identity.certificate.as_bytes()).collect();
@@ -33,7 +34,7 @@ pub fn client_config(tls: &Tls) -> Result<ClientConfig> {
 /// As [`client_config`].
 pub fn with_name_check(tls: &Tls) -> Result<ClientConfig> {
     let mut config = client_config(tls)?;
-    config.dangerous().set_certificate_verifier(Arc::new(AnyServer { checks_name: true }));
+    config.dangerous().set_certificate_verifier(trust::verifier(Arc::new(AnyServer { checks_name: true })));
     Ok(config)
 }
 
@@ -55,40 +56,10 @@ struct AnyServer {
     checks_name: bool,
 }
 
-impl ServerCertVerifier for AnyServer {
-    fn verify_server_cert(
-        &self,
-        certificate: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
-        name: &ServerName<'_>,
-        _: &[u8],
-        _: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        if self.checks_name {
-            check_name(certificate, name)?;
-        }
-        Ok(ServerCertVerified::assertion())
-    }
+impl Trust for AnyServer {
+    const CHECKS_SIGNATURES: bool = false;
 
-    fn verify_tls12_signature(
-        &self,
-        _: &[u8],
-        _: &CertificateDer<'_>,
-        _: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        Ok(HandshakeSignatureValid::assertion())
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        _: &[u8],
-        _: &CertificateDer<'_>,
-        _: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        Ok(HandshakeSignatureValid::assertion())
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        ring::default_provider().signature_verification_algorithms.supported_schemes()
+    fn judge(&self, presented: &Presented<'_>) -> Result<(), Error> {
+        if self.checks_name { check_name(presented.certificate, presented.name) } else { Ok(()) }
     }
 }

@@ -1,9 +1,9 @@
 //! A server certificate verifier that checks the issuer but not the host name, and keeps the certificate.
 
+use embedded_transfer::trust::{Presented, Trust};
+use rustls::CertificateError;
 use rustls::client::WebPkiServerVerifier;
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::{CertificateError, DigitallySignedStruct, SignatureScheme};
+use rustls::client::danger::ServerCertVerifier;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -30,44 +30,16 @@ impl AnyName {
     }
 }
 
-impl ServerCertVerifier for AnyName {
-    fn verify_server_cert(
-        &self,
-        end_entity: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        server_name: &ServerName<'_>,
-        ocsp_response: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, rustls::Error> {
-        self.presented.get_or_init(|| end_entity.to_vec());
-        match self.inner.verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now) {
+impl Trust for AnyName {
+    fn judge(&self, presented: &Presented<'_>) -> Result<(), rustls::Error> {
+        let Presented { certificate, intermediates, name, now } = *presented;
+        self.presented.get_or_init(|| certificate.to_vec());
+        match self.inner.verify_server_cert(certificate, intermediates, name, &[], now) {
             // The inner verifier checks names last.
             Err(rustls::Error::InvalidCertificate(
                 CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
-            )) => Ok(ServerCertVerified::assertion()),
-            verified => verified,
+            )) => Ok(()),
+            verified => verified.map(drop),
         }
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.inner.verify_tls12_signature(message, certificate, signature)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.inner.verify_tls13_signature(message, certificate, signature)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.inner.supported_verify_schemes()
     }
 }

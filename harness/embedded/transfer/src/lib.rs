@@ -4,11 +4,13 @@
 //! - [`Failure`]: tells a machine without a network from a server that is slow or busy
 //! - `attempts`: how often and when a request is repeated
 //! - [`Proxies`]: which proxy the environment names for an address
+//! - [`trust`]: own rules for the certificates of servers
 
 mod attempts;
 mod client;
 mod failure;
 mod proxies;
+pub mod trust;
 
 pub use client::{Client, Notify, body};
 pub use failure::{Failure, Kind};

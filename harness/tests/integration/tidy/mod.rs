@@ -122,7 +122,10 @@ fn crates_depend_only_on_what_the_architecture_allows() {
                 "gauntlet-chaos",
             ],
         ),
-        ("harness/agent", &["gauntlet-core", "gauntlet-histories", "embedded-processes", "embedded-traffic"]),
+        (
+            "harness/agent",
+            &["gauntlet-core", "gauntlet-histories", "embedded-processes", "embedded-traffic", "embedded-transfer"],
+        ),
         ("harness/stores", &for_stores),
         ("harness/clients", &for_clients),
         ("harness/backups", &with_clients),
