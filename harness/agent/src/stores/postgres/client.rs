@@ -23,7 +23,6 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use gauntlet_histories::history::{Operation, OperationGroup, Reply};
 use tokio::sync::Mutex;
-use tokio::time::timeout;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client as Connection, Config as ConnectionConfig, SimpleQueryMessage};
 use tokio_util::sync::CancellationToken;
@@ -197,13 +196,8 @@ impl Writer {
     }
 
     async fn insert(&self, session: &mut Session<'_>, key: &str, value: &str) -> Completion {
-        let connection = match session.take().await {
-            Ok(connection) => connection,
-            Err(completion) => return completion,
-        };
         // Key and value contain only letters, digits, `-` and `:`.
         let insert = format!("INSERT INTO {} (key, value) VALUES ('{key}', '{value}')", self.client.config.table);
-        let answer = timeout(self.client.op_timeout, connection.batch_execute(&insert)).await;
-        session.finish(connection, answer.map(|answer| answer.map(|()| Reply::Committed))).await
+        session.execute(&insert, |_| Reply::Committed).await
     }
 }

@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::PostgresClient;
 use super::registers::number;
-use super::session::Session;
+use super::session::{Session, values};
 use crate::client::recorder::{Completion, Recorder};
 
 /// Few enough that transfers conflict.
@@ -88,14 +88,8 @@ impl AccountWorker {
     }
 
     async fn total(&self, session: &mut Session<'_>) -> Completion {
-        let connection = match session.take().await {
-            Ok(connection) => connection,
-            Err(completion) => return completion,
-        };
         let sum = format!("SELECT coalesce(sum(balance), 0) FROM {}_accounts", self.client.config.table);
-        let answer = timeout(self.client.op_timeout, number(&connection, &sum)).await;
-        let reply = |total: Option<i64>| Reply::Total { total: total.unwrap_or_default() };
-        session.finish(connection, answer.map(|answer| answer.map(reply))).await
+        session.execute(&sum, |values| Reply::Total { total: number(&values).unwrap_or_default() }).await
     }
 }
 
@@ -120,7 +114,7 @@ async fn statements(connection: &Connection, table: &str, transfer: Transfer) ->
     let mut to_has = 0;
     for account in [from.min(to), from.max(to)] {
         let lock = format!("SELECT balance FROM {table} WHERE id = {account} FOR UPDATE");
-        let balance = number(connection, &lock).await?.unwrap_or_default();
+        let balance = number(&values(&connection.simple_query(&lock).await?)).unwrap_or_default();
         *(if account == from { &mut from_has } else { &mut to_has }) = balance;
     }
     for (account, balance) in [(from, from_has - amount), (to, to_has + amount)] {

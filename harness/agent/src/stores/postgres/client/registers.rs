@@ -5,8 +5,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use gauntlet_histories::history::{Operation, OperationGroup, Reply};
-use tokio::time::timeout;
-use tokio_postgres::{Client as Connection, Error, SimpleQueryMessage};
 use tokio_util::sync::CancellationToken;
 
 use super::PostgresClient;
@@ -71,10 +69,6 @@ impl RegisterWorker {
     }
 
     async fn write(&self, session: &mut Session<'_>, version: u64) -> Completion {
-        let connection = match session.take().await {
-            Ok(connection) => connection,
-            Err(completion) => return completion,
-        };
         let table = &self.client.config.table;
         let register = &self.register;
         // A delayed write that has already timed out must not overwrite a newer version.
@@ -82,28 +76,17 @@ impl RegisterWorker {
             "INSERT INTO {table}_registers AS old (name, version) VALUES ('{register}', {version}) \
              ON CONFLICT (name) DO UPDATE SET version = excluded.version WHERE old.version < excluded.version"
         );
-        let answer = timeout(self.client.op_timeout, connection.batch_execute(&write)).await;
-        session.finish(connection, answer.map(|answer| answer.map(|()| Reply::Committed))).await
+        session.execute(&write, |_| Reply::Committed).await
     }
 
     async fn read(&self, session: &mut Session<'_>) -> Completion {
-        let connection = match session.take().await {
-            Ok(connection) => connection,
-            Err(completion) => return completion,
-        };
         let read =
             format!("SELECT version FROM {}_registers WHERE name = '{}'", self.client.config.table, self.register);
-        let answer = timeout(self.client.op_timeout, number(&connection, &read)).await;
-        let reply = |version: Option<i64>| Reply::Register { version: version.map(i64::unsigned_abs) };
-        session.finish(connection, answer.map(|answer| answer.map(reply))).await
+        session.execute(&read, |values| Reply::Register { version: number(&values).map(i64::unsigned_abs) }).await
     }
 }
 
-/// Runs a query and returns its number, or `None` if there is no row.
-pub async fn number(connection: &Connection, query: &str) -> Result<Option<i64>, Error> {
-    let answer = connection.simple_query(query).await?;
-    Ok(answer.iter().find_map(|message| match message {
-        SimpleQueryMessage::Row(row) => row.get(0)?.parse().ok(),
-        _ => None,
-    }))
+/// The number that a query has returned, or `None` if there is no row.
+pub fn number(values: &[String]) -> Option<i64> {
+    values.iter().find_map(|value| value.parse().ok())
 }

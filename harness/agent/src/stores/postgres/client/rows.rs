@@ -2,8 +2,6 @@
 
 use async_trait::async_trait;
 use gauntlet_histories::history::Step;
-use tokio::time::timeout;
-use tokio_postgres::SimpleQueryMessage;
 
 use super::PostgresClient;
 use super::session::Session;
@@ -24,21 +22,7 @@ impl<'a> Rows<'a> {
 #[async_trait]
 impl Keys for Rows<'_> {
     async fn apply(&mut self, key: &str, step: &Step) -> Completion {
-        let connection = match self.session.take().await {
-            Ok(connection) => connection,
-            Err(completion) => return completion,
-        };
         let statement = changed_keys::statement(&self.client.config.table, "key", key, step);
-        let answer = timeout(self.client.op_timeout, connection.simple_query(&statement)).await;
-        let answer = answer.map(|answer| answer.map(|messages| changed_keys::reply(step, values(&messages))));
-        self.session.finish(connection, answer).await
+        self.session.execute(&statement, |values| changed_keys::reply(step, values)).await
     }
-}
-
-fn values(messages: &[SimpleQueryMessage]) -> Vec<String> {
-    let value = |message: &SimpleQueryMessage| match message {
-        SimpleQueryMessage::Row(row) => row.get(0).map(str::to_owned),
-        _ => None,
-    };
-    messages.iter().filter_map(value).collect()
 }

@@ -4,7 +4,7 @@ use gauntlet_histories::history::Reply;
 use tokio::time::error::Elapsed;
 use tokio::time::timeout;
 use tokio_postgres::error::SqlState;
-use tokio_postgres::{Client as Connection, Error};
+use tokio_postgres::{Client as Connection, Error, SimpleQueryMessage};
 
 use super::PostgresClient;
 use crate::client::recorder::Completion;
@@ -19,6 +19,16 @@ pub struct Session<'a> {
 impl<'a> Session<'a> {
     pub fn new(client: &'a PostgresClient) -> Self {
         Self { client, connection: None, has_logged_in: false }
+    }
+
+    /// Sends one statement. `reply` makes the reply from the first column of its rows.
+    pub async fn execute(&mut self, statement: &str, reply: impl FnOnce(Vec<String>) -> Reply) -> Completion {
+        let connection = match self.take().await {
+            Ok(connection) => connection,
+            Err(completion) => return completion,
+        };
+        let answer = timeout(self.client.op_timeout, connection.simple_query(statement)).await;
+        self.finish(connection, answer.map(|answer| answer.map(|messages| reply(values(&messages))))).await
     }
 
     /// The connection, for one operation.
@@ -71,6 +81,15 @@ impl<'a> Session<'a> {
     pub fn renew(&mut self) {
         self.connection = None;
     }
+}
+
+/// The first column of each row.
+pub fn values(messages: &[SimpleQueryMessage]) -> Vec<String> {
+    let value = |message: &SimpleQueryMessage| match message {
+        SimpleQueryMessage::Row(row) => row.get(0).map(str::to_owned),
+        _ => None,
+    };
+    messages.iter().filter_map(value).collect()
 }
 
 /// Whether the server rejected the statement. A server that closes the connection may have committed first.
