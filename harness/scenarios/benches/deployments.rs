@@ -8,6 +8,8 @@
 //!
 //! Prints timings without judging them: they depend on the machine. Needs what `gauntlet run` needs.
 
+mod support;
+
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::startup::{WorkloadRef, unmet_conditions};
@@ -22,14 +24,12 @@ use gauntlet_engine::system::System;
 use gauntlet_provider_embedded::Embedded;
 use gauntlet_systems as systems;
 use serde_json::Value;
-use std::error::Error;
 use std::path::Path;
-use std::process::{Command, ExitCode, Stdio};
+use std::process::ExitCode;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
+use support::{Result, kubectl};
 use tokio_util::sync::CancellationToken;
-
-type Result<T, E = Box<dyn Error>> = std::result::Result<T, E>;
 
 const CLUSTER: &str = "metrics";
 const WORKERS: u8 = 4;
@@ -37,24 +37,9 @@ const DRAINS: usize = 3;
 const DRAINED_WITHIN: Duration = Duration::from_secs(180);
 
 fn main() -> ExitCode {
-    // This program is the cluster's server and the agent inside it too.
-    gauntlet_provider_embedded::dispatch();
-    if let Some(exit) = bundled_standins::dispatch() {
-        return exit;
-    }
-    let _ = rustls::crypto::ring::default_provider().install_default();
     // `cargo bench` adds `--bench`.
     let system = std::env::args().skip(1).find(|argument| !argument.starts_with("--"));
-    match tokio::runtime::Runtime::new()
-        .map_err(Into::into)
-        .and_then(|runtime| runtime.block_on(bench(system.as_deref().unwrap_or("cordum"))))
-    {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            eprintln!("{error}");
-            ExitCode::FAILURE
-        }
-    }
+    support::main(bench(system.as_deref().unwrap_or("cordum")))
 }
 
 async fn bench(name: &str) -> Result<()> {
@@ -138,18 +123,10 @@ fn running_on(pod: &Arc<k8s_openapi::api::core::v1::Pod>) -> Option<&str> {
 
 fn kubectl_drain(kubeconfig: &Path, node: &str) -> Result<()> {
     let seconds = DRAINED_WITHIN.as_secs();
-    let ended = Command::new(gauntlet_cluster::host::programs::find("kubectl").unwrap_or_else(|| "kubectl".into()))
-        .arg("--kubeconfig")
-        .arg(kubeconfig)
-        .args(["drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--force"])
-        .arg(format!("--timeout={seconds}s"))
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .output()?;
-    if ended.status.success() {
-        return Ok(());
-    }
-    Err(format!("kubectl drain {node} failed: {}", String::from_utf8_lossy(&ended.stderr)).into())
+    kubectl(
+        kubeconfig,
+        &format!("drain {node} --ignore-daemonsets --delete-emptydir-data --force --timeout={seconds}s"),
+    )
 }
 
 async fn steady(contract: &Contract, workloads: &[WorkloadRef], deployed: &Deployed) -> Result<()> {

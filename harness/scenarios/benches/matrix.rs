@@ -6,6 +6,8 @@
 //!
 //! Prints timings without judging them: they depend on the machine. Needs what `gauntlet run` needs, and `kubectl`.
 
+mod support;
+
 use gauntlet_cluster::probe::Target;
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::provider::ClusterSpec;
@@ -22,11 +24,9 @@ use gauntlet_scenarios::network::prober::{Member, ProbeSource, Role};
 use gauntlet_scenarios::network::sweeps::{self, ProbeRequests as Cells};
 use serde_json::json;
 use std::collections::BTreeMap;
-use std::error::Error;
-use std::process::{Command, ExitCode, Stdio};
+use std::process::ExitCode;
 use std::time::{Duration, Instant};
-
-type Result<T, E = Box<dyn Error>> = std::result::Result<T, E>;
+use support::{Result, kubectl};
 
 const NAMESPACE: &str = "matrix";
 const PODS: usize = 20;
@@ -37,19 +37,7 @@ const RUNNING_WITHIN: Duration = Duration::from_secs(180);
 const SAMPLE: usize = 24;
 
 fn main() -> ExitCode {
-    // This program is the cluster's server and the agent inside it too.
-    gauntlet_provider_embedded::dispatch();
-    if let Some(exit) = bundled_standins::dispatch() {
-        return exit;
-    }
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    match tokio::runtime::Runtime::new().map_err(Into::into).and_then(|runtime| runtime.block_on(bench())) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            eprintln!("{error}");
-            ExitCode::FAILURE
-        }
-    }
+    support::main(bench())
 }
 
 async fn bench() -> Result<()> {
@@ -132,17 +120,7 @@ async fn place(cluster: &dyn Cluster) -> Result<Vec<Member>> {
 }
 
 fn kubectl_exec(kubeconfig: &std::path::Path, from: &Member, target: &Target) -> Result<()> {
-    let ended = Command::new(gauntlet_cluster::host::programs::find("kubectl").unwrap_or_else(|| "kubectl".into()))
-        .arg("--kubeconfig")
-        .arg(kubeconfig)
-        .args(["exec", "-n", &from.namespace, &from.pod, "-c", &from.container, "--", "/gauntlet", "agent", "probe"])
-        .arg(format!("--timeout-ms={}", PATIENCE.as_millis()))
-        .arg(format!("--tcp={}", target.address))
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .output()?;
-    if ended.status.success() {
-        return Ok(());
-    }
-    Err(format!("kubectl exec in {} failed: {}", from.pod, String::from_utf8_lossy(&ended.stderr)).into())
+    let Member { namespace, pod, container, .. } = from;
+    let probe = format!("probe --timeout-ms={} --tcp={}", PATIENCE.as_millis(), target.address);
+    kubectl(kubeconfig, &format!("exec -n {namespace} {pod} -c {container} -- /gauntlet agent {probe}"))
 }
