@@ -17,7 +17,6 @@ use kube::api::{Api, Patch, PatchParams};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -78,11 +77,11 @@ fn all(signers: &Signers, deployment: Deployment<'_>, folder: &Path) -> Result<V
     let mut data = certificates(signers, deployment)?;
     // An invented Secret may have a certificate beside other values.
     for wanted in deployment.secrets() {
-        data.entry((wanted.namespace.value.clone(), wanted.name.value.clone())).or_default().extend(values(wanted)?);
+        data.entry((wanted.namespace.value.clone(), wanted.name.value.clone())).or_default().extend(values(wanted));
     }
     for sourced in &deployment.contract.prerequisites.sourced {
         let others = data.remove(&(sourced.namespace.clone(), sourced.name.clone()));
-        objects.push(sourced_secret(sourced, others.unwrap_or_default())?);
+        objects.push(sourced_secret(sourced, others.unwrap_or_default()));
     }
     objects.extend(data.iter().map(|((namespace, name), data)| secret(namespace, name, data)));
     objects.extend(deployment.claims().map(claim));
@@ -149,51 +148,41 @@ fn certificates(signers: &Signers, deployment: Deployment<'_>) -> Result<Secrets
     Ok(secrets)
 }
 
-fn values(wanted: &Secret) -> Result<BTreeMap<String, String>, Error> {
+fn values(wanted: &Secret) -> BTreeMap<String, String> {
     let value = |value: &SecretValue| match value {
-        SecretValue::Literal(text) => Ok(text.clone()),
+        SecretValue::Literal(text) => text.clone(),
         SecretValue::RandomHex(bytes) => random_hex(*bytes),
     };
-    wanted.values.iter().map(|(key, v)| Ok((key.clone(), value(v)?))).collect()
+    wanted.values.iter().map(|(key, wanted)| (key.clone(), value(wanted))).collect()
 }
 
 /// The Secret with its own values beside this `data`.
-fn sourced_secret(sourced: &SourcedSecret, mut data: BTreeMap<String, String>) -> Result<Value, Error> {
+fn sourced_secret(sourced: &SourcedSecret, mut data: BTreeMap<String, String>) -> Value {
     for (key, pieces) in &sourced.values {
-        data.insert(key.clone(), pieces.iter().map(text).collect::<Result<String, Error>>()?);
+        data.insert(key.clone(), pieces.iter().map(text).collect());
     }
     let mut object = secret(&sourced.namespace, &sourced.name, &data);
     object["type"] = json!(sourced.secret_type);
     object["metadata"]["labels"] = json!(sourced.labels);
-    Ok(object)
+    object
 }
 
 /// Random pieces keep their text while this process runs, so that the Secrets of two releases agree.
-fn text(piece: &Piece) -> Result<String, Error> {
+fn text(piece: &Piece) -> String {
     static DRAWN: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
     match piece {
-        Piece::Given(text) | Piece::Invented { value: SecretValue::Literal(text), .. } => Ok(text.clone()),
+        Piece::Given(text) | Piece::Invented { value: SecretValue::Literal(text), .. } => text.clone(),
         Piece::Invented { id, value: SecretValue::RandomHex(bytes) } => {
-            let new = random_hex(*bytes)?;
-            Ok(DRAWN.lock().entry(id.clone()).or_insert(new).clone())
+            DRAWN.lock().entry(id.clone()).or_insert_with(|| random_hex(*bytes)).clone()
         }
     }
 }
 
 /// Random hex digits. Never derived from the run's seed, so that a report does not reveal secrets.
-fn random_hex(bytes: u16) -> Result<String, Error> {
-    let mut buffer = vec![0_u8; usize::from(bytes)];
-    std::fs::File::open("/dev/urandom")
-        .and_then(|mut file| std::io::Read::read_exact(&mut file, &mut buffer))
-        .with_context(|| "cannot generate a random secret")?;
+fn random_hex(bytes: u16) -> String {
     // The first digit is a letter: NATS, for one, reads a variable that begins with a decimal digit as a number.
-    if let Some(first) = buffer.first_mut() {
-        *first = 0xa0 + *first % 0x60;
-    }
-    Ok(buffer.iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    }))
+    let byte = |at: u16| if at == 0 { rand::random_range(0xa0..=0xff_u8) } else { rand::random() };
+    (0..bytes).map(|at| format!("{:02x}", byte(at))).collect()
 }
 
 fn secret(namespace: &str, name: &str, data: &BTreeMap<String, String>) -> Value {
@@ -219,21 +208,21 @@ mod tests {
 
     #[test]
     fn only_pieces_with_the_same_id_get_the_same_text() {
-        let drawn = |id: &str| text(&Piece::Invented { id: id.to_owned(), value: SecretValue::RandomHex(16) }).unwrap();
+        let drawn = |id: &str| text(&Piece::Invented { id: id.to_owned(), value: SecretValue::RandomHex(16) });
         assert_eq!(drawn("db#password"), drawn("db#password"));
         assert_ne!(drawn("db#password"), drawn("db#token"));
     }
 
     #[test]
     fn random_secrets_are_as_long_as_asked_and_differ() {
-        let a = random_hex(32).unwrap();
-        let b = random_hex(32).unwrap();
+        let a = random_hex(32);
+        let b = random_hex(32);
         assert_eq!(a.len(), 64);
         assert_ne!(a, b);
     }
 
     #[test]
     fn random_secrets_do_not_look_like_numbers() {
-        assert!((0..100).all(|_| random_hex(4).unwrap().starts_with(char::is_alphabetic)));
+        assert!((0..100).all(|_| random_hex(4).starts_with(char::is_alphabetic)));
     }
 }
