@@ -46,74 +46,54 @@ pub struct Config {
     /// The control plane.
     pub kubernetes: Programs,
     /// Programs for recipes that are not below `/usr`, by name.
-    #[serde(default)]
     pub programs: BTreeMap<String, PathBuf>,
     /// After how many seconds of silence a node counts as lost, in place of Kubernetes' default.
     /// Its heartbeats then come five times as often.
-    #[serde(default)]
     pub node_grace_seconds: Option<u32>,
     /// The rules of Services change at most once in so many seconds, as with kube-proxy's `minSyncPeriod`:
     /// connections are sent to pods that have just gone. 0 is at once.
-    #[serde(default)]
     pub min_sync_period_seconds: u32,
     /// The rules of Services follow a change of endpoints up to so late, even if they have not changed for that period.
-    #[serde(default)]
     pub sync_latency_milliseconds: u32,
     /// NetworkPolicies admit a new pod as a peer up to so long after its start, as on real clusters, where its
     /// address has to reach the rules of every node: until then its connections to restricted pods are refused.
     /// 0 is before its start.
-    #[serde(default)]
     pub peer_delay_milliseconds: u32,
     /// The first container of a node that needs an image waits for it up to so long, as for a registry.
     /// 0 has all images on all nodes.
-    #[serde(default)]
     pub image_pull_milliseconds: u32,
     /// Each node takes a time of its own, up to so long, to begin with a new pod. With 0 all begin at once.
-    #[serde(default)]
     pub pod_start_milliseconds: u32,
     /// How long DNS caches answers, including NXDOMAIN. 0 queries the API each time.
-    #[serde(default)]
     pub dns_cache_seconds: u32,
     /// The seed of randomized delays.
-    #[serde(default)]
     pub seed: u64,
     /// Whether `hostPath` volumes and privileged containers reach the machine's own files, devices and processes.
     /// Otherwise nodes have disks of their own, and privileges end at the container.
-    #[serde(default)]
     pub host_access: bool,
     /// Whether each persistent volume is a file system of its own, which can be filled. Its content is in memory,
     /// so that pods with claims have no memory limits.
-    #[serde(default)]
     pub separate_volumes: bool,
     /// Whether the start fails if layers of images cannot be mounted. Packaged programs run without that.
-    #[serde(default)]
     pub needs_layers: bool,
     /// Whether each node is labelled as a zone of its own, as clouds label nodes that are far apart:
     /// pods that must be spread over zones go to labelled nodes only.
-    #[serde(default)]
     pub zones: bool,
     /// Whether it lives in a user namespace, for an ordinary user. Set by the launcher.
-    #[serde(default)]
     pub rootless: bool,
     /// User and group ids that pods need. Rootless clusters have ids above 65535 only if they are listed here; at most
     /// 150.
-    #[serde(default)]
     pub ids: Vec<u32>,
     /// Additional image recipes, which take precedence over the built-in ones.
-    #[serde(default)]
     pub images: Vec<ImageSpec>,
     /// Real images that are in the cache, by their names in pods; `None` where the packaged program runs. They take
     /// precedence over recipes.
-    #[serde(default)]
     pub pulled: BTreeMap<String, Option<Image>>,
     /// Where further images come from. Without it, only recipes run for them.
-    #[serde(default)]
     pub pulls: Option<Settings>,
     /// The folder of the cache. Set by the launcher.
-    #[serde(default)]
     pub image_cache: PathBuf,
     /// Hosts outside of the cluster that pods may reach.
-    #[serde(default)]
     pub allowed_hosts: Vec<AllowedHost>,
 }
 

@@ -31,7 +31,6 @@ pub struct ClusterInfo {
     /// Whether containers get no more CPU, memory and processes than their limits say.
     pub enforces_limits: bool,
     /// Hosts that are not the cluster's, which its pods reach where policies allow it.
-    #[serde(default)]
     pub outside: Vec<OutsideHost>,
 }
 

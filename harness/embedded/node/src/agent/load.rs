@@ -20,7 +20,6 @@ pub struct Load {
     /// Percent of each container's CPU request.
     pub percent: u32,
     /// Percent of each container's memory request. Without it, memory is reported as measured.
-    #[serde(default)]
     pub memory_percent: Option<u32>,
 }
 
