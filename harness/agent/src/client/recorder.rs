@@ -69,16 +69,12 @@ struct Tally {
     refused: u64,
     failed: u64,
     unknown: u64,
-    last_ok: Option<Instant>,
 }
 
 impl Tally {
     fn add(&mut self, outcome: Outcome) {
         match outcome {
-            Outcome::Ok => {
-                self.ok += 1;
-                self.last_ok = Some(Instant::now());
-            }
+            Outcome::Ok => self.ok += 1,
             Outcome::Refused => self.refused += 1,
             Outcome::Failed => self.failed += 1,
             Outcome::Unknown => self.unknown += 1,
@@ -86,9 +82,7 @@ impl Tally {
     }
 
     fn json(&self) -> Value {
-        let last_ok = self.last_ok.map(|at| at.elapsed().as_millis() as u64);
-        json!({"ok": self.ok, "refused": self.refused, "failed": self.failed, "unknown": self.unknown,
-            "last_ok_ms_ago": last_ok})
+        json!({"ok": self.ok, "refused": self.refused, "failed": self.failed, "unknown": self.unknown})
     }
 }
 
