@@ -23,7 +23,7 @@ pub async fn render(
     check_keys(&path, overlay)?;
     if !chart::is_chart(&path) {
         let restrictor = given.max(overlay.load_restrictor);
-        let rendered = render::render_for(&path, copy.as_deref(), restrictor, &settings.api_versions).await?;
+        let rendered = render::render(&path, copy.as_deref(), restrictor, &settings.api_versions).await?;
         return Ok(in_namespace(rendered, overlay));
     }
     if let Some(copy) = copy.filter(|copy| copy.is_file())

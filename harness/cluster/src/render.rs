@@ -159,22 +159,15 @@ pub async fn mutant(folder: &Path, of_overlay: LoadRestrictor) -> Result<Rendere
     let own: Value = yaml::parse(&file.display().to_string(), &text_of(&file)?)
         .map_err(|problem| Error::input(problem.to_string()))?;
     let is_off = own["metadata"]["annotations"][OF_MUTANT] == LoadRestrictor::Off.as_str();
-    Ok(render(folder, None, if is_off { LoadRestrictor::Off } else { of_overlay }).await?)
+    Ok(render(folder, None, if is_off { LoadRestrictor::Off } else { of_overlay }, &[]).await?)
 }
 
-/// Renders a kustomization folder or reads a manifest. `copy` is used where no program can render.
+/// Renders a kustomization folder or reads a manifest. `copy` is used where no program can render. The charts of
+/// `helmCharts` see `api_versions` besides those of Kubernetes.
 ///
 /// # Errors
 /// The overlay does not render (with the renderer's message), is not YAML, or there is neither a renderer nor a copy.
-pub async fn render(overlay: &Path, copy: Option<&Path>, restrictor: LoadRestrictor) -> Result<Rendered, NotRendered> {
-    render_for(overlay, copy, restrictor, &[]).await
-}
-
-/// As [`render`], with the APIs that the charts of `helmCharts` see besides those of Kubernetes.
-///
-/// # Errors
-/// As [`render`].
-pub async fn render_for(
+pub async fn render(
     overlay: &Path,
     copy: Option<&Path>,
     restrictor: LoadRestrictor,
@@ -317,7 +310,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_missing_overlay_is_invalid_input() {
-        let error = render(Path::new("/nonexistent/overlay"), None, LoadRestrictor::RootOnly)
+        let error = render(Path::new("/nonexistent/overlay"), None, LoadRestrictor::RootOnly, &[])
             .await
             .map_err(Error::from)
             .unwrap_err();
@@ -330,7 +323,7 @@ mod tests {
         let file = tempfile::NamedTempFile::new().unwrap();
         gauntlet_confinement::grants::allow_path(file.path());
         std::fs::write(file.path(), "apiVersion: v1\nkind: ConfigMap\n---\nfoo: 1\n").unwrap();
-        let error = render(file.path(), None, LoadRestrictor::RootOnly).await.map_err(Error::from).unwrap_err();
+        let error = render(file.path(), None, LoadRestrictor::RootOnly, &[]).await.map_err(Error::from).unwrap_err();
         assert!(error.message.ends_with("document 2 is not a Kubernetes object"), "{error}");
     }
 }

@@ -318,7 +318,7 @@ impl System {
             for path in self.step_paths() {
                 rendered.insert(
                     path.to_owned(),
-                    render::render(&self.folder.join(path), None, self.restrictor_of_overlay()).await?.objects,
+                    render::render(&self.folder.join(path), None, self.restrictor_of_overlay(), &[]).await?.objects,
                 );
             }
             Ok(rendered)

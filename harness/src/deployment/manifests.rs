@@ -237,7 +237,7 @@ async fn kustomization(
     }
     let Ok((asked, Rendered { objects, by })) = result else {
         // Render it directly, so that an error refers to the user's kustomization.
-        let Rendered { objects, by } = render::render_for(folder, None, restrictor, api_versions).await?;
+        let Rendered { objects, by } = render::render(folder, None, restrictor, api_versions).await?;
         return Ok((objects.into_iter().map(|object| Manifest { object, file: shown.clone() }).collect(), by));
     };
     let manifest = |mut object: Value| {
@@ -281,7 +281,7 @@ async fn origins(
     let text = json!({"resources": resources, "components": components, "buildMetadata": ["originAnnotations"]});
     let text = text.to_string();
     std::fs::write(scratch.join(KUSTOMIZATIONS[0]), text).with_context(doing)?;
-    let rendered = render::render_for(&scratch, None, restrictor, api_versions).await?;
+    let rendered = render::render(&scratch, None, restrictor, api_versions).await?;
     Ok((scratch, rendered))
 }
 

@@ -127,7 +127,7 @@ impl Rendering<'_> {
         std::fs::write(&file, content.to_string()).with_context(|| format!("cannot write {}", file.display()))?;
         mirror.link_the_rest(&self.checkout.top)?;
         ensure_renderer(&copy, self.options.no_install).await.map_err(NotRead::Unavailable)?;
-        let rendered = render::render_for(&copy, None, LoadRestrictor::Off, self.api_versions()).await;
+        let rendered = render::render(&copy, None, LoadRestrictor::Off, self.api_versions()).await;
         let Rendered { objects, by } = rendered.map_err(|why| without_prefix(not_read(why), mirror.root()))?;
         let manifest = |mut object: Value| {
             let file = self.shown(&folder.join(taken_origin(&mut object).unwrap_or_default()));

@@ -25,7 +25,7 @@ pub(super) async fn changed(objects: Vec<Value>, kustomizations: &[Value]) -> Re
         write(KUSTOMIZATIONS[0], kustomization.to_string())?;
         let shown = folder.path().display().to_string();
         let failed = |error: Error| Error::input(error.message.replace(&shown, "its post-renderer"));
-        let rendered = render::render(folder.path(), None, LoadRestrictor::RootOnly).await;
+        let rendered = render::render(folder.path(), None, LoadRestrictor::RootOnly, &[]).await;
         objects = rendered.map_err(|why| failed(why.into()))?.objects;
     }
     Ok([hooks, objects].concat())
