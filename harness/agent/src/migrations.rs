@@ -69,14 +69,9 @@ pub async fn run(place: &str) -> Result<ExitCode> {
 }
 
 /// The failure that [`FAILS`] asks for.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{FAILS} is set")]
 struct FailedHalfway;
-
-impl std::fmt::Display for FailedHalfway {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(formatter, "{FAILS} is set")
-    }
-}
 
 /// Retries until the database accepts the connection.
 async fn connect(server: &Config) -> Result<Client> {

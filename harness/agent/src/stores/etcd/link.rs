@@ -2,8 +2,6 @@
 //! member is known.
 
 use std::collections::HashMap;
-use std::error::Error;
-use std::fmt::{self, Display, Formatter};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -36,23 +34,15 @@ const CANCELLED: [u16; 2] = [408, 499];
 const EVERYTHING: &[u8] = &[0];
 
 /// Why a request failed.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum Failure {
     /// The request definitely had no effect.
+    #[error("{0}")]
     Refused(String),
     /// The request may have taken effect, or still may.
+    #[error("{0}")]
     Unknown(String),
 }
-
-impl Display for Failure {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Refused(why) | Self::Unknown(why) => f.write_str(why),
-        }
-    }
-}
-
-impl Error for Failure {}
 
 /// A stored key with its value and revisions.
 #[derive(Debug, Clone, PartialEq, Eq)]
