@@ -70,7 +70,6 @@ pub mod manifests;
 pub mod matrix;
 pub mod names;
 pub mod node_agent;
-pub mod pattern;
 pub mod placement;
 pub mod problem;
 pub mod proof;
@@ -97,6 +96,7 @@ pub use check::{Check, CheckKind, CheckResult, Metric, Outcome, Situation, Subje
 pub use contract::Contract;
 pub use error::Error;
 pub use event::{Event, Record};
+pub use gauntlet_api_formats::pattern;
 pub use gauntlet_findings::{Finding, duration, finding, findings, words};
 pub use proof::Proof;
 pub use redact::Redactor;

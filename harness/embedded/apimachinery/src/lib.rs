@@ -22,7 +22,7 @@ pub mod store;
 pub mod timestamp;
 
 pub use api::Api;
-pub use gauntlet_api_formats::{quantity, replacement, selector};
+pub use gauntlet_api_formats::{pattern, quantity, replacement, selector};
 pub use object::{Object, ObjectKey};
 pub use resource::GroupResource;
 pub use status::{Result, Status};

@@ -17,6 +17,7 @@ mod uploaders;
 
 use std::path::{Path, PathBuf};
 
+use embedded_apimachinery::pattern;
 use embedded_images::{Image, cache};
 use serde::{Deserialize, Serialize};
 
@@ -138,16 +139,9 @@ pub fn normalise(image: &str) -> String {
 
 fn matches(pattern: &str, image: &str) -> bool {
     match pattern.strip_suffix(":*") {
-        Some(path) => image.rsplit_once(':').is_some_and(|(image_path, _)| fits(path, image_path)),
-        None => fits(pattern, image),
+        Some(path) => image.rsplit_once(':').is_some_and(|(image_path, _)| pattern::matches(path, image_path)),
+        None => pattern::matches(pattern, image),
     }
-}
-
-/// Whether a name matches a pattern in which `*` is a wildcard.
-fn fits(pattern: &str, name: &str) -> bool {
-    let Some((before, after)) = pattern.split_once('*') else { return pattern == name };
-    let rest = name.strip_prefix(before);
-    rest.is_some_and(|rest| (0..=rest.len()).any(|at| rest.get(at..).is_some_and(|rest| fits(after, rest))))
 }
 
 #[cfg(test)]

@@ -3,8 +3,8 @@
 /// Whether a pattern matches the whole text.
 ///
 /// ```
-/// assert!(gauntlet_core::pattern::matches("web:v*", "web:v1.2"));
-/// assert!(!gauntlet_core::pattern::matches("web", "web:v1.2"));
+/// assert!(gauntlet_api_formats::pattern::matches("web:v*", "web:v1.2"));
+/// assert!(!gauntlet_api_formats::pattern::matches("web", "web:v1.2"));
 /// ```
 pub fn matches(pattern: &str, text: &str) -> bool {
     match pattern.split_once('*') {
