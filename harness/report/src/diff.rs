@@ -16,6 +16,7 @@ use gauntlet_core::event::RunHeader;
 use gauntlet_core::terminal::printable;
 use gauntlet_core::words::number;
 use gauntlet_core::{Metric, Verdict};
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::time::Duration;
 use timeline::Side;
@@ -75,9 +76,7 @@ fn headers(one: &RunModel, other: &RunModel) -> String {
     }
     fact("cluster", &before.provider, &after.provider);
     fact("seed", &before.seed.to_string(), &after.seed.to_string());
-    let mut programs: Vec<&String> = before.versions.keys().chain(after.versions.keys()).collect();
-    programs.sort();
-    programs.dedup();
+    let programs: BTreeSet<&String> = before.versions.keys().chain(after.versions.keys()).collect();
     for program in programs {
         let version_in = |header: &RunHeader| header.versions.get(program).map_or("none".to_owned(), Clone::clone);
         fact(program, &version_in(before), &version_in(after));

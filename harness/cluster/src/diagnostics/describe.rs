@@ -2,6 +2,7 @@
 
 use super::objects::Found;
 use serde_json::Value;
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 /// Summarizes nodes, workloads, pods, disruption budgets and claims, with details of unhealthy pods.
@@ -160,10 +161,8 @@ fn claim(claim: &Value) -> String {
 
 /// The event objects, the newest last.
 pub fn events(found: &Found) -> String {
-    let mut lines: Vec<String> = found.by_kind("events").map(event).collect();
-    lines.sort();
-    lines.dedup();
-    lines.concat()
+    let lines: BTreeSet<String> = found.by_kind("events").map(event).collect();
+    String::from_iter(lines)
 }
 
 fn event(event: &Value) -> String {

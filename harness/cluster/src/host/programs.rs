@@ -7,7 +7,7 @@ use gauntlet_core::manifests::image::short_name;
 use gauntlet_programs::{Release, releases};
 pub use gauntlet_programs::{find, search_path};
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A program and the Debian package that has it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -122,11 +122,8 @@ pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool], real: &[St
     let has_redis = contract.images.iter().any(|image| image.nearest == Some(NearestProgram::RedisForDragonfly));
     let nearest = REDIS.into_iter().filter(|_| has_redis);
     let of_cluster = cluster_programs().into_iter().chain(ingress).chain(monitoring).chain(alerting).chain(nearest);
-    let mut programs: Vec<Program> =
-        of_cluster.chain(stores).chain(packaged(objects, real).flat_map(image_programs)).collect();
-    programs.sort();
-    programs.dedup();
-    programs
+    let programs = of_cluster.chain(stores).chain(packaged(objects, real).flat_map(image_programs));
+    Vec::from_iter(BTreeSet::from_iter(programs))
 }
 
 /// The names of a deployment's images, [short](short_name) where they are official ones.
@@ -227,10 +224,7 @@ pub fn missing(needed: &[Program]) -> Vec<Program> {
 
 /// The packages of these programs, without duplicates.
 pub fn packages(programs: &[Program]) -> Vec<&'static str> {
-    let mut packages: Vec<&str> = programs.iter().map(|program| program.package).collect();
-    packages.sort_unstable();
-    packages.dedup();
-    packages
+    Vec::from_iter(BTreeSet::from_iter(programs.iter().map(|program| program.package)))
 }
 
 /// The reported versions of the programs that affect the result.

@@ -9,7 +9,7 @@ use gauntlet_core::property::{ABSENT, Compared, PropertyDifference};
 use gauntlet_core::{Check, CheckResult, Error, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::ResultContext;
 use http::{HeaderMap, Request};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 check_kinds! {
@@ -72,9 +72,7 @@ fn judge(check: &Check, header: &str, answers: &[(&str, HeaderMap)]) -> CheckRes
         };
         differences.insert(path, PropertyDifference::new(property(path), SUBJECT, found));
     }
-    let mut properties: Vec<String> = echoed.iter().map(|(path, _)| property(path)).collect();
-    properties.sort();
-    properties.dedup();
+    let properties = Vec::from_iter(BTreeSet::from_iter(echoed.iter().map(|(path, _)| property(path))));
     let differences: Vec<PropertyDifference> = differences.into_values().collect();
     if !differences.is_empty() {
         check.broken(Compared { properties, differences })

@@ -194,9 +194,7 @@ impl Unserved {
 fn unserved(text: &mut String, before: &ScenarioTimeline, after: &ScenarioTimeline) {
     let old = longest(before);
     let new = longest(after);
-    let mut clients: Vec<&String> = old.keys().chain(new.keys()).collect();
-    clients.sort();
-    clients.dedup();
+    let clients: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
     for client in clients {
         let describe_longest =
             |longest: &BTreeMap<String, Unserved>| longest.get(client).map_or("none".to_owned(), Unserved::describe);

@@ -7,6 +7,7 @@ use gauntlet_stores::driver::{self, PeerPort};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// One probe: a client with certain credentials on one port.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -102,10 +103,7 @@ fn host_names(promised: Promised<'_>, pod: &str, dialled: &[String]) -> Vec<Stri
         None if is_pod(host) => pod.to_owned(),
         _ => host.to_owned(),
     });
-    let mut names: Vec<String> = names.chain(dialled.iter().cloned()).collect();
-    names.sort();
-    names.dedup();
-    names
+    Vec::from_iter(BTreeSet::from_iter(names.chain(dialled.iter().cloned())))
 }
 
 #[cfg(test)]
