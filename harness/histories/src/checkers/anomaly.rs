@@ -260,6 +260,28 @@ pub enum Counted {
     Evictions,
 }
 
+/// The result of a checker that judges reads against what was acknowledged.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Report {
+    /// The acknowledged writes or transfers, if the checker counts them.
+    pub acknowledged: u64,
+    /// The answered reads that could show an anomaly: of all accounts, or of what had been written before they began.
+    pub reads: u64,
+    pub findings: Vec<Anomaly>,
+    pub insufficient: Vec<Shortfall>,
+}
+
+impl Report {
+    /// Excludes the reads that a loss of writes explains. Versions that nobody had written remain.
+    pub fn excuse_losses(&mut self) {
+        self.findings.retain(|anomaly| anomaly.kind() != AnomalyKind::StaleRead);
+    }
+
+    pub fn conclude(&self) -> Conclusion {
+        Conclusion::new(&self.findings, &self.insufficient)
+    }
+}
+
 /// The conclusion from a checker's findings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Conclusion {

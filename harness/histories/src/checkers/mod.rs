@@ -40,7 +40,7 @@ pub mod writes;
 #[cfg(test)]
 mod model_tests;
 
-pub use anomaly::{Anomalies, Anomaly, AnomalyKind, Conclusion, Counted, Evidence, Found, Shortfall, Tally};
+pub use anomaly::{Anomalies, Anomaly, AnomalyKind, Conclusion, Counted, Evidence, Found, Report, Shortfall, Tally};
 
 use serde::{Deserialize, Serialize};
 

@@ -6,30 +6,10 @@
 
 use std::collections::BTreeMap;
 
-use super::anomaly::{Anomaly, AnomalyKind, Conclusion, Counted, Shortfall};
+use super::anomaly::{Anomaly, Counted, Report, Shortfall};
 use super::order::Clock;
 use crate::history::{Attempt, History, Operation, Reply};
 use crate::item::Item;
-
-/// The result of checking the reads.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Report {
-    /// Answered reads that began after a write to their register was acknowledged.
-    pub reads: u64,
-    pub findings: Vec<Anomaly>,
-    pub insufficient: Vec<Shortfall>,
-}
-
-impl Report {
-    /// Excludes the reads that a loss of writes explains. Versions that nobody had written remain.
-    pub fn excuse_losses(&mut self) {
-        self.findings.retain(|anomaly| anomaly.kind() != AnomalyKind::StaleRead);
-    }
-
-    pub fn conclude(&self) -> Conclusion {
-        Conclusion::new(&self.findings, &self.insufficient)
-    }
-}
 
 /// The highest version that was known at each time, in chronological order.
 struct Highest(Vec<(u64, u64)>);
@@ -129,6 +109,7 @@ fn registers(history: &History) -> BTreeMap<&str, Register<'_>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::checkers::Conclusion;
     use crate::checkers::testing::attempt;
     use crate::history::{Outcome, Stamp};
 

@@ -6,26 +6,10 @@
 
 use std::collections::BTreeMap;
 
-use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
+use super::anomaly::{Anomaly, Counted, Report, Shortfall};
 use super::order::{Clock, Placed, inversions};
 use crate::history::{Attempt, History, Observation, Operation, Reply};
 use crate::item::Item;
-
-/// The result of checking the revisions.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Report {
-    pub acknowledged: u64,
-    /// Answered reads that began after the write of their key was acknowledged.
-    pub reads: u64,
-    pub findings: Vec<Anomaly>,
-    pub insufficient: Vec<Shortfall>,
-}
-
-impl Report {
-    pub fn conclude(&self) -> Conclusion {
-        Conclusion::new(&self.findings, &self.insufficient)
-    }
-}
 
 /// Judges every key that was written. Fewer than `needed` reads after an acknowledged write are insufficient.
 pub fn check(history: &History, needed: u64) -> Report {
@@ -164,6 +148,7 @@ fn keys(history: &History) -> BTreeMap<&str, Key<'_>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::checkers::Conclusion;
     use crate::checkers::testing::{attempt, history};
     use crate::history::{Attempt, Dump, Outcome};
 

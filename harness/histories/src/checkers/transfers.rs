@@ -4,25 +4,8 @@
 //! holds if a replica is promoted without the last transfers, so no data loss that a contract allows excuses a
 //! different sum. For the same reason, unknown outcomes need no special handling.
 
-use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
+use super::anomaly::{Anomaly, Counted, Report, Shortfall};
 use crate::history::{History, Operation, Reply};
-
-/// The result of checking the sums.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Report {
-    /// Reads of all accounts that were answered.
-    pub reads: u64,
-    /// Transfers that were acknowledged.
-    pub transfers: u64,
-    pub findings: Vec<Anomaly>,
-    pub insufficient: Vec<Shortfall>,
-}
-
-impl Report {
-    pub fn conclude(&self) -> Conclusion {
-        Conclusion::new(&self.findings, &self.insufficient)
-    }
-}
 
 /// Judges every read of all accounts. Fewer than `needed` reads or acknowledged transfers are insufficient: without
 /// transfers the sum is trivially correct.
@@ -30,7 +13,7 @@ pub fn check(history: &History, needed: u64) -> Report {
     let mut report = Report::default();
     for attempt in history.attempts.iter().filter(|attempt| attempt.is_ok()) {
         match (&attempt.op, &attempt.reply) {
-            (Operation::Transfer { .. }, _) => report.transfers += 1,
+            (Operation::Transfer { .. }, _) => report.acknowledged += 1,
             (Operation::Total { expected }, Some(Reply::Total { total })) => {
                 report.reads += 1;
                 if total != expected {
@@ -41,7 +24,7 @@ pub fn check(history: &History, needed: u64) -> Report {
             _ => {}
         }
     }
-    for (operations, seen) in [(Counted::Reads, report.reads), (Counted::Transfers, report.transfers)] {
+    for (operations, seen) in [(Counted::Reads, report.reads), (Counted::Transfers, report.acknowledged)] {
         if seen < needed {
             report.insufficient.push(Shortfall::TooFew { operations, seen, needed });
         }
@@ -52,6 +35,7 @@ pub fn check(history: &History, needed: u64) -> Report {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::checkers::Conclusion;
     use crate::checkers::testing::attempt;
     use crate::history::{Attempt, Outcome};
 
