@@ -3,7 +3,7 @@
 //! Manifests only request confinement: the image, the container runtime and the processes themselves affect the result.
 
 use crate::contract::workload::Security;
-use crate::property::PropertyDifference;
+use crate::property::{Compared, PropertyDifference};
 use serde::{Deserialize, Serialize};
 
 /// A container's confinement, as read from another container that shares its process namespace.
@@ -56,21 +56,14 @@ pub struct Process {
     pub filters_system_calls: bool,
 }
 
-/// Properties that were compared, and those that are not as promised.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Comparison {
-    pub properties: Vec<String>,
-    pub differences: Vec<PropertyDifference>,
-}
-
 /// Whether the promise forbids anything that is observable in a container.
 pub fn is_restricted(promised: &Security) -> bool {
     !compare(promised, &[(String::new(), Confinement::default())]).properties.is_empty()
 }
 
 /// Compares named containers with the promised security context.
-pub fn compare(promised: &Security, containers: &[(String, Confinement)]) -> Comparison {
-    let mut comparison = Comparison::default();
+pub fn compare(promised: &Security, containers: &[(String, Confinement)]) -> Compared {
+    let mut comparison = Compared::default();
     for (name, found) in containers {
         compare_processes(&mut comparison, promised, name, &found.processes);
         if promised.read_only_root {
@@ -89,7 +82,7 @@ pub fn compare(promised: &Security, containers: &[(String, Confinement)]) -> Com
 }
 
 /// Every attempt at what the promise rules out must have been refused.
-fn compare_attempts(comparison: &mut Comparison, promised: &Security, container: &str, attempts: &Attempts) {
+fn compare_attempts(comparison: &mut Compared, promised: &Security, container: &str, attempts: &Attempts) {
     let mut refused = |what: &str, instead: Option<String>| {
         comparison.expect(format!("attempt of {container} to {what}"), "not allowed".into(), instead);
     };
@@ -115,7 +108,7 @@ fn dropped_bits(promised: &Security) -> u64 {
     promised.drop_capabilities.iter().fold(0, |bits, name| bits | bits_of(name))
 }
 
-fn compare_processes(comparison: &mut Comparison, promised: &Security, container: &str, processes: &[Process]) {
+fn compare_processes(comparison: &mut Compared, promised: &Security, container: &str, processes: &[Process]) {
     let mut each = |property: &str, expected: String, instead: &dyn Fn(&Process) -> Option<String>| {
         let first = processes
             .iter()
@@ -155,7 +148,7 @@ fn compare_processes(comparison: &mut Comparison, promised: &Security, container
     }
 }
 
-impl Comparison {
+impl Compared {
     /// Records a compared property. `instead` is the value found if it differs from `expected`.
     fn expect(&mut self, property: String, expected: String, instead: Option<String>) {
         if let Some(found) = instead {

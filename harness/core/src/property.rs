@@ -7,7 +7,7 @@ use std::fmt;
 
 findings! {
     /// The labels of all compared properties, and those that are not as promised.
-    #[derive(Deserialize)]
+    #[derive(Debug, Clone, Default, Deserialize)]
     pub Compared { properties: Vec<String>, differences: Vec<PropertyDifference> } = "compared"
         => match differences.is_empty() {
             true => list(properties),

@@ -13,7 +13,7 @@ use futures::future::join_all;
 use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{probe, ready};
-use gauntlet_core::confinement::{self, Attempts, Comparison, Confinement, Process};
+use gauntlet_core::confinement::{self, Attempts, Confinement, Process};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::{Security, WorkloadEntry};
 use gauntlet_core::duration::HumanDuration;
@@ -193,15 +193,14 @@ async fn look_at(ctx: &InspectionContext, check: &Check, promised: Promised<'_>,
 }
 
 /// Any difference breaks the promise. It holds only if every container was inspected.
-fn judge(check: &Check, compared: Comparison, unseen: BTreeMap<String, String>) -> CheckResult {
-    let Comparison { properties, differences } = compared;
-    if !differences.is_empty() {
-        return check.broken(Compared { properties, differences });
+fn judge(check: &Check, compared: Compared, unseen: BTreeMap<String, String>) -> CheckResult {
+    if !compared.differences.is_empty() {
+        return check.broken(compared);
     }
-    if !unseen.is_empty() || properties.is_empty() {
+    if !unseen.is_empty() || compared.properties.is_empty() {
         return check.unknown(HiddenContainers { errors: unseen });
     }
-    check.held(Compared { properties, differences })
+    check.held(compared)
 }
 
 /// A container to inspect.
@@ -452,15 +451,15 @@ mod tests {
     #[test]
     fn promise_holds_only_if_every_container_was_inspected() {
         let check = Check::new("security.pods", CONFINEMENT, "p");
-        let seen = Comparison { properties: vec!["user".to_owned()], differences: vec![] };
-        let differs = Comparison { differences: vec![PropertyDifference::new("user", "999", "0")], ..seen.clone() };
+        let seen = Compared { properties: vec!["user".to_owned()], differences: vec![] };
+        let differs = Compared { differences: vec![PropertyDifference::new("user", "999", "0")], ..seen.clone() };
         let all = BTreeMap::new();
         let unseen = BTreeMap::from([("proxy of web-0".to_owned(), "no answer".to_owned())]);
         for (compared, unseen, outcome) in [
             (&seen, &all, Outcome::Held),
             (&seen, &unseen, Outcome::Unknown),
             (&differs, &unseen, Outcome::Broken),
-            (&Comparison::default(), &all, Outcome::Unknown),
+            (&Compared::default(), &all, Outcome::Unknown),
         ] {
             assert_eq!(judge(&check, compared.clone(), unseen.clone()).outcome, outcome, "{compared:?} {unseen:?}");
         }
