@@ -26,6 +26,15 @@ impl Output {
     }
 }
 
+/// What a successful command has printed.
+///
+/// # Errors
+/// The error output of a command that failed, or why it could not run.
+pub fn printed(output: Result<Output, Error>) -> Result<String, String> {
+    let output = output.map_err(|error| error.message)?;
+    if output.success() { Ok(output.stdout) } else { Err(output.stderr.trim().to_owned()) }
+}
+
 /// A container of a pod.
 #[derive(Debug, Clone, Copy)]
 pub struct ContainerRef<'a> {

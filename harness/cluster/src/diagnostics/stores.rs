@@ -105,11 +105,7 @@ impl Member<'_> {
             Some(password) => exec::exec_with_secret(access, place, command, password, ANSWERS_WITHIN).await,
             None => exec::exec(access, place, command, ANSWERS_WITHIN).await,
         };
-        match output {
-            Ok(output) if output.success() => Ok(output.stdout),
-            Ok(output) => Err(output.stderr.trim().to_owned()),
-            Err(error) => Err(error.message),
-        }
+        exec::printed(output)
     }
 
     async fn get(&self, path: &str) -> Result<String, String> {

@@ -1,7 +1,7 @@
 //! The pods of a store, and commands in them.
 
 use super::addresses;
-use gauntlet_cluster::exec::{self, ContainerRef, Output};
+use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::ready;
 use gauntlet_core::Error;
 use gauntlet_core::contract::store::{Part, Store};
@@ -118,7 +118,7 @@ impl<'a> Members<'a> {
         command: &[&str],
         within: Duration,
     ) -> Result<String, String> {
-        printed(match self.store.secret_for(command) {
+        exec::printed(match self.store.secret_for(command) {
             Some(secret) => exec::exec_with_secret(self.ctx.access(), place, command, secret, within).await,
             None => exec::exec_read_only(self.ctx.access(), place, command, within).await,
         })
@@ -129,17 +129,9 @@ impl<'a> Members<'a> {
     /// # Errors
     /// The command failed or timed out; it may have been executed.
     pub async fn execute(&self, pod: &str, command: &[&str], within: Duration) -> Result<String, String> {
-        printed(match self.store.secret_for(command) {
+        exec::printed(match self.store.secret_for(command) {
             Some(secret) => exec::exec_with_secret(self.ctx.access(), self.place(pod), command, secret, within).await,
             None => exec::exec(self.ctx.access(), self.place(pod), command, within).await,
         })
-    }
-}
-
-fn printed(output: Result<Output, Error>) -> Result<String, String> {
-    match output {
-        Ok(output) if output.success() => Ok(output.stdout),
-        Ok(output) => Err(output.stderr.trim().to_owned()),
-        Err(error) => Err(error.message),
     }
 }
