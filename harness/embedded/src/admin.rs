@@ -619,7 +619,6 @@ mod tests {
             nodes: vec!["node-1".into()],
             pid: 7,
             enforces_limits: true,
-            ready_at: "2026-01-01T00:00:00Z".into(),
             outside: Vec::new(),
         }
     }

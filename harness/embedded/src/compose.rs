@@ -11,7 +11,7 @@ use embedded_apimachinery::client::Client;
 use embedded_apimachinery::resource::{
     API_SERVICES, ENDPOINT_SLICES, NAMESPACES, NETWORK_POLICIES, SERVICE_ACCOUNTS, STORAGE_CLASSES,
 };
-use embedded_apimachinery::{GroupResource, Store, timestamp};
+use embedded_apimachinery::{GroupResource, Store};
 use embedded_images::service;
 use embedded_network::address::CONTROL_PLANE;
 use embedded_network::outside::{HOSTS, Host};
@@ -73,7 +73,6 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
         admin_socket: paths.admin_socket(),
         nodes: config.nodes.iter().map(|node| node.name.clone()).collect(),
         pid: host_pid,
-        ready_at: timestamp::now(),
         enforces_limits: nodes.enforces_limits(),
         outside: HOSTS.iter().map(outside_host).collect(),
     };

@@ -26,8 +26,6 @@ pub struct ClusterInfo {
     pub nodes: Vec<String>,
     /// The server's process, as the host sees it.
     pub pid: i32,
-    /// When it became ready, RFC 3339.
-    pub ready_at: String,
     /// Whether containers get no more CPU, memory and processes than their limits say.
     pub enforces_limits: bool,
     /// Hosts that are not the cluster's, which its pods reach where policies allow it.
