@@ -95,10 +95,6 @@ pub struct Injected<F: Fault> {
 }
 
 impl<F: Fault> Injected<F> {
-    pub fn fault(&self) -> &F {
-        &self.fault
-    }
-
     /// The proof that it took effect.
     pub fn effect(&self) -> &Proof {
         &self.effect

@@ -70,11 +70,6 @@ impl CutTraffic {
     pub fn between(from: Vec<Party>, to: Vec<Party>) -> DisturbTraffic {
         DisturbTraffic::new(TrafficFault { from, to, both_ways: true, ports: vec![], effect: Effect::Cut })
     }
-
-    /// All traffic from `from` to `to`.
-    pub fn one_way(from: Vec<Party>, to: Vec<Party>) -> DisturbTraffic {
-        DisturbTraffic::new(TrafficFault { from, to, both_ways: false, ports: vec![], effect: Effect::Cut })
-    }
 }
 
 impl DisturbTraffic {

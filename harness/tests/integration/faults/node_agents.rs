@@ -47,11 +47,12 @@ async fn a_container_is_killed_and_kept_down(fault_context: &FaultContext) -> Ou
 /// Simulates an expired lease: the initial proof does not show how long a fault lasted.
 async fn fault_that_ended_early_is_an_error(fault_context: &FaultContext, provider: &Kubeconfig) -> Outcome {
     let pod = |name: &str| Party::pod("default", name);
-    let cut = inject(fault_context, CutTraffic::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
+    let fault = CutTraffic::between(vec![pod("a")], vec![pod("b")]);
+    let recorded = fault.disturbance().to_json()?;
+    let cut = inject(fault_context, fault).await.map_err(text)?;
     shown(cut.effect())?;
     let other_process =
         provider.find(fault_context.cluster.id()).await.map_err(text)?.ok_or("the cluster is not found again")?;
-    let recorded = cut.fault().disturbance().to_json()?;
     let id = recorded["id"].as_str().ok_or("no fault of traffic")?;
     other_process.traffic().map_err(text)?.restore(id).await.map_err(text)?;
     match cut.heal().await {

@@ -37,7 +37,9 @@ pub async fn a_cut_is_proven_and_healed(fault_context: &FaultContext) -> Outcome
 /// A second cut of a path that is already cut: without a response beforehand, a timeout proves nothing.
 async fn a_cut_of_an_unreachable_path_proves_nothing(fault_context: &FaultContext) -> Outcome {
     let first = inject(fault_context, CutTraffic::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
-    let second = inject(fault_context, CutTraffic::one_way(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
+    let one_way =
+        TrafficFault { from: vec![pod("a")], to: vec![pod("b")], both_ways: false, ports: vec![], effect: Effect::Cut };
+    let second = inject(fault_context, DisturbTraffic::new(one_way)).await.map_err(text)?;
     let vacuous = matches!(second.effect(), Proof::Missing(why) if why.is::<NoAnswerBefore>());
     check(vacuous, format!("a vacuous cut has a proof: {:?}", second.effect()))?;
     second.heal().await.map_err(text)?;
