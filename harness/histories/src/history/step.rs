@@ -1,23 +1,27 @@
 //! What workers do to a record that they share.
 
 use serde::{Deserialize, Serialize};
-use std::fmt;
 
 /// One operation on a shared record. No value is written twice.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::Display)]
 #[serde(tag = "type", rename_all = "snake_case")]
+#[strum(serialize_all = "lowercase")]
 pub enum Step {
+    #[strum(to_string = "write {value}")]
     Create {
         value: String,
     },
+    #[strum(to_string = "overwrite with {value}")]
     Overwrite {
         value: String,
     },
     /// Adds a value to those that the record has.
+    #[strum(to_string = "append {value}")]
     Append {
         value: String,
     },
     /// A conditional write: it takes effect only while the record has the `previous` value.
+    #[strum(to_string = "replace {previous} by {value}")]
     Replace {
         previous: String,
         value: String,
@@ -41,18 +45,5 @@ impl Step {
     /// Whether it builds on what the record has, so that no concurrent update may undo it.
     pub fn is_cumulative(&self) -> bool {
         matches!(self, Self::Append { .. } | Self::Replace { .. })
-    }
-}
-
-impl fmt::Display for Step {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Create { value } => write!(f, "write {value}"),
-            Self::Overwrite { value } => write!(f, "overwrite with {value}"),
-            Self::Append { value } => write!(f, "append {value}"),
-            Self::Replace { previous, value } => write!(f, "replace {previous} by {value}"),
-            Self::Delete => f.write_str("delete"),
-            Self::Read => f.write_str("read"),
-        }
     }
 }

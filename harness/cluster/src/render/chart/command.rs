@@ -12,7 +12,6 @@ use gauntlet_confinement::{Confined, TEXT_MIB};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use serde_json::{Value, json};
-use std::fmt;
 use std::process::Stdio;
 use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -34,19 +33,14 @@ const NOT_OF_CHART: [&str; 5] = [
 ];
 
 /// What Helm does with a release.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "lowercase")]
 pub enum Step {
     Install,
     Test,
     Upgrade,
     Rollback,
     Uninstall,
-}
-
-impl fmt::Display for Step {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&format!("{self:?}").to_lowercase())
-    }
 }
 
 /// One command of Helm.
