@@ -7,9 +7,10 @@ use crate::fault::{Fault, FaultContext};
 use crate::release::ReleaseGone;
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
-use gauntlet_cluster::access::{Access, RUN_LABEL, error_message};
+use gauntlet_cluster::access::{Access, RUN_LABEL, error_message, unless_missing};
 use gauntlet_cluster::images::migrates;
 use gauntlet_cluster::jobs;
+use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::database_migration::{FAILED_HALFWAY, FAILS, RELEASE};
 use gauntlet_core::{Error, Proof, findings};
@@ -101,10 +102,8 @@ impl DatabaseMigration {
             Self::Job { namespace, job, .. } => jobs::delete(access, namespace, job).await,
             Self::InitContainer { namespace, deployment, container, .. } => {
                 let env = [RELEASE, FAILS].map(|name| json!({"name": name, "$patch": "delete"}));
-                match change(access, namespace, deployment, container, &env).await {
-                    Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-                    removed => removed.map_err(|error| refused("revert the migration of", self, &error)),
-                }
+                let removed = unless_missing(change(access, namespace, deployment, container, &env).await);
+                removed.map_err(|error| refused("revert the migration of", self, &error))
             }
         }
     }
@@ -229,9 +228,7 @@ impl Fault for FailingMigration {
 fn failed_attempts(migration: &DatabaseMigration, snapshot: &Snapshot) -> Result<u32, String> {
     let statuses = snapshot.pods.iter().filter_map(|pod| {
         let name = &migration.container(pod)?.name;
-        let status = pod.status.as_ref()?;
-        let mut all = status.init_container_statuses.iter().chain(&status.container_statuses).flatten();
-        all.find(|status| status.name == *name)
+        ready::statuses(pod).find(|status| status.name == *name)
     });
     let mut attempts = 0;
     let mut is_halfway = false;

@@ -5,7 +5,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
-use gauntlet_cluster::access::{RUN_LABEL, error_message};
+use gauntlet_cluster::access::{RUN_LABEL, error_message, unless_missing};
 use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::poll::{Pace, poll_with};
 use gauntlet_cluster::probe::{self, Target};
@@ -16,10 +16,11 @@ use gauntlet_core::{Error, Finding, Proof, findings};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Api;
 use kube::api::{DeleteParams, PostParams};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -85,7 +86,7 @@ impl Canary {
                 Ok(seen) => seen,
                 Err(error) => return Ok(Proof::Missing(error.into())),
             };
-            let mut tries = tries.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut tries = tries.lock();
             tries.push(Try { began, seen });
             if agreed(&tries, wanted).is_none() {
                 return Err(last_results(&tries)
@@ -99,7 +100,7 @@ impl Canary {
         let policy = if has_policy { "under a policy that denies it" } else { "without a policy" };
         let path = format!("{} → {} {policy}", self.pod, self.target);
         let polled = poll_with(Pace::Every(PROBE_INTERVAL), &Logged, &path, FOLLOWS_WITHIN, probe).await;
-        let tries = tries.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let tries = tries.into_inner();
         let proof = polled.unwrap_or_else(|_| Proof::Missing(self.observed(&tries, has_policy)));
         (proof, tries)
     }
@@ -253,13 +254,9 @@ impl Disturbance for PolicyCreated {
     async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
         let Self { namespace, policy } = self;
         let api: Api<NetworkPolicy> = Api::namespaced(cluster.access().client.clone(), namespace);
-        match api.delete(policy, &DeleteParams::default()).await {
-            Ok(_) => Ok(()),
-            Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-            Err(error) => {
-                Err(Error::harness(format!("cannot remove policy {namespace}/{policy}: {}", error_message(&error))))
-            }
-        }
+        unless_missing(api.delete(policy, &DeleteParams::default()).await).map_err(|error| {
+            Error::harness(format!("cannot remove policy {namespace}/{policy}: {}", error_message(&error)))
+        })
     }
 }
 

@@ -9,7 +9,7 @@ use crate::rollout_history;
 use async_trait::async_trait;
 use futures::future::try_join_all;
 use gauntlet_cluster::Cluster;
-use gauntlet_cluster::access::{Access, error_message};
+use gauntlet_cluster::access::{Access, error_message, unless_missing};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
@@ -97,10 +97,8 @@ impl Release {
             Defect::Program => json!({"command": self.command}),
             Defect::Settings | Defect::Unnoticed => json!({"env": [{"name": VARIABLE, "$patch": "delete"}]}),
         };
-        match self.patch(access, before, &PatchParams::default()).await {
-            Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-            restored => restored.map_err(|error| self.error("revert the release of", &error)),
-        }
+        let restored = unless_missing(self.patch(access, before, &PatchParams::default()).await);
+        restored.map_err(|error| self.error("revert the release of", &error))
     }
 
     /// The API's message if it would refuse the release, as a policy that allows only some registries does.
@@ -186,10 +184,7 @@ impl Release {
     }
 
     fn found<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a Deployment> {
-        let is_it = |it: &&Arc<Deployment>| {
-            it.name_any() == self.deployment && it.namespace().as_deref() == Some(self.namespace.as_str())
-        };
-        snapshot.deployments.iter().find(is_it).map(AsRef::as_ref)
+        gauntlet_cluster::ready::find(&snapshot.deployments, (&self.namespace, &self.deployment)).map(AsRef::as_ref)
     }
 
     /// Whether the API rejects new pods of the Deployment: an exhausted quota also stops a release.

@@ -46,7 +46,7 @@ const BOTH_SIDES: &str = "pods to run on both sides of the traffic fault";
 /// How many times a path is dialled to generate traffic for the fault to affect.
 const TRIES: usize = 40;
 
-/// A cut, a refusal, a reset, a loss, a limited rate or a delay.
+/// A cut, a refusal, a reset, a loss or a delay.
 pub struct DisturbTraffic {
     id: String,
     fault: TrafficFault,
@@ -70,11 +70,6 @@ impl CutTraffic {
     pub fn between(from: Vec<Party>, to: Vec<Party>) -> DisturbTraffic {
         DisturbTraffic::new(TrafficFault { from, to, both_ways: true, ports: vec![], effect: Effect::Cut })
     }
-
-    /// All traffic from `from` to `to`.
-    pub fn one_way(from: Vec<Party>, to: Vec<Party>) -> DisturbTraffic {
-        DisturbTraffic::new(TrafficFault { from, to, both_ways: false, ports: vec![], effect: Effect::Cut })
-    }
 }
 
 impl DisturbTraffic {
@@ -89,13 +84,6 @@ impl DisturbTraffic {
             before: Snapshot::default(),
             followed: (vec![], vec![]),
         }
-    }
-
-    /// Restricts the fault to connections on these ports.
-    #[must_use]
-    pub fn on_ports(mut self, ports: impl IntoIterator<Item = u16>) -> Self {
-        self.fault.ports.extend(ports);
-        self
     }
 
     /// Proves the fault by connections between these parties, where its own are blocks of addresses.
@@ -142,12 +130,12 @@ impl DisturbTraffic {
                 let rejected = self.degrades(fault_context, paths).await?.dropped;
                 Ok(ConnectionsRejected { connections, are_refused, rejected }.into())
             }
-            Effect::Loss { .. } | Effect::Rate { .. } => {
+            Effect::Loss { .. } => {
                 let Counters { dropped, seen, .. } = self.degrades(fault_context, paths).await?;
                 Ok(PacketsDropped { dropped, of: seen }.into())
             }
-            Effect::Delay { ms, jitter_ms } => {
-                let shortest = Duration::from_millis(ms.saturating_sub(jitter_ms).into());
+            Effect::Delay { ms } => {
+                let shortest = Duration::from_millis(ms.into());
                 let packets = self.delays(fault_context, paths, shortest).await?;
                 Ok(ConnectionsDelayed { connections, us: micros(shortest), packets }.into())
             }
@@ -301,9 +289,7 @@ fn describe_effect(traffic: &str, effect: Effect) -> String {
         Effect::Refuse => format!("refuse {traffic}"),
         Effect::Reset => format!("reset the connections of {traffic}"),
         Effect::Loss { percent } => format!("drop {percent} % of {traffic}"),
-        Effect::Rate { kilobytes_per_second } => format!("limit {traffic} to {kilobytes_per_second} kB/s"),
-        Effect::Delay { ms, jitter_ms: 0 } => format!("delay {traffic} by {ms} ms"),
-        Effect::Delay { ms, jitter_ms } => format!("delay {traffic} by {ms} ± {jitter_ms} ms"),
+        Effect::Delay { ms } => format!("delay {traffic} by {ms} ms"),
     }
 }
 

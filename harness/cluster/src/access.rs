@@ -259,6 +259,17 @@ fn minor_version(version: &str) -> Option<(u32, u32)> {
     Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?))
 }
 
+/// Treats a request about an object that does not exist as done.
+///
+/// # Errors
+/// The API has refused the request for another reason.
+pub fn unless_missing<T>(answer: Result<T, kube::Error>) -> Result<(), kube::Error> {
+    match answer {
+        Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
+        answer => answer.map(drop),
+    }
+}
+
 /// A Kubernetes error as a one-line message, without the noise of its debug form.
 pub fn error_message(error: &kube::Error) -> String {
     match error {
@@ -278,6 +289,22 @@ mod tests {
     use kube::client::Body;
     use kube::core::GroupVersionKind;
     use serde_json::{Value, json};
+
+    impl Access {
+        /// Access through a client of a fake API.
+        pub(crate) fn fake(client: Client, is_shared: bool) -> Self {
+            Self {
+                client,
+                kubeconfig: PathBuf::new(),
+                context: None,
+                server: String::new(),
+                is_shared,
+                retry_stats: RetryStats::default(),
+                certificate_expired: None,
+                signers: Signers::default(),
+            }
+        }
+    }
 
     /// A server that lists a group whose own document is gone.
     fn with_a_deleted_group() -> Access {
@@ -301,16 +328,7 @@ mod tests {
             };
             async move { http::Response::builder().status(code).body(Body::from(answer.into_bytes())) }
         });
-        Access {
-            client: Client::new(service, "default"),
-            kubeconfig: PathBuf::new(),
-            context: None,
-            server: String::new(),
-            is_shared: true,
-            retry_stats: RetryStats::default(),
-            certificate_expired: None,
-            signers: Signers::default(),
-        }
+        Access::fake(Client::new(service, "default"), true)
     }
 
     #[tokio::test]

@@ -1,6 +1,6 @@
 //! Creates Jobs from a CronJob's template, like `kubectl create job --from`, and reruns Jobs.
 
-use crate::access::{Access, RUN_LABEL, error_message};
+use crate::access::{Access, RUN_LABEL, error_message, unless_missing};
 use crate::view::Snapshot;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -115,11 +115,8 @@ pub async fn delete(access: &Access, namespace: &str, name: &str) -> Result<(), 
     let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
     let parameters =
         DeleteParams { propagation_policy: Some(PropagationPolicy::Background), ..DeleteParams::default() };
-    match api.delete(name, &parameters).await {
-        Ok(_) => Ok(()),
-        Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-        Err(error) => Err(Error::harness(format!("cannot delete the job {name}: {}", error_message(&error)))),
-    }
+    unless_missing(api.delete(name, &parameters).await)
+        .map_err(|error| Error::harness(format!("cannot delete the job {name}: {}", error_message(&error))))
 }
 
 /// Deletes the Job of that name, waits until it is gone, and creates this one in its place.
@@ -169,8 +166,7 @@ pub struct Ended {
 /// # Errors
 /// The Job has not finished; the error describes its current state.
 pub fn ended(snapshot: &Snapshot, namespace: &str, name: &str) -> Result<Ended, String> {
-    let is_it = |job: &&std::sync::Arc<Job>| job.name_any() == name && job.namespace().as_deref() == Some(namespace);
-    let job = snapshot.jobs.iter().find(is_it).ok_or("it is not there")?;
+    let job = crate::ready::find(&snapshot.jobs, (namespace, name)).ok_or("it is not there")?;
     let status = json!(job.status);
     let conditions = status["conditions"].as_array().cloned().unwrap_or_default();
     let end =
@@ -213,12 +209,9 @@ pub fn is_suspended_by_author(cron_job: &Value) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::access::retry::RetryStats;
-    use crate::tls::Signers;
     use http::{Request, Response};
     use kube::client::Body;
     use std::convert::Infallible;
-    use std::path::PathBuf;
     use std::sync::Arc;
 
     #[tokio::test]
@@ -230,16 +223,7 @@ mod tests {
             let answer = Response::builder().status(404).body(Body::from(status.to_string().into_bytes()));
             Ok::<_, Infallible>(answer.unwrap())
         });
-        let access = Access {
-            client: kube::Client::new(service, "default"),
-            kubeconfig: PathBuf::new(),
-            context: None,
-            server: String::new(),
-            is_shared: false,
-            retry_stats: RetryStats::default(),
-            certificate_expired: None,
-            signers: Signers::default(),
-        };
+        let access = Access::fake(kube::Client::new(service, "default"), false);
         let job = json!({"metadata": {"name": "j"}});
         restore(&access, "ns", "j", job.clone()).await.unwrap();
         assert!(create(&access, "ns", job).await.unwrap_err().message.contains("no namespace ns"));

@@ -22,13 +22,10 @@ pub(crate) fn job_condition<'a>(job: &'a Job, kind: &str) -> Option<&'a JobCondi
 }
 
 /// The namespace and name of an object.
-pub(crate) type NamespacedName<'a> = (&'a str, &'a str);
+pub type NamespacedName<'a> = (&'a str, &'a str);
 
 /// Finds an object by namespace and name.
-pub(crate) fn find<'a, K: ResourceExt>(
-    objects: &'a [Arc<K>],
-    (namespace, name): NamespacedName<'_>,
-) -> Option<&'a Arc<K>> {
+pub fn find<'a, K: ResourceExt>(objects: &'a [Arc<K>], (namespace, name): NamespacedName<'_>) -> Option<&'a Arc<K>> {
     objects.iter().find(|object| object.name_any() == name && object.namespace().as_deref() == Some(namespace))
 }
 
@@ -154,8 +151,7 @@ pub fn pod_problem(pod: &Pod) -> Option<String> {
     }
     let name = pod.name_any();
     let status = pod.status.clone().unwrap_or_default();
-    let containers = [status.init_container_statuses, status.container_statuses].into_iter().flatten().flatten();
-    let reasons: Vec<String> = containers.filter_map(|container| container_problem(&container)).collect();
+    let reasons: Vec<String> = statuses(pod).filter_map(container_problem).collect();
     if !reasons.is_empty() {
         return Some(format!("{name}: {}", reasons.join(", ")));
     }
@@ -190,8 +186,7 @@ pub fn port_of(pod: &Pod, port: &Value) -> Option<u64> {
 
 /// The known ends of a container, the latest first.
 pub fn terminations<'a>(pod: &'a Pod, container: &'a str) -> impl Iterator<Item = &'a ContainerStateTerminated> {
-    let lists = pod.status.iter().flat_map(|status| [&status.init_container_statuses, &status.container_statuses]);
-    let statuses = lists.flatten().flatten().filter(move |status| status.name == container);
+    let statuses = statuses(pod).filter(move |status| status.name == container);
     statuses.flat_map(|status| [&status.state, &status.last_state]).flatten().filter_map(|it| it.terminated.as_ref())
 }
 

@@ -82,7 +82,7 @@ pub fn parse(text: &str) -> Result<Vec<Record>, String> {
 }
 
 /// Describes a run; recorded once at its start.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RunHeader {
     pub run: RunId,
@@ -158,7 +158,7 @@ impl RunHeader {
 }
 
 /// A promise that a document makes about the deployment.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Promised {
     pub id: String,
@@ -189,10 +189,7 @@ impl From<Expectation> for Promised {
             says: expectation.says.to_owned(),
             reference: expectation.reference.to_owned(),
             at: Some(expectation.url()),
-            unconfirmed: false,
-            judged_by: BTreeSet::new(),
-            judged_in: None,
-            absent_program: None,
+            ..Self::default()
         }
     }
 }
@@ -203,7 +200,6 @@ impl From<Expectation> for Promised {
 #[serde(rename_all = "kebab-case")]
 pub enum Stage {
     Start,
-    Packages,
     Render,
     Cluster,
     SelfTest,
@@ -219,7 +215,6 @@ impl Stage {
     pub fn title(self) -> &'static str {
         match self {
             Self::Start => "start the run",
-            Self::Packages => "install host packages",
             Self::Render => "render the overlay",
             Self::Cluster => "bring up the cluster",
             Self::SelfTest => "test the cluster",

@@ -24,6 +24,7 @@
 //! - [`event`]: the events of a run, the only input of reports
 //! - [`login`]: how a client logs in to a store
 //! - [`node_agent`]: requests and responses of the node agent
+//! - [`ingress_probe`]: what the agent reports of a proxy
 //! - [`database_migration`]: requests and responses of the stand-in that migrates a database schema
 //! - [`search`]: the progress, the findings and the coverage of a search
 //! - [`seed`]: random choices that a run can repeat
@@ -62,13 +63,13 @@ pub mod dns;
 pub mod error;
 pub mod event;
 pub mod expectation;
+pub mod ingress_probe;
 pub mod interval;
 pub mod login;
 pub mod manifests;
 pub mod matrix;
 pub mod names;
 pub mod node_agent;
-pub mod pattern;
 pub mod placement;
 pub mod problem;
 pub mod proof;
@@ -95,6 +96,7 @@ pub use check::{Check, CheckKind, CheckResult, Metric, Outcome, Situation, Subje
 pub use contract::Contract;
 pub use error::Error;
 pub use event::{Event, Record};
+pub use gauntlet_api_formats::pattern;
 pub use gauntlet_findings::{Finding, duration, finding, findings, words};
 pub use proof::Proof;
 pub use redact::Redactor;

@@ -67,7 +67,7 @@ impl Run {
         let scenario = run.scenario();
         std::fs::create_dir_all(&scenario).unwrap();
         let whole = entries(None);
-        let history = History::from_entries(whole.clone()).unwrap();
+        let history = History::parse(&text(&whole)).unwrap();
         let mut checked = Vec::new();
         for (part, input) in ["control", "fault"].into_iter().zip(inputs()) {
             let file = histories::write(&scenario, part, &text(&whole)).unwrap();
@@ -109,21 +109,10 @@ fn events(checked: &[Checked]) -> String {
         seed: Seed(1),
         system: "shop".into(),
         overlay: "production".into(),
-        mutant: None,
         provider: "embedded".into(),
-        versions: [].into(),
         scenarios: vec![SCENARIO.into()],
         rerun: "gauntlet run".into(),
-        options: String::new(),
-        expected_ms: Default::default(),
-        part_of: None,
-        commit: None,
-        document: None,
-        promises: vec![],
-        stand_ins: [].into(),
-        has_real_programs: false,
-        accepted: vec![],
-        remarks: vec![],
+        ..RunHeader::default()
     };
     let finished = Event::ScenarioFinished {
         scenario: SCENARIO.into(),
@@ -138,16 +127,16 @@ fn events(checked: &[Checked]) -> String {
 
 fn an_untouched_run_is_the_same() {
     let ended = Run::new().check();
-    assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
-    for expected in [
-        "redis.failover: passed, as before",
-        "writes to redis that a replica acknowledged are not lost: held",
-        "1 results were not rechecked, since no data was saved for them; promises: redis.failover",
-        "the system returns to its steady state (held)",
-        "rechecked: no result changed",
-    ] {
-        assert!(ended.stdout.contains(expected), "{expected:?} is not in\n{}", ended.stdout);
-    }
+    ended.assert_stdout(
+        0,
+        &[
+            "redis.failover: passed, as before",
+            "writes to redis that a replica acknowledged are not lost: held",
+            "1 results were not rechecked, since no data was saved for them; promises: redis.failover",
+            "the system returns to its steady state (held)",
+            "rechecked: no result changed",
+        ],
+    );
 }
 
 fn a_planted_loss_is_found() {

@@ -1,9 +1,10 @@
 //! The phases of a session.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
@@ -11,7 +12,8 @@ use super::config::Config;
 use super::recorder::Recorder;
 use super::{Client, Workers, lookups};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "lowercase")]
 pub enum Phase {
     Idle,
     Starting,
@@ -19,19 +21,6 @@ pub enum Phase {
     Stopped,
     Verifying,
     Verified,
-}
-
-impl Phase {
-    fn name(self) -> &'static str {
-        match self {
-            Self::Idle => "idle",
-            Self::Starting => "starting",
-            Self::Running => "running",
-            Self::Stopped => "stopped",
-            Self::Verifying => "verifying",
-            Self::Verified => "verified",
-        }
-    }
 }
 
 /// One client and its phase.
@@ -129,8 +118,8 @@ impl Runner {
     /// The phase, the counters, and the client's own last error.
     pub fn status(&self) -> Value {
         let mut status = self.recorder.status();
-        let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        status["phase"] = json!(state.phase.name());
+        let state = self.state.lock();
+        status["phase"] = json!(state.phase.to_string());
         status["error"] = json!(state.error);
         status
     }
@@ -158,11 +147,11 @@ impl Runner {
     }
 
     fn error(&self) -> Option<String> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner).error.clone()
+        self.state.lock().error.clone()
     }
 
     fn enter(&self, phase: Phase, error: Option<String>) {
-        tracing::info!("the client is {}", phase.name());
-        *self.state.lock().unwrap_or_else(PoisonError::into_inner) = State { phase, error };
+        tracing::info!("the client is {phase}");
+        *self.state.lock() = State { phase, error };
     }
 }

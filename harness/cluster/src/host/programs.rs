@@ -4,10 +4,10 @@ use crate::images;
 use gauntlet_core::Contract;
 use gauntlet_core::contract::workload::{Image, ImageSource, NearestProgram, OwnProgram};
 use gauntlet_core::manifests::image::short_name;
-use gauntlet_programs::{Finder, Release, releases};
+use gauntlet_programs::{Release, releases};
 pub use gauntlet_programs::{find, search_path};
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A program and the Debian package that has it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -122,11 +122,8 @@ pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool], real: &[St
     let has_redis = contract.images.iter().any(|image| image.nearest == Some(NearestProgram::RedisForDragonfly));
     let nearest = REDIS.into_iter().filter(|_| has_redis);
     let of_cluster = cluster_programs().into_iter().chain(ingress).chain(monitoring).chain(alerting).chain(nearest);
-    let mut programs: Vec<Program> =
-        of_cluster.chain(stores).chain(packaged(objects, real).flat_map(image_programs)).collect();
-    programs.sort();
-    programs.dedup();
-    programs
+    let programs = of_cluster.chain(stores).chain(packaged(objects, real).flat_map(image_programs));
+    Vec::from_iter(BTreeSet::from_iter(programs))
 }
 
 /// The names of a deployment's images, [short](short_name) where they are official ones.
@@ -225,23 +222,9 @@ pub fn missing(needed: &[Program]) -> Vec<Program> {
     needed.iter().copied().filter(|program| find(program.name).is_none()).collect()
 }
 
-/// The wanted releases whose program is missing or older.
-pub async fn outdated(needed: &[Program]) -> Vec<Release> {
-    let mut outdated = Vec::new();
-    for release in needed.iter().filter_map(Program::newer) {
-        if Finder::default().locate(&release).await.is_none() {
-            outdated.push(release);
-        }
-    }
-    outdated
-}
-
 /// The packages of these programs, without duplicates.
 pub fn packages(programs: &[Program]) -> Vec<&'static str> {
-    let mut packages: Vec<&str> = programs.iter().map(|program| program.package).collect();
-    packages.sort_unstable();
-    packages.dedup();
-    packages
+    Vec::from_iter(BTreeSet::from_iter(programs.iter().map(|program| program.package)))
 }
 
 /// The reported versions of the programs that affect the result.

@@ -37,7 +37,6 @@ use gauntlet_core::startup::{Delay, NotStarted, StartupCause};
 use gauntlet_core::supply::Supply;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, expectation, findings};
 use k8s_openapi::api::core::v1::Pod;
-use kube::ResourceExt;
 use logs::StartLogs;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -419,8 +418,7 @@ pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redacto
         }
     }
     // A container that failed to start has no log, only a termination message.
-    let ended =
-        snapshot.pods.iter().find(|it| it.name_any() == *pod && it.namespace().as_deref() == Some(place.namespace));
+    let ended = snapshot.pod(place.namespace, pod);
     ended
         .and_then(|pod| ready::termination_message(pod, container))
         .map(|text| redactor.text(&text))
@@ -432,8 +430,7 @@ pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redacto
 /// A missing object is no such mistake: another workload may have been meant to create it.
 fn is_mistake(problem: &Problem, outcome: Outcome, snapshot: &Snapshot) -> bool {
     let Some(pod) = problem.pod_in(snapshot).filter(|_| outcome == Outcome::Broken) else { return false };
-    let statuses =
-        pod.status.iter().flat_map(|it| it.init_container_statuses.iter().chain(&it.container_statuses)).flatten();
+    let statuses = gauntlet_cluster::ready::statuses(pod);
     let mut reasons = statuses.filter_map(|status| status.state.as_ref()?.waiting.as_ref()?.reason.as_deref());
     let is_misconfigured = matches!(problem.cause, StartupCause::ContainerNotCreated { .. })
         && reasons.any(|reason| reason == "CreateContainerConfigError");

@@ -5,7 +5,7 @@ use super::enter::{Refused, enter_pods, one_of_each};
 use super::parties::{self, Names, StandInPod};
 use super::plan::{Plan, ProbeIdentity};
 use super::prober::{Member, ProbeSource, Role, is_opaque};
-use gauntlet_cluster::access::error_message;
+use gauntlet_cluster::access::{error_message, unless_missing};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{apply, namespaces};
@@ -221,11 +221,7 @@ impl Members {
 }
 
 fn gone<T>(deleted: Result<T, kube::Error>, what: &str) -> Option<String> {
-    match deleted {
-        Ok(_) => None,
-        Err(kube::Error::Api(status)) if status.code == 404 => None,
-        Err(error) => Some(format!("{what}: {}", error_message(&error))),
-    }
+    unless_missing(deleted).err().map(|error| format!("{what}: {}", error_message(&error)))
 }
 
 /// The pod template of a Job or CronJob.
@@ -253,8 +249,7 @@ async fn template(ctx: &ScenarioContext, workload: &WorkloadEntry) -> Result<Val
 /// The pod or container is not running yet.
 pub fn member(snapshot: &Snapshot, place: &ProbeSource) -> Result<Member, String> {
     let ProbeSource { who, namespace, pod: name, container, role } = place;
-    let named = |pod: &&Arc<Pod>| pod.name_any() == *name && pod.namespace().as_deref() == Some(namespace);
-    let pod = snapshot.pods.iter().find(named).ok_or_else(|| format!("{namespace}/{name} does not exist"))?;
+    let pod = snapshot.pod(namespace, name).ok_or_else(|| format!("{namespace}/{name} does not exist"))?;
     let status = pod.status.as_ref().ok_or_else(|| format!("{namespace}/{name} has no status"))?;
     let statuses = status.container_statuses.iter().chain(&status.ephemeral_container_statuses).flatten();
     let running = |state: &k8s_openapi::api::core::v1::ContainerState| state.running.is_some();

@@ -62,7 +62,7 @@ fn thawed_primary_loses_no_confirmed_write() {
     assert!(report.unknown > 0, "a frozen server leaves writes without answer");
 }
 
-fn view_reports_links_timeouts_and_writable_slots() {
+fn view_reports_links_and_writable_slots() {
     require(&["redis-server", "redis-cli"]);
     let mut cluster = Cluster::start(3, 1, false);
     // Otherwise a replica may take over before the last view is read.
@@ -70,14 +70,13 @@ fn view_reports_links_timeouts_and_writable_slots() {
         assert_eq!(cluster.cli(node, &["CONFIG", "SET", "cluster-replica-no-failover", "yes"]).trim(), "OK");
     }
     // On a busy machine, nodes suspect each other for a moment.
-    let view = wait_until("all nodes are healthy", Duration::from_secs(20), || {
+    wait_until("all nodes are healthy", Duration::from_secs(20), || {
         let view = AGENT.json(&["store", "redis", "cluster-view"], &cluster.env());
         let nodes = view["nodes"].as_array().unwrap();
-        let up = nodes.iter().filter(|node| node["role"] == "slave" && node["master_link_status"] == "up").count();
-        let is_healthy = nodes.iter().all(|node| node["cluster_state"] == "ok") && (nodes.len(), up) == (6, 3);
-        if is_healthy && view["writable_slots"] == 16_384 { Ok(view) } else { Err(format!("{view:#}")) }
+        let up = nodes.iter().filter(|node| node["master_link_status"] == "up").count();
+        let is_healthy = nodes.iter().all(|node| node["error"].is_null()) && (nodes.len(), up) == (6, 3);
+        if is_healthy && view["writable_slots"] == 16_384 { Ok(()) } else { Err(format!("{view:#}")) }
     });
-    assert!(view["nodes"].as_array().unwrap().iter().all(|node| node["node_timeout_ms"] == 1000), "{view:#}");
 
     let replica = (0..6).find(|node| !cluster.is_primary(*node)).unwrap();
     let primary = (0..6).find(|node| cluster.is_primary(*node)).unwrap();
@@ -104,7 +103,7 @@ fn data_loss_on_primary_is_detected() {
     assert!(report.plain.lost >= 100, "{:?} of which lost", report.plain);
     let share = report.plain.share_lost().unwrap();
     assert!(share < 0.7, "two shards of three kept theirs, yet {share} is lost");
-    let Conclusion::Found(found) = report.conclude(0.05) else { panic!("no anomaly in {report:?}") };
+    let Conclusion::Found(found) = report.conclude() else { panic!("no anomaly in {report:?}") };
     assert!(found.iter().all(|anomaly| matches!(anomaly, Anomaly::Lost { found: None, .. })), "{found:?}");
 }
 
@@ -114,7 +113,7 @@ fn single_server_client_exits_on_sigterm_with_a_summary() {
     let mut client = AGENT.client("redis", &redis.env(), json!({}));
     client.await_ok(100, Duration::from_secs(20));
     let report = check(&client.verified_history(), Needs { plain: 100, waited: 0 });
-    assert_eq!(report.conclude(0.0), Conclusion::Clean, "{report:?}");
+    assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
     assert_eq!(client.process.terminate(), Some(0));
     assert!(client.process.log().lines().any(|line| line.starts_with("{\"summary\":")), "{}", client.process.log());
 }
@@ -129,7 +128,7 @@ fn keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are() {
     let client = AGENT.client("redis", &redis.env(), json!({}));
     client.await_ok(20, Duration::from_secs(20));
     let report = check(&client.verified_history(), needs);
-    assert_eq!(report.conclude(0.0), Conclusion::Clean, "{report:?}");
+    assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
 
     let key = format!("gauntlet:{}:0:999999", client.status()["client"].as_str().unwrap());
     assert_eq!(redis.cli(&["SET", &key, "v"]).trim(), "OK");
@@ -169,7 +168,7 @@ fn unreadable_final_state_is_not_data_loss() {
     let history = gauntlet_histories::history::History::parse(&client.send_command("history").unwrap()).unwrap();
     let report = check(&history, Needs { plain: 10, waited: 0 });
     assert_eq!(report.plain.lost, 0);
-    assert!(matches!(report.conclude(0.0), Conclusion::Insufficient(_)), "{report:?}");
+    assert!(matches!(report.conclude(), Conclusion::Insufficient(_)), "{report:?}");
     assert!(matches!(report.insufficient[..], [Shortfall::NotReadToEnd { .. }, ..]), "{report:?}");
 }
 
@@ -179,7 +178,7 @@ pub fn tests() -> Vec<live_test::Test> {
         failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard,
         #[slow]
         thawed_primary_loses_no_confirmed_write,
-        view_reports_links_timeouts_and_writable_slots,
+        view_reports_links_and_writable_slots,
         data_loss_on_primary_is_detected,
         single_server_client_exits_on_sigterm_with_a_summary,
         keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are,

@@ -12,9 +12,7 @@ mod scenario_pages;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
-}
+use crate::support::root;
 
 /// The crates that have only data and pure functions.
 const PURE_CRATES: [&str; 9] = [
@@ -124,7 +122,10 @@ fn crates_depend_only_on_what_the_architecture_allows() {
                 "gauntlet-chaos",
             ],
         ),
-        ("harness/agent", &["gauntlet-core", "gauntlet-histories", "embedded-processes", "embedded-traffic"]),
+        (
+            "harness/agent",
+            &["gauntlet-core", "gauntlet-histories", "embedded-processes", "embedded-traffic", "embedded-transfer"],
+        ),
         ("harness/stores", &for_stores),
         ("harness/clients", &for_clients),
         ("harness/backups", &with_clients),

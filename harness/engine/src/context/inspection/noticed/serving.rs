@@ -2,6 +2,7 @@
 //! programs do not, so any time without a serving pod matters, not only the unavailability that clients saw.
 
 use crate::context::InspectionContext;
+use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::selector;
@@ -9,7 +10,6 @@ use gauntlet_histories::checkers::TimeWindow;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
-use std::sync::PoisonError;
 
 /// Per endpoint: changes in the number of serving pods, with times in microseconds since 1970.
 #[derive(Debug, Default)]
@@ -18,7 +18,8 @@ pub struct ServingPods(BTreeMap<String, Vec<(u64, usize)>>);
 impl ServingPods {
     pub fn observe(&mut self, endpoints: &[Endpoint], snapshot: &Snapshot, at_us: u64) {
         for endpoint in endpoints {
-            let serving = snapshot.pods.iter().filter(|pod| is_of(endpoint, pod) && serves(pod)).count();
+            // Terminating pods do not count: a `preStop` hook may outlast a stand-in's startup, but no real program's.
+            let serving = snapshot.pods.iter().filter(|pod| is_of(endpoint, pod) && is_ready(pod)).count();
             let moments = self.0.entry(endpoint.name.clone()).or_default();
             if moments.last().is_none_or(|(_, last)| *last != serving) {
                 moments.push((at_us, serving));
@@ -45,20 +46,13 @@ impl InspectionContext {
     /// The longest time without a serving pod for a Service; empty if there always was one, `None` if it was not
     /// observed.
     pub fn longest_without_pods(&self, endpoint: &Endpoint, window: TimeWindow) -> Option<TimeWindow> {
-        let serving = self.noticed.serving_pods.lock().unwrap_or_else(PoisonError::into_inner);
+        let serving = self.noticed.serving_pods.lock();
         serving.longest_without(&endpoint.name, window)
     }
 }
 
 fn is_of(endpoint: &Endpoint, pod: &Pod) -> bool {
     pod.namespace().as_deref() == Some(&endpoint.namespace) && selector::carries(pod.labels(), &endpoint.labels)
-}
-
-/// Terminating pods do not count: a `preStop` hook may outlast a stand-in's startup, but not a real program's.
-fn serves(pod: &Pod) -> bool {
-    let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
-    let is_ready = conditions.any(|condition| condition.type_ == "Ready" && condition.status == "True");
-    is_ready && pod.metadata.deletion_timestamp.is_none()
 }
 
 #[cfg(test)]
