@@ -28,11 +28,11 @@ fn a_check_or_a_placeholder_that_does_not_fit_is_bad_input() {
         (failover, "{faults: [{kill: {most-sentinels: web}}]}", "only for `hold`"),
         (failover, "{faults: [{hold: {replica: $store}}], checks: [replica-takeover]}", "the target `{primary"),
         (failover, "{faults: [{hold: {primary: $store}}], checks: [primary-rejoins]}", "`replica-takeover` beside it"),
-        (failover, "{faults: [{kill: {pod: $store}}]}", "no other placeholder fits here"),
+        (failover, "{faults: [{kill: {pod: $store}}]}", "does not fit here"),
         ("forEach: {store: {has: [failover, voters]}}, ", "{faults: [{kill: $store}]}", "exclude each other"),
         ("", "{faults: [{freeze-node-of: {node: a}}], checks: [volumes-stay-bound]}", "`stop-node-of` a `node`"),
-        ("", "{faults: [{kill: web}, {kill: {each: web}}]}", "the one target of a step's first fault"),
-        ("", "{faults: [{stop-node-of: {node: $any}}]}", "a `node` is a name, `$busiest` or `$each`"),
+        ("", "{faults: [{kill: [web, {each: web}]}]}", "the only target of its fault"),
+        ("", "{faults: [{stop-node-of: {node: $any}}]}", "`$any` is no placeholder"),
     ] {
         let file = format!("experiments: [{{name: own, {keys}steps: [{step}]}}]");
         let place = place(&[("web.yaml", WEB), ("own.yaml", &file)]);

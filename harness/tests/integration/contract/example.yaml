@@ -178,7 +178,7 @@ experiments:
     clients: {pause: 100ms, timeout: 20s}
     checks: [quorum-kept]
     steps:
-      - faults: [exhaust-pdbs]
+      - faults: [{exhaust-pdbs, id: a}]
       - faults:
           - {id: member, hold: {pod: db-0}, until: {stalled: drain}}
           - {id: drain, drain-node-of: {pod: db-1}, after: {unready: member}}
