@@ -8,5 +8,7 @@ experiments:
     steps:
       - faults:
           - renew-certificate: $all
+        # One for each entry of `renewals` in the contract.
+        attempts: 20
         checks:
           - new-certificate-served

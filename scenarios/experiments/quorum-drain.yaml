@@ -14,4 +14,4 @@ experiments:
           - drain-node-of: {node: $each-with-quorum}
       - faults:
           - {id: member, hold: {pod: $member}, until: {stalled: drain}}
-          - {id: drain, drain-node-of: {node: $other-member}, after: {unready: member}}
+          - {id: drain, drain-node-of: {node: $other-member}, after: {unready: member}, atMost: 60s}

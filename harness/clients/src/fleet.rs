@@ -240,7 +240,7 @@ impl<'a> Fleet<'a> {
     /// replace the default ones.
     pub fn enter(&self, situation: Situation, limits: Vec<StatedLimits>) {
         let mut state = self.state();
-        if state.periods.last().is_none_or(|last| last.situation != situation) {
+        if state.periods.last().is_none_or(|last| last.situation != situation || last.limits != limits) {
             state.periods.push(Period { from_us: now_us(), situation, limits });
         }
         state.recovered = None;

@@ -14,7 +14,7 @@ pub struct Period {
 }
 
 /// Limits that the contract states for one period. They replace the default ones, and no fault excuses them.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct StatedLimits {
     /// The name of an endpoint, a store, a pipeline or records.
     pub subject: String,

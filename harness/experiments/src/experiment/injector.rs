@@ -13,6 +13,7 @@ use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_clients::now_us;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{ready, running};
 use gauntlet_core::{Check, Error, Subject, findings};
 use gauntlet_engine::experiment::Ongoing;
 use gauntlet_proposal::flow;
@@ -178,6 +179,21 @@ impl<'a> LiveInjector<'a> {
         lacking(&workload, snapshot).map_or(Ok(()), Err)
     }
 
+    /// Waits until this fault is healed and the containers of its pods run. Their back-off is not the time of a drain.
+    async fn await_restart(&self, fault: Option<usize>) {
+        let Some(index) = fault else { return };
+        let ctx = self.stage.ctx;
+        let victims = self.state().aims.get(&index).map(|aim| aim.victims.clone()).unwrap_or_default();
+        let have_started = async || {
+            let snapshot = ctx.view().snapshot();
+            let hit = snapshot.pods.iter().filter(|pod| victims.iter().any(|victim| victim.pod.uid() == pod.uid()));
+            let all_run = hit.flat_map(|pod| running::statuses(pod)).all(ready::is_running);
+            if all_run && self.state().healed.contains(&index) { Ok(()) } else { Err("a container is down") }
+        };
+        // The drain shows what comes of a container that does not start.
+        let _ = ctx.poll_until("the held containers to run again", self.terms.recovers_within, have_started).await;
+    }
+
     async fn holds(&self, condition: &Condition) -> Result<(), String> {
         let ctx = self.stage.ctx;
         let other = condition.fault().and_then(|id| self.step.position(id));
@@ -239,6 +255,8 @@ impl Injector for LiveInjector<'_> {
         if self.step.faults.iter().flat_map(|timed| timed.conditions()).any(|awaited| Some(awaited) == own.as_ref()) {
             work.until_refused(self.stage, self.terms).await?;
             self.state().stalled.insert(index);
+            let ending = self.step.faults.iter().position(|timed| timed.timing.until == own);
+            self.await_restart(ending).await;
         }
         work.complete(self.stage, self.terms, &self.check).await
     }
@@ -284,6 +302,7 @@ impl Injector for LiveInjector<'_> {
             }
             _ => ctx.remark(ConditionNotMet { message: late.to_string() }),
         }
-        false
+        // The remark says that the next fault has begun without the cluster knowing of this one.
+        matches!(condition, Condition::Unready(_))
     }
 }

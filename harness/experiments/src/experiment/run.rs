@@ -47,7 +47,10 @@ impl Run<'_, '_> {
         let Self { stage, entry, .. } = self;
         let announcer = Announcer::default();
         let hit = steps.iter().flat_map(|pending| &pending.step.faults).flat_map(|timed| timed.fault.workloads());
-        let hit: Vec<&str> = hit.map(schedule::without_namespace).collect();
+        let mut hit: Vec<&str> = hit.map(schedule::without_namespace).collect();
+        if entry.faults().any(|fault| matches!(fault, Fault::Upgrade)) {
+            hit.extend(stage.ctx.workloads.iter().map(|workload| workload.name.as_str()));
+        }
         let follow = |check| announcer.add(|moments| checks::of_experiment(check, stage, &hit, moments));
         let running = entry.checks.iter().map(|check| follow(check.value)).collect();
         let take = async {

@@ -6,6 +6,7 @@ use gauntlet_clients::{Client, Fleet, Histories, Load, start_all};
 use gauntlet_core::event::Phase;
 use gauntlet_core::{Control, Error};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_histories::checkers::TimeWindow;
 use std::sync::{Mutex, PoisonError};
 
 type Judgement = Box<dyn FnOnce(&ScenarioContext, &Histories) + Send>;
@@ -22,6 +23,8 @@ pub struct Stage<'a> {
     /// The Secrets and ConfigMaps before the first step, if one applies a release.
     pub configuration: Option<Configuration>,
     judgements: Mutex<Vec<Judgement>>,
+    /// The number of faults of earlier experiments in the same scenario.
+    earlier_faults: usize,
 }
 
 impl<'a> Stage<'a> {
@@ -32,7 +35,21 @@ impl<'a> Stage<'a> {
     pub async fn start(ctx: &'a ScenarioContext, load: Load, further: Vec<Client<'a>>) -> Result<Option<Self>, Error> {
         let Some((control, fleet)) = Box::pin(start_all(ctx, load, further)).await? else { return Ok(None) };
         let quorums = Watcher::new(vec![]);
-        Ok(Some(Self { ctx, fleet, load, control, quorums, configuration: None, judgements: Mutex::default() }))
+        Ok(Some(Self {
+            ctx,
+            fleet,
+            load,
+            control,
+            quorums,
+            configuration: None,
+            judgements: Mutex::default(),
+            earlier_faults: ctx.fault_intervals().len(),
+        }))
+    }
+
+    /// When each fault of this experiment was in place.
+    pub fn faults(&self) -> Vec<TimeWindow> {
+        self.ctx.fault_intervals().iter().skip(self.earlier_faults).map(|fault| fault.window).collect()
     }
 
     /// Adds a check of the histories, which are complete only at the end of the experiment.

@@ -65,7 +65,14 @@ fn in_placeholders(entry: &Schedule, timed: &TimedFault) -> Option<&'static str>
 fn in_experiment(entry: &Schedule, check: ExperimentCheck) -> Option<String> {
     let keys: &[&str] = match check {
         ExperimentCheck::QuorumKept => &["exhaust-pdbs", "drain-node-of"],
-        ExperimentCheck::DrainObjective => &["drain-node-of"],
+        ExperimentCheck::DrainObjective => {
+            let drains_node = |step: &Step| match &step.faults[..] {
+                [only] => matches!(&only.fault, Fault::DrainNodeOf(nodes) if matches!(nodes.0[..], [Target::Node(_)])),
+                _ => false,
+            };
+            let problem = "`drain-objective` needs a step whose only fault is `drain-node-of` of one `node`";
+            return (!entry.steps.iter().any(drains_node)).then(|| problem.to_owned());
+        }
         ExperimentCheck::QuorumDuringRollout => &["restart", "bad-release", "upgrade"],
         ExperimentCheck::GracefulShutdown | ExperimentCheck::NeedsNoSpareNode => &["restart"],
         ExperimentCheck::ClaimUsed | ExperimentCheck::DataKept => return None,
@@ -79,8 +86,7 @@ fn in_check(entry: &Schedule, step: &Step, check: StepCheck) -> Option<String> {
         if !keys.contains(&step.faults.first()?.fault.key().as_str()) {
             return Some(format!("`{}` needs one of these faults first in its step: {}", name(check), keys.join(", ")));
         }
-        let lacks_timeout = check == StepCheck::RequestsEnd && entry.clients.timeout.is_none();
-        return lacks_timeout.then(|| "`requests-end` needs `clients.timeout`, within which they must end".to_owned());
+        return in_own_check(entry, step, check).map(|problem| format!("`{}` {problem}", name(check)));
     }
     let [timed] = &step.faults[..] else { return Some("a step with this check has one fault".to_owned()) };
     let Some(loss) = step.loss() else {
@@ -95,6 +101,21 @@ fn in_check(entry: &Schedule, step: &Step, check: StepCheck) -> Option<String> {
         return Some("a step with `checks` has its fault on `$store` or on a `node`".to_owned());
     }
     check.problem_with(entry.features(), loss).or(lacking_evidence(entry, step, check).map(str::to_owned))
+}
+
+/// For a check whose step has the right fault first.
+fn in_own_check(entry: &Schedule, step: &Step, check: StepCheck) -> Option<&'static str> {
+    let has_kill = step.faults.iter().any(|timed| matches!(timed.fault, Fault::Kill(_)));
+    let hits_all = step.faults[0].fault.targets().all(|target| matches!(target, Target::All(_)));
+    match check {
+        _ if step.faults.iter().any(|timed| timed.has_own_end()) => {
+            Some("lets the faults last until it is decided, so they have no `for` or `until`")
+        }
+        StepCheck::RequestsEnd if entry.clients.timeout.is_none() => Some("needs `clients.timeout`"),
+        StepCheck::NewPodsStart if !has_kill => Some("needs a `kill` in its step"),
+        StepCheck::SyncedWritesKept if !hits_all => Some("needs every member of a store, such as `{all: db}`"),
+        _ => None,
+    }
 }
 
 /// Some checks would hold without testing anything unless the fault hits a primary, or another check makes it last.

@@ -86,7 +86,7 @@ pub struct Schedule {
 pub struct Clients {
     /// The time between two operations of a client that writes, from 10ms to 500ms. Defaults to 50ms.
     pub pause: Option<HumanDuration>,
-    /// How long requests to Services and for records wait for a response, in place of their usual timeouts.
+    /// How long requests to Services and for records wait for a response, from 1s to 2m.
     pub timeout: Option<HumanDuration>,
 }
 
@@ -167,6 +167,9 @@ impl Entry for Schedule {
         }
         if self.clients.pause.is_some_and(|pause| !(10..=500).contains(&pause.0.as_millis())) {
             validation.add(&self.name, "`clients.pause` is from 10ms to 500ms");
+        }
+        if self.clients.timeout.is_some_and(|timeout| !(1..=120).contains(&timeout.0.as_secs())) {
+            validation.add(&self.name, "`clients.timeout` is from 1s to 2m");
         }
         self.steps.iter().for_each(|step| validation::check(step, &self.name, validation));
         fit::check(self, validation);

@@ -56,7 +56,9 @@ impl Placeholder {
         let is_open = |target: &&Target| matches!(target, Target::Each(_)) || is_placeholder(target.name());
         let found = match (fault, &targets[..]) {
             (Fault::RenewCertificate(secret), _) if secret == "$all" => Some(Self::Certificates),
-            (Fault::Calls(Calls { from, to, .. }), _) if from == "$all" && to == "$each" => Some(Self::Dependencies),
+            (Fault::Calls(Calls { from, to, ports, .. }), _) if from == "$all" && to == "$each" && ports.is_empty() => {
+                Some(Self::Dependencies)
+            }
             (_, [target]) => Self::of_target(fault, target),
             _ if targets.iter().any(is_open) => return Err("a placeholder is the only target of its fault".to_owned()),
             _ => None,
@@ -64,7 +66,9 @@ impl Placeholder {
         let secret = if let Fault::RenewCertificate(secret) = fault { Some(secret.as_str()) } else { None };
         let mut names = targets.iter().map(|target| target.name()).chain(fault.workloads()).chain(secret);
         match names.find(|name| is_placeholder(name)).filter(|_| found.is_none()) {
-            Some(name) => Err(format!("`{name}` is no placeholder that this `{}` can have", fault.key())),
+            Some(name) => {
+                Err(format!("`{name}` is no placeholder that this `{}` can have; see `gauntlet explain`", fault.key()))
+            }
             None => Ok(found),
         }
     }

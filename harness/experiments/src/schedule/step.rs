@@ -31,7 +31,7 @@ pub struct Step {
     /// The time for the steady state to return after healing. Defaults to `steadyState.within`.
     #[serde(default)]
     pub recovers_within: Option<HumanDuration>,
-    /// The step is taken up to this many times, for a check that needs the fault to meet some work. Defaults to 1.
+    /// The step is taken up to this many times, if one of its checks asks for a further attempt. Defaults to 1.
     #[serde(default)]
     pub attempts: Option<NonZeroU8>,
     /// A run leaves the step out, unless it selects its scenarios or a contract has the promise of the experiment.

@@ -32,7 +32,7 @@ pub struct Timing {
     pub length: Option<HumanDuration>,
     /// It ends once this holds. By default it ends with the step.
     pub until: Option<Condition>,
-    /// The longest wait for `ready` or `new-primary`. Defaults to `steadyState.within`.
+    /// The longest wait for a condition other than `began` and `ended`. Defaults to `steadyState.within`.
     pub at_most: Option<HumanDuration>,
 }
 

@@ -8,6 +8,7 @@ use super::target::Target;
 use super::timing::{Condition, TimedFault};
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::reference::Ref;
+use gauntlet_core::yaml::Located;
 use std::time::Duration;
 
 /// The longest delay of calls.
@@ -30,6 +31,9 @@ pub fn check(step: &Step, name: &Ref, validation: &mut Validation<'_>) {
     for action in &step.meanwhile {
         match action {
             Action::Test(test) => validation.require_known("test", test, &tests),
+            Action::AwaitReady { workload, .. } if is_placeholder(workload) => {
+                validation.add(workload, "`await-ready` needs the name of a workload; `await-steady` waits for all");
+            }
             Action::Wait(time) if time.0 > LONGEST_WAIT => validation.add(name, "a `wait` is at most 30m"),
             _ => {}
         }
@@ -96,8 +100,10 @@ fn in_timing(timed: &TimedFault) -> Option<&'static str> {
         Some("this fault has nothing to heal, so it takes neither `for` nor `until`")
     } else if timing.length.is_some() && timing.until.is_some() {
         Some("a fault ends either after `for` or at `until`")
-    } else if timing.at_most.is_some() && timed.conditions().all(|condition| condition.workload().is_none()) {
-        Some("`atMost` limits the wait for `ready` or `new-primary`, and this fault has neither")
+    } else if timing.at_most.is_some()
+        && timed.conditions().all(|condition| matches!(condition, Condition::Began(_) | Condition::Ended(_)))
+    {
+        Some("`atMost` limits the wait for `ready`, `new-primary`, `unready` or `stalled`, and this fault has none")
     } else if [timing.plus, timing.length, timing.at_most].into_iter().flatten().any(|time| time.0 > LONGEST_WAIT) {
         Some("a time is at most 30m")
     } else {
@@ -106,19 +112,30 @@ fn in_timing(timed: &TimedFault) -> Option<&'static str> {
 }
 
 fn in_placeholders(step: &Step, timed: &TimedFault) -> Option<String> {
-    let is_target = |name: &str| step.faults.iter().any(|other| other.fault.workloads().contains(&name));
-    let mut awaited = timed.conditions().filter_map(Condition::workload);
+    let has_placeholder = |other: &&Located<TimedFault>| matches!(Placeholder::of(&other.fault), Ok(Some(_)));
     match Placeholder::of(&timed.fault) {
         Err(problem) => Some(problem),
         Ok(Some(own)) if step.placeholder().as_ref() != Some(&own) => Some("a step has one placeholder".to_owned()),
-        Ok(Some(Placeholder::Dependencies | Placeholder::Certificates)) if timed.timing.id.is_some() => {
-            Some("this placeholder stands for several faults, which cannot share an `id`".to_owned())
+        Ok(Some(Placeholder::Dependencies | Placeholder::Certificates))
+            if timed.timing.id.is_some() || step.faults.iter().filter(has_placeholder).count() > 1 =>
+        {
+            Some("this placeholder stands for several faults: its step has it once, and without an `id`".to_owned())
         }
         Ok(_) => {
-            let stray = awaited.find(|name| is_placeholder(name) && !is_target(name))?;
-            Some(format!("a condition can wait for `{stray}` only if a fault of the step hits it"))
+            let stray =
+                timed.conditions().filter(|condition| !can_await(step, condition)).find_map(Condition::workload)?;
+            Some(format!(
+                "a condition cannot wait for `{stray}`: only `ready` can, for the one workload that its step hits"
+            ))
         }
     }
+}
+
+fn can_await(step: &Step, condition: &Condition) -> bool {
+    let Some(name) = condition.workload().filter(|name| is_placeholder(name)) else { return true };
+    matches!(condition, Condition::Ready(_))
+        && matches!(step.placeholder(), Some(Placeholder::EachApplication | Placeholder::Replicated))
+        && step.faults.iter().any(|timed| timed.fault.workloads().contains(&name))
 }
 
 fn same_pods(fault: &Fault) -> impl Iterator<Item = &String> {
@@ -130,11 +147,16 @@ fn in_references(step: &Step, index: usize) -> Option<String> {
     if let Some(id) = timed.timing.id.as_ref().filter(|id| step.position(id) != Some(index)) {
         return Some(format!("two faults of the step have the id `{id}`"));
     }
-    let mut stalled = timed.conditions().filter(|condition| matches!(condition, Condition::Stalled(_)));
-    let is_drain = |other: usize| matches!(step.faults[other].fault, Fault::DrainNodeOf(_));
-    if stalled.any(|condition| condition.fault().and_then(|id| step.position(id)).is_some_and(|other| !is_drain(other)))
-    {
-        return Some("`stalled` needs the `id` of a `drain-node-of`".to_owned());
+    for condition in timed.conditions() {
+        match (condition, condition.fault().and_then(|id| step.position(id)).map(|other| &step.faults[other].fault)) {
+            (Condition::Stalled(_), Some(other)) if !matches!(other, Fault::DrainNodeOf(_)) => {
+                return Some("`stalled` needs the `id` of a `drain-node-of`".to_owned());
+            }
+            (Condition::Unready(_), Some(other)) if other.pods().is_none() || other.nodes().is_some() => {
+                return Some("`unready` needs the `id` of a fault on pods, such as `hold`".to_owned());
+            }
+            _ => {}
+        }
     }
     let awaited = timed.conditions().filter_map(Condition::fault);
     if let Some(id) = awaited.chain(same_pods(&timed.fault)).find(|id| step.position(id).is_none()) {
@@ -257,9 +279,15 @@ mod tests {
             ("faults: [{hold: $all}]", "no placeholder that this `hold` can have"),
             ("faults: [{kill: [$all, web]}]", "the only target"),
             ("faults: [{kill: $all}, {restart: $all}]", "one placeholder"),
-            ("faults: [{kill: web, after: {ready: $workers}}]", "only if a fault of the step hits it"),
+            ("faults: [{kill: web, after: {ready: $workers}}]", "cannot wait for `$workers`"),
             ("faults: [{hold: web, until: {stalled: a}}, {kill: web, id: a}]", "the `id` of a `drain-node-of`"),
             ("faults: [{kill: web}], checks: [rollback-possible]", "needs one of these faults"),
+            ("faults: [{restart: $all}, {kill: web, after: {ready: $all}}]", "cannot wait for `$all`"),
+            ("faults: [{kill: web}], meanwhile: [{await-ready: {workload: $typo, within: 1s}}]", "name of a workload"),
+            ("faults: [{dns-outage, id: a}, {kill: web, after: {unready: a}}]", "a fault on pods"),
+            ("faults: [{calls: {from: web, to: web, are: reset}, for: 1s}], checks: [speed-returns]", "no `for`"),
+            ("faults: [{stop-node-of: web}], checks: [synced-writes-kept]", "`{all: "),
+            ("faults: [dns-outage], checks: [new-pods-start]", "a `kill`"),
             ("faults: []", "each with a fault"),
             ("faults: [{calls: {from: web, to: web, are: {lossy: 0%}}}]", "from 1% to 100%"),
             ("faults: [{kill: web}], meanwhile: [{test: smoke}]", "no test is called"),

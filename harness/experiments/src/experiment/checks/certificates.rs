@@ -65,29 +65,30 @@ pub(super) async fn new_certificate_served(turn: &Turn<'_>, moments: Moments<'_>
     };
     let mut servers = servers::find(ctx).await?;
     servers.retain(|server| is_renewed(&server.file.secret));
+    // Each documented procedure has to work alone, and so gets a renewal of its own.
     let procedures: Vec<&Renewal> = ctx.deployment().entries().collect();
-    let mut promises: BTreeSet<&str> = procedures.iter().map(|procedure| procedure.promise.as_str()).collect();
-    promises.extend(promises.is_empty().then_some(turn.terms.promise.as_str()));
-    let check = |promise: &str| ctx.check(NEW_CERTIFICATE_SERVED, promise).when(turn.terms.situation.clone());
+    let procedure = procedures.get(usize::from(turn.attempt - 1));
+    if procedures.len() > usize::from(turn.attempt) {
+        moments.ask_again();
+    }
+    let promise = procedure.map_or(turn.terms.promise.as_str(), |procedure| procedure.promise.as_str());
+    let check = ctx.check(NEW_CERTIFICATE_SERVED, promise).when(turn.terms.situation.clone());
     if servers.is_empty() {
-        ctx.record(turn.check(NEW_CERTIFICATE_SERVED).unknown(NoCertificateServed));
+        ctx.record(check.unknown(NoCertificateServed));
     }
     moments.injected().await?;
     let began = Instant::now();
-    for procedure in procedures {
-        let check = check(&procedure.promise);
-        moments.require(
-            follow(ctx, procedure, &check).await? && ctx.check_steady_state(&check, turn.terms.recovers_within).await,
-        );
-        if !moments.may_recover() {
-            return Ok(());
-        }
+    if let Some(procedure) = procedure
+        && !(follow(ctx, procedure, &check).await? && ctx.check_steady_state(&check, turn.terms.recovers_within).await)
+    {
+        moments.require(false);
+        return Ok(());
     }
     let files = secrets::files(ctx).await?;
     let mut waits = Vec::new();
-    for (server, promise) in servers.iter().flat_map(|server| promises.iter().map(move |promise| (server, promise))) {
+    for server in &servers {
         let new = files.iter().find(|file| file.is_at(&server.file)).map(|file| file.chain.clone());
-        waits.push(served(ctx, server, new.unwrap_or_default(), check(promise), began));
+        waits.push(served(ctx, server, new.unwrap_or_default(), check.clone(), began));
     }
     join_all(waits).await.into_iter().for_each(|result| ctx.record(result));
     Ok(turn.stage.fleet.await_services(SERVED).await?)

@@ -17,6 +17,7 @@ findings! {
     JobsInterrupted { jobs: InterruptedJobs } = "jobs-interrupted"
         => interrupted_jobs(jobs)
         => "{finding}";
+    NoWorkerHit = "no-worker-hit" => "the fault hits none of the `workers` of a pipeline";
     RunsNotReported = "runs-not-reported"
         => "the status of jobs has no `runs`, which would show that a kill interrupted one";
 }
@@ -34,6 +35,9 @@ pub async fn interrupted_runs_repeated(turn: &Turn<'_>, moments: Moments<'_>) ->
     let is_hit = |name: &str| workloads.iter().any(|workload| workload.name == name);
     let pipelines: Vec<&Pipeline> =
         ctx.deployment().pipelines().filter(|pipeline| pipeline.workers.iter().any(|name| is_hit(name))).collect();
+    if pipelines.is_empty() {
+        ctx.record(turn.check(INTERRUPTED_RUNS_REPEATED).unknown(NoWorkerHit));
+    }
     let has_recovered = moments.recovered().await?;
     let inputs: Vec<InterruptedRuns> =
         pipelines.into_iter().map(|pipeline| InterruptedRuns::new(turn, pipeline)).collect();
@@ -70,7 +74,7 @@ impl InterruptedRuns {
         Self {
             check: ctx.check(INTERRUPTED_RUNS_REPEATED, promise).about(Subject::client(pipeline.name.as_str())),
             client: pipeline.name.value.clone(),
-            kills: ctx.fault_intervals().iter().map(|fault| fault.window).collect(),
+            kills: turn.stage.faults(),
             done_state: pipeline.done_state.clone(),
         }
     }

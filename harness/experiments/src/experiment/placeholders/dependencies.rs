@@ -4,13 +4,15 @@ use crate::calls::edges::Dependency;
 use crate::calls::{self, NoDependencies};
 use crate::experiment::checks::outages::was_restarted;
 use crate::experiment::victims::name_of;
-use crate::schedule::{Calls, Fault, Step};
+use crate::schedule::{Calls, CallsAre, Fault, Step};
 use gauntlet_core::{Error, Finding};
 use gauntlet_engine::ScenarioContext;
 
-/// Real requests may lead to calls that nothing has shown so far.
-pub async fn may_have_any(ctx: &ScenarioContext) -> Result<Result<(), Finding>, Error> {
-    let has_any = calls::has_real_requests(ctx) || !calls::find(ctx).await?.is_empty();
+/// Requests may lead to calls that nothing has shown so far. A default run starts clients to find those only if the
+/// user has chosen the requests, and delays are no part of it.
+pub async fn may_have_any(ctx: &ScenarioContext, step: &Step) -> Result<Result<(), Finding>, Error> {
+    let is_delay = step.calls().any(|calls| matches!(calls.are, CallsAre::Delayed(_)));
+    let has_any = is_delay || calls::has_real_requests(ctx) || !calls::find(ctx).await?.is_empty();
     Ok(if has_any { Ok(()) } else { Err(NoDependencies.into()) })
 }
 

@@ -47,9 +47,11 @@ pub(super) async fn at_start(ctx: &ScenarioContext, written: Vec<(usize, Step)>)
     ctx.view().complete().await;
     let mut pending = Vec::new();
     let mut reasons = Vec::new();
+    let reapplies =
+        written.iter().flat_map(|(_, step)| &step.faults).any(|timed| matches!(timed.fault, Fault::Reapply));
     for (index, step) in written {
         let placeholder = step.placeholder();
-        match turns_at_start(ctx, &step).await? {
+        match turns_at_start(ctx, &step, reapplies).await? {
             Ok(turns) => pending.extend(turns.into_iter().map(|step| Pending {
                 index,
                 placeholder: placeholder.clone(),
@@ -70,12 +72,12 @@ pub(super) async fn at_start(ctx: &ScenarioContext, written: Vec<(usize, Step)>)
     Ok(pending)
 }
 
-async fn turns_at_start(ctx: &ScenarioContext, step: &Step) -> Result<Turns, Error> {
+async fn turns_at_start(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> Result<Turns, Error> {
     let is_migration = !step.checks.is_empty() && matches!(step.faults[0].fault, Fault::FailMigrations);
     Ok(match step.placeholder() {
         Some(Placeholder::Serving) => workloads::serving(ctx, step),
         Some(Placeholder::EachApplication) => workloads::applications(ctx, step),
-        Some(Placeholder::Rolling) => workloads::rolling(ctx, step),
+        Some(Placeholder::Rolling) => workloads::rolling(ctx, step, reapplies),
         Some(Placeholder::Deployments) => workloads::deployments(ctx, step).await?,
         Some(Placeholder::Replicated) => workloads::replicated(ctx, step),
         Some(Placeholder::Workers) => workloads::workers(ctx, step),
@@ -85,7 +87,7 @@ async fn turns_at_start(ctx: &ScenarioContext, step: &Step) -> Result<Turns, Err
         Some(Placeholder::Certificates) => {
             certificates::renewals(ctx).await?.map(|faults| vec![step.with_faults_in_place(&faults)])
         }
-        Some(Placeholder::Dependencies) => dependencies::may_have_any(ctx).await?.map(|()| vec![step.clone()]),
+        Some(Placeholder::Dependencies) => dependencies::may_have_any(ctx, step).await?.map(|()| vec![step.clone()]),
         None if is_migration && releases::failing_migrations(ctx).is_empty() => Err(NoMigration.into()),
         _ => Ok(vec![step.clone()]),
     })

@@ -75,12 +75,16 @@ pub fn applications(ctx: &ScenarioContext, step: &Step) -> Turns {
     turns(ctx, step, up(ctx).into_iter().filter(does_work).map(|workload| vec![workload]).collect(), NoApplication)
 }
 
-pub fn rolling(ctx: &ScenarioContext, step: &Step) -> Turns {
+/// If the experiment `reapplies` the release, all restart at once: a new password works only if both sides have it.
+pub fn rolling(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> Turns {
     let snapshot = ctx.view().snapshot();
     let serving = ctx.workloads.iter().filter(|workload| workload.is_serving()).cloned();
     let (workloads, others): (Vec<_>, Vec<_>) = serving.partition(|workload| rolls(workload, &snapshot));
     for other in others {
         ctx.note(format!("{} {} is not restarted: nothing replaces its pods by itself", other.kind, other.name));
+    }
+    if reapplies {
+        return turns(ctx, step, vec![workloads], NothingRolls);
     }
     // By default a Deployment surges by a quarter. Other kinds replace one pod at a time.
     let starts = |workload: &WorkloadRef| match workload.kind.as_str() {

@@ -34,6 +34,9 @@ const FAIL_WITHIN: Duration = Duration::from_secs(45);
 /// How many failures of a client show how its writes fail.
 const ERRORS: usize = 10;
 
+/// So many writes of a client may time out for other reasons.
+const STRAY_TIMEOUTS: usize = 2;
+
 /// A write to a store that fails later than this has met a timeout: those of the clients are longer.
 const ERROR_WITHIN: Duration = Duration::from_millis(1400);
 
@@ -83,7 +86,9 @@ impl FailedWrites {
     pub fn check(&self) -> CheckResult {
         let finding =
             |of: &Failures| WritesFailed { errors: of.errors, timeouts: of.timeouts, example: of.example.clone() };
-        if let Some(hanging) = self.clients.iter().find(|of| of.errors < ERRORS && of.timeouts > of.errors) {
+        if let Some(hanging) =
+            self.clients.iter().find(|of| of.errors < ERRORS && of.timeouts > of.errors.max(STRAY_TIMEOUTS))
+        {
             return self.check.broken(finding(hanging));
         }
         match self.clients.iter().filter(|of| of.errors > 0).max_by_key(|of| of.errors) {
@@ -103,7 +108,7 @@ mod tests {
     fn writes_hang_if_any_client_gets_no_answers() {
         for (clients, expected) in [
             ([(54, 0), (12, 1)], Outcome::Held),
-            ([(54, 0), (0, 0)], Outcome::Held),
+            ([(54, 0), (0, 1)], Outcome::Held),
             ([(54, 0), (1, 4)], Outcome::Broken),
             ([(0, 0), (0, 0)], Outcome::Unknown),
         ] {

@@ -29,6 +29,7 @@ check_kinds! {
 }
 
 findings! {
+    NoRequests = "no-requests-to-compare" => "no request was sent before the first fault, so there is no control";
     Unanswered { unanswered: usize, of: usize, longest_us: u64, within_us: u64 } = "unanswered-requests"
         => match unanswered {
             0 => format!("the longest of {of} took {}", seconds(*longest_us)),
@@ -65,7 +66,7 @@ pub async fn speed_returns(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), 
     if turn.number == 0 {
         tokio::time::sleep(SAMPLED).await;
     }
-    let undisturbed_us = ctx.fault_intervals().first().map_or_else(now_us, |fault| fault.window.from_us);
+    let undisturbed_us = turn.stage.faults().first().map_or_else(now_us, |fault| fault.from_us);
     let control = sampled(turn.stage, sample_until(undisturbed_us)).await?;
     let healed_us = moments.healed().await?.healed_us;
     if !moments.recovered().await? {
@@ -115,6 +116,7 @@ impl Speeds {
 
     pub fn check(&self) -> CheckResult {
         match self.unlike() {
+            None if self.control.iter().all(|(_, sample)| sample.times.is_empty()) => self.check.not_judged(NoRequests),
             None => self.check.held(Finding::took(self.after, Some(RETURNS_WITHIN))),
             last_seen => self.check.broken(TimedOut { after_us: micros(self.after), limit_us: None, last_seen }),
         }
