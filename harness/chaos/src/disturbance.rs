@@ -44,6 +44,11 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
         None
     }
 
+    /// Whether it takes more than one node or zone at once.
+    fn spans_failure_domains(&self) -> bool {
+        false
+    }
+
     /// Whether an orderly stop of this pod of the workload is its doing, also if another fault has begun since.
     fn may_stop(&self, _workload: &str, _pod: &Pod) -> bool {
         false

@@ -51,6 +51,8 @@ pub struct NodeOutage {
     outage: Outage,
     /// The nodes have no pods that could be seen to go silent: their leases are the only proof.
     is_drained: bool,
+    /// The nodes stand for one zone, and so fail together in practice.
+    is_zone: bool,
     before: Option<Before>,
 }
 
@@ -72,7 +74,12 @@ impl NodeOutage {
     pub const NEEDS: Capability = Capability::StopNode;
 
     pub fn new(nodes: Vec<String>, outage: Outage) -> Self {
-        Self { nodes, outage, is_drained: false, before: None }
+        Self { nodes, outage, is_drained: false, is_zone: false, before: None }
+    }
+
+    /// An outage of nodes that are one failure domain.
+    pub fn of_zone(nodes: Vec<String>, outage: Outage) -> Self {
+        Self { is_zone: true, ..Self::new(nodes, outage) }
     }
 
     pub fn stop(node: impl Into<String>) -> Self {
@@ -196,7 +203,7 @@ impl NodeOutage {
 #[async_trait]
 impl Fault for NodeOutage {
     fn disturbance(&self) -> Arc<dyn Disturbance> {
-        Arc::new(NodesDown { nodes: self.nodes.clone(), outage: self.outage })
+        Arc::new(NodesDown { nodes: self.nodes.clone(), outage: self.outage, is_zone: self.is_zone })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -330,6 +337,8 @@ fn node_containers(containers: NodeContainers) -> String {
 pub struct NodesDown {
     pub nodes: Vec<String>,
     pub outage: Outage,
+    #[serde(default)]
+    pub is_zone: bool,
 }
 
 #[async_trait]
@@ -341,6 +350,10 @@ impl Disturbance for NodesDown {
     fn impact(&self, pod: &Pod) -> Option<Impact> {
         let impact = if self.outage == Outage::Stop { Impact::PoweredOff } else { Impact::Unreachable };
         self.nodes.contains(pod.spec.as_ref()?.node_name.as_ref()?).then_some(impact)
+    }
+
+    fn spans_failure_domains(&self) -> bool {
+        self.nodes.len() > 1 && !self.is_zone
     }
 
     fn description(&self) -> String {

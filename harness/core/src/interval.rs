@@ -37,6 +37,9 @@ pub struct Target {
     pub replicas: usize,
     /// The number of its other pods that were ready.
     pub remaining: usize,
+    /// Whether the fault took more than one node or zone, which no placement of replicas promises to survive.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub spans_failure_domains: bool,
     /// From the hit until the workload had all its pods ready again, and every other one at least one.
     pub window: TimeWindow,
 }

@@ -183,10 +183,11 @@ fn leaves_no_replica(hit: &Hit<'_>) -> bool {
     }
 }
 
-/// Whether several replicas were all on the lost nodes, or all stopped at once.
+/// Whether several replicas were all on the lost node or in the lost zone, or all stopped at once.
 pub(super) fn is_lost_together(target: &Target) -> bool {
     match target.impact {
         Impact::Stopped => target.replicas > 1 && target.remaining == 0,
+        _ if target.spans_failure_domains => false,
         impact => impact.is_of_node() && target.replicas > 1 && target.pods.len() >= target.replicas,
     }
 }

@@ -26,6 +26,7 @@ fn fault(workload: &str, impact: Impact, pods: usize, replicas: usize) -> FaultI
         impact,
         replicas,
         remaining: replicas - pods,
+        spans_failure_domains: false,
         window: window(100, 210),
     };
     FaultInterval {
@@ -339,6 +340,8 @@ fn an_application_is_excused_only_by_its_only_replica_its_network_or_what_it_cal
     surge.targets[0].remaining = 1;
     let mut beside_its_database = fault("web", PoweredOff, 2, 2);
     beside_its_database.targets.extend(fault("db", PoweredOff, 1, 1).targets);
+    let mut on_several_lost_nodes = fault("web", PoweredOff, 2, 2);
+    on_several_lost_nodes.targets[0].spans_failure_domains = true;
     for (fault, failed, expected) in [
         (fault("web", Killed, 1, 1), 100..116, HELD),
         (fault("web", Stopped, 1, 1), 100..116, HELD),
@@ -360,6 +363,8 @@ fn an_application_is_excused_only_by_its_only_replica_its_network_or_what_it_cal
         (fault("other", Killed, 1, 1), 100..116, BROKEN),
         (surge, 100..116, BROKEN),
         (beside_its_database, 100..116, BROKEN),
+        (on_several_lost_nodes.clone(), 100..200, HELD),
+        (on_several_lost_nodes, 100..290, BROKEN),
     ] {
         let results = requests("web", Excusable::Downtime, fault.clone(), failed.clone());
         let outcomes: Vec<_> = results.iter().map(|result| Some(result.outcome)).collect();

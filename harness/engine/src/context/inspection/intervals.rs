@@ -51,6 +51,7 @@ fn target(workload: &WorkloadRef, snapshot: &Snapshot, mut pods: Vec<String>, im
         workload: workload.name.clone(),
         replicas: replicas.unwrap_or_else(|| workload.pods(snapshot).count()),
         remaining: others.filter(|pod| is_staying(pod) && is_ready(pod)).count(),
+        spans_failure_domains: false,
         pods,
         impact,
         window: TimeWindow { from_us: at_us, to_us: OPEN },
@@ -96,6 +97,9 @@ impl Intervals {
                 }
             }
             targets.extend(hit.into_iter().map(|(impact, pods)| target(workload, snapshot, pods, impact, at_us)));
+        }
+        for target in &mut targets {
+            target.spans_failure_domains = fault.spans_failure_domains();
         }
         let window = TimeWindow { from_us: at_us, to_us: OPEN };
         self.stoppable.push(stoppable);

@@ -122,7 +122,11 @@ impl Aim {
 /// The parts of the fault, which are injected together, and the work that follows.
 pub(super) async fn build(stage: &Stage<'_>, fault: &Fault, aim: &Aim) -> Result<(Parts, Option<Work>), Error> {
     let ctx = stage.ctx;
-    let outage = |outage| boxed([NodeOutage::new(aim.nodes.clone(), outage)]);
+    // Nodes that are named together stand for a zone. Those of several pods have nothing in common.
+    let outage = |outage| match aim.victims.is_empty() {
+        true => boxed([NodeOutage::of_zone(aim.nodes.clone(), outage)]),
+        false => boxed([NodeOutage::new(aim.nodes.clone(), outage)]),
+    };
     let parts = match fault {
         Fault::Kill(_) => boxed([KillPods::new(aim.pods())]),
         Fault::Stop(_) => boxed([StopPods::new(aim.pods())]),
