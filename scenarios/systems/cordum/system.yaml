@@ -849,6 +849,14 @@ accepted:
     overlays: [production, helm]
     reason: a job is accepted before its stores have synced it, so a power cut of all servers loses the last ones (finding 56)
     link: FINDINGS.md#finding-56
+  - &replica-is-stuck
+    promise: nats.consensus
+    check: store.power-loss/redundancy-returns
+    subject: nats
+    overlays: [production]
+    reason: after a power cut of all servers, a replica of a stream may not catch up again (finding 59)
+    link: FINDINGS.md#finding-59
+  - {<<: *replica-is-stuck, promise: nats.durability, check: store.power-loss/client-recovers}
   - promise: redis.failover
     check: store.partition/acknowledged-writes
     overlays: [production]
