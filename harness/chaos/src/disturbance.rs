@@ -2,6 +2,7 @@
 
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
+use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::Error;
 use gauntlet_core::interval::Impact;
 use k8s_openapi::api::core::v1::Pod;
@@ -45,7 +46,7 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
     }
 
     /// Whether it takes more than one node or zone at once.
-    fn spans_failure_domains(&self) -> bool {
+    fn spans_failure_domains(&self, _snapshot: &Snapshot) -> bool {
         false
     }
 

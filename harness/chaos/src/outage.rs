@@ -23,7 +23,7 @@ use gauntlet_core::{Capability, Error, Finding, Proof, findings};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -41,6 +41,8 @@ findings! {
     LeaseRenewed { node: String, at: String } = "lease-renewed" => format!("the lease of {node} was renewed at {at}");
 }
 
+const ZONE_LABEL: &str = "topology.kubernetes.io/zone";
+
 /// How long a restored node may take to report ready and run its pods.
 const BACK_WITHIN: Duration = Duration::from_secs(120);
 
@@ -51,8 +53,6 @@ pub struct NodeOutage {
     outage: Outage,
     /// The nodes have no pods that could be seen to go silent: their leases are the only proof.
     is_drained: bool,
-    /// The nodes stand for one zone, and so fail together in practice.
-    is_zone: bool,
     before: Option<Before>,
 }
 
@@ -74,12 +74,7 @@ impl NodeOutage {
     pub const NEEDS: Capability = Capability::StopNode;
 
     pub fn new(nodes: Vec<String>, outage: Outage) -> Self {
-        Self { nodes, outage, is_drained: false, is_zone: false, before: None }
-    }
-
-    /// An outage of nodes that are one failure domain.
-    pub fn of_zone(nodes: Vec<String>, outage: Outage) -> Self {
-        Self { is_zone: true, ..Self::new(nodes, outage) }
+        Self { nodes, outage, is_drained: false, before: None }
     }
 
     pub fn stop(node: impl Into<String>) -> Self {
@@ -203,7 +198,7 @@ impl NodeOutage {
 #[async_trait]
 impl Fault for NodeOutage {
     fn disturbance(&self) -> Arc<dyn Disturbance> {
-        Arc::new(NodesDown { nodes: self.nodes.clone(), outage: self.outage, is_zone: self.is_zone })
+        Arc::new(NodesDown { nodes: self.nodes.clone(), outage: self.outage })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -337,8 +332,6 @@ fn node_containers(containers: NodeContainers) -> String {
 pub struct NodesDown {
     pub nodes: Vec<String>,
     pub outage: Outage,
-    #[serde(default)]
-    pub is_zone: bool,
 }
 
 #[async_trait]
@@ -352,8 +345,15 @@ impl Disturbance for NodesDown {
         self.nodes.contains(pod.spec.as_ref()?.node_name.as_ref()?).then_some(impact)
     }
 
-    fn spans_failure_domains(&self) -> bool {
-        self.nodes.len() > 1 && !self.is_zone
+    fn spans_failure_domains(&self, snapshot: &Snapshot) -> bool {
+        let zones = |are_lost: bool| -> BTreeSet<Option<&String>> {
+            let nodes = snapshot.nodes.iter().filter(|node| self.nodes.contains(&node.name_any()) == are_lost);
+            nodes.map(|node| node.labels().get(ZONE_LABEL)).collect()
+        };
+        let lost = zones(true);
+        let has_other_zone = zones(false).iter().any(|zone| zone.is_some() && !lost.contains(zone));
+        let is_one_zone = lost.len() == 1 && !lost.contains(&None) && has_other_zone;
+        self.nodes.len() > 1 && !is_one_zone
     }
 
     fn description(&self) -> String {
@@ -411,6 +411,27 @@ mod tests {
             (Outage::Freeze, pods(&[("a", "2", &["z"])]), true),
         ] {
             assert_eq!(judge(outage, &before, &now).is_ok(), shown, "{outage:?} {now:?}");
+        }
+    }
+
+    #[test]
+    fn several_nodes_are_one_failure_domain_if_they_share_one_of_several_zones() {
+        for (zones, lost, expected) in [
+            ([Some("x"), Some("x"), Some("y")], &["a", "b"][..], false),
+            ([Some("x"), Some("x"), Some("y")], &["a", "c"], true),
+            ([Some("x"), Some("x"), Some("x")], &["a", "b"], true),
+            ([None, None, Some("y")], &["a", "b"], true),
+            ([None, None, None], &["a"], false),
+        ] {
+            let node = |(name, zone): (&str, Option<&str>)| {
+                let labels = BTreeMap::from_iter(zone.map(|zone| (ZONE_LABEL, zone)));
+                let node = serde_json::json!({"metadata": {"name": name, "labels": labels}});
+                Arc::new(serde_json::from_value(node).unwrap())
+            };
+            let nodes = ["a", "b", "c"].into_iter().zip(zones).map(node).collect();
+            let fault = NodesDown { nodes: lost.iter().map(|name| (*name).to_owned()).collect(), outage: Outage::Stop };
+            let snapshot = Snapshot { nodes, ..Snapshot::default() };
+            assert_eq!(fault.spans_failure_domains(&snapshot), expected, "{zones:?} {lost:?}");
         }
     }
 

@@ -16,9 +16,8 @@ fn clean_heals_node_faults_of_a_killed_run() {
     let id = machine.created().concat();
 
     // Recreate the state of a run that was killed while its faults were active.
-    let outage = |node: &str, outage| -> Box<dyn Disturbance> {
-        Box::new(NodesDown { nodes: vec![node.to_owned()], outage, is_zone: false })
-    };
+    let outage =
+        |node: &str, outage| -> Box<dyn Disturbance> { Box::new(NodesDown { nodes: vec![node.to_owned()], outage }) };
     let dead = RunRecord::create(&machine.place.path("state"), &RunId::new(0, 1), "kind", true).expect("a record");
     for (disturbance, command) in [
         (outage("node-1", Outage::Stop), "kill node-1"),

@@ -99,7 +99,7 @@ impl Intervals {
             targets.extend(hit.into_iter().map(|(impact, pods)| target(workload, snapshot, pods, impact, at_us)));
         }
         for target in &mut targets {
-            target.spans_failure_domains = fault.spans_failure_domains();
+            target.spans_failure_domains = fault.spans_failure_domains(snapshot);
         }
         let window = TimeWindow { from_us: at_us, to_us: OPEN };
         self.stoppable.push(stoppable);
