@@ -158,11 +158,15 @@ impl<'a> Fleet<'a> {
         fleet.add(clients).await.map(|()| fleet)
     }
 
-    /// Starts further clients, and waits until each has reached its target.
+    /// Starts those of these clients that do not run yet, and waits until each has reached its target.
     ///
     /// # Errors
     /// A client did not start or could not reach its target.
-    pub(super) async fn add(&mut self, clients: Vec<Client<'a>>) -> Result<(), Error> {
+    pub(super) async fn add(&mut self, mut clients: Vec<Client<'a>>) -> Result<(), Error> {
+        clients.retain(|client| !self.pods.contains_key(client.name()));
+        if clients.is_empty() {
+            return Ok(());
+        }
         let ctx = self.ctx;
         let mut asked = Vec::new();
         for client in &clients {
@@ -410,7 +414,26 @@ impl<'a> Fleet<'a> {
         more: u64,
         deadline: Duration,
     ) -> Result<Result<(), TimedOut<String>>, Error> {
-        let before = self.successes().await?;
+        self.await_more_than(&self.successes().await?, wanted, more, deadline).await
+    }
+
+    /// Like [`Fleet::await_progress`], with the successes counted from the start of the clients.
+    pub(super) async fn await_total(
+        &self,
+        wanted: impl Fn(&str) -> bool + Send + Sync,
+        total: u64,
+        deadline: Duration,
+    ) -> Result<Result<(), TimedOut<String>>, Error> {
+        self.await_more_than(&Successes::new(), wanted, total, deadline).await
+    }
+
+    async fn await_more_than(
+        &self,
+        before: &Successes,
+        wanted: impl Fn(&str) -> bool + Send + Sync,
+        more: u64,
+        deadline: Duration,
+    ) -> Result<Result<(), TimedOut<String>>, Error> {
         let look = async || {
             let now = self.successes().await.map_err(|error| error.message)?;
             let behind = now.iter().filter(|((client, _), _)| wanted(client)).filter(|(key, successes)| {
@@ -471,8 +494,15 @@ impl<'a> Fleet<'a> {
     /// # Errors
     /// A history could not be fetched.
     pub async fn so_far(&self, part: &str) -> Result<Histories, Error> {
+        self.so_far_of(|_| true, part).await
+    }
+
+    /// Like [`Fleet::so_far`], for the clients whose names match `wanted`.
+    pub(super) async fn so_far_of(&self, wanted: impl Fn(&str) -> bool + Send, part: &str) -> Result<Histories, Error> {
         let mut by_client = BTreeMap::new();
-        for client in &self.clients() {
+        let mut clients = self.clients();
+        clients.retain(|client| wanted(client.name()));
+        for client in &clients {
             let name = format!("{}-{part}", self.session.name(client));
             by_client.insert(client.name().to_owned(), self.history(client, &name).await?);
         }

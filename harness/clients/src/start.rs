@@ -39,8 +39,10 @@ pub async fn start_all<'a>(
     further: Vec<Client<'a>>,
 ) -> Result<Option<(Control, Fleet<'a>)>, Error> {
     ctx.phase(Phase::Control);
-    let (of_requests, mut fleet) = start_requests(ctx, load).await?;
     let writers = [writers(ctx), further].concat();
+    // With the control of an earlier experiment, the writers need not wait until the Services are known to answer.
+    let early = if ctx.has_control(&names(&writers)) { &writers[..] } else { &[] };
+    let (of_requests, mut fleet) = start_requests(ctx, load, early).await?;
     if writers.is_empty() && fleet.endpoints().is_empty() && !ctx.endpoints.is_empty() {
         ctx.note("no fault is injected, since no Service answers without one");
         return Ok(None);
@@ -51,6 +53,10 @@ pub async fn start_all<'a>(
     }
     let of_writers = add_writers(ctx, &mut fleet, load, writers).await?;
     Ok(Some((if of_requests.is_clean() { of_writers } else { of_requests }, fleet)))
+}
+
+fn names(clients: &[Client<'_>]) -> String {
+    clients.iter().map(Client::name).collect::<Vec<_>>().join(" ")
 }
 
 /// The clients that write. During an upgrade, a store has one only if both releases serve it in the same way.
@@ -90,9 +96,13 @@ fn is_new(store: &Store, after: Deployment<'_>, before: Deployment<'_>, workload
 }
 
 /// Starts the requests to every Service, and returns their control. A Service that fails without a fault gets its own
-/// result, and the client is started again for the others.
-async fn start_requests(ctx: &InspectionContext, load: Load) -> Result<(Control, Fleet<'_>), Error> {
-    let (fleet, histories) = request_without_fault(ctx, "fault", load, ctx.endpoints.to_vec()).await?;
+/// result, and the client is started again for the others. The `writers` start beside it.
+async fn start_requests<'a>(
+    ctx: &'a InspectionContext,
+    load: Load,
+    writers: &[Client<'a>],
+) -> Result<(Control, Fleet<'a>), Error> {
+    let (fleet, histories) = request_without_fault(ctx, "fault", load, ctx.endpoints.to_vec(), writers).await?;
     let answering = checks::services_answer(ctx, &histories);
     let silent = ctx.endpoints.iter().filter(|endpoint| !answering.contains(endpoint));
     let silent: Vec<&str> = silent.map(|endpoint| endpoint.name.as_str()).collect();
@@ -107,7 +117,7 @@ async fn start_requests(ctx: &InspectionContext, load: Load) -> Result<(Control,
         return Ok((checks::control(ctx, &histories), fleet));
     }
     fleet.finish().await?;
-    let (fleet, histories) = request_without_fault(ctx, "again", load, answering).await?;
+    let (fleet, histories) = request_without_fault(ctx, "again", load, answering, writers).await?;
     Ok((checks::control(ctx, &histories), fleet))
 }
 
@@ -117,11 +127,13 @@ async fn request_without_fault<'a>(
     part: &str,
     load: Load,
     endpoints: Vec<Endpoint>,
+    writers: &[Client<'a>],
 ) -> Result<(Fleet<'a>, Histories), Error> {
     let mut fleet = Fleet::requesting(ctx, part, load, endpoints).await?;
-    fleet.progress(SERVED, SERVED_WITHIN).await?;
+    fleet.add(writers.to_vec()).await?;
+    fleet.await_total(|name| name == SERVICES, SERVED, SERVED_WITHIN).await?.ok();
     fleet.note_unreliable().await?;
-    let histories = fleet.so_far("control").await?;
+    let histories = fleet.so_far_of(|name| name == SERVICES, "control").await?;
     Ok((fleet, histories))
 }
 
@@ -133,11 +145,10 @@ async fn add_writers<'a>(
     load: Load,
     writers: Vec<Client<'a>>,
 ) -> Result<Control, Error> {
-    let names: Vec<&str> = writers.iter().map(Client::name).collect();
     let objection =
-        ctx.read_back_once(names.join(" "), Box::pin(read_back(ctx, "control", load, writers.clone()))).await?;
+        ctx.read_back_once(names(&writers), Box::pin(read_back(ctx, "control", load, writers.clone()))).await?;
     fleet.add(writers).await?;
-    let stretch = fleet.await_progress(|name| name != SERVICES, MIN_SUCCESSES, progress_timeout(ctx)).await?;
+    let stretch = fleet.await_total(|name| name != SERVICES, MIN_SUCCESSES, progress_timeout(ctx)).await?;
     // An objection already explains the problem, which an error would hide.
     if let Some(late) = stretch.err().filter(|_| objection.is_none()) {
         let error = Error::harness(format!("the clients make no progress before the fault; {}", late.last_seen));
