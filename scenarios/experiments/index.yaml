@@ -268,3 +268,34 @@ afterBackups:
     files: [upgrade]
     judges: [kubernetes.upgrades]
     deadline: 25m
+
+  # These follow the documentation, as the contract has it.
+  - name: procedures.printed
+    summary: >-
+      documented commands are run as they are printed: each succeeds and does what it says, Services answer
+    files: [procedures]
+    needsContract: true
+    deadline: 30m
+
+  - name: troubleshooting.symptoms
+    summary: >-
+      documented causes produce their symptoms, which clear once the cause is corrected
+    files: [symptoms]
+    needsContract: true
+    expected: 10m
+    deadline: 40m
+
+  # These leave no deployment for another scenario.
+  - name: release.helm
+    summary: >-
+      Helm tests, upgrades, rolls back and uninstalls the chart: each command and its hooks succeed
+    files: [helm]
+    deadline: 30m
+
+  - name: release.migrate
+    summary: >-
+      the old overlay is replaced by the documented steps: its data is migrated, none of its pods still serves
+    files: [migration]
+    needsContract: true
+    expected: 4m
+    deadline: 40m

@@ -5,22 +5,21 @@ use super::records::RecordsBefore;
 use super::restore;
 use super::section::Backup;
 use super::settling::settled;
-use super::take::{self, BACKUP_JOB, BackupFiles, Target};
+use super::take::{self, BACKUP_JOB, Target};
 use super::wipe::Wipe;
 use gauntlet_chaos::Fault;
 use gauntlet_chaos::volumes::LoseVolumes;
 use gauntlet_clients::checks::SERVED_AFTER_FAULT;
-use gauntlet_clients::{Client, ClientsStalled, Fleet, Load, checks, now_us};
+use gauntlet_clients::{Client, ClientsStalled, Fleet, Load, checks};
 use gauntlet_cluster::jobs::Ended;
 use gauntlet_cluster::volumes;
 use gauntlet_core::checks::input::{Dataset, Read};
+use gauntlet_core::checks::step::StepResult;
 use gauntlet_core::dataset::Snapshot;
 use gauntlet_core::dataset::comparison::DatasetCompared;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::{AsExpected, TimedOut};
 use gauntlet_core::{
-    Check, CheckKind, CheckResult, Control, Error, Finding, Metric, Outcome, Proof, Situation, check_kinds, findings,
-    names,
+    Check, CheckKind, Control, Error, Finding, Metric, Outcome, Proof, Situation, check_kinds, findings, names,
 };
 use gauntlet_engine::ScenarioContext;
 use std::time::{Duration, Instant};
@@ -162,11 +161,9 @@ impl BackupCycle<'_> {
         // The changes that must not be restored have to be archived too.
         let later = dataset.moment(target.backup.within.0).await?;
         let check = target.check(ctx, LOG_ARCHIVED).when(Situation::NoFault);
-        if let Some(cause) = moment.unarchived.or(later.unarchived) {
-            ctx.record(check.broken(cause));
+        if !ctx.check_step(&check, moment.unarchived.or(later.unarchived).map_or(Ok(()), |cause| Err(cause.into()))) {
             return Ok(None);
         }
-        ctx.record(check.held(AsExpected));
         Ok(Some((Some(target.backup.to_moment(&moment.time)), before)))
     }
 
@@ -210,20 +207,12 @@ impl BackupCycle<'_> {
         let ctx = self.ctx;
         let target = self.target;
         let check = target.check(ctx, BACKUP_JOB);
-        ctx.record(match take::succeeded(ended, target.backup.within.0) {
-            Ok(_) => check.held(AsExpected),
-            Err(finding) if finding.is::<TimedOut>() => check.broken(finding).at(now_us() / 1000),
-            Err(finding) => check.broken(finding),
-        });
+        ctx.check_step(&check, take::succeeded(ended, target.backup.within.0).map(drop));
         let Some(ended) = ended else { return Ok(None) };
         let patterns = target.patterns();
         let entries = take::list(ctx, target).await?;
         let time = take::files(&patterns, &entries, ended);
-        let check = check.named(BACKUP_FILES);
-        ctx.record(match time.clone() {
-            Ok(time) => check.held(BackupFiles { time: Some(time), expected: patterns, found: vec![] }),
-            Err(finding) => check.broken(finding),
-        });
+        ctx.check_step(&check.named(BACKUP_FILES), time.clone().map(drop));
         Ok(time.ok())
     }
 
@@ -257,7 +246,7 @@ impl BackupCycle<'_> {
         };
         let works = restored.is_ok();
         let took = Metric::seconds(self.loss.restore_time(), started.elapsed().as_secs_f64());
-        ctx.record(judged(&check, restored, backup_succeeded, took));
+        ctx.check_input(restore_result(&check, restored, backup_succeeded, took));
         if !works {
             return Ok(false);
         }
@@ -282,23 +271,16 @@ impl BackupCycle<'_> {
                 .await?;
         fleet.enter(self.loss.situation(), vec![]);
         let served = fleet.await_progress(|_| true, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await?;
-        ctx.record(match &served {
-            Ok(()) => check.held(AsExpected),
-            Err(late) => check.broken(late.finding(None)),
-        });
+        let is_served = ctx.check_step(&check, served.map_err(|late| late.finding(None)));
         let histories = fleet.finish().await?;
-        Ok(served.is_ok() && checks::jobs_done_after(ctx, &histories, &check))
+        Ok(is_served && checks::jobs_done_after(ctx, &histories, &check))
     }
 }
 
 /// The result of a restore. Its duration is comparable across runs only if it worked and the backup's job had
 /// succeeded: otherwise the backup may be partial.
-fn judged(check: &Check, restored: Result<(), Finding>, backup_succeeded: bool, took: Metric) -> CheckResult {
-    match restored {
-        Ok(()) if backup_succeeded => check.held(AsExpected).with(took),
-        Ok(()) => check.held(AsExpected),
-        Err(finding) => check.broken(finding),
-    }
+fn restore_result(check: &Check, restored: Result<(), Finding>, backup_succeeded: bool, took: Metric) -> StepResult {
+    StepResult { took: backup_succeeded.then_some(took), ..StepResult::new(check.clone(), restored.err()) }
 }
 
 /// Compares the data before any loss; `None` if it is unchanged.
@@ -330,7 +312,7 @@ mod tests {
             (Err(NoCompleteBackup.into()), false, Outcome::Broken, 0),
         ] {
             let took = Metric::seconds(names::RESTORE_TIME_AFTER_DELETION, 9.0);
-            let result = judged(&check, restored, backup_succeeded, took);
+            let result = restore_result(&check, restored, backup_succeeded, took).check();
             assert_eq!((result.outcome, result.metrics.len()), (outcome, metrics), "{result:?}");
         }
     }

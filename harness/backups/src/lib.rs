@@ -42,6 +42,10 @@ pub use faulty::BackupFaulty;
 pub use kinds::OF_STORES;
 pub use unlisted::{BackupJobs, active_backups, suspend_schedules};
 
+gauntlet_core::check_inputs! {
+    take::Setting = "cron-job-setting", alone;
+}
+
 /// The bundled systems, with the sections that the tests of this crate read.
 #[cfg(test)]
 mod systems {

@@ -104,8 +104,8 @@ async fn backup_and_restore(
     dataset: &TestDataset<'_>,
 ) -> Result<bool, Error> {
     let cron_job = target.cron_job(ctx).await?;
-    for result in take::compare(&target.check(ctx, "cron-job".into()), target.backup, &cron_job) {
-        ctx.record(result);
+    for setting in take::Setting::all(&target.check(ctx, "cron-job".into()), target.backup, &cron_job) {
+        ctx.check_input(setting);
     }
     for (number, loss) in [(1, Loss::Deletion), (2, Loss::Volumes)] {
         if !(BackupCycle { ctx, target, dataset, number, loss }).run().await? {

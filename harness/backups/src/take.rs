@@ -18,7 +18,7 @@ use gauntlet_core::{Check, CheckKind, CheckResult, Error, Finding, Situation, Su
 use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::driver;
 use k8s_openapi::api::batch::v1::CronJob;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -119,18 +119,29 @@ impl<'a> Target<'a> {
     }
 }
 
-/// Compares the CronJob with the contract's promises; `check` has the store as its subject.
-pub fn compare(check: &Check, backup: &Backup, cron_job: &CronJob) -> Vec<CheckResult> {
-    let spec = json!(cron_job.spec);
-    let compare = |name, expected: Value, found: Value| {
-        let check = check.named(name).when(Situation::NoFault);
-        let is_kept = expected == found;
-        let finding = Finding::from(OtherValue { expected: expected.to_string(), found: found.to_string() });
-        if is_kept { check.held(finding) } else { check.broken(finding) }
-    };
-    let is_suspended = json!(spec["suspend"].as_bool().unwrap_or(false));
-    let schedule = compare(BACKUP_SCHEDULE, json!(backup.schedule), spec["schedule"].clone());
-    vec![schedule, compare(BACKUP_NOT_SUSPENDED, json!(false), is_suspended)]
+/// A setting of the CronJob beside the value that the contract promises.
+#[derive(Serialize, Deserialize)]
+pub struct Setting {
+    check: Check,
+    expected: Value,
+    found: Value,
+}
+
+impl Setting {
+    /// Those that are promised. `check` has the store as its subject.
+    pub fn all(check: &Check, backup: &Backup, cron_job: &CronJob) -> [Self; 2] {
+        let spec = json!(cron_job.spec);
+        let setting =
+            |name, expected, found| Self { check: check.named(name).when(Situation::NoFault), expected, found };
+        let is_suspended = json!(spec["suspend"].as_bool().unwrap_or(false));
+        let schedule = setting(BACKUP_SCHEDULE, json!(backup.schedule), spec["schedule"].clone());
+        [schedule, setting(BACKUP_NOT_SUSPENDED, json!(false), is_suspended)]
+    }
+
+    pub fn check(&self) -> CheckResult {
+        let finding = OtherValue { expected: self.expected.to_string(), found: self.found.to_string() };
+        if self.expected == self.found { self.check.held(finding) } else { self.check.broken(finding) }
+    }
 }
 
 /// The backup's Job, to be run under a name.
@@ -266,7 +277,7 @@ mod tests {
             spec.as_object_mut().unwrap().extend(change.as_object().unwrap().clone());
             let cron_job: CronJob = serde_json::from_value(json!({"metadata": {}, "spec": spec})).unwrap();
             let check = Check::new("s", "cron-job", "p");
-            let results = compare(&check, backup, &cron_job);
+            let results = Setting::all(&check, backup, &cron_job).map(|setting| setting.check());
             // Otherwise a wrong schedule would count only once the loss of data is proven.
             assert!(results.iter().all(|result| result.check.situation == Some(Situation::NoFault)));
             results.iter().filter(|result| result.is_broken()).count()

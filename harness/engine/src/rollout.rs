@@ -24,8 +24,7 @@ impl InspectionContext {
                 let Unscheduled { workload, pod, message } = stuck;
                 let cause = StartupCause::NotScheduled { message };
                 let finding = NotStarted { pod: Some(pod), ..NotStarted::new(cause) };
-                self.record(check.named(STEADY_STATE).about(Subject::workload(workload)).broken(finding));
-                false
+                self.check_step(&check.named(STEADY_STATE).about(Subject::workload(workload)), Err(finding.into()))
             }
         }
     }

@@ -1,6 +1,7 @@
 //! Experiments: faults under load, and the scenarios that are made of them.
 //!
 //! - [`schedule`]: faults with targets and times, as a value; [`experiment`]: runs one under load
+//! - [`fault`]: the table of all faults
 //! - [`built_in`]: the scenarios that are files in `scenarios/experiments`
 //! - [`custom`]: the experiments that a contract describes
 //! - [`search`]: draws schedules, and shrinks those that show a failure
@@ -8,7 +9,8 @@
 //!
 //! What faults and checks share about one subject:
 //! - [`replacement`]: the differences between two releases
-//! - [`drain`]: quorums and PDBs
+//! - [`drain`]: quorums and PDBs; `placement`: the nodes whose loss costs most
+//! - [`procedures`], [`troubleshooting`]: the commands and the symptoms that a contract documents
 //! - [`certificate`]: the certificates in Secrets, and the ports that present them
 //! - [`autoscaler`]: HorizontalPodAutoscalers under load
 
@@ -20,16 +22,22 @@ pub mod custom;
 pub mod drain;
 pub mod eviction;
 pub mod experiment;
+pub mod fault;
 mod lasting_pods;
 pub mod mistake;
+mod placement;
+pub mod procedures;
 pub mod replacement;
 pub mod schedule;
 pub mod search;
+pub mod troubleshooting;
 
 use experiment::checks;
 
 gauntlet_core::check_inputs! {
     drain::exhaustion::PdbAnswers = "pdb-answers", alone;
+    drain::exhaustion::IdlePdb = "idle-pdb", alone;
+    drain::floor::QuorumCover = "quorum-cover", alone;
     checks::outages::Restarts = "caller-restarts", alone;
     checks::slow::Speeds = "speeds", alone;
     checks::slow::DelayedRequests = "delayed-requests", alone;
@@ -39,7 +47,16 @@ gauntlet_core::check_inputs! {
     checks::termination::Shutdowns = "shutdowns", alone;
     checks::claims::ClaimUsage = "claim-usage", alone;
     experiment::nodes::LostPodsAvoided = "lost-pods-avoided", history;
+    experiment::nodes::FurtherEviction = "further-eviction", alone;
+    experiment::nodes::Scheduled = "scheduled", alone;
+    checks::certificates::Presented = "presented", alone;
+    checks::reapply::Changes = "changes", alone;
+    replacement::old_pods::Answering = "old-pods", alone;
+    replacement::stale::KeptPods = "kept-pods", alone;
+    checks::zones::ZoneSpread = "zone-spread", alone;
     checks::zones::ZoneQuorum = "zone-quorum", alone;
+    autoscaler::load::ScaleUp = "scale-up", alone;
+    autoscaler::load::Maximum = "maximum", alone;
     autoscaler::pace::Pace = "scale-up-pace", alone;
     autoscaler::scale_down::Removals = "removals", alone;
     autoscaler::thresholds::Decisions = "thresholds", alone;
@@ -52,7 +69,12 @@ mod systems {
     use gauntlet_core::problem::Problems;
     use gauntlet_core::{Contract, Error};
 
-    const SECTIONS: &[Section] = &[gauntlet_stores::stores::SECTION, Section::new::<crate::schedule::Schedule>()];
+    const SECTIONS: &[Section] = &[
+        gauntlet_stores::stores::SECTION,
+        Section::new::<crate::schedule::Schedule>(),
+        Section::new::<crate::procedures::section::Procedure>(),
+        Section::new::<crate::troubleshooting::section::Symptom>(),
+    ];
 
     pub fn load(system: &str) -> Result<gauntlet_systems::Found, Error> {
         gauntlet_systems::load_only(system, SECTIONS)

@@ -1,18 +1,14 @@
-//! The list of all scenarios, and those that are neither experiments, inspections nor backups.
+//! The list of all scenarios, the causes of their failures, and the network matrix.
 //!
 //! - [`registry`]: the list of all scenarios
 //! - [`causes`]: what led to a failure
 //! - [`network`]: connectivity between pods
-//! - [`troubleshooting`]: documented symptoms and their causes
-//! - [`procedures`]: documented commands, run verbatim
 //!
 //! No scenario names a system: everything specific to one comes from the contract.
 
 pub mod causes;
 pub mod network;
-pub mod procedures;
 pub mod registry;
-pub mod troubleshooting;
 
 #[cfg(test)]
 mod mutants;

@@ -1,6 +1,6 @@
 //! The list of all scenarios, and the only source of them and of their sections for the command line and the tests.
 
-use crate::{network, procedures, troubleshooting};
+use crate::network;
 use gauntlet_backups::{BackupFaulty, BackupJobs, OF_STORES};
 use gauntlet_core::Contract;
 use gauntlet_core::checks::saved::Reader;
@@ -8,7 +8,7 @@ use gauntlet_core::contract::section::Section;
 use gauntlet_core::problem::Problems;
 use gauntlet_engine::Scenario;
 use gauntlet_experiments::built_in::{self, BuiltIn};
-use gauntlet_experiments::{custom, replacement};
+use gauntlet_experiments::custom;
 use gauntlet_inspections::{connections, deployment, ingress, monitoring, security, volumes};
 use gauntlet_stores::{logins, stores};
 
@@ -38,8 +38,6 @@ pub fn all() -> Vec<&'static dyn Scenario> {
         OF_STORES,
         &[&BackupFaulty, &BackupJobs, &custom::CustomExperiments],
         &files(after_backups),
-        &[&procedures::ProceduresPrinted, &troubleshooting::TroubleshootingSymptoms],
-        &[&replacement::ReleaseHelm, &replacement::ReleaseMigrate],
     ]
     .concat()
 }
@@ -57,7 +55,14 @@ pub fn sections() -> Vec<Section> {
 
 /// What judges the saved inputs of all checks again.
 pub fn readers() -> Vec<Reader> {
-    [gauntlet_core::checks::READERS, gauntlet_clients::READERS, gauntlet_experiments::READERS].concat()
+    [
+        gauntlet_core::checks::READERS,
+        gauntlet_clients::READERS,
+        gauntlet_experiments::READERS,
+        gauntlet_backups::READERS,
+        network::READERS,
+    ]
+    .concat()
 }
 
 /// Parses and checks a contract with all of its sections. `file` is its name in messages.

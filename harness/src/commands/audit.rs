@@ -155,7 +155,7 @@ fn effort(scenario: &dyn Scenario, deployment: Option<Deployment<'_>>) -> Option
 /// The overlay to deploy first, if the scenario needs a previous release.
 fn overlay_of_release_before<'a>(scenario: &dyn Scenario, deployment: Deployment<'a>) -> Option<&'a str> {
     let info = scenario.info();
-    (info.cluster == ClusterNeed::PreviousRelease).then(|| overlay_before(info.name, deployment))
+    (info.cluster == ClusterNeed::PreviousRelease).then(|| overlay_before(&info, deployment))
 }
 
 /// Executes the runs, `parallel` at a time, and prints each result as soon as its run ends.

@@ -1564,7 +1564,7 @@ troubleshooting:
         template:
           spec:
             containers: [{name: workflow-engine, env: [{name: NATS_URL, value: "tls://cordum-nats.cordum.svc:4222"}]}]
-    seen: {log: {workload: cordum-nats, has: TLS handshake error}}
+    seen: {log: {workload: cordum-nats, has: "TLS handshake error: remote error"}}
     promise: troubleshooting.tls
     overlays: [production]
   # The old pods would go on answering.

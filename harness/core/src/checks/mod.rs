@@ -23,6 +23,7 @@ pub mod restarts;
 pub mod returned;
 pub mod saved;
 pub mod status;
+pub mod step;
 
 pub use load::REFUSALS_NEEDED;
 pub use saved::{CheckInput, Checked, HistoryOf, SavedInput};
@@ -50,6 +51,7 @@ crate::check_inputs! {
     disruption::Quorum = "quorum", alone;
     disruption::Drain = "drain", alone;
     disruption::SteadyState = "steady-state", alone;
+    step::StepResult = "step-result", alone;
     status::StatusCheck = "status", alone;
     restarts::Survivors = "survivors", alone;
     returned::Returned = "returned", history;

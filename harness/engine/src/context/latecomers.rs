@@ -39,7 +39,7 @@ impl ScenarioContext {
     /// # Errors
     /// The cluster or the harness keeps one from coming up.
     pub(crate) async fn check_latecomers(&self) -> Result<(), Error> {
-        if self.info.uninstalls || self.results().iter().any(CheckResult::is_broken) {
+        if self.is_uninstalled() || self.results().iter().any(CheckResult::is_broken) {
             return Ok(());
         }
         let objects = match self.await_latecomers().await {

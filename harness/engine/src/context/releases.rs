@@ -15,7 +15,6 @@ use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::prerequisites;
 use gauntlet_cluster::startup::workloads;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::sync;
 use gauntlet_core::{Check, CheckResult, Error};
 use serde_json::Value;
@@ -196,12 +195,17 @@ impl ScenarioContext {
     /// The cluster or the harness keeps it from succeeding.
     pub async fn check_helm(&self, step: Step, chart: &Package) -> Result<(), Error> {
         self.faults.is_disturbed.store(true, Ordering::Relaxed);
+        self.faults.is_uninstalled.fetch_or(matches!(step, Step::Uninstall), Ordering::Relaxed);
         match self.helm(&self.release, step, chart).await {
             Ok(_) => {}
             Err(StartupFailure::Error(error)) => return Err(error),
             Err(StartupFailure::Broken(results)) => results.into_iter().for_each(|result| self.record(result)),
         }
         Ok(())
+    }
+
+    pub(crate) fn is_uninstalled(&self) -> bool {
+        self.faults.is_uninstalled.load(Ordering::Relaxed)
     }
 
     /// Runs a command of Helm, and records its success. Returns what it has rendered.
@@ -212,7 +216,7 @@ impl ScenarioContext {
         let helm = HelmRun { start, step, chart, provider, run: &self.run, progress: self.progress() };
         self.note(helm.command());
         let rendered = helm.finish().boxed().await?;
-        self.record(helm.check().held(AsExpected));
+        self.check_step(&helm.check(), Ok(()));
         Ok(rendered)
     }
 
@@ -228,18 +232,17 @@ impl ScenarioContext {
             Err(failed) => Err(failed),
         };
         match started {
-            Ok(()) => self.record(check.held(AsExpected)),
-            Err(StartupFailure::Error(error)) => return Err(error),
+            Ok(()) => Ok(self.check_step(check, Ok(()))),
+            Err(StartupFailure::Error(error)) => Err(error),
             Err(StartupFailure::Broken(results)) => {
                 for result in results {
                     let check =
                         Check { promise: check.promise.clone(), situation: check.situation.clone(), ..result.check };
                     self.record(CheckResult { check, ..result });
                 }
-                return Ok(false);
+                Ok(false)
             }
         }
-        Ok(true)
     }
 }
 

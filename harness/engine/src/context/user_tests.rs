@@ -146,7 +146,7 @@ impl ScenarioContext {
     /// Runs the tests that come after the last fault, if there was one and the system has recovered.
     pub(crate) async fn end_tests(&self) -> Result<(), Error> {
         let tests: Vec<&UserTest> = self.tests(When::After).collect();
-        if tests.is_empty() || !self.testing.has_begun.load(Ordering::Relaxed) || self.info.uninstalls {
+        if tests.is_empty() || !self.testing.has_begun.load(Ordering::Relaxed) || self.is_uninstalled() {
             return Ok(());
         }
         let steady = self.steady_state(STEADY_WITHIN).await;

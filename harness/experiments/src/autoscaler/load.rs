@@ -12,10 +12,11 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::startup::StartupCause;
 use gauntlet_core::words::seconds;
-use gauntlet_core::{Finding, Metric, Subject, Unit, check_kinds, expectation, findings, names};
+use gauntlet_core::{Check, CheckResult, Finding, Metric, Subject, Unit, check_kinds, expectation, findings, names};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -69,13 +70,14 @@ pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
     let mut busy = Vec::new();
     for target in targets {
         if let Some(limited) = target.unreachable {
-            ctx.record(target.check(ctx, SCALES_OUT).broken(UseIsLimited { limited }));
+            ctx.check_step(&target.check(ctx, SCALES_OUT), Err(UseIsLimited { limited }.into()));
             continue;
         }
-        match target.is_measured(ctx).await {
-            Ok(()) => busy.push(target),
-            Err(why) => ctx.record(target.check(ctx, SCALES_OUT).broken(why)),
+        if let Err(why) = target.is_measured(ctx).await {
+            ctx.check_step(&target.check(ctx, SCALES_OUT), Err(why));
+            continue;
         }
+        busy.push(target);
     }
     Ok(busy)
 }
@@ -111,13 +113,10 @@ impl Target {
         };
         let what = format!("{} pods of {name}", self.maximum);
         let wanted = view.until(&what, SCALED_WITHIN, progress, settled).await.unwrap_or(growth.wanted);
-        let check = self.check(ctx, SCALES_OUT);
+        ctx.check_input(ScaleUp { check: self.check(ctx, SCALES_OUT), before: self.scaled.replicas, wanted });
         if wanted <= self.scaled.replicas {
-            let last_seen = format!("it wants {wanted} pods, as before");
-            return ctx.record(check.broken(timed_out(STALLED_AFTER, last_seen)));
+            return;
         }
-        let pods = Metric::new(names::PODS_AT_MOST, wanted.into(), Unit::Pods);
-        ctx.record(check.held(AsExpected).with(pods));
         pace::check(ctx, self, history, loaded);
         if wanted < self.maximum {
             let slow = Finding::from(SlowScaleUp { after_us: micros(SCALED_WITHIN), pods: wanted, most: self.maximum });
@@ -144,17 +143,58 @@ impl Target {
         let ready = view.until(&what, READY_WITHIN, ctx.progress(), is_ready).await;
         let check = self.check(ctx, MAXIMUM_STARTS);
         let problems = problems(std::slice::from_ref(&workload), &view.snapshot(), &Existing::default());
-        ctx.record(match (ready, only_quota(&problems, unready.overdue(Instant::now()))) {
-            (Ok(()), _) => check.held(AsExpected),
-            // A simulated node's capacity is only declared, and a real cluster may add nodes.
-            (Err(_), _) if ctx.cluster().is_simulated() && is_only_room_lacking(&problems) => {
-                check.unknown(timed_out(READY_WITHIN, last_seen))
-            }
-            // Other nodes have the size of the machine that runs the test, which no rerun changes.
-            (Err(_), _) if is_only_room_lacking(&problems) => check.not_judged(timed_out(READY_WITHIN, last_seen)),
-            (Err(_), Some(quota)) => check.broken(quota.clone()),
-            (Err(_), None) => check.broken(timed_out(READY_WITHIN, last_seen)),
+        ctx.check_input(Maximum {
+            check,
+            shortfall: ready.is_err().then_some(last_seen),
+            lacks_only_room: is_only_room_lacking(&problems),
+            quota: only_quota(&problems, unready.overdue(Instant::now())).cloned().map(Finding::from),
+            is_simulated: ctx.cluster().is_simulated(),
         });
+    }
+}
+
+/// The replicas that an autoscaler wants before the load and under it.
+#[derive(Serialize, Deserialize)]
+pub struct ScaleUp {
+    check: Check,
+    before: i32,
+    wanted: i32,
+}
+
+impl ScaleUp {
+    pub fn check(&self) -> CheckResult {
+        let wanted = self.wanted;
+        if wanted <= self.before {
+            return self.check.broken(timed_out(STALLED_AFTER, format!("it wants {wanted} pods, as before")));
+        }
+        self.check.held(AsExpected).with(Metric::new(names::PODS_AT_MOST, wanted.into(), Unit::Pods))
+    }
+}
+
+/// The pods of a workload at the end of the wait for its autoscaler's maximum.
+#[derive(Serialize, Deserialize)]
+pub struct Maximum {
+    check: Check,
+    /// `None` if all are ready.
+    shortfall: Option<String>,
+    lacks_only_room: bool,
+    /// The refusal by a quota, if nothing else is in the way.
+    quota: Option<Finding>,
+    is_simulated: bool,
+}
+
+impl Maximum {
+    pub fn check(&self) -> CheckResult {
+        let Some(shortfall) = self.shortfall.clone() else { return self.check.held(AsExpected) };
+        let late = timed_out(READY_WITHIN, shortfall);
+        match &self.quota {
+            // A simulated node's capacity is only declared, and a real cluster may add nodes.
+            _ if self.lacks_only_room && self.is_simulated => self.check.unknown(late),
+            // Other nodes have the size of the machine that runs the test, which no rerun changes.
+            _ if self.lacks_only_room => self.check.not_judged(late),
+            Some(quota) => self.check.broken(quota.clone()),
+            None => self.check.broken(late),
+        }
     }
 }
 

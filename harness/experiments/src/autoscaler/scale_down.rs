@@ -109,7 +109,7 @@ impl Case {
             promised = rules;
         }
         if is_disabled(&target.scale_down) && !is_disabled(promised) && check.promise != expectation::SCALES_DOWN.id {
-            ctx.record(check.broken(ScaleDownDisabled));
+            ctx.check_step(&check, Err(ScaleDownDisabled.into()));
             return None;
         }
         let rules = merged(&target.scale_down, promised);

@@ -6,9 +6,10 @@ mod promises;
 
 use crate::certificate::section::Renewal;
 use crate::drain::member_down::replicated_sets;
-use crate::experiment::faults;
 use crate::experiment::file::{self, Scope};
+use crate::procedures::section::Procedure;
 use crate::schedule::{Fault, Feature, Placeholder, Schedule, SetUp, Step, StepCheck, Target};
+use crate::troubleshooting::section::Symptom;
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
@@ -58,7 +59,7 @@ impl BuiltIn {
         let text = KEY.to_owned() + &files.join("\n");
         let file = yaml::parse::<BTreeMap<String, Vec<Schedule>>>(&listed.name, &text);
         let entries: Vec<Schedule> = file.expect("built-in experiments are valid").into_values().flatten().collect();
-        let first = entries.iter().flat_map(Schedule::faults).next().and_then(faults::needs);
+        let first = entries.iter().flat_map(Schedule::faults).next().and_then(Fault::needs);
         let needs: Vec<Capability> = first.into_iter().chain(listed.also_needs.iter().copied()).collect();
         Self { listed, text, entries, needs: needs.leak() }
     }
@@ -76,6 +77,14 @@ impl BuiltIn {
     fn moving_faults(&self) -> impl Iterator<Item = &Fault> {
         let is_total = self.has(Placeholder::DurableStores) || self.has(Placeholder::BusiestZone);
         self.entries.iter().flat_map(Schedule::faults).filter(move |_| !is_total)
+    }
+
+    fn has_fault(&self, is_wanted: impl Fn(&Fault) -> bool) -> bool {
+        self.entries.iter().flat_map(Schedule::faults).any(is_wanted)
+    }
+
+    fn runs_procedures(&self) -> bool {
+        self.has_fault(|fault| matches!(fault, Fault::RunProcedures))
     }
 
     fn follows_renewals(&self) -> bool {
@@ -97,11 +106,15 @@ impl Scenario for BuiltIn {
     fn info(&self) -> Info {
         let listed = self.listed;
         let set_up = self.entries.iter().flat_map(Schedule::set_ups).next();
+        let uninstalls = set_up == Some(SetUp::Disposable);
         Info {
             name: &listed.name,
             summary: &listed.summary,
             needs: self.needs,
-            cluster: set_up.map_or(ClusterNeed::Shared, SetUp::cluster),
+            // As the last on its cluster, one that uninstalls can share that.
+            cluster: set_up.filter(|_| !uninstalls).map_or(ClusterNeed::Shared, SetUp::cluster),
+            uninstalls,
+            migrates: self.has_fault(|fault| matches!(fault, Fault::Migrate)),
             deadline: listed.deadline.unwrap_or(Info::USUAL.deadline),
             expected: listed.expected.unwrap_or(Info::USUAL.expected),
             needs_contract: listed.needs_contract,
@@ -140,20 +153,25 @@ impl Scenario for BuiltIn {
     }
 
     fn section(&self) -> Option<Section> {
-        self.follows_renewals().then(Section::new::<Renewal>)
+        let renewals = self.follows_renewals().then(Section::new::<Renewal>);
+        let procedures = self.runs_procedures().then(Section::new::<Procedure>);
+        renewals.or(procedures).or(self.has(Placeholder::Symptoms).then(Section::new::<Symptom>))
     }
 
     fn tools(&self) -> &'static [Tool] {
-        if self.follows_renewals() { &[Tool::Kubectl] } else { &[] }
+        if self.follows_renewals() || self.runs_procedures() { &[Tool::Kubectl] } else { &[] }
     }
 
     fn further_needs(&self, deployment: Deployment<'_>) -> Vec<Capability> {
         let has_members = self.awaits_answers(deployment) || !replicated_sets(deployment).is_empty();
         let taken = self.steps().filter(|step| has_members || step.placeholder() != Some(Placeholder::MemberAndNode));
-        taken.flat_map(|step| &step.faults).filter_map(|timed| faults::needs(&timed.fault)).collect()
+        taken.flat_map(|step| &step.faults).filter_map(|timed| timed.fault.needs()).collect()
     }
 
-    fn needs_second_node(&self, _: Deployment<'_>) -> bool {
+    fn needs_second_node(&self, deployment: Deployment<'_>) -> bool {
+        if self.runs_procedures() {
+            return deployment.entries::<Procedure>().any(Procedure::needs_node);
+        }
         let names_node = |target: &Target| matches!(target, Target::Node(_));
         self.moving_faults().any(|fault| matches!(fault, Fault::StopNodeOf(_)) || fault.targets().any(names_node))
     }

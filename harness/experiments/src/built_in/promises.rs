@@ -6,9 +6,12 @@ use crate::calls;
 use crate::certificate::section::Renewal;
 use crate::drain::floor;
 use crate::experiment::checks::drains;
+use crate::experiment::checks::helm::NoChart;
 use crate::experiment::placeholders::{NoWorkersPromised, NothingWrites};
 use crate::lasting_pods::has_lasting_pods;
+use crate::procedures::section::Procedure;
 use crate::schedule::{ExperimentCheck, Fault, Placeholder, Schedule};
+use crate::troubleshooting::section::Symptom;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::store::Store;
@@ -20,6 +23,9 @@ use gauntlet_stores::driver;
 findings! {
     NoQuorumToKeep = "no-quorum-to-keep" => "it has no quorum and no disruption budget";
     NoDurableStore = "no-durable-store" => "this overlay has no store that has to write to disk";
+    NoProceduresPromised = "no-procedures-promised" => "the contract lists no `procedures`";
+    NoTroubleshootingPromised = "no-troubleshooting-promised" => "the contract lists no symptoms with their causes";
+    NoMigrationsPromised = "no-migrations-promised" => "the contract has no `migrations` to this overlay";
     NoDeployment = "no-deployment" => "it has no Deployment";
     NoReplicatedWorkload = "no-replicated-workload" => "no workload has several replicas";
 }
@@ -29,6 +35,10 @@ type Promises<'a> = Result<Vec<&'a str>, Finding>;
 
 fn ids<'a>(promises: impl IntoIterator<Item = &'a Ref>) -> Vec<&'a str> {
     promises.into_iter().map(|promise| promise.as_str()).collect()
+}
+
+fn at_least_one<'a>(promises: impl IntoIterator<Item = &'a Ref>, none: impl Into<Finding>) -> Promises<'a> {
+    Some(ids(promises)).filter(|ids| !ids.is_empty()).ok_or_else(|| none.into())
 }
 
 pub fn of<'a>(deployment: Deployment<'a>, entry: &Schedule) -> Promises<'a> {
@@ -41,6 +51,20 @@ pub fn of<'a>(deployment: Deployment<'a>, entry: &Schedule) -> Promises<'a> {
         (Fault::ModerateCpuLoad(_), _) => autoscaler::promises(deployment, expectation::SCALES_DOWN, "scaleDown"),
         (Fault::RenewCertificate(_), _) => Ok(ids(deployment.entries::<Renewal>().map(|entry| &entry.promise))),
         (Fault::FillVolumesOf(_), _) => has_writers(deployment).map(|()| of_records()),
+        (Fault::RunProcedures, _) => {
+            at_least_one(deployment.entries::<Procedure>().map(|entry| &entry.promise), NoProceduresPromised)
+        }
+        (Fault::CauseOf(_), _) => {
+            at_least_one(deployment.entries::<Symptom>().map(|entry| &entry.promise), NoTroubleshootingPromised)
+        }
+        (Fault::Migrate, _) => at_least_one(deployment.migrations().map(|entry| &entry.promise), NoMigrationsPromised),
+        _ if entry.has(ExperimentCheck::HelmUninstalls) => {
+            if deployment.overlay.has_chart {
+                Ok(vec![])
+            } else {
+                Err(NoChart.into())
+            }
+        }
         (Fault::ExhaustPdbs, _) => of_quorums(deployment),
         (Fault::BadRelease(_), _) => {
             deployment.workloads().find(|workload| workload.kind == WorkloadKind::Deployment).ok_or(NoDeployment)?;

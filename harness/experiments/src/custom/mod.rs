@@ -1,8 +1,7 @@
 //! `experiment.custom`: runs the experiments that a contract describes.
 
-use crate::experiment::faults;
 use crate::experiment::file::{self, Scope};
-use crate::schedule::{Schedule, SetUp};
+use crate::schedule::{Fault, Schedule, SetUp};
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
@@ -39,7 +38,9 @@ impl Scenario for CustomExperiments {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let mut entries: Vec<&Schedule> = deployment.entries().collect();
-        entries.sort_by_key(|entry| !entry.set_ups().any(SetUp::is_used_up));
+        entries.sort_by_key(|entry| {
+            (!entry.set_ups().any(SetUp::is_used_up), entry.set_ups().any(|set_up| set_up == SetUp::Disposable))
+        });
         any_of(entries.into_iter().flat_map(|entry| plans(deployment, entry)), NoExperiments)
     }
 
@@ -63,7 +64,7 @@ impl Scenario for CustomExperiments {
     }
 
     fn further_needs(&self, deployment: Deployment<'_>) -> Vec<gauntlet_core::Capability> {
-        deployment.entries::<Schedule>().flat_map(Schedule::faults).filter_map(faults::needs).collect()
+        deployment.entries::<Schedule>().flat_map(Schedule::faults).filter_map(Fault::needs).collect()
     }
 }
 

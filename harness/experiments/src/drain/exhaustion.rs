@@ -112,13 +112,27 @@ async fn exhaust_other(ctx: &ScenarioContext, budget: Arc<PodDisruptionBudget>) 
 fn record_idle(ctx: &ScenarioContext, budget: &PodDisruptionBudget, manifests: &[Manifest]) {
     let mistakes = gauntlet_lint::mistakes(&Manifests::new(manifests));
     let check = ctx.check(BUDGET_LIMITS_EVICTIONS, REFERS.id).about(Subject::object(budget.name_any()));
-    ctx.record(match mistakes.iter().any(|it| it.breaks == REFERS && declares(it.manifest, budget)) {
-        true => check.broken(NoPodSelected),
-        false => check.not_judged(NotUsedUp {
-            budget: budget.name_any(),
-            why: "it selects no pod of a workload that drains evict".to_owned(),
-        }),
-    });
+    let is_mistake = mistakes.iter().any(|mistake| mistake.breaks == REFERS && declares(mistake.manifest, budget));
+    ctx.check_input(IdlePdb { check, is_mistake });
+}
+
+/// A PDB that selects no pod of a workload.
+#[derive(Serialize, Deserialize)]
+pub struct IdlePdb {
+    /// Its subject is the PDB.
+    check: Check,
+    /// Whether the manifests show that no pod will come for it.
+    is_mistake: bool,
+}
+
+impl IdlePdb {
+    pub fn check(&self) -> CheckResult {
+        if self.is_mistake {
+            return self.check.broken(NoPodSelected);
+        }
+        let why = "it selects no pod of a workload that drains evict".to_owned();
+        self.check.not_judged(NotUsedUp { budget: self.check.subject_name().to_owned(), why })
+    }
 }
 
 impl Round<'_> {

@@ -9,12 +9,13 @@ use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::contract::{Deployment, policy};
 use gauntlet_core::expectation::SERVES;
 use gauntlet_core::status::Quorum;
-use gauntlet_core::{Error, Finding, Subject, check_kinds, findings};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::driver::Members;
 use gauntlet_stores::driver::replicated::{self, Election, Question};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -122,17 +123,18 @@ fn demanded<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> O
     let need = format!("it needs {} of {} pods, since {}", floor.needed, floor.members, quorum.because);
     let check = ctx.check(QUORUM_KEPT, floor.promise).about(Subject::workload(floor.name()));
     let has_budget = ctx.view().snapshot().budgets.iter().any(|it| pods.iter().any(|pod| selects(it, pod)));
-    if floor.spare() == 0 {
-        ctx.record(check.not_judged(NoneToSpare { need }));
+    let cover = QuorumCover {
+        check,
+        need: need.clone(),
+        needed: floor.needed,
+        spare: floor.spare(),
+        lacks_budget: !has_budget && !quorum.needs_budget,
+        beyond_critical: beyond_critical(quorum, &pods, &ctx.view().snapshot()),
+    };
+    let is_kept = cover.spare > 0 && !cover.lacks_budget;
+    ctx.check_input(cover);
+    if !is_kept {
         return None;
-    }
-    if !has_budget && !quorum.needs_budget {
-        let hint = format!("add a PodDisruptionBudget with minAvailable: {}", floor.needed);
-        ctx.record(check.warning(Finding::from(NoBudgetForQuorum { need }).hint(&hint)));
-        return None;
-    }
-    if let Some(finding) = beyond_critical(quorum, &pods, &ctx.view().snapshot()) {
-        ctx.record(check.warning(finding));
     }
     ctx.note(format!(
         "{}: {need}{}",
@@ -140,6 +142,33 @@ fn demanded<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> O
         if has_budget { "" } else { "; no disruption budget selects them" }
     ));
     Some(floor)
+}
+
+/// Whether PDBs can keep the quorum of a store, as far as that shows before any eviction.
+#[derive(Serialize, Deserialize)]
+pub struct QuorumCover {
+    check: Check,
+    /// Says how many pods it needs, and why.
+    need: String,
+    needed: u32,
+    spare: u32,
+    /// No PDB selects its pods, and the store can do without one.
+    lacks_budget: bool,
+    beyond_critical: Option<Finding>,
+}
+
+impl QuorumCover {
+    pub fn check(&self) -> Option<CheckResult> {
+        let need = self.need.clone();
+        if self.spare == 0 {
+            Some(self.check.not_judged(NoneToSpare { need }))
+        } else if self.lacks_budget {
+            let hint = format!("add a PodDisruptionBudget with minAvailable: {}", self.needed);
+            Some(self.check.warning(Finding::from(NoBudgetForQuorum { need }).hint(&hint)))
+        } else {
+            self.beyond_critical.clone().map(|finding| self.check.warning(finding))
+        }
+    }
 }
 
 /// A budget counts pods, so it may keep a quorum and still let the wrong members go together.

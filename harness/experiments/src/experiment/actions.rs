@@ -1,7 +1,7 @@
 //! The entries of a step's `meanwhile`.
 
 use super::stage::Stage;
-use super::victims;
+use crate::fault::victims;
 use crate::schedule::Action;
 use gauntlet_clients::SERVED;
 use gauntlet_cluster::ready::is_ready;

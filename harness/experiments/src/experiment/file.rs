@@ -3,7 +3,7 @@
 use super::run::Run;
 use super::stage::Stage;
 use super::store::{self, StoreChecks};
-use super::{checks, faults, placeholders};
+use super::{checks, placeholders};
 use crate::drain::floor;
 use crate::drain::watch::Watcher;
 use crate::replacement::configuration::Configuration;
@@ -21,7 +21,8 @@ use gauntlet_stores::driver::Members;
 use gauntlet_stores::driver::replicated;
 
 findings! {
-    NothingToUpgrade = "nothing-to-upgrade" => "the experiment has an `upgrade`, and --from names no previous release";
+    NothingToUpgrade = "nothing-to-upgrade"
+        => "the experiment has an `upgrade` or a `migrate`, and --from names no previous release";
     OptionalSteps { experiment: String, steps: usize } = "optional-steps"
         => format!("not tested: {} of the experiment {experiment}, which --only adds", plural(*steps, "step"));
     RolesUnknown { workload: String } = "roles-unknown"
@@ -48,7 +49,10 @@ pub fn plans<'a>(deployment: Deployment<'a>, entry: &'a Schedule, scope: Scope<'
         Some(workload) => Plan::untestable(RolesUnknown { workload: workload.to_owned() }),
         None => Plan::new(move |ctx| async move {
             check_input(ctx)?;
-            Box::pin(run(ctx, entry, store)).await
+            // The cause of a symptom is meant to make something unavailable.
+            let causes_symptom = entry.faults().any(|fault| matches!(fault, Fault::CauseOf(_)));
+            let lenient = causes_symptom.then(|| ctx.without_availability());
+            Box::pin(run(lenient.as_ref().unwrap_or(ctx), entry, store)).await
         }),
     };
     let Some(subjects) = &entry.for_each else {
@@ -105,9 +109,10 @@ async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> 
     };
     let run = Run { stage: &stage, entry: &store::pinned_to(store, entry), promise, store: checks.as_mut() };
     let recovery = if is_healthy { Box::pin(run.take_all(steps)).await } else { Ok(false) };
+    let is_steady = matches!(recovery, Ok(true));
     let histories = stage.finish(recovery).await?;
     checks.iter().for_each(|checks| checks.check_histories(&histories));
-    Ok(())
+    if is_steady { checks::after(ctx, entry).await } else { Ok(()) }
 }
 
 /// Starts the clients, and reads what later steps are compared with.
@@ -148,7 +153,7 @@ fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
     let capabilities = ctx.cluster().capabilities();
     let is_on_member = |step: &Step| store::has_checks(step) || step.placeholder() == Some(Placeholder::MemberAndNode);
     let essential = entry.steps.iter().enumerate().filter(|(index, step)| *index == 0 || !is_on_member(step));
-    let mut needs = essential.flat_map(|(_, step)| &step.faults).filter_map(|timed| faults::needs(&timed.fault));
+    let mut needs = essential.flat_map(|(_, step)| &step.faults).filter_map(|timed| timed.fault.needs());
     if let Some(capability) = needs.find(|capability| !capabilities.contains(capability)) {
         let message = ctx.cluster().missing_reason(capability);
         ctx.inapplicable(FaultNotSupported { lack: MissingCapability { capability, message } });

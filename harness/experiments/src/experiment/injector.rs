@@ -1,12 +1,13 @@
 //! Acts on the cluster for the timeline of one step, and remembers whom its faults have hit.
 
 use super::actions::lacking;
-use super::faults::{self, Aim, Work};
 use super::moments::Times;
+use super::roles::{self, Search};
 use super::stage::Stage;
 use super::terms::Terms;
-use super::victims::{self, Search, Victim};
 use crate::drain::member_down::await_absence;
+use crate::fault::victims::{self, Victim};
+use crate::fault::{Aim, Injection, Site, Work, files};
 use crate::schedule::timeline::Injector;
 use crate::schedule::{Condition, Fault, Step, Target, Targets};
 use async_trait::async_trait;
@@ -71,7 +72,7 @@ impl<'a> LiveInjector<'a> {
         let mut primaries = BTreeMap::new();
         for condition in conditions {
             let Condition::NewPrimary(name) = condition else { continue };
-            let found = victims::primaries(stage, &victims::workload(stage.ctx, name)?).await;
+            let found = roles::primaries(stage, &victims::workload(stage.ctx, name)?).await;
             primaries.insert(name.as_str(), found.map_err(Error::harness)?);
         }
         let parts = step.faults.iter().map(|_| tokio::sync::Mutex::default()).collect();
@@ -209,7 +210,7 @@ impl<'a> LiveInjector<'a> {
         let Some(before) = self.primaries.get(name).filter(|_| matches!(condition, Condition::NewPrimary(_))) else {
             return self.is_ready(name, &ctx.view().snapshot());
         };
-        let now = victims::primaries(self.stage, &workload).await?;
+        let now = roles::primaries(self.stage, &workload).await?;
         if now.iter().all(|pod| before.contains(pod)) { Err("no other member is a primary".to_owned()) } else { Ok(()) }
     }
 }
@@ -231,7 +232,8 @@ impl Injector for LiveInjector<'_> {
     async fn inject(&self, index: usize) -> Result<(), Error> {
         let ctx = self.stage.ctx;
         let aim = self.state().aims.get(&index).cloned().ok_or_else(|| Error::harness("a fault has no targets"))?;
-        let (parts, work) = faults::build(self.stage, &self.step.faults[index].fault, &aim).await?;
+        let site = Site { ctx, fleet: &self.stage.fleet, aim: &aim };
+        let Injection { parts, work } = self.step.faults[index].fault.prepare(site).await?;
         self.state().work.extend(work.map(|work| (index, work)));
         ctx.save_endangered_logs(parts.iter().map(|part| part.disturbance()).collect()).await;
         self.state().injected_us.insert(index, now_us());
@@ -274,7 +276,7 @@ impl Injector for LiveInjector<'_> {
         for part in std::mem::take(&mut *self.parts[index].lock().await) {
             proofs.push(async move {
                 let proof = self.stage.ctx.prove_healing(part).await;
-                faults::files::record_kept_damage(self.stage.ctx, &proof);
+                files::record_kept_damage(self.stage.ctx, &proof);
                 self.state().first_healed_us.get_or_insert_with(now_us);
             });
         }
@@ -297,7 +299,7 @@ impl Injector for LiveInjector<'_> {
         let is_unhindered = at_most.is_none() && self.step.faults.iter().all(|timed| !timed.fault.lasts());
         match condition {
             Condition::Ready(name) if is_unhindered => {
-                ctx.record(self.check.clone().about(Subject::workload(name)).broken(late.finding(None)));
+                ctx.check_step(&self.check.clone().about(Subject::workload(name)), Err(late.finding(None)));
                 self.state().has_failed = true;
             }
             _ => ctx.remark(ConditionNotMet { message: late.to_string() }),

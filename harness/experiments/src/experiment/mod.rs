@@ -9,23 +9,23 @@
 //! - [`checks`]: the checks that a file can name; `store`, [`nodes`]: those of stores and of lost nodes
 //! - `moments`: how checks follow a step; `unjudged`: the checks that had nothing to judge
 //! - `injector`: acts on the cluster for the timeline
-//! - [`victims`]: from roles to pods; [`faults`]: from those to faults
+//! - `roles`: from a role to its pods; `work`: what follows the injection of some faults
 
 mod actions;
 pub mod checks;
-pub mod faults;
 pub mod file;
 mod injector;
 mod moments;
 pub mod nodes;
 pub mod placeholders;
+mod roles;
 mod run;
 mod stage;
 mod store;
 mod terms;
 mod turn;
 mod unjudged;
-pub mod victims;
+mod work;
 
 pub use run::save;
 pub use stage::Stage;

@@ -9,6 +9,7 @@ use super::stage::Stage;
 use super::store::{self, StoreChecks};
 use super::terms::{self, DRAINED, Terms};
 use super::turn::Turn;
+use crate::replacement::migration;
 use crate::schedule::{self, ExperimentCheck, Fault, Schedule, Step};
 use futures::FutureExt;
 use gauntlet_core::error::WithContext;
@@ -134,7 +135,10 @@ impl Run<'_, '_> {
             None if drained.is_some() => DRAINED,
             None => terms::situation(step, pending.placeholder.as_ref()).unwrap_or_else(numbered),
         };
-        let mut terms = Terms::new(ctx.deployment(), step, self.promise, situation);
+        let migrates = step.faults.iter().any(|timed| matches!(timed.fault, Fault::Migrate));
+        let migration = migrates.then(|| migration::documented(ctx).ok()).flatten();
+        let promise = migration.map_or(self.promise, |migration| migration.promise.as_str());
+        let mut terms = Terms::new(ctx.deployment(), step, promise, situation);
         terms.recovers_from = drained;
         terms.limits.extend(checks::limits(ctx, step, self.promise));
         let objective = checks::drains::objective(ctx.deployment());

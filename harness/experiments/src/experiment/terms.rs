@@ -29,6 +29,9 @@ const RENEWED: Situation =
     Situation::planned("renewed", "while certificates are renewed", "after certificates were renewed");
 const WORKERS_KILLED: Situation =
     Situation::unplanned("workers-killed", "while workers are killed", "after the loss of workers");
+const ROLLED_BACK: Situation = Situation::planned("rolled-back", "during `helm rollback`", "after `helm rollback`");
+const PROCEDURES_FOLLOWED: Situation =
+    Situation::planned("procedures-followed", "while documented commands are run", "after the documented commands");
 const POWER_CUT: Situation = Situation::unplanned("power-cut", "after a power cut", "after a power cut");
 
 pub struct Terms {
@@ -101,6 +104,16 @@ pub(super) fn situation(step: &Step, placeholder: Option<&Placeholder>) -> Optio
         ),
         _ if step.has(StepCheck::InterruptedRunsRepeated) => WORKERS_KILLED,
         _ if step.has(StepCheck::SyncedWritesKept) => POWER_CUT,
+        (_, None) if step.checks.is_empty() && step.faults.len() > 1 => return None,
+        (Fault::Reapply, _) => REAPPLIED,
+        (Fault::Upgrade | Fault::Migrate, _) => Situation::Upgraded,
+        (Fault::HelmRollback, _) => ROLLED_BACK,
+        (Fault::RunProcedures, _) => PROCEDURES_FOLLOWED,
+        (Fault::CauseOf(symptom), _) => Situation::described(
+            "symptom-caused",
+            format!("while the cause of `{symptom}` is in place"),
+            format!("after the cause of `{symptom}` was corrected"),
+        ),
         (_, None) if step.checks.is_empty() => return None,
         (Fault::ApiOutage | Fault::ApiOutageAfterKill(_), _) => API_AWAY,
         (Fault::DnsOutage, _) => DNS_AWAY,
@@ -114,8 +127,6 @@ pub(super) fn situation(step: &Step, placeholder: Option<&Placeholder>) -> Optio
             )
         }
         (Fault::Restart(_), _) => Situation::Restarted,
-        (Fault::Reapply, _) => REAPPLIED,
-        (Fault::Upgrade, _) => Situation::Upgraded,
         (Fault::BadRelease(_) | Fault::FailMigrations, _) => RELEASE_FAILED,
         (Fault::RenewCertificate(_), _) => RENEWED,
         (Fault::CpuLoad(_) | Fault::LoadBelowTarget(_), _) => crate::autoscaler::LOADED,

@@ -1,17 +1,19 @@
 //! Takes one step: its timeline beside its checks and the contract's tests, and then the recovery.
 
+use super::actions;
 use super::injector::LiveInjector;
 use super::moments::{Announcer, Moment, Times};
 use super::stage::Stage;
 use super::terms::Terms;
-use super::{actions, faults, victims};
+use crate::fault::{dns, releases, victims};
 use crate::replacement::configuration::Configuration;
 use crate::replacement::new_client::dismiss_refused;
 use crate::schedule::timeline::{Halt, Timeline};
 use crate::schedule::{Action, Fault, Step};
 use futures::FutureExt;
 use futures::future::try_join;
-use gauntlet_clients::{SERVED_WITHIN, now_us};
+use gauntlet_clients::tool::ToolPod;
+use gauntlet_clients::{Client, SERVED_WITHIN, now_us};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::event::Phase;
@@ -81,9 +83,9 @@ impl Turn<'_> {
         let Self { stage, step, terms, .. } = self;
         checks.announce(Moment::Before).await?;
         // A drain in an earlier step would have evicted it.
-        let witness = faults::start_witness(stage.ctx, step).await?;
-        if self.number > 0 {
-            faults::releases::await_old_pods(stage.ctx, step).await;
+        let witness = self.start_witness().await?;
+        if self.number > 0 && matches!(&step.faults[..], [only] if matches!(only.fault, Fault::Restart(_))) {
+            releases::await_old_pods(stage.ctx).await;
         }
         stage.fleet.enter(terms.situation.clone(), terms.limits.clone());
         if self.number > 0 {
@@ -102,6 +104,17 @@ impl Turn<'_> {
             self.explain_halt(&played)?;
         }
         Ok(Some(Ending { is_fit, injections_us: played.injections_us }))
+    }
+
+    /// Starts the pods whose connections prove the faults, and returns the one that has to be removed afterwards.
+    async fn start_witness(&self) -> Result<Option<ToolPod<'_>>, Error> {
+        let ctx = self.stage.ctx;
+        let faults = || self.step.faults.iter().map(|timed| &timed.fault);
+        // A client on another node has to see that a node stops responding.
+        if ctx.endpoints.is_empty() && faults().any(Fault::is_node_outage) {
+            ToolPod::client(ctx, &Client::Services).await?;
+        }
+        if faults().any(|fault| matches!(fault, Fault::DnsOutage)) { dns::start_probe_pod(ctx).await } else { Ok(None) }
     }
 
     async fn play(&self, checks: &Announcer) -> Result<Played, Error> {

@@ -4,8 +4,8 @@
 use gauntlet_backups::dataset::TestDataset;
 use gauntlet_clients::{Fleet, SERVED_WITHIN};
 use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::step::StepResult;
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::finding::AsExpected;
 use gauntlet_core::words::list;
 use gauntlet_core::{Check, Error, Subject, check_kinds, findings};
 use gauntlet_core::{Situation, expectation};
@@ -81,13 +81,13 @@ pub async fn check_access<'a>(
 ) -> Result<Option<TestDataset<'a>>, Error> {
     let check = check.clone().about(Subject::store(&store.name.value));
     let client = connect(ctx, store).await?;
-    let result = match &client {
-        Ok(_) => check.held(AsExpected),
-        Err(message) => check.broken(AccessLost { changed: changed.to_vec(), message: message.clone() }),
-    };
+    let lost = |message: &String| AccessLost { changed: changed.to_vec(), message: message.clone() }.into();
+    let input = StepResult::new(check, client.as_ref().err().map(lost));
     // A pod whose probes time out on a busy machine is taken out of its Service.
     let members = Members::new(ctx, store)?;
     let pods: BTreeSet<String> = members.names().into_iter().collect();
-    ctx.record(ctx.unless_overloaded(result, &members.workload.namespace.value, &pods).await);
+    for result in ctx.judge(&Default::default(), &input).results {
+        ctx.record(ctx.unless_overloaded(result, &members.workload.namespace.value, &pods).await);
+    }
     Ok(client.ok())
 }

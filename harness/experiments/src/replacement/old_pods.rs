@@ -8,6 +8,7 @@ use gauntlet_core::manifests::selector::service_selects;
 use gauntlet_core::words::list;
 use gauntlet_core::{Check, CheckResult, check_kinds, findings};
 use kube::ResourceExt;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -23,10 +24,23 @@ findings! {
     };
 }
 
-/// `old` are the workloads that the release with these objects should have removed.
-pub fn judge(check: &Check, old: &[WorkloadRef], objects: &[Value], snapshot: &Snapshot) -> CheckResult {
-    let services = answered_by(old, objects, snapshot);
-    if services.is_empty() { check.held(AsExpected) } else { check.broken(OldPods { services }) }
+/// The workloads of the previous release that are behind each Service of the new one.
+#[derive(Serialize, Deserialize)]
+pub struct Answering {
+    check: Check,
+    services: BTreeMap<String, Vec<String>>,
+}
+
+impl Answering {
+    /// `old` are the workloads that the release with these objects should have removed.
+    pub fn new(check: Check, old: &[WorkloadRef], objects: &[Value], snapshot: &Snapshot) -> Self {
+        Self { check, services: answered_by(old, objects, snapshot) }
+    }
+
+    pub fn check(&self) -> CheckResult {
+        let services = self.services.clone();
+        if services.is_empty() { self.check.held(AsExpected) } else { self.check.broken(OldPods { services }) }
+    }
 }
 
 /// The workloads of `old` whose pods still answer Services of these objects, by Service.

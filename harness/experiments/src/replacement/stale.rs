@@ -7,7 +7,7 @@ use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::list;
 use gauntlet_core::{Check, CheckResult, Finding, Subject, findings};
 use kube::ResourceExt;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,7 +29,7 @@ const ADVICE: &str = "put a checksum of the data into an annotation of the pod t
 const RELOADERS: [&str; 3] = ["reloader.stakater.com/", "wave.pusher.com/", "configmap.fabric8.io/"];
 
 /// How a pod reads a key.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum KeyUse {
     Variable,
@@ -74,43 +74,67 @@ pub fn has_old_pod(workload: &WorkloadRef, before: &Snapshot, now: &Snapshot) ->
     staying.any(|pod| workload.pods(before).any(|old| old.uid() == pod.uid()))
 }
 
-/// Judges the workloads that have [old pods](has_old_pod) after a release.
-pub fn judge(check: &Check, kept: &[&WorkloadRef], before: &Configuration, now: &Configuration) -> Vec<CheckResult> {
-    let results: Vec<CheckResult> =
-        kept.iter().flat_map(|workload| check_workload(check, workload, before, now)).collect();
-    if results.is_empty() { vec![check.held(AsExpected)] } else { results }
+/// The workloads that have [old pods](has_old_pod) after a release.
+#[derive(Serialize, Deserialize)]
+pub struct KeptPods {
+    check: Check,
+    workloads: Vec<KeptWorkload>,
 }
 
-fn check_workload(
-    check: &Check,
-    workload: &WorkloadRef,
-    before: &Configuration,
-    now: &Configuration,
-) -> Vec<CheckResult> {
-    let object = now.workload(workload);
-    // These pods are held back on purpose, by the strategy or its partition.
-    if object["spec"]["updateStrategy"]["type"] == "OnDelete" || !before.changed_template(now, workload).is_empty() {
-        return vec![];
+#[derive(Serialize, Deserialize)]
+struct KeptWorkload {
+    kind: String,
+    name: String,
+    /// The annotation that leaves its restart to a controller.
+    reloader: Option<String>,
+    /// The keys that have changed, by how its pods read them and by the object that has them.
+    changed: Vec<((KeyUse, String), BTreeSet<String>)>,
+}
+
+impl KeptPods {
+    pub fn new(check: Check, kept: &[&WorkloadRef], before: &Configuration, now: &Configuration) -> Self {
+        Self { check, workloads: kept.iter().filter_map(|workload| KeptWorkload::new(workload, before, now)).collect() }
     }
-    let mut stale: BTreeMap<(KeyUse, String), BTreeSet<String>> = BTreeMap::new();
-    for used in uses(&object["spec"]["template"]["spec"]) {
-        let Use { kind, name, through, .. } = used;
-        let changed = before.changed_keys(now, [kind, &workload.namespace, name]);
-        for changed in changed.into_iter().filter(|key| used.reads(key)) {
-            stale.entry((through, format!("{kind} {name}"))).or_default().insert(changed);
+
+    pub fn check(&self) -> Vec<CheckResult> {
+        let results: Vec<_> = self.workloads.iter().flat_map(|workload| workload.results(&self.check)).collect();
+        if results.is_empty() { vec![self.check.held(AsExpected)] } else { results }
+    }
+}
+
+impl KeptWorkload {
+    /// `None` if its pods are held back on purpose, by the strategy or its partition.
+    fn new(workload: &WorkloadRef, before: &Configuration, now: &Configuration) -> Option<Self> {
+        let object = now.workload(workload);
+        let is_manual = object["spec"]["updateStrategy"]["type"] == "OnDelete";
+        if is_manual || !before.changed_template(now, workload).is_empty() {
+            return None;
         }
+        let mut stale: BTreeMap<(KeyUse, String), BTreeSet<String>> = BTreeMap::new();
+        for used in uses(&object["spec"]["template"]["spec"]) {
+            let Use { kind, name, through, .. } = used;
+            let changed = before.changed_keys(now, [kind, &workload.namespace, name]);
+            for changed in changed.into_iter().filter(|key| used.reads(key)) {
+                stale.entry((through, format!("{kind} {name}"))).or_default().insert(changed);
+            }
+        }
+        let WorkloadRef { kind, name, .. } = workload.clone();
+        Some(Self { kind, name, reloader: reloader(object), changed: Vec::from_iter(stale) })
     }
-    let check = check.clone().about(Subject::workload(&workload.name));
-    if let Some(annotation) = reloader(object).filter(|_| !stale.is_empty()) {
-        return vec![check.not_judged(LeftToController { annotation })];
+
+    fn results(&self, check: &Check) -> Vec<CheckResult> {
+        let check = check.clone().about(Subject::workload(&self.name));
+        if let Some(annotation) = self.reloader.clone().filter(|_| !self.changed.is_empty()) {
+            return vec![check.not_judged(LeftToController { annotation })];
+        }
+        let results = self.changed.iter().cloned().map(|((through, object), keys)| {
+            let keys = Vec::from_iter(keys);
+            let workload = format!("{} {}", self.kind, self.name);
+            let finding = Finding::from(StaleSettings { object, keys, workload, through }).hint(ADVICE);
+            if through == KeyUse::Volume { check.warning(finding) } else { check.broken(finding) }
+        });
+        results.collect()
     }
-    let results = stale.into_iter().map(|((through, object), keys)| {
-        let keys = Vec::from_iter(keys);
-        let workload = format!("{} {}", workload.kind, workload.name);
-        let finding = Finding::from(StaleSettings { object, keys, workload, through }).hint(ADVICE);
-        if through == KeyUse::Volume { check.warning(finding) } else { check.broken(finding) }
-    });
-    results.collect()
 }
 
 fn reloader(workload: &Value) -> Option<String> {
@@ -209,7 +233,7 @@ mod tests {
             Configuration(objects.map(|(kind, object)| ([kind, "shop", "web"].map(str::to_owned), object)).into())
         });
         let check = Check::new("release.upgrade", "settings", "upgrades");
-        judge(&check, &[&WorkloadRef::new("Deployment", "shop", "web")], &before, &now)[0].outcome
+        KeptPods::new(check, &[&WorkloadRef::new("Deployment", "shop", "web")], &before, &now).check()[0].outcome
     }
 
     #[test]

@@ -29,6 +29,8 @@ pub enum Precondition {
     ReleaseAccepted,
     /// Pods that ask for it are spread over zones, and each promised quorum outlasts the loss of any zone.
     SpreadOverZones,
+    /// `helm test` succeeds for each installed chart.
+    HelmTestsPass,
 }
 
 /// A check that lasts from the first step until the last has ended.
@@ -49,6 +51,8 @@ pub enum ExperimentCheck {
     ClaimUsed,
     /// At the end, a new client logs in to each store, and finds what was written at the start.
     DataKept,
+    /// After the last step, and once the clients have ended, `helm uninstall` succeeds for each chart.
+    HelmUninstalls,
 }
 
 /// A check under the fault of a step. The fault lasts until its checks are decided.
@@ -117,6 +121,12 @@ pub enum StepCheck {
     ReleaseStarts,
     /// No pod of the previous release still answers, pods have the new settings, and new clients can log in.
     ReleaseInEffect,
+    /// Each new store has what the old store of its name held before the migration.
+    DataMigrated,
+    /// No pod of a workload that only the old overlay has is still behind a Service.
+    OldOverlayGone,
+    /// The symptom is absent before its cause, appears with it, and clears once the cause is corrected.
+    SymptomFollowsCause,
     /// Servers present the new certificate, by themselves or after the commands in `renewals` of the contract.
     NewCertificateServed,
     /// Each autoscaler adds pods up to its maximum at the promised rate, and all of them become ready.
@@ -134,7 +144,7 @@ const WITH_PRIMARY: Features = &[Feature::Failover, Feature::FixedPrimary];
 
 impl Precondition {
     pub fn is_of_store(self) -> bool {
-        !matches!(self, Self::ReleaseAccepted | Self::SpreadOverZones)
+        !matches!(self, Self::ReleaseAccepted | Self::SpreadOverZones | Self::HelmTestsPass)
     }
 
     /// Why it cannot be judged for stores that have these features.
@@ -143,7 +153,7 @@ impl Precondition {
             Self::ReplicasInSync | Self::OnePrimary | Self::CommitsConfirmed | Self::SettingsAsPromised => WITH_PRIMARY,
             Self::SentinelQuorum => &[Feature::Sentinels],
             Self::MembersAgree | Self::StreamReplicas => &[Feature::Voters],
-            Self::ReleaseAccepted | Self::SpreadOverZones => &[],
+            Self::ReleaseAccepted | Self::SpreadOverZones | Self::HelmTestsPass => &[],
         };
         lacking(&name(self), needed, has)
     }
@@ -164,6 +174,8 @@ impl StepCheck {
             Self::NothingChanges => &["reapply"],
             Self::ReleaseStarts => &["restart"],
             Self::ReleaseInEffect => &["upgrade"],
+            Self::DataMigrated | Self::OldOverlayGone => &["migrate"],
+            Self::SymptomFollowsCause => &["cause-of"],
             Self::NewCertificateServed => &["renew-certificate"],
             Self::ScalesOut => &["cpu-load"],
             Self::ScalesIn => &["moderate-cpu-load"],

@@ -2,12 +2,12 @@
 
 use super::Schedule;
 use super::check::{ExperimentCheck, Precondition, StepCheck, name};
-use super::fault::Fault;
 use super::loss::Loss;
 use super::step::{Action, Step};
 use super::subject::{Feature, STORE, StoreFilter};
-use super::target::Target;
 use super::timing::TimedFault;
+use crate::fault::Fault;
+use crate::fault::Target;
 use gauntlet_core::contract::check::Validation;
 
 pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
@@ -23,6 +23,11 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
     let is_accepted = entry.before.iter().find(|check| check.value == Precondition::ReleaseAccepted);
     if let Some(check) = is_accepted.filter(|_| !entry.faults().any(|fault| matches!(fault, Fault::Upgrade))) {
         validation.add(check, "`release-accepted` needs a step with `upgrade`");
+    }
+    let faults = entry.steps.iter().flat_map(|step| &step.faults);
+    let mut before_reapply = faults.take_while(|timed| !matches!(timed.fault, Fault::Reapply));
+    if let Some(early) = before_reapply.find(|timed| matches!(timed.fault, Fault::HelmRollback)) {
+        validation.add(early, "`helm-rollback` needs an earlier `reapply`, which makes the revision that it undoes");
     }
     for step in &entry.steps {
         let mut awaited = step.meanwhile.iter().filter_map(Action::workload);
@@ -75,7 +80,7 @@ fn in_experiment(entry: &Schedule, check: ExperimentCheck) -> Option<String> {
         }
         ExperimentCheck::QuorumDuringRollout => &["restart", "bad-release", "upgrade"],
         ExperimentCheck::GracefulShutdown | ExperimentCheck::NeedsNoSpareNode => &["restart"],
-        ExperimentCheck::ClaimUsed | ExperimentCheck::DataKept => return None,
+        ExperimentCheck::ClaimUsed | ExperimentCheck::DataKept | ExperimentCheck::HelmUninstalls => return None,
     };
     let has_one = entry.faults().any(|fault| keys.contains(&fault.key().as_str()));
     (!has_one).then(|| format!("`{}` needs a step with one of these faults: {}", name(check), keys.join(", ")))

@@ -1,9 +1,9 @@
 //! What the fault of a step takes from a store or the cluster. That decides which checks make sense, and when they are
 //! judged.
 
-use super::fault::Fault;
-use super::target::Target;
 use super::timing::{TimedFault, Timing};
+use crate::fault::Fault;
+use crate::fault::Target;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Loss {

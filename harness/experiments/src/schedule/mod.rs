@@ -1,7 +1,7 @@
 //! A schedule as a value: steps of faults, each with a target, a begin and an end. Contracts and scenarios write the
 //! same ones, and nothing here touches a cluster.
 //!
-//! - `fault`, `target`, `timing`: what is done, to whom, and when; `placeholder`: targets that a deployment decides
+//! - `timing`: when a [fault](crate::fault) begins and ends; `placeholder`: targets that a deployment decides
 //! - `step`: faults that overlap, and what happens meanwhile
 //! - `subject`: the stores for which it runs; `check`: what is checked of them; `loss`: what a step takes from them
 //! - `order`: which moments of a step precede which; `validation`, `fit`: what cannot be run or judged
@@ -10,7 +10,6 @@
 //! - [`timeline`]: begins and ends the faults of a step, on any cluster
 
 mod check;
-mod fault;
 mod fit;
 mod loss;
 mod order;
@@ -19,20 +18,18 @@ mod printing;
 mod set_up;
 mod step;
 mod subject;
-mod target;
 pub mod timeline;
 mod timing;
 mod validation;
 
+pub use crate::fault::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Fault, Pause, Sidecar, Target, Targets};
 pub use check::{ExperimentCheck, Precondition, StepCheck, name as name_of_check};
-pub use fault::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Fault, Pause, Sidecar};
 pub use loss::Loss;
 pub use placeholder::Placeholder;
 pub use printing::print;
 pub use set_up::SetUp;
 pub use step::{Action, Limits, Step};
 pub use subject::{Feature, ForEach, STORE, StoreFilter};
-pub use target::{Target, Targets};
 pub use timing::{Condition, TimedFault, Timing};
 
 use gauntlet_core::contract::check::Validation;

@@ -1,11 +1,11 @@
 //! The names with a `$` that stand for whatever a deployment has. A step with one is taken once for each turn that the
 //! placeholder has, with real names in its place.
 
-use super::fault::{Calls, Fault};
 use super::step::Step;
 use super::subject::STORE;
-use super::target::{Target, Targets};
 use super::timing::Condition;
+use crate::fault::{Calls, Fault};
+use crate::fault::{Target, Targets};
 
 /// What a step is taken for.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,6 +24,8 @@ pub enum Placeholder {
     Autoscaled,
     /// `renew-certificate: $all`
     Certificates,
+    /// `cause-of: $each`
+    Symptoms,
     /// `fill-volumes-of: $each`
     EachWithVolumes,
     /// `calls: {from: $all, to: $each}`
@@ -56,6 +58,7 @@ impl Placeholder {
         let is_open = |target: &&Target| matches!(target, Target::Each(_)) || is_placeholder(target.name());
         let found = match (fault, &targets[..]) {
             (Fault::RenewCertificate(secret), _) if secret == "$all" => Some(Self::Certificates),
+            (Fault::CauseOf(symptom), _) if symptom == "$each" => Some(Self::Symptoms),
             (Fault::Calls(Calls { from, to, ports, .. }), _) if from == "$all" && to == "$each" && ports.is_empty() => {
                 Some(Self::Dependencies)
             }

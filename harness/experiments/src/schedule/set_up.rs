@@ -1,6 +1,6 @@
 //! How a cluster has to be set up for an experiment. All experiments of an overlay share one cluster.
 
-use super::{Fault, Placeholder, Schedule};
+use super::{ExperimentCheck, Fault, Placeholder, Schedule};
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::scenario::ClusterNeed;
 
@@ -11,6 +11,8 @@ pub enum SetUp {
     PreviousRelease,
     SeparateVolumes,
     Zones,
+    /// The experiment removes the deployment at its end.
+    Disposable,
 }
 
 impl SetUp {
@@ -21,7 +23,7 @@ impl SetUp {
 
     pub fn cluster(self) -> ClusterNeed {
         match self {
-            Self::JustStarted => ClusterNeed::JustStarted,
+            Self::JustStarted | Self::Disposable => ClusterNeed::JustStarted,
             Self::PreviousRelease => ClusterNeed::PreviousRelease,
             Self::SeparateVolumes => ClusterNeed::SeparateVolumes,
             Self::Zones => ClusterNeed::Zones,
@@ -35,12 +37,14 @@ impl SetUp {
             Self::PreviousRelease => "upgrade",
             Self::SeparateVolumes => "fill-volumes-of",
             Self::Zones => "$busiest-zone",
+            Self::Disposable => "helm-uninstalls",
         }
     }
 
     fn conflict_with(self, earlier: Self) -> Option<String> {
         if self == earlier {
-            self.is_used_up().then(|| format!("the experiments of an overlay can have only one `{}`", self.key()))
+            (self.is_used_up() || self == Self::Disposable)
+                .then(|| format!("the experiments of an overlay can have only one `{}`", self.key()))
         } else {
             Some(format!("the experiments of an overlay cannot have both `{}` and `{}`", earlier.key(), self.key()))
         }
@@ -51,12 +55,14 @@ impl Schedule {
     /// One for each key that asks for one.
     pub fn set_ups(&self) -> impl Iterator<Item = SetUp> {
         let of_faults = self.faults().filter_map(|fault| match fault {
-            Fault::Upgrade => Some(SetUp::PreviousRelease),
+            Fault::Upgrade | Fault::Migrate => Some(SetUp::PreviousRelease),
             Fault::FillVolumesOf(_) => Some(SetUp::SeparateVolumes),
             _ => None,
         });
         let of_zone = self.steps.iter().filter(|step| step.placeholder() == Some(Placeholder::BusiestZone));
-        self.at_start.then_some(SetUp::JustStarted).into_iter().chain(of_faults).chain(of_zone.map(|_| SetUp::Zones))
+        let at_start = self.at_start.then_some(SetUp::JustStarted);
+        let at_end = self.has(ExperimentCheck::HelmUninstalls).then_some(SetUp::Disposable);
+        at_start.into_iter().chain(at_end).chain(of_faults).chain(of_zone.map(|_| SetUp::Zones))
     }
 }
 

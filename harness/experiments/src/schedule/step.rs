@@ -1,9 +1,9 @@
 //! One step of a schedule: faults that may overlap, what happens while they last, and what must hold.
 
 use super::check::StepCheck;
-use super::fault::{Calls, Fault};
 use super::loss::Loss;
 use super::timing::TimedFault;
+use crate::fault::{Calls, Fault};
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::duration::HumanDuration;

@@ -1,6 +1,6 @@
 //! When a fault begins and ends. In YAML these keys stand beside that of the fault.
 
-use super::fault::Fault;
+use crate::fault::Fault;
 use gauntlet_core::duration::HumanDuration;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::value::MapAccessDeserializer;

@@ -1,11 +1,14 @@
 //! Finds what cannot be run in a step, before a cluster starts.
 
-use super::fault::{Calls, CallsAre, Fault};
 use super::order::Moment::{Began, Ended};
 use super::placeholder::{Placeholder, is_placeholder};
 use super::step::{Action, Step};
-use super::target::Target;
 use super::timing::{Condition, TimedFault};
+use crate::fault::Target;
+use crate::fault::{Calls, CallsAre, Fault};
+use crate::procedures::section::Procedure;
+use crate::troubleshooting::section::Symptom;
+use gauntlet_core::Contract;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::yaml::Located;
@@ -26,6 +29,7 @@ pub fn check(step: &Step, name: &Ref, validation: &mut Validation<'_>) {
         if let Fault::Mistake(cause) = &timed.fault {
             crate::mistake::validate(validation, cause);
         }
+        lacking_in_contract(validation.contract, &timed.fault).into_iter().for_each(|lack| validation.add(timed, lack));
     }
     let tests: Vec<&str> = validation.contract.tests.iter().map(|test| test.name.as_str()).collect();
     for action in &step.meanwhile {
@@ -41,6 +45,21 @@ pub fn check(step: &Step, name: &Ref, validation: &mut Validation<'_>) {
     for limits in step.services.iter().filter(|it| it.errors_at_most.is_none() && it.unavailable_at_most.is_none()) {
         validation.add(&limits.name, "the Service needs `errorsAtMost` or `unavailableAtMost`");
     }
+}
+
+/// Some faults do what a section of the contract describes.
+fn lacking_in_contract(contract: &Contract, fault: &Fault) -> Option<String> {
+    let is_listed = |words: &str| contract.entries::<Symptom>().iter().any(|entry| entry.symptom.value == words);
+    let lack = match fault {
+        Fault::RunProcedures if contract.entries::<Procedure>().is_empty() => "`procedures`".to_owned(),
+        Fault::Migrate if contract.migrations.is_empty() => "`migrations`".to_owned(),
+        Fault::CauseOf(_) if contract.entries::<Symptom>().is_empty() => "`troubleshooting`".to_owned(),
+        Fault::CauseOf(words) if words != "$each" && !is_listed(words) => {
+            format!("the symptom `{words}` under `troubleshooting`")
+        }
+        _ => return None,
+    };
+    Some(format!("`{}` needs {lack} in the contract", fault.key()))
 }
 
 impl Step {
@@ -116,7 +135,7 @@ fn in_placeholders(step: &Step, timed: &TimedFault) -> Option<String> {
     match Placeholder::of(&timed.fault) {
         Err(problem) => Some(problem),
         Ok(Some(own)) if step.placeholder().as_ref() != Some(&own) => Some("a step has one placeholder".to_owned()),
-        Ok(Some(Placeholder::Dependencies | Placeholder::Certificates))
+        Ok(Some(Placeholder::Dependencies | Placeholder::Certificates | Placeholder::Symptoms))
             if timed.timing.id.is_some() || step.faults.iter().filter(has_placeholder).count() > 1 =>
         {
             Some("this placeholder stands for several faults: its step has it once, and without an `id`".to_owned())

@@ -27,8 +27,8 @@ mod wording;
 
 pub use settings::Settings;
 
-use crate::experiment::victims::name_of;
 use crate::experiment::{self, Stage, Terms, Turn};
+use crate::fault::victims::name_of;
 use crate::lasting_pods::has_lasting_pods;
 use crate::schedule::{Schedule, Step};
 use campaign::{Campaign, Task};

@@ -2,7 +2,6 @@
 //!
 //! A deployment should survive any number of those that leave every disk as it is.
 
-use crate::experiment::faults::needs;
 use crate::schedule::{Calls, CallsAre, Fault, Pause, Target, Targets};
 use gauntlet_core::Capability;
 use gauntlet_core::duration::HumanDuration;
@@ -88,7 +87,7 @@ impl Space {
             }
         }
         all.extend(self.backups.iter().map(|name| (Effect::Backup, Some(name), Fault::StartCronJob(name.clone()))));
-        all.retain(|(.., fault)| needs(fault).is_none_or(|it| self.capabilities.contains(&it)));
+        all.retain(|(.., fault)| fault.needs().is_none_or(|it| self.capabilities.contains(&it)));
         let mut sites: BTreeMap<Site, Vec<Fault>> = BTreeMap::new();
         for (effect, workload, fault) in all {
             sites.entry(Site { effect, workload: workload.cloned() }).or_default().push(fault);

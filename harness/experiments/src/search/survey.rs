@@ -2,8 +2,8 @@
 
 use super::space::{Space, Workload};
 use crate::calls;
-use crate::experiment::faults::releases;
-use crate::experiment::victims::{name_in, name_of, store_of};
+use crate::fault::releases;
+use crate::fault::victims::{name_in, name_of, store_of};
 use gauntlet_cluster::ready::statuses;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;

@@ -4,7 +4,7 @@ use super::claims::Claim;
 use super::plan::Planned;
 use super::probes::{MatrixProbePlan, must_listen};
 use super::sweeps::Sweep;
-use super::warnings::{self, Concern};
+use super::warnings::{Concern, Suspects};
 use gauntlet_cluster::probe::Target;
 use gauntlet_core::connections::policies::Policies;
 use gauntlet_core::contract::network::Expected;
@@ -54,8 +54,8 @@ impl Judgement<'_> {
                 show_graver(shown, promised);
             }
         }
-        for result in warnings::results(&suspects, |kind, promise| self.ctx.check(kind, promise)) {
-            self.ctx.record(result);
+        for (concern, cells) in suspects {
+            self.ctx.check_input(Suspects::new(&concern, cells, |kind, promise| self.ctx.check(kind, promise)));
         }
         self.ctx.network_matrix(shown);
     }

@@ -29,3 +29,7 @@ pub mod targets;
 mod warnings;
 
 pub use matrix::NetworkMatrix;
+
+gauntlet_core::check_inputs! {
+    warnings::Suspects = "suspect-connections", alone;
+}

@@ -4,7 +4,7 @@ use gauntlet_core::contract::network::Expected;
 use gauntlet_core::expectation::{ADMITS, PROTECTS};
 use gauntlet_core::matrix::{Cell, sentences};
 use gauntlet_core::{Check, CheckKind, CheckResult, Outcome, Subject, check_kinds, findings};
-use std::collections::BTreeMap;
+use serde::{Deserialize, Serialize};
 
 check_kinds! {
     LIKELY_CALLS = "likely-calls", "the calls that {subject} probably makes get through", "{finding}";
@@ -30,20 +30,31 @@ pub enum Concern {
     Store(String),
 }
 
-/// One result for each concern whose cells were judged. `check` makes a check of a kind for a promise.
-pub fn results(cells: &BTreeMap<Concern, Vec<Cell>>, check: impl Fn(CheckKind, &str) -> Check) -> Vec<CheckResult> {
-    let result = |(concern, cells): (&Concern, &Vec<Cell>)| {
+/// The connections that one concern is about.
+#[derive(Serialize, Deserialize)]
+pub struct Suspects {
+    check: Check,
+    cells: Vec<Cell>,
+}
+
+impl Suspects {
+    /// `check` makes a check of a kind for a promise.
+    pub fn new(concern: &Concern, cells: Vec<Cell>, check: impl Fn(CheckKind, &str) -> Check) -> Self {
         let check = match concern {
             Concern::Call(name) => check(LIKELY_CALLS, ADMITS.id).about(Subject::workload(name)),
             Concern::Restriction(name) => check(STAYS_RESTRICTED, PROTECTS.id).about(Subject::workload(name)),
             Concern::Store(name) => check(STORE_CLOSED, PROTECTS.id).about(Subject::store(name)),
         };
-        let mut suspect = cells.iter().filter(|cell| cell.outcome == Some(Outcome::Warning));
+        Self { check, cells }
+    }
+
+    /// `None` if no connection is suspect, and not all were judged.
+    pub fn check(&self) -> Option<CheckResult> {
+        let mut suspect = self.cells.iter().filter(|cell| cell.outcome == Some(Outcome::Warning));
         if let Some(first) = suspect.next().cloned() {
-            return Some(check.warning(SuspectConnections { first, more: suspect.count() }));
+            return Some(self.check.warning(SuspectConnections { first, more: suspect.count() }));
         }
-        let have_held = cells.iter().all(|cell| cell.outcome == Some(Outcome::Held));
-        have_held.then(|| check.held(NoSuspectConnection { probed: cells.len() }))
-    };
-    cells.iter().filter_map(result).collect()
+        let have_held = self.cells.iter().all(|cell| cell.outcome == Some(Outcome::Held));
+        have_held.then(|| self.check.held(NoSuspectConnection { probed: self.cells.len() }))
+    }
 }

@@ -70,6 +70,15 @@ backups:
     restore:
       - run-job: {from: db-backup, env: {RESTORE: "db-{time}.snapshot"}}
 
+procedures:
+  - says: Restart the shop
+    commands: [kubectl rollout restart deployment/web -n shop]
+    expect: {rolled-out: [web]}
+    promise: availability
+
+troubleshooting:
+  - {symptom: A node is not ready, seen: node-not-ready, promise: availability}
+
 migrations:
   - from: development
     to: production
@@ -163,6 +172,9 @@ experiments:
       - faults: [{mistake: {kind: ConfigMap, name: settings, namespace: shop, data: {DATABASE_URL: null}, restarts: web}}]
       - faults: [{bad-release: {of: web, defect: image}}]
       - faults: [{fail-migrations, for: 30s}]
+      - faults: [reapply, helm-rollback]
+      - faults: [run-procedures]
+      - faults: [{cause-of: A node is not ready}]
       - faults: [{api-outage, id: a, for: 30s}, {api-outage-after-kill: web, after: {ended: a}}]
     promise: availability
     overlays: [production]
@@ -187,6 +199,9 @@ experiments:
       - faults: [{stop-node-of: {all: db}}]
         checks: [synced-writes-kept]
         attempts: 3
+  - name: documented-migration
+    steps: [{faults: [migrate]}]
+    overlays: [production]
   - name: bad-upgrade
     steps:
       - faults: [{dns-outage, for: 5s}, {upgrade, plus: 1s}, {reapply, after: {ready: web}}]

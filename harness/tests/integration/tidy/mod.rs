@@ -65,8 +65,8 @@ fn crates_depend_only_on_what_the_architecture_allows() {
     ];
     let for_clients = [&for_stores[..], &["gauntlet-stores"]].concat();
     let with_clients = [&for_clients[..], &["gauntlet-clients"]].concat();
-    let for_experiments = [&with_clients[..], &["gauntlet-backups"]].concat();
-    let for_scenarios = [&for_experiments[..], &["gauntlet-experiments", "gauntlet-inspections"]].concat();
+    let for_experiments = [&with_clients[..], &["gauntlet-backups", "gauntlet-inspections"]].concat();
+    let for_scenarios = [&for_experiments[..], &["gauntlet-experiments"]].concat();
     let allowed: BTreeMap<&str, &[&str]> = BTreeMap::from([
         // Network faults are the same data everywhere; that crate is pure and depends on no workspace crate.
         ("harness/embedded/traffic", &["gauntlet-api-formats"][..]),
@@ -266,11 +266,19 @@ fn scenarios_leave_injecting_and_healing_to_the_engine() {
     let files = scenario_files();
     assert!(!files.is_empty());
     let interpreter = ["experiment", "schedule"].map(|folder| root().join("harness/experiments/src").join(folder));
+    let procedures = ["backups", "scenarios/src/network"].map(|folder| root().join("harness").join(folder));
     for file in files.into_iter().filter(|file| !interpreter.iter().any(|folder| file.starts_with(folder))) {
         let text = std::fs::read_to_string(&file).unwrap();
         for call in ["inject(", "heal(", "heal_all(", "_unproven("] {
-            assert!(!text.contains(call), "{} calls `{call})`: use a schedule or `with_fault`", file.display());
+            assert!(!text.contains(call), "{} calls `{call})`: write the experiment as a file", file.display());
         }
+        let is_procedure = procedures.iter().any(|folder| file.starts_with(folder));
+        let has_own_fault = text.contains(".with_fault(") || text.contains(".with_faults(");
+        assert!(
+            is_procedure || !has_own_fault,
+            "{} calls `with_fault`: write the experiment as a file",
+            file.display()
+        );
     }
 }
 

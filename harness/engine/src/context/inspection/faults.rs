@@ -13,6 +13,8 @@ use std::sync::atomic::AtomicBool;
 pub(crate) struct Faults {
     /// Set once a fault or an action of this plan has affected the system.
     pub is_disturbed: Arc<AtomicBool>,
+    /// Set once Helm has removed the deployment.
+    pub is_uninstalled: Arc<AtomicBool>,
     /// The faults that this plan has injected.
     pub injected: Arc<Mutex<Vec<Arc<dyn Disturbance>>>>,
     /// The faults of all plans of the scenario.

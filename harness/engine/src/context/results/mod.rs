@@ -10,6 +10,7 @@ use crate::histories::{self, ClientHistories};
 use crate::overload::{LateRules, Processors};
 use gauntlet_core::accepted::{self, Accepted};
 use gauntlet_core::checks::kinds::ALWAYS_A_POD;
+use gauntlet_core::checks::step::StepResult;
 use gauntlet_core::checks::{CheckInput, Checked, SavedInput};
 use gauntlet_core::event::{Event, Phase};
 use gauntlet_core::manifests::undeclared::UndeclaredPorts;
@@ -133,6 +134,13 @@ impl ResultContext {
     /// Runs a checker on an input and records the results. The input is saved for a recheck.
     pub fn check_input(&self, input: impl CheckInput) -> Checked {
         self.check_histories(&ClientHistories::new(), input)
+    }
+
+    /// Records how an action has ended, and returns whether it has succeeded.
+    pub fn check_step(&self, check: &Check, ending: Result<(), Finding>) -> bool {
+        let has_succeeded = ending.is_ok();
+        self.check_input(StepResult::new(check.clone(), ending.err()));
+        has_succeeded
     }
 
     /// As [`Self::check_input`], with the histories that the input is about among `histories`.

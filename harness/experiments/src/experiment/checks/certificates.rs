@@ -17,6 +17,7 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::words::{list, seconds};
 use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
@@ -90,7 +91,9 @@ pub(super) async fn new_certificate_served(turn: &Turn<'_>, moments: Moments<'_>
         let new = files.iter().find(|file| file.is_at(&server.file)).map(|file| file.chain.clone());
         waits.push(served(ctx, server, new.unwrap_or_default(), check.clone(), began));
     }
-    join_all(waits).await.into_iter().for_each(|result| ctx.record(result));
+    for presented in join_all(waits).await {
+        ctx.check_input(presented);
+    }
     Ok(turn.stage.fleet.await_services(SERVED).await?)
 }
 
@@ -104,15 +107,15 @@ async fn follow(ctx: &ScenarioContext, procedure: &Renewal, check: &Check) -> Re
         let within = ctx.deployment().contract.steady_state.within.0;
         let ended = kubectl.run(&command, ctx.contract_folder(), within).await?;
         if ended.exit_code != Some(0) {
-            ctx.record(check.broken(RenewalFailed { command: printed.value.clone(), output: ended.output_tail }));
-            return Ok(false);
+            let failure = RenewalFailed { command: printed.value.clone(), output: ended.output_tail };
+            return Ok(ctx.check_step(check, Err(failure.into())));
         }
     }
     Ok(true)
 }
 
 /// Waits until the server presents the `new` chain.
-async fn served(ctx: &ScenarioContext, server: &Server, new: Chain, check: Check, began: Instant) -> CheckResult {
+async fn served(ctx: &ScenarioContext, server: &Server, new: Chain, check: Check, began: Instant) -> Presented {
     let is_reissued = new.first() != server.chain.first();
     let is_new = |chain: &Chain| if is_reissued { chain.first() == new.first() } else { *chain != server.chain };
     let look = async || match server.behind(ctx, is_new).await {
@@ -121,12 +124,34 @@ async fn served(ctx: &ScenarioContext, server: &Server, new: Chain, check: Check
     };
     let what = format!("{} to present the new certificate", server.workload.name);
     let check = check.about(Subject::workload(&server.workload.name));
-    let Err(late) = ctx.poll_until(&what, SERVED_WITHIN, look).await else {
-        return check.held(Finding::took(began.elapsed(), None));
-    };
+    let late = ctx.poll_until(&what, SERVED_WITHIN, look).await.err();
+    let behind = late.iter().flat_map(|late| late.last_seen.split(", ")).map(str::to_owned).collect();
     let secret = server.file.secret.clone();
-    let pods = late.last_seen.split(", ").map(str::to_owned).collect();
-    let finding = OldCertificate { secret, port: server.port, pods, after_us: micros(began.elapsed()) };
-    // A server may reload only if its own certificate has changed.
-    if is_reissued { check.broken(finding) } else { check.warning(finding) }
+    Presented { check, secret, port: server.port, is_reissued, behind, after: began.elapsed() }
+}
+
+/// What the pods of a server present, some time after its Secret has changed.
+#[derive(Serialize, Deserialize)]
+pub struct Presented {
+    check: Check,
+    secret: String,
+    port: u16,
+    /// Whether the server's own certificate is new, and not only the rest of its chain.
+    is_reissued: bool,
+    /// The pods that do not present the new chain.
+    behind: Vec<String>,
+    after: Duration,
+}
+
+impl Presented {
+    pub fn check(&self) -> CheckResult {
+        if self.behind.is_empty() {
+            return self.check.held(Finding::took(self.after, None));
+        }
+        let secret = self.secret.clone();
+        let finding =
+            OldCertificate { secret, port: self.port, pods: self.behind.clone(), after_us: micros(self.after) };
+        // A server may reload only if its own certificate has changed.
+        if self.is_reissued { self.check.broken(finding) } else { self.check.warning(finding) }
+    }
 }

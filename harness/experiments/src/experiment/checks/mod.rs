@@ -9,11 +9,14 @@ pub(crate) mod claims;
 pub(crate) mod disk;
 mod dns;
 pub mod drains;
+pub mod helm;
+mod migration;
 pub(crate) mod outages;
 pub mod power_loss;
-mod reapply;
+pub(crate) mod reapply;
 mod rollouts;
 pub(crate) mod slow;
+pub mod symptoms;
 pub mod termination;
 mod upgrade;
 pub(crate) mod workers;
@@ -22,7 +25,7 @@ pub mod zones;
 use super::moments::{Moments, Running};
 use super::stage::Stage;
 use super::turn::Turn;
-use crate::schedule::{ExperimentCheck, Precondition, Schedule, Step, StepCheck};
+use crate::schedule::{ExperimentCheck, Fault, Precondition, Schedule, Step, StepCheck};
 use futures::FutureExt;
 use gauntlet_clients::StatedLimits;
 use gauntlet_core::Error;
@@ -30,10 +33,14 @@ use gauntlet_engine::ScenarioContext;
 
 /// Runs the preconditions that need neither clients nor a store, and returns whether the faults can follow.
 pub(super) async fn before(ctx: &ScenarioContext, entry: &Schedule) -> Result<bool, Error> {
+    if entry.faults().any(|fault| matches!(fault, Fault::Migrate)) && !migration::prepare(ctx).await? {
+        return Ok(false);
+    }
     for check in &entry.before {
         let is_met = match check.value {
             Precondition::ReleaseAccepted => upgrade::release_accepted(ctx, &entry.promise).await?,
             Precondition::SpreadOverZones => zones::spread_over_zones(ctx).await?,
+            Precondition::HelmTestsPass => helm::tests_pass(ctx).await?,
             _ => true,
         };
         if !is_met {
@@ -41,6 +48,11 @@ pub(super) async fn before(ctx: &ScenarioContext, entry: &Schedule) -> Result<bo
         }
     }
     Ok(true)
+}
+
+/// Runs the check that follows the end of the clients.
+pub(super) async fn after(ctx: &ScenarioContext, entry: &Schedule) -> Result<(), Error> {
+    if entry.has(ExperimentCheck::HelmUninstalls) { helm::uninstalls(ctx).await } else { Ok(()) }
 }
 
 /// `hit` has the names of the workloads that the steps name.
@@ -59,6 +71,8 @@ pub(super) fn of_experiment<'a>(
         ExperimentCheck::GracefulShutdown => termination::graceful_shutdown(ctx, moments).boxed(),
         ExperimentCheck::ClaimUsed => claims::claim_used(ctx, moments).boxed(),
         ExperimentCheck::DataKept => reapply::data_kept(ctx, moments).boxed(),
+        // See `after`.
+        ExperimentCheck::HelmUninstalls => async { Ok(()) }.boxed(),
     }
 }
 
@@ -78,6 +92,9 @@ pub(super) fn of_step<'a>(check: StepCheck, turn: &'a Turn<'_>, moments: Moments
         StepCheck::NothingChanges => reapply::nothing_changes(turn, moments).boxed(),
         StepCheck::ReleaseStarts => reapply::release_starts(turn, moments).boxed(),
         StepCheck::ReleaseInEffect => upgrade::release_in_effect(turn, moments).boxed(),
+        StepCheck::DataMigrated => migration::data_migrated(turn, moments).boxed(),
+        StepCheck::OldOverlayGone => migration::old_overlay_gone(turn, moments).boxed(),
+        StepCheck::SymptomFollowsCause => symptoms::symptom_follows_cause(turn, moments).boxed(),
         StepCheck::NewCertificateServed => certificates::new_certificate_served(turn, moments).boxed(),
         StepCheck::ScalesOut => autoscalers::scales_out(turn, moments).boxed(),
         StepCheck::ScalesIn => autoscalers::scales_in(turn, moments).boxed(),

@@ -7,7 +7,7 @@
 
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
-use crate::experiment::victims::name_in;
+use crate::fault::victims::name_in;
 use gauntlet_clients::checks::{self, SERVED_AFTER_FAULT, Served};
 use gauntlet_clients::{Client, now_us};
 use gauntlet_cluster::ready;

@@ -6,6 +6,7 @@ use crate::experiment::turn::Turn;
 use crate::replacement::configuration::Configuration;
 use crate::replacement::moved_data::check_dataset;
 use crate::replacement::new_client::{ACCESS_KEPT, DATA_KEPT, check_access, connect, has_own_dataset};
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::checks::judge::Persistence;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::store::Store;
@@ -13,9 +14,10 @@ use gauntlet_core::dataset::Snapshot;
 use gauntlet_core::expectation::REAPPLIES;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::words::list;
-use gauntlet_core::{Check, Error, Subject, check_kinds, findings};
+use gauntlet_core::{Check, CheckResult, Error, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::driver;
+use serde::{Deserialize, Serialize};
 
 check_kinds! {
     NOTHING_CHANGES = "nothing-changes", "the same release changes no Secret and replaces no pod", "{finding}";
@@ -35,21 +37,42 @@ pub async fn nothing_changes(turn: &Turn<'_>, moments: Moments<'_>) -> Result<()
     let before = Configuration::read(ctx).await?;
     moments.recovered().await?;
     let now = Configuration::read(ctx).await?;
-    let changed = before.changed_secrets(&now);
-    let check = turn.check(NOTHING_CHANGES);
-    let mut warnings = Vec::from_iter((!changed.is_empty()).then(|| check.warning(SecretsChanged { changed })));
-    for workload in ctx.workloads.iter() {
-        let fields = before.changed_template(&now, workload);
-        if !fields.is_empty() {
-            let finding = TemplateChanged { workload: format!("{} {}", workload.kind, workload.name), fields };
-            warnings.push(check.clone().about(Subject::workload(&workload.name)).warning(finding));
-        }
-    }
-    if warnings.is_empty() {
-        ctx.record(check.held(AsExpected));
-    }
-    warnings.into_iter().for_each(|warning| ctx.record(warning));
+    let changed_fields = |workload: &WorkloadRef| ChangedTemplate {
+        kind: workload.kind.clone(),
+        name: workload.name.clone(),
+        fields: before.changed_template(&now, workload),
+    };
+    let templates = ctx.workloads.iter().map(changed_fields).filter(|template| !template.fields.is_empty()).collect();
+    ctx.check_input(Changes { check: turn.check(NOTHING_CHANGES), secrets: before.changed_secrets(&now), templates });
     Ok(())
+}
+
+/// What the same release has changed.
+#[derive(Serialize, Deserialize)]
+pub struct Changes {
+    check: Check,
+    secrets: Vec<String>,
+    templates: Vec<ChangedTemplate>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct ChangedTemplate {
+    kind: String,
+    name: String,
+    fields: Vec<String>,
+}
+
+impl Changes {
+    pub fn check(&self) -> Vec<CheckResult> {
+        let changed = self.secrets.clone();
+        let mut warnings =
+            Vec::from_iter((!changed.is_empty()).then(|| self.check.warning(SecretsChanged { changed })));
+        for ChangedTemplate { kind, name, fields } in &self.templates {
+            let finding = TemplateChanged { workload: format!("{kind} {name}"), fields: fields.clone() };
+            warnings.push(self.check.clone().about(Subject::workload(name)).warning(finding));
+        }
+        if warnings.is_empty() { vec![self.check.held(AsExpected)] } else { warnings }
+    }
 }
 
 /// Unlike the check of the steady state, this one says why a workload does not start.

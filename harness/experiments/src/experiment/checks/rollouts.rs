@@ -3,13 +3,13 @@
 use crate::drain::floor::Floor;
 use crate::drain::watch::Watcher;
 use crate::eviction::spare_node;
-use crate::experiment::faults::releases::{self, deployment_of};
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
+use crate::fault::releases::{self, deployment_of};
 use crate::schedule::Fault;
 use gauntlet_chaos::rollout_history;
 use gauntlet_clients::SERVED;
-use gauntlet_core::finding::AsExpected;
+use gauntlet_core::checks::step::StepResult;
 use gauntlet_core::{Subject, check_kinds};
 use gauntlet_engine::ScenarioContext;
 
@@ -55,10 +55,8 @@ pub async fn rollback_possible(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
     turn.stage.fleet.await_services(2 * SERVED).await?;
     for (namespace, name) in &changed {
         let check = ctx.check(ROLLBACK_POSSIBLE, &turn.terms.promise).about(Subject::workload(name));
-        ctx.record(match rollout_history::roll_back(ctx.access(), namespace, name).await? {
-            None => check.held(AsExpected),
-            Some(why) => check.broken(why),
-        });
+        let obstacle = rollout_history::roll_back(ctx.access(), namespace, name).await?;
+        ctx.check_input(StepResult::new(check, obstacle.map(Into::into)));
     }
     Ok(())
 }

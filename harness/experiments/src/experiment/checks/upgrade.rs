@@ -4,13 +4,12 @@ use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
 use crate::replacement::configuration::Configuration;
 use crate::replacement::new_client::{ACCESS_KEPT, OldClientsRefused, check_access};
-use crate::replacement::old_pods::{self, SERVED_BY_RELEASE};
+use crate::replacement::old_pods::{Answering, SERVED_BY_RELEASE};
 use crate::replacement::{immutable, stale};
 use gauntlet_clients::SERVED;
 use gauntlet_cluster::apply::{self, Refusal};
 use gauntlet_cluster::startup::{WorkloadRef, workloads};
 use gauntlet_core::checks::kinds::MANIFESTS_ACCEPTED;
-use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::sync;
 use gauntlet_core::{Error, Situation, Subject, check_kinds};
 use gauntlet_engine::ScenarioContext;
@@ -36,8 +35,8 @@ pub async fn release_accepted(ctx: &ScenarioContext, promise: &str) -> Result<bo
         return Ok(true);
     }
     ctx.without_fault();
-    ctx.record(ctx.check(MANIFESTS_ACCEPTED, promise).when(Situation::Upgraded).broken(NotAccepted { messages }));
-    Ok(false)
+    let check = ctx.check(MANIFESTS_ACCEPTED, promise).when(Situation::Upgraded);
+    Ok(ctx.check_step(&check, Err(NotAccepted { messages }.into())))
 }
 
 pub async fn release_in_effect(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
@@ -54,19 +53,17 @@ pub async fn release_in_effect(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
     moments.recovered().await?;
     let mut old = workloads(previous);
     old.retain(|workload| !workloads(&release.objects).contains(workload));
-    ctx.record(old_pods::judge(&turn.check(SERVED_BY_RELEASE), &old, &release.objects, &ctx.view().snapshot()));
+    ctx.check_input(Answering::new(turn.check(SERVED_BY_RELEASE), &old, &release.objects, &ctx.view().snapshot()));
     if !is_up {
         return Ok(check_immutable_fields(turn, previous).await?);
     }
-    ctx.record(turn.check(MANIFESTS_ACCEPTED).held(AsExpected));
+    ctx.check_step(&turn.check(MANIFESTS_ACCEPTED), Ok(()));
     let now = Configuration::read(ctx).await?;
     check_stores(turn, &configuration.changed_secrets(&now)).await?;
     let pods = ctx.view().snapshot();
     let kept: Vec<&WorkloadRef> =
         release.workloads.iter().filter(|workload| stale::has_old_pod(workload, &snapshot, &pods)).collect();
-    for result in stale::judge(&turn.check(SETTINGS_IN_EFFECT), &kept, &configuration, &now) {
-        ctx.record(result);
-    }
+    ctx.check_input(stale::KeptPods::new(turn.check(SETTINGS_IN_EFFECT), &kept, &configuration, &now));
     Ok(())
 }
 
@@ -94,7 +91,7 @@ async fn check_immutable_fields(turn: &Turn<'_>, previous: &[Value]) -> Result<(
     let explained = |it: &Refusal| Some((it.object.clone(), immutable::explained(it, previous, &release.objects)?));
     let messages: BTreeMap<String, String> = refusals.iter().filter_map(explained).collect();
     if !messages.is_empty() {
-        ctx.record(turn.check(MANIFESTS_ACCEPTED).broken(NotAccepted { messages }));
+        ctx.check_step(&turn.check(MANIFESTS_ACCEPTED), Err(NotAccepted { messages }.into()));
     }
     Ok(())
 }

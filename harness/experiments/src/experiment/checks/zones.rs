@@ -1,6 +1,6 @@
 //! Whether pods and quorums are spread over zones.
 
-use crate::experiment::nodes::node_of;
+use crate::placement::pods::node_of;
 use gauntlet_cluster::node_loss::{ZONE, zones};
 use gauntlet_cluster::ready::{is_finished, pods_of};
 use gauntlet_cluster::startup::WorkloadRef;
@@ -58,13 +58,27 @@ pub(super) async fn spread_over_zones(ctx: &ScenarioContext) -> Result<bool, Err
     for (workload, spread) in spreads {
         let check = ctx.check(SPREAD_OVER_ZONES, expectation::SPREADS.id);
         let check = check.about(Subject::workload(&workload));
-        ctx.record(match spread {
-            Ok(()) => check.held(AsExpected),
-            Err(zone) => check.broken(OneZone { zone }),
-        });
+        ctx.check_input(ZoneSpread { check, only_zone: spread.err() });
     }
     check_quorums(ctx, &snapshot, &zones);
     Ok(true)
+}
+
+/// Where the pods of a workload are that asks to be spread over zones.
+#[derive(Serialize, Deserialize)]
+pub struct ZoneSpread {
+    check: Check,
+    /// The zone that has all of them, if one does.
+    only_zone: Option<String>,
+}
+
+impl ZoneSpread {
+    pub fn check(&self) -> CheckResult {
+        match self.only_zone.clone() {
+            None => self.check.held(AsExpected),
+            Some(zone) => self.check.broken(OneZone { zone }),
+        }
+    }
 }
 
 /// Whether the contract promises in this overlay that pods are spread over zones, whatever the manifests ask for.

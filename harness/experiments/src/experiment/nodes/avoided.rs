@@ -1,7 +1,7 @@
 //! Checks that clients are no longer routed to a lost node's pods once the cluster has detected the loss. Until then
 //! some requests must fail. Afterwards Services exclude these pods, unless they publish not-ready addresses.
 
-use super::pods::{is_behind, node_of};
+use crate::placement::pods::{is_behind, node_of};
 use gauntlet_clients::client::SERVICES;
 use gauntlet_clients::{Fleet, Histories, now_us};
 use gauntlet_cluster::ready;

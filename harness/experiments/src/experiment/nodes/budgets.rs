@@ -1,16 +1,17 @@
 //! Whether disruption budgets protect the pods that an outage has left, so that a drain does not add to it.
 
-use super::pods::node_of;
 use crate::eviction::budgets::allowed;
+use crate::placement::pods::node_of;
 use futures::future::try_join_all;
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready::{is_finished, is_ready, pods_of};
 use gauntlet_core::contract::object::{Budget, Disruption};
 use gauntlet_core::finding::AsExpected;
-use gauntlet_core::{Error, Situation, Subject, check_kinds};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, check_kinds};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -47,16 +48,44 @@ async fn check(ctx: &ScenarioContext, budget: Budget<'_>, lost: &[String], situa
     };
     let check = ctx.check(BUDGET_PROTECTS_REST, budget.promise.as_str());
     let check = check.about(Subject::workload(name)).when(situation.clone());
-    match ctx.poll_until(&format!("the budget of {name} to count lost pods"), COUNTED_WITHIN, is_decided).await {
-        Ok(true) => ctx.record(check.held(AsExpected)),
-        Ok(false) => ctx.note(format!("{name}: the outage left no ready pod that its budget has to protect")),
-        // An API that was only too busy to answer says nothing about the budget.
-        Err(late) => ctx.record(match answer().await? {
-            Some((Eviction::Granted, _)) => check.broken(late.finding(None)),
-            _ => check.unknown(late.finding(None)),
-        }),
-    }
+    let what = format!("the budget of {name} to count lost pods");
+    let answer = match ctx.poll_until(&what, COUNTED_WITHIN, is_decided).await {
+        Ok(true) => Answer::Refused,
+        Ok(false) => {
+            ctx.note(format!("{name}: the outage left no ready pod that its budget has to protect"));
+            return Ok(());
+        }
+        Err(late) if matches!(answer().await?, Some((Eviction::Granted, _))) => Answer::Granted(late.finding(None)),
+        Err(late) => Answer::None(late.finding(None)),
+    };
+    ctx.check_input(FurtherEviction { check, answer });
     Ok(())
+}
+
+/// The answer to an eviction while lost pods have used up the PDB.
+#[derive(Serialize, Deserialize)]
+pub struct FurtherEviction {
+    check: Check,
+    answer: Answer,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Answer {
+    Refused,
+    Granted(Finding),
+    /// The API was too busy, which says nothing about the PDB.
+    None(Finding),
+}
+
+impl FurtherEviction {
+    pub fn check(&self) -> CheckResult {
+        match &self.answer {
+            Answer::Refused => self.check.held(AsExpected),
+            Answer::Granted(finding) => self.check.broken(finding.clone()),
+            Answer::None(finding) => self.check.unknown(finding.clone()),
+        }
+    }
 }
 
 /// A ready pod outside of the lost nodes, if the promised budget allows no further eviction.

@@ -1,23 +1,18 @@
 //! The checks that a step names for the loss of nodes. The nodes stay out until the cluster has detected that.
 //!
-//! - `choice`: which nodes are lost
 //! - `avoided`: whether clients are still routed to lost pods after the cluster has detected the loss
 //! - `budgets`: whether PDBs protect the pods that are left
 //! - `volumes`: whether volumes that are bound to a lost node keep their pods from the others
 //! - `replacement`: whether the lost pods are replaced, and none is left over
-//! - `pods`: where a pod runs, and which Services lead to it
 
 mod avoided;
 mod budgets;
-mod choice;
-mod pods;
 mod replacement;
 mod volumes;
 
 pub use avoided::LostPodsAvoided;
-pub use choice::most_disruptive;
-pub(super) use choice::most_disruptive_with;
-pub use pods::node_of;
+pub use budgets::FurtherEviction;
+pub use volumes::Scheduled;
 
 use super::moments::{Moments, Stop};
 use super::stage::Stage;

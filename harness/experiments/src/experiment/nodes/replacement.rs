@@ -1,7 +1,7 @@
 //! Checks that the pods of a node that does not respond are replaced elsewhere. They survive on a frozen or partitioned
 //! node, so afterwards old and new pods might both keep running.
 
-use super::pods::node_of;
+use crate::placement::pods::node_of;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{node_loss, ready};

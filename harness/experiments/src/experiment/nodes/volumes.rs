@@ -1,38 +1,23 @@
 //! What the loss of a node means for volumes that are promised to be bound to it: their pods run nowhere else, even
 //! after an operator has force-deleted them.
 
-use super::pods::node_of;
+use crate::placement::pods::{bound_pods, claims_of, node_of};
 use futures::future::try_join_all;
 use gauntlet_cluster::node_loss;
-use gauntlet_cluster::nodes::is_controlled;
-use gauntlet_cluster::ready::is_finished;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::contract::Deployment;
 use gauntlet_core::finding::AsExpected;
-use gauntlet_core::{CheckKind, Error, Finding, Situation, Subject, pattern};
+use gauntlet_core::{Check, CheckKind, CheckResult, Error, Finding, Situation, Subject};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::volumes::section::VolumePromise;
 use gauntlet_stores::volumes::{VOLUMES_BOUND_TO_NODE, VolumeMoved, is_scheduled};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 
 /// How long a controller may take to create a replacement, and the scheduler to decide on it.
 const DECIDED_WITHIN: Duration = Duration::from_secs(60);
-
-/// The pods with a volume that is promised to be bound to its node, each with that promise and the claim.
-pub fn bound_pods<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<(&'a VolumePromise, String, Arc<Pod>)> {
-    let mut found = Vec::new();
-    for promised in deployment.entries::<VolumePromise>().filter(|promised| promised.bound_to_node) {
-        let is_meant = |claim: &&str| promised.claims.iter().any(|it| pattern::matches(it.as_str(), claim));
-        let pods = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&promised.namespace.value));
-        for pod in pods.filter(|pod| is_replaced_when_deleted(pod)) {
-            found.extend(claims_of(pod).find(is_meant).map(|claim| (promised, claim.to_owned(), pod.clone())));
-        }
-    }
-    found
-}
 
 /// Force-deletes these pods on the `lost` nodes, and checks that their volumes keep the replacements from other nodes.
 /// The nodes must be stopped: elsewhere the old pod would go on writing to the volume.
@@ -56,29 +41,34 @@ pub async fn check_bound(ctx: &ScenarioContext, lost: &[String], situation: &Sit
         node_loss::force_delete(ctx.access(), pod).await?;
         let what = format!("the scheduler to decide on the replacement of {}", pod.name_any());
         let look = |snapshot: &Snapshot| replacement(&before, snapshot, pod, claim, lost);
-        ctx.record(match ctx.view().wait_for(&what, DECIDED_WITHIN, ctx.progress(), look).await {
-            Ok(Replacement::KeptByVolume) => check.held(AsExpected),
-            Ok(Replacement::Moved(node)) => check.broken(VolumeMoved { node }),
-            Ok(Replacement::KeptOtherwise(why)) => check.not_judged(Finding::quote(&why)),
-            Err(late) => check.unknown(late.finding(None)),
-        });
+        let decision = ctx.view().wait_for(&what, DECIDED_WITHIN, ctx.progress(), look).await;
+        ctx.check_input(Scheduled { check, decision: decision.map_err(|late| late.finding(None)) });
         Ok::<_, Error>(())
     };
     try_join_all(pods.iter().map(judge)).await.map(drop)
 }
 
-/// DaemonSets create no pod for another node.
-fn is_replaced_when_deleted(pod: &Pod) -> bool {
-    is_controlled(pod) && !is_finished(pod) && pod.owner_references().iter().all(|owner| owner.kind != "DaemonSet")
+/// What has become of a pod with a bound volume after the loss of its node.
+#[derive(Serialize, Deserialize)]
+pub struct Scheduled {
+    check: Check,
+    /// The error is the end of the wait for it.
+    decision: Result<Replacement, Finding>,
 }
 
-fn claims_of(pod: &Pod) -> impl Iterator<Item = &str> {
-    let volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
-    volumes.filter_map(|volume| Some(volume.persistent_volume_claim.as_ref()?.claim_name.as_str()))
+impl Scheduled {
+    pub fn check(&self) -> CheckResult {
+        match &self.decision {
+            Ok(Replacement::KeptByVolume) => self.check.held(AsExpected),
+            Ok(Replacement::Moved(node)) => self.check.broken(VolumeMoved { node: node.clone() }),
+            Ok(Replacement::KeptOtherwise(why)) => self.check.not_judged(Finding::quote(why)),
+            Err(late) => self.check.unknown(late.clone()),
+        }
+    }
 }
 
 /// The scheduler's decision on the pod that has a claim in place of a deleted one.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Replacement {
     KeptByVolume,
     /// To this node.

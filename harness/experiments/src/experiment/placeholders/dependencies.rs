@@ -3,7 +3,7 @@
 use crate::calls::edges::Dependency;
 use crate::calls::{self, NoDependencies};
 use crate::experiment::checks::outages::was_restarted;
-use crate::experiment::victims::name_of;
+use crate::fault::victims::name_of;
 use crate::schedule::{Calls, CallsAre, Fault, Step};
 use gauntlet_core::{Error, Finding};
 use gauntlet_engine::ScenarioContext;

@@ -3,8 +3,8 @@
 use crate::drain::member_down::MemberDown;
 use crate::eviction::budgets;
 use crate::experiment::checks::{drains, zones};
-use crate::experiment::nodes::{most_disruptive, most_disruptive_with};
 use crate::experiment::stage::Stage;
+use crate::placement::{most_disruptive, most_disruptive_with};
 use crate::schedule::{Step, Target};
 use gauntlet_cluster::nodes::pods_to_evict;
 use gauntlet_core::Error;

@@ -1,8 +1,9 @@
 //! The placeholders that stand for pods.
 
-use crate::experiment::faults::dns::owns_nodes;
+use crate::experiment::roles;
 use crate::experiment::stage::Stage;
-use crate::experiment::victims::{self, Victim};
+use crate::fault::dns::owns_nodes;
+use crate::fault::victims::{self, Victim};
 use crate::schedule::{Fault, Step, Target};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_core::{Error, findings};
@@ -20,7 +21,7 @@ findings! {
 pub async fn each(stage: &Stage<'_>, step: &Step, name: &str) -> Result<Vec<Step>, Error> {
     let ctx = stage.ctx;
     let workload = victims::workload(ctx, name)?;
-    let primaries = victims::primaries(stage, &workload).await.unwrap_or_default();
+    let primaries = roles::primaries(stage, &workload).await.unwrap_or_default();
     let members = victims::members(ctx, &workload);
     let mut pods: Vec<(usize, Victim)> =
         members.iter().flat_map(|member| victims::pods(ctx, member)).enumerate().collect();

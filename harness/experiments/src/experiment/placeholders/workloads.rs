@@ -2,9 +2,9 @@
 
 use super::{Turns, batches};
 use crate::autoscaler::{load, scale_down, thresholds};
-use crate::experiment::faults::releases::{self, keeps_old_pods, rolls};
-use crate::experiment::faults::volumes;
-use crate::experiment::victims::{name_in, name_of, store_of};
+use crate::fault::releases::{self, keeps_old_pods, rolls};
+use crate::fault::victims::{name_in, name_of, store_of};
+use crate::fault::volumes;
 use crate::schedule::{Fault, Step};
 use gauntlet_chaos::release::Defect;
 use gauntlet_clients::Client;

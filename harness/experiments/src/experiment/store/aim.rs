@@ -1,8 +1,8 @@
 //! Chooses the members that the fault of a step hits, before it begins: results are named after them.
 
-use crate::experiment::faults;
+use crate::experiment::roles::Search;
 use crate::experiment::stage::Stage;
-use crate::experiment::victims::{Search, Victim};
+use crate::fault::victims::Victim;
 use crate::schedule::{Fault, Loss, Step, Target};
 use gauntlet_core::status::Status;
 use gauntlet_core::{Error, Situation, findings};
@@ -101,7 +101,7 @@ fn eligible(
     layout: &Layout,
 ) -> Result<Option<Vec<String>>, String> {
     let ctx = members.ctx;
-    if let Some(capability) = faults::needs(fault).filter(|needed| !ctx.cluster().capabilities().contains(needed)) {
+    if let Some(capability) = fault.needs().filter(|needed| !ctx.cluster().capabilities().contains(needed)) {
         return Err(format!("this cluster lacks `{capability}`"));
     }
     let mut primaries = status.primaries();

@@ -76,7 +76,7 @@ impl StoreChecks<'_> {
                 self.check_streams(question, status).await;
                 true
             }
-            Precondition::ReleaseAccepted | Precondition::SpreadOverZones => true,
+            Precondition::ReleaseAccepted | Precondition::HelmTestsPass | Precondition::SpreadOverZones => true,
         }
     }
 

@@ -1,6 +1,6 @@
 //! The stores for which an experiment runs, and what it becomes for one of them.
 
-use crate::experiment::victims::name_of_store;
+use crate::fault::victims::name_of_store;
 use crate::schedule::{Feature, Loss, STORE, Schedule, Step, StoreFilter};
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::contract::Deployment;

@@ -6,7 +6,7 @@ mod writes;
 
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
-use crate::experiment::victims::store_of;
+use crate::fault::victims::store_of;
 use gauntlet_clients::environment::RECORDS_WAIT;
 use gauntlet_clients::now_us;
 use gauntlet_core::duration::micros;

@@ -6,8 +6,9 @@ mod restarts;
 
 use crate::calls::edges::Dependency;
 use crate::experiment::moments::{Moments, Stop};
+use crate::experiment::terms;
 use crate::experiment::turn::Turn;
-use crate::experiment::{terms, victims};
+use crate::fault::victims;
 use crate::schedule::{Calls, CallsAre, without_namespace};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::WorkloadRef;

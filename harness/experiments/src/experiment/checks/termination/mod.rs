@@ -10,8 +10,8 @@ mod requests;
 pub use pods::Shutdowns;
 pub use requests::{DirectRequests, FailedWhileTerminating};
 
-use crate::experiment::faults::releases::GONE_WITHIN;
 use crate::experiment::moments::{Moments, Stop};
+use crate::fault::releases::GONE_WITHIN;
 use futures::StreamExt;
 use gauntlet_clients::allowance::{self, Server};
 use gauntlet_clients::client::SERVICES;

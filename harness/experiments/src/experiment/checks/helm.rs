@@ -1,0 +1,52 @@
+//! The checks that Helm can test and uninstall the installed charts.
+
+use gauntlet_cluster::chart::command::Step;
+use gauntlet_cluster::chart::{Package, hooks};
+use gauntlet_cluster::images;
+use gauntlet_core::{Error, Subject, expectation, findings};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::startup::HELM_SUCCEEDS;
+
+findings! {
+    pub NoChart = "no-chart" => "it is not installed by Helm";
+    TestsNeedProgram { image: String } = "tests-need-program"
+        => format!("the chart's tests need the real programs, and a stand-in runs for {image}");
+}
+
+/// Returns `false` if Helm has installed nothing.
+pub(super) async fn tests_pass(ctx: &ScenarioContext) -> Result<bool, Error> {
+    let charts = ctx.deployed_release().charts();
+    if charts.is_empty() {
+        ctx.inapplicable(NoChart);
+    }
+    for chart in &charts {
+        test(ctx, chart).await?;
+    }
+    Ok(!charts.is_empty())
+}
+
+/// Uninstalls the charts, in the reverse order of their installation.
+pub(super) async fn uninstalls(ctx: &ScenarioContext) -> Result<(), Error> {
+    let charts = ctx.deployed_release().charts();
+    if charts.is_empty() {
+        ctx.record(ctx.check(HELM_SUCCEEDS, expectation::HELM.id).unknown(NoChart));
+    }
+    for chart in charts.iter().rev() {
+        ctx.check_helm(Step::Uninstall, chart).await?;
+    }
+    Ok(())
+}
+
+async fn test(ctx: &ScenarioContext, chart: &Package) -> Result<(), Error> {
+    let all = || chart.objects.iter().chain(&chart.later_hooks);
+    if !all().any(hooks::is_test) {
+        ctx.note(format!("the chart {} has no tests", chart.name));
+        return Ok(());
+    }
+    let replaced = all().flat_map(images::names).find(|it| images::has_stand_in(it, &ctx.deployment().contract.images));
+    let Some(image) = replaced else { return ctx.check_helm(Step::Test, chart).await };
+    let check =
+        ctx.check(HELM_SUCCEEDS, expectation::HELM.id).about(Subject::object(format!("helm test {}", chart.name)));
+    ctx.record(check.not_judged(TestsNeedProgram { image: image.to_owned() }));
+    Ok(())
+}

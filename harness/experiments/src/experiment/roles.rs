@@ -1,0 +1,155 @@
+//! Finds the pods that have a role at this moment.
+
+use super::stage::Stage;
+use crate::fault::Target;
+use crate::fault::victims::{Victim, is_named, members, pods, store_of, workload};
+use gauntlet_cluster::ready::is_ready;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::Seed;
+use gauntlet_core::contract::store::Store;
+use gauntlet_stores::driver::Members;
+use gauntlet_stores::driver::replicated::{self, Election, Question};
+use kube::ResourceExt;
+
+/// The names of the pods that accept the writes of a workload's store.
+///
+/// # Errors
+/// The members do not say.
+pub(super) async fn primaries(stage: &Stage<'_>, workload: &WorkloadRef) -> Result<Vec<String>, String> {
+    let ctx = stage.ctx;
+    let store = store_of(ctx, workload);
+    // Where nothing changes the roles, the primary stays in the store's first workload.
+    let is_fixed = |it: &Store| replicated::election(ctx.deployment(), it).is_none_or(|by| by == Election::None);
+    let mut eligible = members(ctx, workload);
+    eligible.retain(|it| store.is_none_or(|store| !is_fixed(store) || store.workload.value == it.name));
+    if let [only] = &eligible[..]
+        && only.counts(&ctx.view().snapshot()).map_or(only.kind == "Pod", |(_, wanted)| wanted == 1)
+    {
+        return Ok(pods(ctx, only).iter().map(|it| it.pod.name_any()).collect());
+    }
+    let found = question(stage, workload)?.status().await.primaries();
+    if found.is_empty() { Err(format!("no member of {} is a primary", workload.name)) } else { Ok(found) }
+}
+
+/// Asks the store of a workload.
+fn question<'a>(stage: &'a Stage<'_>, workload: &WorkloadRef) -> Result<Question<'a>, String> {
+    let store = store_of(stage.ctx, workload);
+    let store = store.ok_or_else(|| format!("{} runs no store that clients can use", workload.name))?;
+    Ok(Question::new(Members::new(stage.ctx, store).map_err(|error| error.message)?).through(&stage.fleet))
+}
+
+/// The Sentinels of a workload's store, each with its container.
+async fn sentinels(stage: &Stage<'_>, workload: &WorkloadRef) -> Result<Vec<Victim>, String> {
+    let status = question(stage, workload)?.in_full().status().await;
+    let workloads = stage.ctx.current_workloads();
+    let near = workloads.iter().filter(|other| other.namespace == workload.namespace);
+    let with_container = |victim: Victim| {
+        let sentinel = status.sentinels.iter().find(|sentinel| sentinel.pod == victim.pod.name_any())?;
+        Some(Victim { container: Some(sentinel.container.clone()), ..victim })
+    };
+    Ok(near.flat_map(|other| pods(stage.ctx, other)).filter_map(with_container).collect())
+}
+
+/// The search for the victims of one target.
+pub(super) struct Search<'a> {
+    pub stage: &'a Stage<'a>,
+    pub seed: Seed,
+    /// The victims of the fault that a `same-pod` names.
+    pub earlier: Vec<Victim>,
+    /// Whether the fault can hit a pod.
+    pub is_free: &'a (dyn Fn(&Victim) -> bool + Sync),
+}
+
+impl Search<'_> {
+    /// # Errors
+    /// No pod has the role now.
+    pub async fn find(&self, target: &Target) -> Result<Vec<Victim>, String> {
+        let ctx = self.stage.ctx;
+        let workload = target.workload().map(|name| workload(ctx, name)).transpose().map_err(|error| error.message)?;
+        let workloads = match (target, &workload) {
+            (Target::Primary(_) | Target::Replica(_) | Target::Majority(_), Some(workload)) => members(ctx, workload),
+            (_, Some(workload)) => vec![workload.clone()],
+            (_, None) => ctx.current_workloads().to_vec(),
+        };
+        let mut candidates: Vec<Victim> = match (target, &workload) {
+            (Target::MostSentinels(_), Some(workload)) => sentinels(self.stage, workload).await?,
+            _ => workloads.iter().flat_map(|it| pods(ctx, it)).collect(),
+        };
+        let majority = candidates.len().div_ceil(2);
+        match (target, &workload) {
+            (Target::Node(_), _) => return Ok(vec![]),
+            (Target::SamePod(_), _) => candidates = successors(&self.earlier, candidates),
+            (Target::Pod(name), _) => {
+                candidates.retain(|it| is_named(name, &it.workload.namespace, &it.pod.name_any()))
+            }
+            (Target::Primary(_) | Target::Replica(_), Some(workload)) => {
+                let primaries = primaries(self.stage, workload).await?;
+                candidates.retain(|it| primaries.contains(&it.pod.name_any()) == matches!(target, Target::Primary(_)));
+            }
+            _ => {}
+        }
+        candidates.retain(|candidate| candidate.has_address() && (self.is_free)(candidate));
+        let count = match target {
+            Target::All(_) => candidates.len(),
+            Target::Majority(_) | Target::MostSentinels(_) => majority,
+            Target::SamePod(_) => self.earlier.len(),
+            _ => 1,
+        };
+        choose(candidates, count.max(1), self.seed)
+    }
+}
+
+/// For each earlier victim the pod of its name, or else one of its workload that was created later.
+fn successors(earlier: &[Victim], mut now: Vec<Victim>) -> Vec<Victim> {
+    now.sort_by_key(|it| std::cmp::Reverse(it.pod.creation_timestamp()));
+    let successor = |old: &Victim| {
+        let is_same = |it: &Victim| it.workload == old.workload && it.pod.name_any() == old.pod.name_any();
+        let is_newer =
+            |it: &Victim| it.workload == old.workload && it.pod.creation_timestamp() > old.pod.creation_timestamp();
+        let keeps_names = old.workload.kind == "StatefulSet";
+        let place = now.iter().position(is_same).or_else(|| now.iter().position(is_newer).filter(|_| !keeps_names))?;
+        Some(now.remove(place))
+    };
+    earlier.iter().filter_map(successor).collect()
+}
+
+/// So many of the candidates by the seed, ready ones first.
+fn choose(mut candidates: Vec<Victim>, count: usize, seed: Seed) -> Result<Vec<Victim>, String> {
+    if candidates.len() < count {
+        return Err(format!("{} of {count} such pods run and can be hit", candidates.len()));
+    }
+    let first = seed.within("victim", 0..=candidates.len() as u32 - 1);
+    candidates.rotate_left(first as usize);
+    candidates.sort_by_key(|candidate| !is_ready(&candidate.pod));
+    candidates.truncate(count);
+    Ok(candidates)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+    use std::sync::Arc;
+
+    #[test]
+    fn the_same_pod_is_that_of_its_name_or_else_the_newest_replacement() {
+        for (kind, now, expected) in [
+            ("Deployment", [("a", 1), ("b", 5)], Some("a")),
+            ("Deployment", [("b", 1), ("c", 5)], Some("c")),
+            ("Deployment", [("b", 1), ("c", 1)], None),
+            ("StatefulSet", [("b", 5), ("c", 6)], None),
+        ] {
+            let victim = |(name, second): (&str, u8)| {
+                let pod =
+                    json!({"metadata": {"name": name, "creationTimestamp": format!("2026-01-01T00:00:0{second}Z")}});
+                Victim {
+                    workload: WorkloadRef::new(kind, "shop", "web"),
+                    pod: Arc::new(serde_json::from_value(pod).unwrap()),
+                    container: None,
+                }
+            };
+            let found = successors(&[victim(("a", 1))], now.map(victim).into());
+            assert_eq!(found.first().map(|it| it.pod.name_any()).as_deref(), expected, "{kind} {now:?}");
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! Does the [`Work`] that follows the injection of some faults.
+
+use crate::drain::exhaustion::exhaust_budgets;
+use crate::eviction::{DRAIN_COMPLETES, empty_node, spare_node};
+use crate::experiment::stage::Stage;
+use crate::experiment::terms::{MEMBER_DOWN, Terms};
+use crate::fault::Work;
+use crate::replacement::migration;
+use gauntlet_backups::job_end::await_end;
+use gauntlet_cluster::nodes::{self, DrainOutcome};
+use gauntlet_core::checks::disruption::EVICTED_PODS_RETURN;
+use gauntlet_core::{Check, Error, Situation};
+
+impl Work {
+    /// Evicts the pods of its nodes until a PDB refuses one.
+    pub(super) async fn until_refused(&self, stage: &Stage<'_>, terms: &Terms) -> Result<(), Error> {
+        let Self::Evictions(nodes) = self else { return Ok(()) };
+        let ctx = stage.ctx;
+        for node in nodes {
+            stage.quorums.began(Situation::NodeDrained(node.clone()));
+            let drained = nodes::empty(ctx.access(), ctx.view(), node, terms.drains_within, |_| true, ctx.progress());
+            ctx.note(match drained.await? {
+                DrainOutcome::Empty(_) => format!("no PDB has held the drain of {node}"),
+                DrainOutcome::Late { left } => format!("the drain of {node} waits: {left}"),
+            });
+        }
+        Ok(())
+    }
+
+    /// Results have the promise of the step's check of the `steady` state. Returns `false` if one is broken.
+    pub(super) async fn complete(self, stage: &Stage<'_>, terms: &Terms, steady: &Check) -> Result<bool, Error> {
+        let ctx = stage.ctx;
+        match self {
+            Self::Evictions(nodes) => {
+                for node in &nodes {
+                    if !drain(stage, terms, node).await? {
+                        return Ok(false);
+                    }
+                }
+            }
+            Self::Exhaustion => return exhaust(stage).await,
+            Self::Release => return ctx.check_release(ctx.deployed_release(), steady).await,
+            Self::Upgrade => {
+                ctx.adopt_next_release()?;
+                let before = ctx.view().snapshot();
+                let is_up = ctx.check_release(ctx.next_release()?, steady).await?;
+                spare_node::check_rollouts(ctx, &before);
+                return Ok(is_up);
+            }
+            Self::Migration if migration::has_failed(ctx) => return Ok(false),
+            Self::Migration => {
+                ctx.adopt_next_release()?;
+                return ctx.check_release(ctx.next_release()?, steady).await;
+            }
+            Self::Job { namespace, name } => {
+                let within = ctx.deployment().contract.steady_state.within.0;
+                ctx.note(match await_end(ctx, &namespace, &name, within).await {
+                    Ok(end) => format!("the job {name} has {}", if end.succeeded { "succeeded" } else { "failed" }),
+                    Err(error) => error.message,
+                });
+            }
+        }
+        Ok(true)
+    }
+}
+
+async fn drain(stage: &Stage<'_>, terms: &Terms, node: &str) -> Result<bool, Error> {
+    let Stage { ctx, quorums, .. } = stage;
+    let lost_before = quorums.lost_quorum();
+    quorums.began(Situation::NodeDrained(node.to_owned()));
+    let check = ctx.check(DRAIN_COMPLETES, &terms.promise);
+    let check = if terms.situation == MEMBER_DOWN { check.when(MEMBER_DOWN) } else { check };
+    let is_empty = empty_node(ctx, node, terms.drains_within, &check).await?;
+    if let Some(lost) = quorums.lost_quorum().filter(|lost| Some(lost) != lost_before.as_ref()) {
+        ctx.suspect(lost);
+    }
+    Ok(is_empty)
+}
+
+/// Returns whether the evicted pods have returned. The evictions that the API has granted need no further proof.
+async fn exhaust(stage: &Stage<'_>) -> Result<bool, Error> {
+    Box::pin(exhaust_budgets(stage.ctx, &stage.quorums)).await?;
+    let mut returns = stage.ctx.results();
+    returns.retain(|result| result.check.is(EVICTED_PODS_RETURN));
+    if !returns.is_empty() && stage.control.is_clean() {
+        stage.ctx.without_fault();
+    }
+    Ok(!returns.iter().any(|result| result.is_broken()))
+}

@@ -1,0 +1,37 @@
+//! Faults on one container of each victim.
+
+use super::victims::Victim;
+use super::{Pause, Site};
+use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_chaos::pause::PauseProcess;
+use gauntlet_engine::ScenarioContext;
+use kube::ResourceExt;
+
+/// Without a `sidecar`, the main containers are kept down.
+pub(super) fn held(site: Site<'_>, sidecar: Option<&String>) -> Vec<HoldContainer> {
+    let hold = |victim: &Victim| {
+        let container = sidecar.cloned().unwrap_or_else(|| main_container(site.ctx, victim));
+        HoldContainer::new(&victim.workload.namespace, victim.pod.name_any(), container)
+    };
+    site.aim.victims.iter().map(hold).collect()
+}
+
+pub(super) fn paused(site: Site<'_>, settings: &Pause) -> Vec<PauseProcess> {
+    let pause = |victim: &Victim| {
+        let container = main_container(site.ctx, victim);
+        PauseProcess::new(victim.workload.namespace.clone(), victim.pod.name_any(), container, settings.process.clone())
+    };
+    site.aim.victims.iter().map(pause).collect()
+}
+
+/// The one that the target or the model names, or else the first.
+fn main_container(ctx: &ScenarioContext, victim: &Victim) -> String {
+    if let Some(container) = &victim.container {
+        return container.clone();
+    }
+    let mut containers =
+        victim.pod.spec.iter().flat_map(|spec| &spec.containers).map(|container| container.name.as_str());
+    let named = ctx.deployment().workload(&victim.workload.name).map(|workload| workload.main_container());
+    let main = containers.clone().find(|container| Some(*container) == named);
+    main.or_else(|| containers.next()).unwrap_or_default().to_owned()
+}

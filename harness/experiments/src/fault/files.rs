@@ -1,0 +1,45 @@
+//! The members whose files a fault may damage.
+
+use super::DamagedFiles;
+use super::victims::{self, Victim};
+use gauntlet_chaos::member_files::{DamageStays, MemberFilesDamaged, claims_of};
+use gauntlet_core::{Error, Proof, Subject, findings};
+use gauntlet_engine::ScenarioContext;
+
+findings! {
+    DamageMayBeUnread = "damage-may-be-unread"
+        => "the member is ready with them, and clients read through the store, so their reads may have missed it";
+}
+
+/// One fault for each victim. No store promises to outlive the damage of half of its members.
+pub(super) fn damaged(
+    ctx: &ScenarioContext,
+    settings: &DamagedFiles,
+    victims: &[Victim],
+) -> Result<Vec<MemberFilesDamaged>, Error> {
+    let snapshot = ctx.view().snapshot();
+    let mut faults = Vec::new();
+    for Victim { workload, pod, .. } in victims {
+        let peers = victims::members(ctx, workload);
+        let members: usize = peers.iter().filter_map(|it| it.counts(&snapshot)).map(|(_, all)| all as usize).sum();
+        let hit = victims.iter().filter(|it| peers.contains(&it.workload)).count();
+        if 2 * hit >= members {
+            let name = &workload.name;
+            return Err(Error::input(format!(
+                "`damage-files` needs a minority, and {hit} of {members} of {name} is none"
+            )));
+        }
+        let claims = claims_of(pod, ctx.cluster(), &ctx.run);
+        faults.push(MemberFilesDamaged::new(pod, claims, &settings.named, ctx.seed.derive("damage")));
+    }
+    Ok(faults)
+}
+
+/// Records a gap if this proof of a healing says that a member has kept its damage.
+pub fn record_kept_damage(ctx: &ScenarioContext, healing: &Proof) {
+    if let Proof::Shown(finding) = healing
+        && let Some(DamageStays { pod }) = finding.read()
+    {
+        ctx.record_gap(Subject::entry(format!("the content of the damaged files of {pod}")), DamageMayBeUnread.into());
+    }
+}

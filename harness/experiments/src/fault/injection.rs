@@ -1,0 +1,35 @@
+//! What is done on the cluster for one fault of an experiment.
+
+/// The parts of a fault, which are injected together, and the work that follows.
+#[derive(Default)]
+pub struct Injection {
+    pub parts: Vec<Box<dyn gauntlet_chaos::Fault>>,
+    pub work: Option<Work>,
+}
+
+impl Injection {
+    pub(super) fn of<F: gauntlet_chaos::Fault + 'static>(parts: impl IntoIterator<Item = F>) -> Self {
+        let parts = parts.into_iter().map(|part| Box::new(part) as Box<dyn gauntlet_chaos::Fault>);
+        Self { parts: parts.collect(), work: None }
+    }
+
+    pub(super) fn then(self, work: Work) -> Self {
+        Self { work: Some(work), ..self }
+    }
+}
+
+/// What some faults do after their injection. Such a fault does not end before its work.
+pub enum Work {
+    /// These cordoned nodes are emptied.
+    Evictions(Vec<String>),
+    /// Every PDB is used up.
+    Exhaustion,
+    /// The deployed release comes up again.
+    Release,
+    /// The next release takes its place, and comes up.
+    Upgrade,
+    /// The same after the steps of a migration, unless one has failed.
+    Migration,
+    /// A Job runs to its end. It may fail, since other faults may be in place.
+    Job { namespace: String, name: String },
+}

@@ -1,0 +1,246 @@
+//! The faults that an experiment can name. Each has one row in the table below: its key and settings, its kind, and
+//! what is injected for it.
+//!
+//! - `table`: the form of a row; `injection`: what is injected
+//! - `settings`, `target`: what a file says of a fault; [`victims`], `aim`: what that stands for on a cluster
+//! - the other modules prepare the faults of one family
+
+mod aim;
+mod containers;
+pub mod dns;
+mod drains;
+pub mod files;
+mod injection;
+mod jobs;
+mod mistakes;
+pub mod releases;
+mod settings;
+mod table;
+mod target;
+mod traffic;
+pub mod victims;
+pub mod volumes;
+
+pub use aim::{Aim, Site};
+pub use injection::{Injection, Work};
+pub use settings::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Pause, Sidecar};
+pub use target::{Target, Targets};
+
+use crate::autoscaler::{load, measured, scale_down, thresholds};
+use crate::certificate;
+use crate::procedures::Commands;
+use crate::replacement::migration::MigrationSteps;
+use gauntlet_chaos::api_outage::ApiOutage;
+use gauntlet_chaos::cron_job::StartCronJob;
+use gauntlet_chaos::full_volume::VolumesFull;
+use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_chaos::load::LoadPods;
+use gauntlet_chaos::member_files::MemberFilesDamaged;
+use gauntlet_chaos::outage::{NodeOutage, Outage};
+use gauntlet_chaos::pause::PauseProcess;
+use gauntlet_chaos::replace::{KillPods, RollingRestart, StopPods};
+use gauntlet_chaos::traffic::DisturbTraffic;
+use gauntlet_core::contract::cause::Cause;
+use gauntlet_core::{Capability, Error};
+use gauntlet_proposal::flow;
+use serde_json::{Value, json};
+use settings::Settings;
+use table::{Hits, Kind, ON_NODES, ON_PODS, ON_WORKLOADS, OTHER, faults};
+
+faults! {
+    |site, ctx, aim|
+
+    /// Kills the processes of these pods with SIGKILL, and then deletes the pods.
+    Kill(pods: Targets): ON_PODS.at_once()
+        => Injection::of([KillPods::new(aim.pods())]);
+    /// Deletes these pods with their grace period.
+    Stop(pods: Targets): ON_PODS.at_once()
+        => Injection::of([StopPods::new(aim.pods())]);
+    /// Kills the main container of these pods, and keeps it down.
+    Hold(pods: Targets): ON_PODS.needs(HoldContainer::NEEDS)
+        => Injection::of(containers::held(site, None));
+    /// Kills another container of some pods, and keeps it down.
+    HoldSidecar(sidecar: Sidecar): ON_PODS.needs(HoldContainer::NEEDS)
+        => Injection::of(containers::held(site, Some(&sidecar.container)));
+    /// Pauses one process with SIGSTOP.
+    Pause(pause: Pause): ON_PODS.needs(PauseProcess::NEEDS)
+        => Injection::of(containers::paused(site, pause));
+    /// Flips bits in the files of a minority of a StatefulSet's members. Healing repairs those that do not get ready.
+    DamageFiles(damage: DamagedFiles): ON_PODS.needs(MemberFilesDamaged::NEEDS)
+        => Injection::of(files::damaged(ctx, damage, &aim.victims)?);
+    /// Fills the volumes of these workloads.
+    FillVolumesOf(workloads: Targets): ON_WORKLOADS.needs(VolumesFull::NEEDS)
+        => Injection::of(volumes::filled(ctx, &aim.workloads).await?);
+    /// Powers off the nodes of these pods.
+    StopNodeOf(pods: Targets): ON_NODES.needs(NodeOutage::NEEDS)
+        => Injection::of([NodeOutage::new(aim.nodes.clone(), Outage::Stop)]);
+    /// Freezes the nodes of these pods.
+    FreezeNodeOf(pods: Targets): ON_NODES.needs(NodeOutage::NEEDS)
+        => Injection::of([NodeOutage::new(aim.nodes.clone(), Outage::Freeze)]);
+    /// Takes the nodes of these pods off the network.
+    IsolateNodeOf(pods: Targets): ON_NODES.needs(NodeOutage::NEEDS)
+        => Injection::of([NodeOutage::new(aim.nodes.clone(), Outage::Disconnect)]);
+    /// Cordons the nodes of these pods, and checks that they can be drained.
+    DrainNodeOf(pods: Targets): ON_NODES.needs(Capability::DrainNodes)
+        => drains::cordoned(ctx, &aim.nodes).await?;
+    /// Evicts pods until each PDB refuses one more, and checks that they return.
+    ExhaustPdbs: OTHER.at_once().needs(Capability::DrainNodes)
+        => Injection::default().then(Work::Exhaustion);
+    /// Drops all packets between some pods and others.
+    Cut(sides: Cut): ON_PODS.needs(DisturbTraffic::NEEDS)
+        => Injection::of([traffic::cut(ctx, sides, aim)?]);
+    /// Cuts these pods off from the others of their workload and from what it calls, but not from its clients.
+    CutFromPeers(pods: Targets): ON_PODS.needs(DisturbTraffic::NEEDS)
+        => Injection::of([traffic::cut_from_peers(ctx, &aim.victims).await?]);
+    /// Cuts these pods off from all pods but those of their workload.
+    CutFromClients(pods: Targets): ON_PODS.needs(DisturbTraffic::NEEDS)
+        => Injection::of([traffic::cut_from_clients(site)]);
+    /// Disturbs the calls of one workload to another.
+    Calls(calls: Calls): OTHER.needs(calls.are.needs())
+        => Injection::of([traffic::disturbed(ctx, calls)?]);
+    /// Names do not resolve.
+    DnsOutage: OTHER.needs(DisturbTraffic::NEEDS)
+        => Injection::of([dns::unresolved(ctx).await?]);
+    /// The API server is down. Nothing but `wait` can happen meanwhile.
+    ApiOutage: OTHER.needs(ApiOutage::NEEDS)
+        => Injection::of([ApiOutage::new(vec![])]);
+    /// The same, right after these pods were killed, so that controllers have to catch up afterwards.
+    ApiOutageAfterKill(pods: Targets): ON_PODS.needs(ApiOutage::NEEDS)
+        => Injection::of([ApiOutage::new(aim.pods())]);
+    /// The autoscalers of these workloads see a high CPU usage, and add pods. Healing removes those.
+    CpuLoad(workloads: Targets): ON_WORKLOADS.needs(LoadPods::NEEDS)
+        => Injection::of(measured(ctx, &aim.workloads).await?.iter().map(load::fault));
+    /// The same with a usage that adds only a few pods. Healing leaves the autoscaler's minimum.
+    ModerateCpuLoad(workloads: Targets): ON_WORKLOADS.needs(LoadPods::NEEDS)
+        => Injection::of(measured(ctx, &aim.workloads).await?.iter().map(scale_down::fault));
+    /// The autoscalers of these workloads see a usage just below the targets that the contract promises.
+    LoadBelowTarget(workloads: Targets): ON_WORKLOADS.needs(LoadPods::NEEDS)
+        => Injection::of(measured(ctx, &aim.workloads).await?.iter().filter_map(|hpa| thresholds::fault(ctx, hpa)));
+    /// Gives fields of one object wrong values. Healing restores them.
+    Mistake(cause: Box<Cause>): OTHER
+        => Injection::of([mistakes::in_deployment(ctx, cause).await?]);
+    /// Brings about the cause of this symptom in `troubleshooting` of the contract. No limit of availability applies.
+    CauseOf(symptom: String): OTHER
+        => mistakes::cause_of(ctx, symptom).await?;
+    /// Replaces the certificate in this Secret. One that the run has not issued gets a further certificate at its end.
+    RenewCertificate(secret: String): OTHER.at_once()
+        => Injection::of(certificate::secrets::renewed(ctx, secret).await?);
+    /// Begins a rolling restart of these workloads.
+    Restart(workloads: Targets): ON_WORKLOADS.at_once()
+        => Injection::of([RollingRestart::new(aim.workloads.clone())]);
+    /// Applies the deployed release again, and checks that it comes up.
+    Reapply: OTHER.at_once()
+        => Injection::of([releases::reapplied(ctx)]).then(Work::Release);
+    /// Runs `helm rollback` to the revision before the last `reapply`, and checks that it comes up.
+    HelmRollback: OTHER.at_once()
+        => Injection::of([releases::rolled_back(ctx)?]).then(Work::Release);
+    /// Rolls the release out over that of `--from`, and checks that it comes up.
+    Upgrade: OTHER.at_once()
+        => Injection::of([releases::upgrade(ctx).await?]).then(Work::Upgrade);
+    /// Replaces the overlay of `--from` by the steps in `migrations` of the contract, and checks that it comes up.
+    Migrate: OTHER.at_once()
+        => Injection::of([MigrationSteps::new(ctx)?]).then(Work::Migration);
+    /// Rolls out a release with a defect. Healing restores the Deployments.
+    BadRelease(release: BadRelease): ON_WORKLOADS
+        => Injection::of(releases::failing(ctx, &aim.workloads, release.defect));
+    /// Lets the database migrations of a new release fail halfway.
+    FailMigrations: OTHER
+        => Injection::of(releases::failing_migrations(ctx));
+    /// Runs the commands in `procedures` of the contract, and checks their effects. Healing reverts them.
+    RunProcedures: OTHER.needs(Capability::DrainNodes)
+        => Injection::of([Commands::new(ctx).await?]);
+    /// Starts a Job from this CronJob, and waits for its end.
+    StartCronJob(name: String): OTHER.at_once().needs(StartCronJob::NEEDS)
+        => jobs::started(ctx, name)?;
+}
+
+impl Fault {
+    /// Its key in an experiment, such as `kill`.
+    pub fn key(&self) -> String {
+        match json!(self) {
+            Value::Object(entry) => entry.keys().cloned().collect(),
+            word => word.as_str().unwrap_or_default().to_owned(),
+        }
+    }
+
+    /// What a cluster must be able to do for it.
+    pub fn needs(&self) -> Option<Capability> {
+        self.kind().needs
+    }
+
+    /// Whether it stays in place until it is healed.
+    pub fn lasts(&self) -> bool {
+        self.kind().lasts
+    }
+
+    /// What is injected for it.
+    ///
+    /// # Errors
+    /// The deployment has nothing that it could hit, or the cluster does not answer.
+    pub async fn prepare(&self, site: Site<'_>) -> Result<Injection, Error> {
+        let injection = self.injection(site).await?;
+        if injection.parts.is_empty() && injection.work.is_none() {
+            return Err(Error::harness(format!("the deployment has nothing that {} could hit", flow(&json!(self)))));
+        }
+        Ok(injection)
+    }
+
+    /// The targets whose pods it hits, also through their nodes.
+    pub fn pods(&self) -> Option<&Targets> {
+        self.own_targets().filter(|_| self.kind().hits != Hits::Workloads)
+    }
+
+    /// As [`Self::pods`], to change them.
+    pub fn pods_mut(&mut self) -> Option<&mut Targets> {
+        self.pods()?;
+        self.targets_mut()
+    }
+
+    /// The targets whose nodes it hits.
+    pub fn nodes(&self) -> Option<&Targets> {
+        self.own_targets().filter(|_| self.kind().hits == Hits::Nodes)
+    }
+
+    /// The targets that it hits as whole workloads.
+    pub fn whole_workloads(&self) -> Option<&Targets> {
+        self.own_targets().filter(|_| self.kind().hits == Hits::Workloads)
+    }
+
+    /// All that it names, with the other side of a network partition.
+    pub fn targets(&self) -> impl Iterator<Item = &Target> {
+        let other_side = if let Self::Cut(cut) = self { Some(&cut.from) } else { None };
+        self.own_targets().into_iter().chain(other_side).flat_map(|targets| &targets.0)
+    }
+
+    /// The workloads that it names.
+    pub fn workloads(&self) -> Vec<&str> {
+        match self {
+            Self::Calls(Calls { from, to, .. }) => vec![from, to],
+            Self::StartCronJob(name) => vec![name],
+            Self::Mistake(cause) => cause.restarts.iter().map(|name| name.as_str()).collect(),
+            _ => self.targets().filter_map(Target::workload).collect(),
+        }
+    }
+
+    /// Whether the API may not answer while it lasts.
+    pub fn is_api_outage(&self) -> bool {
+        matches!(self, Self::ApiOutage | Self::ApiOutageAfterKill(_))
+    }
+
+    pub fn is_node_outage(&self) -> bool {
+        matches!(self, Self::StopNodeOf(_) | Self::FreezeNodeOf(_) | Self::IsolateNodeOf(_))
+    }
+
+    pub fn is_load(&self) -> bool {
+        matches!(self, Self::CpuLoad(_) | Self::ModerateCpuLoad(_) | Self::LoadBelowTarget(_))
+    }
+
+    pub fn is_damage(&self) -> bool {
+        matches!(self, Self::DamageFiles(_))
+    }
+
+    /// Whether it keeps the main process of its pods from running.
+    pub fn suspends(&self) -> bool {
+        matches!(self, Self::Hold(_) | Self::Pause(_))
+    }
+}

@@ -1,0 +1,147 @@
+//! Releases as faults: the next one, the same one again, bad ones, and their database migrations.
+
+use crate::replacement::changes::changes_anything;
+use gauntlet_chaos::database_migration::{DatabaseMigration, FailingMigration};
+use gauntlet_chaos::release::{Defect, FailingRelease, Release};
+use gauntlet_chaos::upgrade::Upgrade;
+use gauntlet_clients::{inferred, pods};
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::Error;
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::apps::v1;
+use kube::ResourceExt;
+use serde_json::Value;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How long old pods are awaited after a rollout: somewhat more than the default grace period.
+pub const GONE_WITHIN: Duration = Duration::from_secs(40);
+
+/// The rollout of the release under test over the previous one, after its prerequisites were created.
+pub(super) async fn upgrade(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
+    let release = ctx.next_release()?;
+    ctx.prepare_release(release).await?;
+    let policies: Vec<Value> =
+        release.objects.iter().filter(|object| object["kind"] == "NetworkPolicy").cloned().collect();
+    // Admit the clients together with the release's own policies.
+    let targets = [ctx.endpoints.to_vec(), inferred::targets(ctx.deployment(), &release.objects)].concat();
+    let upgrade = ctx.upgrade_to(release, pods::policies_of_services(&targets, &policies));
+    Ok(if changes_anything(ctx.deployed_objects(), &release.objects) { upgrade.even_if_unchanged() } else { upgrade })
+}
+
+/// Before a rolling restart, lets the old pods of the step before end, so that it excuses nothing of theirs.
+pub async fn await_old_pods(ctx: &ScenarioContext) {
+    let are_gone = |snapshot: &Snapshot| {
+        let mut pods = ctx.workloads.iter().flat_map(|workload| workload.pods(snapshot));
+        let terminating = pods.find(|pod| pod.metadata.deletion_timestamp.is_some());
+        terminating.map_or(Ok(()), |pod| Err(format!("{} is terminating", pod.name_any())))
+    };
+    if let Err(late) = ctx.view().wait_for("old pods to end", GONE_WITHIN, ctx.progress(), are_gone).await {
+        ctx.note(late.to_string());
+    }
+}
+
+pub(super) fn reapplied(ctx: &ScenarioContext) -> Upgrade {
+    ctx.upgrade_to(ctx.deployed_release(), vec![]).even_if_unchanged()
+}
+
+pub(super) fn rolled_back(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
+    if ctx.deployed_release().charts().is_empty() {
+        return Err(Error::input("`helm-rollback` needs a chart, and Helm has installed nothing of this deployment"));
+    }
+    Ok(ctx.helm_rollback().even_if_unchanged())
+}
+
+fn deployment(ctx: &ScenarioContext, namespace: &str, name: &str) -> Option<Arc<v1::Deployment>> {
+    let mut deployments = ctx.view().snapshot().deployments.into_iter();
+    deployments.find(|it| it.name_any() == name && it.namespace().as_deref() == Some(namespace))
+}
+
+/// The releases with this defect, for the Deployments among the workloads.
+pub fn with_defect(ctx: &ScenarioContext, workloads: &[WorkloadRef], defect: Defect) -> Vec<Release> {
+    let deployments = workloads.iter().filter_map(|workload| deployment(ctx, &workload.namespace, &workload.name));
+    deployments.filter_map(|deployment| Release::from_deployment(&deployment, defect)).collect()
+}
+
+pub(super) fn failing(ctx: &ScenarioContext, workloads: &[WorkloadRef], defect: Defect) -> Option<FailingRelease> {
+    let releases = with_defect(ctx, workloads, defect);
+    (!releases.is_empty()).then(|| FailingRelease::new(defect, releases))
+}
+
+/// Those of Jobs, and of the Deployments that keep their old pods meanwhile.
+pub fn failing_migrations(ctx: &ScenarioContext) -> Vec<FailingMigration> {
+    let is_rolled =
+        |(namespace, name): (&str, &str)| deployment(ctx, namespace, name).is_some_and(|it| keeps_old_pods(&it));
+    let mut faults = FailingMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx));
+    faults.retain(|fault| deployment_of(fault.migration()).is_none_or(is_rolled));
+    faults
+}
+
+/// A release that is new to the database, which earlier scenarios and runs may have used.
+fn release_name(ctx: &ScenarioContext) -> String {
+    format!("{}-{}", ctx.slug(), ctx.run.rsplit('-').next().unwrap_or_default())
+}
+
+/// The namespace and name of the Deployment whose init container migrates.
+pub fn deployment_of(migration: &DatabaseMigration) -> Option<(&str, &str)> {
+    match migration {
+        DatabaseMigration::InitContainer { namespace, deployment, .. } => Some((namespace, deployment)),
+        DatabaseMigration::Job { .. } => None,
+    }
+}
+
+/// Whether the previous release's pods are expected to keep serving. A single replica with `Recreate` is exempt, since
+/// two pods usually cannot share its volume; so is a Deployment owned by an operator, which would revert it.
+pub fn keeps_old_pods(deployment: &v1::Deployment) -> bool {
+    let Some(spec) = &deployment.spec else { return false };
+    let recreates = spec.strategy.as_ref().is_some_and(|strategy| strategy.type_.as_deref() == Some("Recreate"));
+    let replicas = spec.replicas.unwrap_or(1);
+    let is_rolled = spec.paused != Some(true) && deployment.owner_references().is_empty();
+    is_rolled && replicas > 0 && (replicas > 1 || !recreates)
+}
+
+/// Whether the workload's controller replaces its pods automatically.
+pub(crate) fn rolls(workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
+    let is_it = |namespace: Option<String>, name: String| {
+        namespace.as_ref() == Some(&workload.namespace) && name == workload.name
+    };
+    match workload.kind.as_str() {
+        // A paused Deployment does not complete its restart, which is a finding.
+        "Deployment" => true,
+        "StatefulSet" => {
+            let object = snapshot.stateful_sets.iter().find(|it| is_it(it.namespace(), it.name_any()));
+            let strategy = object.and_then(|it| it.spec.as_ref()?.update_strategy.as_ref()?.type_.clone());
+            object.is_some() && strategy.as_deref() != Some("OnDelete")
+        }
+        "DaemonSet" => {
+            let object = snapshot.daemon_sets.iter().find(|it| is_it(it.namespace(), it.name_any()));
+            let strategy = object.and_then(|it| it.spec.as_ref()?.update_strategy.as_ref()?.type_.clone());
+            object.is_some() && strategy.as_deref() != Some("OnDelete")
+        }
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn single_replica_with_recreate_is_skipped() {
+        for (replicas, strategy, paused, expected) in [
+            (1, "RollingUpdate", false, true),
+            (1, "Recreate", false, false),
+            // Several replicas exist so that one stays available.
+            (3, "Recreate", false, true),
+            (3, "RollingUpdate", true, false),
+            (0, "RollingUpdate", false, false),
+        ] {
+            let spec = json!({"replicas": replicas, "strategy": {"type": strategy}, "paused": paused, "selector": {},
+                "template": {}});
+            let deployment = serde_json::from_value(json!({"spec": spec})).unwrap();
+            assert_eq!(keeps_old_pods(&deployment), expected, "{replicas} {strategy} {paused}");
+        }
+    }
+}

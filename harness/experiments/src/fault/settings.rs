@@ -1,0 +1,152 @@
+//! What stands after the key of a fault in an experiment.
+
+use super::target::{Target, Targets};
+use gauntlet_chaos::release::Defect;
+use gauntlet_chaos::traffic::DisturbTraffic;
+use gauntlet_core::Capability;
+use gauntlet_core::contract::cause::Cause;
+use gauntlet_core::contract::objective::Percent;
+use gauntlet_core::duration::HumanDuration;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The value of a fault's key.
+pub(super) trait Settings {
+    /// The targets that the fault hits, if it names any.
+    fn targets(&self) -> Option<&Targets> {
+        None
+    }
+
+    fn targets_mut(&mut self) -> Option<&mut Targets> {
+        None
+    }
+}
+
+impl Settings for String {}
+impl Settings for Calls {}
+impl Settings for Box<Cause> {}
+
+impl Settings for Targets {
+    fn targets(&self) -> Option<&Targets> {
+        Some(self)
+    }
+
+    fn targets_mut(&mut self) -> Option<&mut Targets> {
+        Some(self)
+    }
+}
+
+macro_rules! with_targets_in_of {
+    ($($settings:ty),+) => {
+        $(impl Settings for $settings {
+            fn targets(&self) -> Option<&Targets> {
+                Some(&self.of)
+            }
+
+            fn targets_mut(&mut self) -> Option<&mut Targets> {
+                Some(&mut self.of)
+            }
+        })+
+    };
+}
+
+with_targets_in_of!(Sidecar, Pause, DamagedFiles, Cut, BadRelease);
+
+/// One container in each of some pods.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "HeldSidecar")]
+pub struct Sidecar {
+    /// The pods.
+    pub of: Targets,
+    /// The name of the container.
+    pub container: String,
+}
+
+/// One process in the main container of each of some pods.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "PausedProcess")]
+pub struct Pause {
+    /// The pods.
+    pub of: Targets,
+    /// The name of the program or script. Defaults to the container's first process that is no shell or init.
+    pub process: Option<String>,
+}
+
+/// Files on the claims of some members.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DamagedFiles {
+    /// The members.
+    pub of: Targets,
+    /// A pattern for the end of their paths, such as `*.wal`. Of more than 16 files, the newest are damaged.
+    pub named: String,
+}
+
+/// The two sides of a cut.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "CutSides")]
+pub struct Cut {
+    /// The pods that are cut off.
+    pub of: Targets,
+    /// The pods that they cannot reach. None is on both sides.
+    pub from: Targets,
+}
+
+impl Cut {
+    /// The workload that has all pods of both sides, and so needs more than one.
+    pub fn only_workload(&self) -> Option<&str> {
+        let targets = || self.of.0.iter().chain(&self.from.0);
+        targets().find_map(Target::workload).filter(|name| targets().all(|target| target.is_within(name)))
+    }
+}
+
+/// A release that has to be rolled back.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BadRelease {
+    /// The Deployments.
+    pub of: Targets,
+    /// What its pods lack: their `image`, `program` or `settings`. With `unnoticed` they start.
+    #[schemars(with = "String")]
+    pub defect: Defect,
+}
+
+/// The calls from all pods of one workload to all pods of another, also those that start meanwhile.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Calls {
+    /// The workload that calls.
+    pub from: String,
+    /// The workload that is called.
+    pub to: String,
+    /// The ports of its pods. Defaults to all that they declare.
+    #[serde(default)]
+    pub ports: Vec<u16>,
+    /// What happens to them.
+    pub are: CallsAre,
+}
+
+/// What happens to calls.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub enum CallsAre {
+    /// New connections are refused, and open ones reset.
+    Refused,
+    /// All packets are dropped.
+    Unanswered,
+    /// Connections are reset when they are used.
+    Reset,
+    /// Each packet is delayed by this time.
+    Delayed(HumanDuration),
+    /// This share of the packets is dropped, from 1% to 100%.
+    Lossy(Percent),
+}
+
+impl CallsAre {
+    pub(super) fn needs(self) -> Capability {
+        if matches!(self, Self::Delayed(_)) { Capability::DelayTraffic } else { DisturbTraffic::NEEDS }
+    }
+}

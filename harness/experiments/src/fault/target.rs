@@ -1,0 +1,140 @@
+//! Whom a fault hits, by role. Roles are resolved when the fault begins, so a schedule can be replayed on other pods.
+
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{Error, MapAccess, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::borrow::Cow;
+use std::fmt;
+
+/// Pods by their role. The plain name of a workload stands for `one`, and a list for all its entries at once.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+#[schemars(rename = "FaultTarget")]
+pub enum Target {
+    /// One pod of this workload, which the seed chooses.
+    One(String),
+    /// All pods of this workload.
+    All(String),
+    /// So many pods of this workload that the others are no majority.
+    Majority(String),
+    /// A primary or the leader of the store that this workload runs.
+    Primary(String),
+    /// One of that store's other members.
+    Replica(String),
+    /// Each pod of this workload in turn, primaries first: the step is taken once for each.
+    Each(String),
+    /// So many Sentinels of the store that this workload runs that the others are no majority, for a `hold`.
+    MostSentinels(String),
+    /// The pods that the earlier fault with this `id` has hit, or those that have replaced them.
+    SamePod(String),
+    /// The pod with this name, such as a member of a StatefulSet.
+    Pod(String),
+    /// The node with this name, for a fault on nodes.
+    Node(String),
+}
+
+impl Target {
+    /// The name of its workload, pod or node, or the id of a fault.
+    pub fn name(&self) -> &str {
+        match self {
+            Self::SamePod(name) | Self::Pod(name) | Self::Node(name) => name,
+            _ => self.workload().unwrap_or_default(),
+        }
+    }
+
+    /// Whether its pods belong to this workload, as far as names tell.
+    pub fn is_within(&self, workload: &str) -> bool {
+        match self {
+            Self::Pod(pod) => {
+                pod.rsplit_once('-').is_some_and(|(set, ordinal)| set == workload && ordinal.parse::<u32>().is_ok())
+            }
+            _ => self.workload() == Some(workload),
+        }
+    }
+
+    /// `NAME`, or `NAMESPACE/NAME`.
+    pub fn workload(&self) -> Option<&str> {
+        match self {
+            Self::One(name) | Self::All(name) | Self::Majority(name) | Self::Primary(name) | Self::Replica(name) => {
+                Some(name)
+            }
+            Self::Each(name) | Self::MostSentinels(name) => Some(name),
+            Self::SamePod(_) | Self::Pod(_) | Self::Node(_) => None,
+        }
+    }
+}
+
+/// Targets that are hit at once.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Targets(pub Vec<Target>);
+
+impl From<Target> for Targets {
+    fn from(target: Target) -> Self {
+        Self(vec![target])
+    }
+}
+
+impl FromIterator<Target> for Targets {
+    fn from_iter<I: IntoIterator<Item = Target>>(targets: I) -> Self {
+        Self(targets.into_iter().collect())
+    }
+}
+
+impl Serialize for Targets {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match &self.0[..] {
+            [Target::One(name)] => name.serialize(serializer),
+            [target] => target.serialize(serializer),
+            several => serializer.collect_seq(several.iter().cloned().map(Self::from)),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for Targets {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(TargetsVisitor)
+    }
+}
+
+struct TargetsVisitor;
+
+impl<'de> Visitor<'de> for TargetsVisitor {
+    type Value = Targets;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a workload, a role such as `{primary: db}`, or a list of them")
+    }
+
+    fn visit_str<E: Error>(self, name: &str) -> Result<Targets, E> {
+        Ok(Target::One(name.to_owned()).into())
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Targets, A::Error> {
+        let target = Target::deserialize(MapAccessDeserializer::new(&mut map))?;
+        match map.next_key::<String>()? {
+            Some(key) => Err(Error::custom(format!("a target has one key, so `{key}` does not belong here"))),
+            None => Ok(target.into()),
+        }
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Targets, A::Error> {
+        let mut all = Vec::new();
+        while let Some(Targets(more)) = items.next_element()? {
+            all.extend(more);
+        }
+        if all.is_empty() { Err(Error::custom("the list of targets is empty")) } else { Ok(Targets(all)) }
+    }
+}
+
+impl JsonSchema for Targets {
+    fn schema_name() -> Cow<'static, str> {
+        "FaultTargets".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let role = generator.subschema_for::<Target>();
+        let name = generator.subschema_for::<String>();
+        json_schema!({"anyOf": [role, name, {"type": "array", "items": {"anyOf": [role, name]}}]})
+    }
+}

@@ -1,0 +1,84 @@
+//! Cuts between pods, and faults on the calls of a workload.
+
+use super::victims::{self, Victim};
+use super::{Aim, Calls, CallsAre, Cut, Site, Target, Targets};
+use crate::calls;
+use crate::calls::edges::Dependency;
+use gauntlet_chaos::traffic::{CutTraffic, DisturbTraffic};
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::traffic::{Effect, Party};
+use gauntlet_core::Error;
+use gauntlet_engine::ScenarioContext;
+use kube::ResourceExt;
+use std::collections::BTreeSet;
+
+fn parties(victims: &[Victim]) -> Vec<Party> {
+    victims.iter().map(|victim| Party::pod(&victim.workload.namespace, victim.pod.name_any())).collect()
+}
+
+/// The workloads whose new pods join a side: those that it has `all` of, unless they have a pod on the other side.
+fn followed(ctx: &ScenarioContext, side: &Targets, opposite: &[Victim]) -> Result<Vec<WorkloadRef>, Error> {
+    let names = side.0.iter().filter(|target| matches!(target, Target::All(_))).filter_map(Target::workload);
+    let mut workloads: Vec<WorkloadRef> = names.map(|name| victims::workload(ctx, name)).collect::<Result<_, _>>()?;
+    workloads.retain(|workload| opposite.iter().all(|victim| victim.workload != *workload));
+    Ok(workloads)
+}
+
+pub(super) fn cut(ctx: &ScenarioContext, sides: &Cut, aim: &Aim) -> Result<DisturbTraffic, Error> {
+    let cut = CutTraffic::between(parties(&aim.victims), parties(&aim.other_side));
+    Ok(cut.following(followed(ctx, &sides.of, &aim.other_side)?, followed(ctx, &sides.from, &aim.victims)?))
+}
+
+/// The workloads of the victims, and those of the other members and the managers of their stores.
+fn with_peers(ctx: &ScenarioContext, victims: &[Victim]) -> BTreeSet<WorkloadRef> {
+    let is_peer = |other: &WorkloadRef, own: &WorkloadRef| {
+        other.namespace == own.namespace && victims::store_of(ctx, own).is_some_and(|store| store.involves(&other.name))
+    };
+    let all = ctx.current_workloads();
+    let peers = all.iter().filter(|it| it.is_serving() && victims.iter().any(|victim| is_peer(it, &victim.workload)));
+    peers.chain(victims.iter().map(|victim| &victim.workload)).cloned().collect()
+}
+
+/// Peers are the other members, and what they call, such as the etcd that holds the lease of a primary.
+pub(super) async fn cut_from_peers(ctx: &ScenarioContext, victims: &[Victim]) -> Result<DisturbTraffic, Error> {
+    let dependencies = calls::find(ctx).await?;
+    let own = with_peers(ctx, victims);
+    let outgoing = dependencies.into_iter().filter(|it| own.contains(&it.caller) && !own.contains(&it.callee));
+    let callees: Vec<WorkloadRef> = outgoing.map(|dependency| dependency.callee).collect();
+    let cut_off = parties(victims);
+    let pods = own.iter().chain(&callees).flat_map(|workload| parties(&victims::pods(ctx, workload)));
+    let peers = pods.filter(|pod| !cut_off.contains(pod)).collect();
+    Ok(CutTraffic::between(cut_off, peers).following(vec![], callees))
+}
+
+/// Clients are those of the run, and the pods of all other long-running workloads.
+pub(super) fn cut_from_clients(site: Site<'_>) -> DisturbTraffic {
+    let ctx = site.ctx;
+    let victims = &site.aim.victims;
+    let peers = with_peers(ctx, victims);
+    let is_other = |it: &&WorkloadRef| it.is_serving() && !peers.contains(*it);
+    let others: Vec<WorkloadRef> = ctx.current_workloads().iter().filter(is_other).cloned().collect();
+    let own = site.fleet.pods().into_iter().map(|(_, pod, namespace)| Party::pod(namespace, pod));
+    let running = others.iter().flat_map(|workload| victims::pods(ctx, workload)).filter(Victim::is_running);
+    let clients = own.chain(parties(&running.collect::<Vec<Victim>>())).collect();
+    CutTraffic::between(parties(victims), clients).following(vec![], others)
+}
+
+pub(super) fn disturbed(ctx: &ScenarioContext, calls: &Calls) -> Result<DisturbTraffic, Error> {
+    let dependency = Dependency {
+        caller: victims::workload(ctx, &calls.from)?,
+        callee: victims::workload(ctx, &calls.to)?,
+        ports: calls.ports.iter().copied().collect(),
+    };
+    Ok(calls::disturbed(ctx, &dependency, effect(calls.are)))
+}
+
+fn effect(are: CallsAre) -> Effect {
+    match are {
+        CallsAre::Refused => Effect::Refuse,
+        CallsAre::Unanswered => Effect::Cut,
+        CallsAre::Reset => Effect::Reset,
+        CallsAre::Delayed(by) => Effect::Delay { ms: by.0.as_millis() as u32 },
+        CallsAre::Lossy(share) => Effect::Loss { percent: share.0.round() as u8 },
+    }
+}

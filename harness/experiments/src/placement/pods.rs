@@ -1,0 +1,45 @@
+//! Where a pod runs, which Services lead to it, and which volumes bind it to its node.
+
+use gauntlet_cluster::nodes::is_controlled;
+use gauntlet_cluster::ready::is_finished;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::manifests::selector;
+use gauntlet_core::pattern;
+use gauntlet_stores::volumes::section::VolumePromise;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use std::sync::Arc;
+
+/// Whether the Service sends clients to the pod while it is ready.
+pub fn is_behind(endpoint: &Endpoint, pod: &Pod) -> bool {
+    pod.namespace().as_ref() == Some(&endpoint.namespace) && selector::carries(pod.labels(), &endpoint.labels)
+}
+
+pub fn node_of(pod: &Pod) -> Option<&String> {
+    pod.spec.as_ref()?.node_name.as_ref()
+}
+
+/// The pods with a volume that is promised to be bound to its node, each with that promise and the claim.
+pub fn bound_pods<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<(&'a VolumePromise, String, Arc<Pod>)> {
+    let mut found = Vec::new();
+    for promised in deployment.entries::<VolumePromise>().filter(|promised| promised.bound_to_node) {
+        let is_meant = |claim: &&str| promised.claims.iter().any(|it| pattern::matches(it.as_str(), claim));
+        let pods = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&promised.namespace.value));
+        for pod in pods.filter(|pod| is_replaced_when_deleted(pod)) {
+            found.extend(claims_of(pod).find(is_meant).map(|claim| (promised, claim.to_owned(), pod.clone())));
+        }
+    }
+    found
+}
+
+/// DaemonSets create no pod for another node.
+fn is_replaced_when_deleted(pod: &Pod) -> bool {
+    is_controlled(pod) && !is_finished(pod) && pod.owner_references().iter().all(|owner| owner.kind != "DaemonSet")
+}
+
+pub fn claims_of(pod: &Pod) -> impl Iterator<Item = &str> {
+    let volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
+    volumes.filter_map(|volume| Some(volume.persistent_volume_claim.as_ref()?.claim_name.as_str()))
+}
