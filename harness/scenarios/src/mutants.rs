@@ -9,7 +9,7 @@ use gauntlet_engine::plan;
 use gauntlet_systems::Mutant;
 use regex::Regex;
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 fn bundled() -> Vec<(Contract, Vec<Mutant>)> {
@@ -138,11 +138,29 @@ fn every_accepted_failure_links_to_its_finding() {
     assert!(wrong.is_empty(), "`link` must name an anchor in FINDINGS.md:\n{}", wrong.join("\n"));
 }
 
+fn recordings() -> Vec<PathBuf> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/tests/recordings");
+    std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()).collect()
+}
+
+/// Experiments share many checks, and one recording serves for all of them.
+#[test]
+fn each_check_that_a_mutant_of_the_five_main_experiments_breaks_has_a_recording() {
+    const MAIN: [&str; 5] = ["drain.quorum", "redis.failover", "nats.peer-loss", "network.matrix", "backup.redis"];
+    let listed = recordings().into_iter().map(|folder| std::fs::read_to_string(folder.join("not-held.txt")).unwrap());
+    let listed: String = listed.collect();
+    let is_recorded =
+        |name: &str| listed.lines().any(|line| line.starts_with("Broken ") && line.contains(&format!("/{name} ")));
+    let bundled = bundled();
+    let ids = bundled.iter().flat_map(|(_, mutants)| mutants).filter_map(|mutant| mutant.check.as_deref());
+    let of_main = ids.filter_map(|id| id.split_once('/')).filter(|(scenario, _)| MAIN.contains(scenario));
+    let without: BTreeSet<&str> = of_main.map(|(_, name)| name).filter(|name| !is_recorded(name)).collect();
+    assert!(without.is_empty(), "add a recording to scenarios/tests/recordings for {without:?}");
+}
+
 #[test]
 fn recorded_runs_break_the_checks_that_they_list_and_no_others() {
-    let recordings =
-        std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/tests/recordings")).unwrap();
-    for folder in recordings.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()) {
+    for folder in recordings() {
         let (inputs, histories) = gauntlet_engine::histories::saved_inputs(&folder).unwrap().unwrap();
         let judged = inputs.iter().map(|saved| saved.judge(&crate::registry::readers(), &histories).unwrap());
         let results: Vec<_> = judged.flat_map(|checked| checked.results).collect();
