@@ -8,6 +8,7 @@ documentUrl: https://shop.example.com/operations
 overlays:
   production: {path: deploy/production, default: true, loadRestrictor: LoadRestrictionsNone}
   development: {path: deploy/development}
+  staging: {path: deploy/staging}
 
 promises:
   - id: availability
@@ -172,8 +173,8 @@ experiments:
       - faults: [{mistake: {kind: ConfigMap, name: settings, namespace: shop, data: {DATABASE_URL: null}, restarts: web}}]
       - faults: [{bad-release: {of: web, defect: image}}]
       - faults: [{fail-migrations, for: 30s}]
-      - faults: [reapply, helm-rollback]
-      - faults: [run-procedures]
+      - faults: [reapply, {helm-rollback}]
+      - faults: [{run-procedures}]
       - faults: [{cause-of: A node is not ready}]
       - faults: [{api-outage, id: a, for: 30s}, {api-outage-after-kill: web, after: {ended: a}}]
     promise: availability
@@ -200,8 +201,8 @@ experiments:
         checks: [synced-writes-kept]
         attempts: 3
   - name: documented-migration
-    steps: [{faults: [migrate]}]
-    overlays: [production]
+    steps: [{faults: [{migrate}]}]
+    overlays: [staging]
   - name: bad-upgrade
     steps:
       - faults: [{dns-outage, for: 5s}, {upgrade, plus: 1s}, {reapply, after: {ready: web}}]
