@@ -444,12 +444,12 @@ impl Failures {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
         let requests = |attempt: &Attempt| counts(attempt, self.group.as_ref(), &self.excused);
-        let worst = availability::worst_share(history, self.window, SHARE_OVER_US, NEEDED, requests);
-        let availability::Share { failed, of: all } = worst;
         // A single failure among few requests exceeds a small limit but is not significant.
-        let significant_sample =
-            if failed == 1 && self.limit_percent > 0.0 { (100.0 / self.limit_percent).ceil() as u64 } else { 0 };
-        let needed = NEEDED.max(significant_sample);
+        let significant = if self.limit_percent > 0.0 { (100.0 / self.limit_percent).ceil() as u64 } else { 0 };
+        let needed_for = |failed: u64| if failed == 1 { NEEDED.max(significant) } else { NEEDED };
+        let worst = availability::worst_share(history, self.window, SHARE_OVER_US, needed_for, requests);
+        let availability::Share { failed, of: all } = worst;
+        let needed = needed_for(failed);
         if all < needed {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: all, needed };
             return self.check.unknown(shortfall);

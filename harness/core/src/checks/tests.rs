@@ -252,6 +252,17 @@ fn failures(limit_percent: f64) -> Failures {
 }
 
 #[test]
+fn one_failure_in_a_slow_stretch_is_judged_among_all_requests() {
+    for (failed, expected) in [(100..101, Outcome::Held), (100..102, Outcome::Broken)] {
+        let outcome = |n: u64| if failed.contains(&n) { OperationOutcome::Failed } else { OperationOutcome::Ok };
+        let attempt = |n: u64| Attempt { group: Some(shard("a")), ..set("k", "v", n * 200_000, outcome(n)) };
+        let history = history((0..300).map(attempt).collect(), vec![], Dump::Values);
+        let input = Failures { window: TimeWindow { from_us: 0, to_us: 60_000_000 }, ..failures(1.0) };
+        assert_eq!(outcomes(&input.judge(&|_| Some(&history))), [expected], "{failed:?}");
+    }
+}
+
+#[test]
 fn short_bursts_do_not_outlast_endpoint_propagation() {
     for (times_ms, expected) in
         [(&[0, 300, 900][..], true), (&[0, 500, 4000, 4600], true), (&[0, 500, 1000, 1500, 2000], false)]

@@ -152,12 +152,12 @@ pub struct Share {
 }
 
 /// The `span_us`-long part of the window with the highest share of failures among the requests begun in it. Only parts
-/// with `needed` requests count; if there is none, the whole window is used.
+/// with the requests that are `needed` for their number of failures count; if there is none, the whole window is used.
 pub fn worst_share(
     history: &History,
     window: TimeWindow,
     span_us: u64,
-    needed: u64,
+    needed: impl Fn(u64) -> u64,
     select: impl Fn(&Attempt) -> bool,
 ) -> Share {
     let inside = |at: u64| window.from_us <= at && at <= window.to_us;
@@ -175,7 +175,7 @@ pub fn worst_share(
         }
         let share = Share { failed, of: (last - first + 1) as u64 };
         let is_whole = at - window.from_us >= span_us && requests.get(last + 1).is_none_or(|(next, _)| next > at);
-        if is_whole && share.of >= needed && share.failed * worst.of > worst.failed * share.of {
+        if is_whole && share.of >= needed(failed) && share.failed * worst.of > worst.failed * share.of {
             worst = share;
         }
     }

@@ -134,7 +134,7 @@ fn a_burst_of_failures_is_not_diluted_by_a_long_window() {
     let attempts: Vec<Attempt> = (0..1000).map(|n| set("k", "v", n * 100_000, outcome(n))).collect();
     let history = History { attempts, observations: vec![] };
     let window = TimeWindow { from_us: 0, to_us: 100 * SECOND };
-    let share = |span_us, needed| worst_share(&history, window, span_us, needed, |_| true);
+    let share = |span_us, needed| worst_share(&history, window, span_us, |_| needed, |_| true);
     assert_eq!(share(15 * SECOND, 20), Share { failed: 30, of: 151 });
     assert_eq!(share(200 * SECOND, 20), Share { failed: 30, of: 1000 });
     assert_eq!(share(15 * SECOND, 500), Share { failed: 30, of: 1000 });

@@ -61,7 +61,7 @@ fn the_worst_share_is_that_of_the_window_or_of_a_span_that_ends_with_a_request()
         let ends = history.attempts.iter().map(begin).filter(|to| (window.from_us + SPAN..=window.to_us).contains(to));
         let spans = ends.map(|to| share(to - SPAN, to)).filter(|(_, of)| *of >= 2);
         let expected = spans.map(ratio).fold(ratio(share(window.from_us, window.to_us)), u64::max);
-        let worst = availability::worst_share(&history, window, SPAN, 2, |_| true);
+        let worst = availability::worst_share(&history, window, SPAN, |_| 2, |_| true);
         assert_eq!(ratio((worst.failed, worst.of)), expected, "{window:?} {history:#?}");
         expected == 0
     });
