@@ -1,31 +1,31 @@
 //! Probes the network matrix of a live deployment and compares it with its policies, its needs and its contract.
 //!
-//! - [`plan`]: every source, every destination, and what the contract expects of each cell
-//! - [`parties`], [`enter`], [`members`]: harness pods, ephemeral containers in the system's pods, and their deployment
-//! - [`targets`], [`sweeps`]: addresses, and probing from all sources concurrently
-//! - [`probes`]: which probes and control probes each member runs
+//! - `plan`: every source, every destination, and what the contract expects of each cell
+//! - `parties`, `enter`, `members`: harness pods, ephemeral containers in the system's pods, and their deployment
+//! - `targets`, `sweeps`: addresses, and probing from all sources concurrently
+//! - `probes`: which probes and control probes each member runs
 //! - `declared`, `needs`, `stores`: the connections that the deployment needs
 //! - `ruling`, `restrictions`, `claims`: what its policies say of each cell, and what they were meant to say
 //! - `judgement`, `warnings`: from probes to results
-//! - [`matrix`]: the scenario
-//! - [`prober`]: one pod that takes part
+//! - `matrix`: the scenario
+//! - `prober`: one pod that takes part
 
 mod claims;
 mod declared;
-pub mod enter;
+mod enter;
 mod judgement;
-pub mod matrix;
-pub mod members;
+mod matrix;
+mod members;
 mod needs;
-pub mod parties;
-pub mod plan;
-pub mod prober;
-pub mod probes;
+mod parties;
+mod plan;
+mod prober;
+mod probes;
 mod restrictions;
 mod ruling;
 mod stores;
-pub mod sweeps;
-pub mod targets;
+mod sweeps;
+mod targets;
 mod warnings;
 
 pub use matrix::NetworkMatrix;

@@ -155,15 +155,9 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         for dependency in own_dependencies(building) {
             assert!(allowed.contains(&dependency.as_str()), "{folder} must not depend on {dependency}");
         }
-        // Unit tests may read the bundled systems. Benchmarks start clusters.
+        // Unit tests may read the bundled systems.
         for dependency in own_dependencies(testing) {
-            let for_tests = [
-                "bundled-standins",
-                "gauntlet-core",
-                "gauntlet-histories",
-                "gauntlet-provider-embedded",
-                "gauntlet-systems",
-            ];
+            let for_tests = ["gauntlet-core", "gauntlet-histories", "gauntlet-systems"];
             let is_allowed = allowed.contains(&dependency.as_str()) || for_tests.contains(&dependency.as_str());
             assert!(is_allowed, "{folder} must not depend on {dependency} in its tests");
         }
