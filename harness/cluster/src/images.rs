@@ -281,13 +281,14 @@ fn run_agent(container: &mut Value, agent_image: &str) {
 mod tests {
     use super::*;
 
+    /// The images of a contract whose dashboard runs this.
+    fn images_with(runs: &str) -> Vec<Image> {
+        let text = include_str!("../../../scenarios/systems/cordum/system.yaml");
+        gauntlet_core::Contract::parse("c", &text.replacen("runs: {standin: dashboard}", runs, 1)).unwrap().images
+    }
+
     fn images() -> Vec<Image> {
-        let text = include_str!("../../../scenarios/systems/cordum/system.yaml").replacen(
-            "runs: {standin: dashboard}",
-            "runs: {image: example.com/dashboard:v1}",
-            1,
-        );
-        gauntlet_core::Contract::parse("c", &text).unwrap().images
+        images_with("runs: {image: example.com/dashboard:v1}")
     }
 
     fn container(image: &str) -> Value {
@@ -429,12 +430,7 @@ mod tests {
     }
 
     fn listening_containers() -> Value {
-        let text = include_str!("../../../scenarios/systems/cordum/system.yaml").replacen(
-            "runs: {standin: dashboard}",
-            "runs: {listener: [80, 443]}",
-            1,
-        );
-        let images = gauntlet_core::Contract::parse("c", &text).unwrap().images;
+        let images = images_with("runs: {listener: [80, 443]}");
         let container = json!({
             "image": "cordum-dashboard:v2",
             "command": ["/app"],

@@ -151,9 +151,8 @@ impl ScenarioOutcome {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::tests::{finished, header, observations};
+    use crate::model::tests::{finished, header, model, observations};
     use gauntlet_core::check::Moment;
-    use gauntlet_core::event::Record;
     use gauntlet_core::{Check, Finding, Outcome};
 
     fn result(promise: &str, name: &'static str, summary: Option<&str>) -> CheckResult {
@@ -164,7 +163,7 @@ mod tests {
     fn run(checks: Vec<CheckResult>) -> RunModel {
         let mut seen = observations(Outcome::Broken);
         seen.checks = checks;
-        RunModel::from_records(&[header(&["a"]), finished("a", seen.judge(), seen)].map(|event| Record::new(0, event)))
+        model([header(&["a"]), finished("a", seen.judge(), seen)])
     }
 
     #[test]
@@ -194,7 +193,7 @@ mod tests {
         seen.checks.push(Check::new("a", "steady", "q").broken(Finding::quote("no pod")).at(30));
         seen.errors.push("cannot start the node".into());
         let events = [header(&["a"]), finished("a", seen.judge(), seen)];
-        let run = RunModel::from_records(&events.map(|event| Record::new(0, event)));
+        let run = model(events);
         let reasons = run.outcomes[0].reasons(&run);
         assert_eq!(reasons[2..], ["not completed: cannot start the node", "looks broken: steady: no pod"]);
     }

@@ -38,8 +38,8 @@ fn word(run: &RunModel) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::tests::{finished, header, observations};
-    use gauntlet_core::{Event, Record};
+    use crate::model::tests::{finished, header, model, observations};
+    use gauntlet_core::Event;
 
     #[test]
     fn the_line_agrees_with_the_exit_code_and_counts_what_does_not_affect_it() {
@@ -54,8 +54,7 @@ mod tests {
             let seen = observations(outcome);
             let end = exit.map(|exit| Event::RunFinished { exit, took_ms: 1 });
             let events = [header(&["a"]), finished("a", seen.judge(), seen)].into_iter().chain(end);
-            let records: Vec<Record> = events.map(|event| Record::new(0, event)).collect();
-            assert_eq!(line(&RunModel::from_records(&records)), expected);
+            assert_eq!(line(&model(events)), expected);
         }
     }
 }

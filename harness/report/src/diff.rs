@@ -158,26 +158,21 @@ fn times(text: &mut String, scenario: &str, before: &RunModel, after: &RunModel)
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::tests::{finished, header, observations};
-    use gauntlet_core::event::{Event, Record};
+    use crate::model::tests::{finished, header, model, observations};
     use gauntlet_core::verdict::SkipReason;
     use gauntlet_core::{Outcome, Subject};
-
-    fn run(events: &[Event]) -> RunModel {
-        RunModel::from_records(&events.iter().cloned().map(|event| Record::new(0, event)).collect::<Vec<Record>>())
-    }
 
     #[test]
     fn changes_are_listed_and_identical_results_counted() {
         let held = observations(Outcome::Held);
         let mut broken = observations(Outcome::Broken);
         broken.checks[0].metrics[0].value = 18.2;
-        let before = run(&[
+        let before = model([
             header(&["a", "b"]),
             finished("a", held.judge(), held.clone()),
             finished("b", held.judge(), held.clone()),
         ]);
-        let after = run(&[header(&["a"]), finished("a", broken.judge(), broken)]);
+        let after = model([header(&["a"]), finished("a", broken.judge(), broken)]);
         let text = render(&before, &after);
         for expected in [
             "  verdict: passed → failed\n",
@@ -188,10 +183,10 @@ mod tests {
             assert!(text.contains(expected), "{expected:?} is not in\n{text}");
         }
         assert!(is_worse(&before, &after) && !is_worse(&after, &before));
-        let without_a = run(&[header(&["b"]), finished("b", held.judge(), held)]);
+        let without_a = model([header(&["b"]), finished("b", held.judge(), held)]);
         assert!(is_worse(&before, &without_a) && !is_worse(&before, &before));
         let skipped = Verdict::Skipped { reason: SkipReason::Stopped };
-        let now_skipped = run(&[header(&["a", "b"]), finished("a", skipped, observations(Outcome::Held))]);
+        let now_skipped = model([header(&["a", "b"]), finished("a", skipped, observations(Outcome::Held))]);
         assert!(is_worse(&before, &now_skipped));
         let same = render(&before, &before);
         assert!(same.contains("1 results are the same") && same.contains("verdict: passed\n"), "{same}");
@@ -208,7 +203,7 @@ mod tests {
                 result
             };
             seen.checks = pods.iter().map(result).collect();
-            run(&[header(&["a"]), finished("a", seen.judge(), seen)])
+            model([header(&["a"]), finished("a", seen.judge(), seen)])
         };
         let held = Outcome::Held;
         let broken = Outcome::Broken;

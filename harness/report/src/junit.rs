@@ -249,12 +249,11 @@ fn status(verdict: &Verdict, reasons: &[String]) -> TestCaseStatus {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::tests::{every_verdict, header};
-    use gauntlet_core::event::{Event, Record, Stage};
+    use crate::model::tests::{every_verdict, header, model};
+    use gauntlet_core::event::{Event, Stage};
 
     fn render_events(events: Vec<Event>) -> String {
-        let records: Vec<Record> = events.into_iter().map(|event| Record::new(0, event)).collect();
-        render(&RunModel::from_records(&records), Path::new("r")).unwrap()
+        render(&model(events), Path::new("r")).unwrap()
     }
 
     #[test]

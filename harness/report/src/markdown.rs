@@ -206,8 +206,8 @@ pub(crate) fn escaped(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::tests::{every_verdict, header};
-    use gauntlet_core::event::{Event, Record, Stage};
+    use crate::model::tests::{every_verdict, header, model};
+    use gauntlet_core::event::{Event, Stage};
 
     #[test]
     fn broken_promises_precede_the_table() {
@@ -235,7 +235,7 @@ mod tests {
     #[test]
     fn a_run_that_died_in_its_set_up_says_so() {
         let error = Event::Error { stage: Stage::Cluster, message: "not root".into(), hints: vec!["sudo".into()] };
-        let text = render(&RunModel::from_records(&[header(&["a"]), error].map(|event| Record::new(0, event))));
+        let text = render(&model([header(&["a"]), error]));
         assert!(text.contains("could not bring up the cluster: not root. Hint: sudo"), "{text}");
         assert!(text.contains("| a | no verdict |"), "{text}");
     }

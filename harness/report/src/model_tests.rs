@@ -65,8 +65,9 @@ pub(crate) fn skipped() -> Verdict {
     Verdict::Skipped { reason: SkipReason::NotApplicable { cause: Finding::quote("nothing to test") } }
 }
 
-fn model<const N: usize>(events: [Event; N]) -> RunModel {
-    RunModel::from_records(&events.map(|event| Record::new(0, event)))
+pub(crate) fn model(events: impl IntoIterator<Item = Event>) -> RunModel {
+    let records: Vec<Record> = events.into_iter().map(|event| Record::new(0, event)).collect();
+    RunModel::from_records(&records)
 }
 
 /// The table, the Markdown and the page.
@@ -189,8 +190,7 @@ fn a_reason_for_not_judging_is_reported_once() {
     let mut seen = observations(Outcome::Held);
     let why = || Finding::quote("Service web sends to port 8081");
     seen.checks.extend(["web", "web (web-0)"].map(|name| Check::new("a", name, "p").not_judged(why())));
-    let run =
-        RunModel::from_records(&[header(&["a"]), finished("a", seen.judge(), seen)].map(|event| Record::new(0, event)));
+    let run = model([header(&["a"]), finished("a", seen.judge(), seen)]);
     assert_eq!(
         (run.count("passed"), crate::coverage::gaps(&run)),
         (1, vec!["not judged: Service web sends to port 8081 (p)".to_owned()])
@@ -262,7 +262,7 @@ fn an_accepted_failure_is_in_every_report_with_its_reason_until_it_holds_again()
         let mut seen = observations(outcome);
         seen.checks = seen.checks.into_iter().map(CheckResult::accepted).collect();
         let events = [Event::RunStarted(header.clone()), finished("a", seen.judge(), seen)];
-        RunModel::from_records(&events.map(|event| Record::new(0, event)))
+        model(events)
     };
     let broken = run(Outcome::Broken);
     let held = run(Outcome::Held);
@@ -327,7 +327,7 @@ fn another_deployment_than_expected_is_pointed_out_in_every_report_and_changes_n
 fn scenarios_without_a_verdict_are_known() {
     let held = observations(Outcome::Held);
     let events = [header(&["a", "b"]), finished("a", held.judge(), held)];
-    assert_eq!(RunModel::from_records(&events.map(|event| Record::new(0, event))).unjudged(), ["b"]);
+    assert_eq!(model(events).unjudged(), ["b"]);
 }
 
 #[test]

@@ -1,9 +1,9 @@
 //! Tests of promise results.
 
 use super::*;
-use crate::model::tests::{finished, header, observations, skipped};
+use crate::model::tests::{finished, header, model, observations, skipped};
 use crate::text::promise::{by_result, headline, why, word};
-use gauntlet_core::event::{Event, Promised, Record, RunHeader};
+use gauntlet_core::event::{Event, Promised, RunHeader};
 use gauntlet_core::property::Compared;
 use gauntlet_core::verdict::MissingCapability;
 use gauntlet_core::{Finding, Observations};
@@ -15,8 +15,7 @@ fn run(scenarios: &[&str], change: impl Fn(&mut Promised), events: Vec<Event>) -
     change(&mut header.promises[0]);
     let stand_in = header.promises[0].absent_program.clone().map(|program| (program, "a stand-in".to_owned()));
     header.stand_ins.extend(stand_in);
-    let records = std::iter::once(Event::RunStarted(header)).chain(events).map(|event| Record::new(0, event));
-    RunModel::from_records(&records.collect::<Vec<Record>>())
+    model(std::iter::once(Event::RunStarted(header)).chain(events))
 }
 
 fn word_and_reason(run: &RunModel) -> (&'static str, String) {
@@ -144,7 +143,7 @@ fn observed_behaviour_proves_a_promise_of_an_external_program() {
         let check = seen.checks[0].check.clone();
         seen.checks = findings.into_iter().map(|finding| check.held(finding)).collect();
         let events = [Event::RunStarted(header), finished("a", seen.judge(), seen)];
-        word_and_reason(&RunModel::from_records(&events.map(|event| Record::new(0, event)))).0
+        word_and_reason(&model(events)).0
     };
     assert_eq!(run_with(vec![setting()]), "configured, not proven");
     assert_eq!(run_with(vec![setting(), Finding::quote("a pod was refused")]), "held");
@@ -186,8 +185,7 @@ fn every_promise_is_in_every_report_with_its_reason() {
         also("tokens", "guide, chapter 5, Tokens"),
     ];
     let started = Event::RunStarted(RunHeader { promises, ..header.clone() });
-    let records = std::iter::once(started).chain(with(Outcome::Held)).map(|event| Record::new(0, event));
-    let run = RunModel::from_records(&records.collect::<Vec<Record>>());
+    let run = model(std::iter::once(started).chain(with(Outcome::Held)));
     let promises = judge_all(&run);
     assert_eq!(headline(&promises).as_deref(), Some("1 of 3 promises of this overlay judged"));
     let held = format!("held: {}", promises[0].promised.id);

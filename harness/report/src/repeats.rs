@@ -146,9 +146,8 @@ fn repetition(outcome: &ScenarioOutcome, metrics: &[&Metric]) -> Repetition {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use crate::model::tests::{finished, header, observations};
+    use crate::model::tests::{finished, header, model, observations};
     use gauntlet_core::Outcome;
-    use gauntlet_core::event::Record;
     use gauntlet_core::verdict::SkipReason;
 
     /// Three repetitions of which the second failed, and a scenario that ran once.
@@ -162,7 +161,7 @@ pub(crate) mod tests {
             finished("a#2", broken.judge(), broken),
             finished("a#3", held.judge(), held),
         ];
-        RunModel::from_records(&events.map(|event| Record::new(0, event)))
+        model(events)
     }
 
     #[test]
@@ -202,7 +201,7 @@ pub(crate) mod tests {
         let skipped = || Verdict::Skipped { reason: SkipReason::Stopped };
         let none = gauntlet_core::Observations::default;
         let events = [header(&["a", "a#2"]), finished("a", skipped(), none()), finished("a#2", skipped(), none())];
-        let all = from_run(&RunModel::from_records(&events.map(|event| Record::new(0, event))));
+        let all = from_run(&model(events));
         assert_eq!(all[0].rate(), "no repetition was judged");
         assert!(!all[0].differs);
     }

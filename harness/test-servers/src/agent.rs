@@ -7,14 +7,14 @@ use gauntlet_histories::history::History;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use super::{Process, free_port, strings, wait_until};
+use super::{Process, free_port, stdout_of, strings, wait_until};
 
 /// A program that is the agent when it is called as `PROGRAM agent …`.
 #[derive(Clone, Copy)]
 pub struct Agent(pub &'static str);
 
 impl Agent {
-    fn command(self, args: &[&str]) -> Command {
+    pub fn command(self, args: &[&str]) -> Command {
         let mut command = Command::new(self.0);
         command.arg("agent").args(args);
         command
@@ -22,14 +22,30 @@ impl Agent {
 
     /// Runs the agent with these arguments and parses its JSON output.
     pub fn json(self, args: &[&str], env: &[(String, String)]) -> Value {
-        let output = self.command(args).envs(env.iter().cloned()).output().unwrap();
-        assert!(output.status.success(), "{args:?}: {}", String::from_utf8_lossy(&output.stderr));
-        serde_json::from_slice(&output.stdout).unwrap()
+        serde_json::from_str(&stdout_of(self.command(args).envs(env.iter().cloned()))).unwrap()
     }
 
     /// Starts a client of a kind, and its workers once the system answers.
     pub fn client(self, kind: &str, env: &[(String, String)], extra: Value) -> Client {
-        Client::start(self, kind, env, extra)
+        let folder = tempfile::tempdir().unwrap();
+        let port = free_port();
+        let mut config = json!({
+            "client": kind, "history_dir": folder.path().join("history"), "control": format!("127.0.0.1:{port}"),
+            "pause_ms": 5, "op_timeout_ms": 1000, "start_timeout_ms": 30_000, "verify_timeout_ms": 40_000,
+        });
+        for (key, value) in extra.as_object().unwrap() {
+            config[key] = value.clone();
+        }
+        let mut env = env.to_vec();
+        env.push(("GAUNTLET_CLIENT_CONFIG".into(), config.to_string()));
+        let process = Process::start(kind, folder.path(), self.0, &strings(&["agent", "client", kind]), &env);
+        let mut client = Client { agent: self, port, _folder: folder, process };
+        wait_until("the client listens", Duration::from_secs(10), || {
+            client.process.assert_running();
+            client.send_command("status").map(drop)
+        });
+        client.send_command("start").unwrap_or_else(|error| panic!("the client did not start: {error}"));
+        client
     }
 }
 
@@ -42,28 +58,6 @@ pub struct Client {
 }
 
 impl Client {
-    fn start(agent: Agent, kind: &str, env: &[(String, String)], extra: Value) -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let port = free_port();
-        let mut config = json!({
-            "client": kind, "history_dir": folder.path().join("history"), "control": format!("127.0.0.1:{port}"),
-            "pause_ms": 5, "op_timeout_ms": 1000, "start_timeout_ms": 30_000, "verify_timeout_ms": 40_000,
-        });
-        for (key, value) in extra.as_object().unwrap() {
-            config[key] = value.clone();
-        }
-        let mut env = env.to_vec();
-        env.push(("GAUNTLET_CLIENT_CONFIG".into(), config.to_string()));
-        let process = Process::start(kind, folder.path(), agent.0, &strings(&["agent", "client", kind]), &env);
-        let mut client = Self { agent, port, _folder: folder, process };
-        wait_until("the client listens", Duration::from_secs(10), || {
-            client.process.assert_running();
-            client.send_command("status").map(drop)
-        });
-        client.send_command("start").unwrap_or_else(|error| panic!("the client did not start: {error}"));
-        client
-    }
-
     /// Runs `agent control WORD` and returns its output, or its error output.
     pub fn send_command(&self, word: &str) -> Result<String, String> {
         let address = format!("127.0.0.1:{}", self.port);

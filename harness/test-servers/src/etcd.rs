@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use super::{Process, free_port, http_get, wait_until};
+use super::{Process, free_port, http_get, stdout_of, wait_until};
 
 struct Member {
     name: String,
@@ -97,8 +97,7 @@ fn url(port: u16) -> String {
 }
 
 fn etcdctl(words: &[&str]) {
-    let output = Command::new("etcdctl").args(words).env("ETCDCTL_API", "3").output().unwrap();
-    assert!(output.status.success(), "{words:?}: {}", String::from_utf8_lossy(&output.stderr));
+    stdout_of(Command::new("etcdctl").args(words).env("ETCDCTL_API", "3"));
 }
 
 fn launch(folder: &Path, initial: &str, name: &str, (client_port, peer_port): (u16, u16)) -> Process {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use nix::unistd::User;
 use tempfile::TempDir;
 
-use super::{Process, free_port, strings, wait_until};
+use super::{Process, free_port, stdout_of, strings, wait_until};
 
 /// The server refuses to run as root.
 const USER: &str = "postgres";
@@ -56,9 +56,7 @@ impl Server {
     /// Runs a statement and returns one line per row.
     pub fn query(&self, statement: &str) -> String {
         let arguments = ["--no-psqlrc", "--tuples-only", "--no-align", "--command", statement];
-        let output = Command::new(program("psql")).args(arguments).envs(self.env()).output().unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        String::from_utf8_lossy(&output.stdout).trim().to_owned()
+        stdout_of(Command::new(program("psql")).args(arguments).envs(self.env())).trim().to_owned()
     }
 
     pub fn log(&self) -> String {
@@ -97,12 +95,8 @@ fn is_ready(port: u16) -> bool {
 
 fn make_database(folder: &TempDir) {
     let data = Server::data(folder).display().to_string();
-    let made = Command::new("setpriv")
-        .args(AS_USER)
-        .args([program("initdb"), "--auth=trust".into(), "--no-sync".into(), "--pgdata".into(), data])
-        .output()
-        .unwrap();
-    assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
+    let initdb = [program("initdb"), "--auth=trust".into(), "--no-sync".into(), "--pgdata".into(), data];
+    stdout_of(Command::new("setpriv").args(AS_USER).args(initdb));
 }
 
 fn launch(folder: &TempDir, port: u16) -> Process {

@@ -2,7 +2,8 @@
 
 use gauntlet_provider_kind::load;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Command;
+use test_servers::stdout_of;
 
 /// The run label of this test's images; no real run has it.
 const RUN: &str = "test-of-the-agent-image";
@@ -10,13 +11,8 @@ const RUN: &str = "test-of-the-agent-image";
 /// Size allowed besides the program: a C library and `nft`, not a distribution.
 const LIBRARIES: u64 = 20 << 20;
 
-fn docker(arguments: &[&str]) -> Output {
-    Command::new("docker").args(arguments).output().expect("docker starts")
-}
-
-fn stdout_of(output: &Output) -> String {
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8_lossy(&output.stdout).trim().to_owned()
+fn docker(arguments: &[&str]) -> String {
+    stdout_of(Command::new("docker").args(arguments)).trim().to_owned()
 }
 
 fn require_docker() {
@@ -27,9 +23,7 @@ fn require_docker() {
 /// The size of a program without debug symbols.
 fn stripped_size(program: &Path, folder: &Path) -> u64 {
     let copy = folder.join("stripped");
-    let strip =
-        Command::new("strip").arg("-o").arg(&copy).arg(program).output().expect("strip starts: binutils has it");
-    stdout_of(&strip);
+    stdout_of(Command::new("strip").arg("-o").arg(&copy).arg(program));
     std::fs::metadata(copy).unwrap().len()
 }
 
@@ -55,25 +49,24 @@ fn the_agents_image_is_small_and_runs_as_non_root() {
     let build = load::build(Path::new("docker"), &context, program, tag, RUN);
     runtime.block_on(build).expect("the image is built");
 
-    let inspect = |format: &str| stdout_of(&docker(&["image", "inspect", "--format", format, tag]));
+    let inspect = |format: &str| docker(&["image", "inspect", "--format", format, tag]);
     assert_eq!(inspect("{{.Config.User}}"), "65532:65532");
     let size: u64 = inspect("{{.Size}}").parse().unwrap();
     let stripped = stripped_size(program, folder.path());
     assert!(size < stripped + LIBRARIES, "{size} bytes for a program of {stripped} without debug symbols");
 
     let pod = ["run", "--rm", "--network", "none", "--read-only", "--cap-drop", "ALL", tag];
-    let help = stdout_of(&docker(&[&pod[..], &["--help"]].concat()));
+    let help = docker(&[&pod[..], &["--help"]].concat());
     assert!(help.contains("client"), "{help}");
-    let probed = stdout_of(&docker(&[&pod[..], &["probe", "--help"]].concat()));
+    let probed = docker(&[&pod[..], &["probe", "--help"]].concat());
     assert!(probed.contains("probe"), "{probed}");
 
-    let nft =
-        stdout_of(&docker(&["run", "--rm", "--network", "none", "--entrypoint", "/usr/sbin/nft", tag, "--version"]));
+    let nft = docker(&["run", "--rm", "--network", "none", "--entrypoint", "/usr/sbin/nft", tag, "--version"]);
     assert!(nft.starts_with("nftables"), "{nft}");
 
     drop(built);
     let filter = format!("label=gauntlet.test/run={RUN}");
-    assert_eq!(stdout_of(&docker(&["image", "ls", "--all", "--quiet", "--filter", &filter])), "", "images are left");
+    assert_eq!(docker(&["image", "ls", "--all", "--quiet", "--filter", &filter]), "", "images are left");
 }
 
 pub fn tests() -> Vec<live_test::Test> {

@@ -45,8 +45,7 @@ fn a_scenario_in_the_place_of_the_deployment_gets_the_option_for_scenarios() {
 }
 
 fn manifests_without_a_contract_have_no_overlays_and_must_be_objects() {
-    let place = Place::new();
-    std::fs::write(place.path("shop.yaml"), "a: 1\n").unwrap();
+    let place = Place::with_files(&[("shop.yaml", "a: 1\n")]);
     let file = place.path("shop.yaml").display().to_string();
     assert_refused(&place, &place.gauntlet(&["run", &file]), &["document 1 is not a Kubernetes object"]);
     let says = ["--overlay is for systems with a contract", "hint: name the folder of the overlay itself"];

@@ -1,9 +1,9 @@
 //! A run that is interrupted cleans up and still reports; one that is killed leaves nothing that `gauntlet clean` does
 //! not remove. Tried at several moments.
 
-use crate::support::{self, Place, host};
+use crate::support::{Place, host, run_until, signal};
 use gauntlet_engine::bus::now_ms;
-use std::process::{Child, Command};
+use std::process::Command;
 
 /// The stages of a run's set-up, by the line that announces them.
 const SET_UP: [&str; 4] =
@@ -25,16 +25,6 @@ const NOTICED_WITHIN_MS: u64 = 5_000;
 /// events are timestamped.
 const REPORTED_WITHIN_MS: u64 = 5_000;
 
-/// Starts a run and waits until it announces `moment`. Returns the run's id and process.
-fn run_until(place: &Place, moment: &str) -> (String, Child) {
-    support::run_until(place.command(&SMALL_RUN), moment)
-}
-
-fn signal(child: &Child, signal: nix::sys::signal::Signal) {
-    let pid = nix::unistd::Pid::from_raw(i32::try_from(child.id()).expect("a process id"));
-    nix::sys::signal::kill(pid, signal).expect("the run can be signalled");
-}
-
 /// The time of the first event whose line contains all of `says`.
 fn event_time(events: &str, says: &[&str]) -> Option<u64> {
     let line = events.lines().find(|line| says.iter().all(|part| line.contains(part)))?;
@@ -45,7 +35,7 @@ fn event_time(events: &str, says: &[&str]) -> Option<u64> {
 fn a_run_whose_cluster_dies(is_supervisor: bool) {
     live_test::require_root();
     let place = Place::new();
-    let (run, mut child) = run_until(&place, "wait for the steady state");
+    let (run, mut child) = run_until(place.command(&SMALL_RUN), "wait for the steady state");
     let cluster = std::fs::read_dir(place.path("state/clusters")).expect("clusters").flatten().next().expect("one");
     let info = std::fs::read_to_string(cluster.path().join("cluster.json")).expect("the cluster is ready");
     let info: serde_json::Value = serde_json::from_str(&info).expect("JSON");
@@ -83,7 +73,7 @@ fn a_run_whose_program_is_removed_breaks_no_promise() {
     let mut command = Command::new(&copy);
     command.args(usual.get_args()).envs(usual.get_envs().filter_map(|(name, value)| Some((name, value?))));
     command.current_dir(place.path("."));
-    let (run, mut child) = support::run_until(command, "wait for the steady state");
+    let (run, mut child) = run_until(command, "wait for the steady state");
     std::fs::remove_file(&copy).expect("the copy is removed");
     assert_eq!(child.wait().expect("the run ends").code(), Some(3), "nothing is known of the system");
     let events = std::fs::read_to_string(place.path("reports").join(&run).join("events.jsonl")).expect("events");
@@ -98,7 +88,7 @@ fn interrupt(moment: &str) {
     live_test::require_root();
     let network = host::network();
     let place = Place::new();
-    let (run, mut child) = run_until(&place, moment);
+    let (run, mut child) = run_until(place.command(&SMALL_RUN), moment);
     let interrupted_ms = now_ms();
     signal(&child, nix::sys::signal::Signal::SIGINT);
     let status = child.wait().expect("the run ends");
@@ -134,7 +124,7 @@ fn kill_and_clean(arguments: &[&str], moment: &str) {
     live_test::require_root();
     let network = host::network();
     let place = Place::new();
-    let (run, mut child) = support::run_until(place.command(arguments), moment);
+    let (run, mut child) = run_until(place.command(arguments), moment);
     signal(&child, nix::sys::signal::Signal::SIGKILL);
     child.wait().expect("the run ends");
     let cleaned = place.gauntlet(&["clean"]);

@@ -9,10 +9,10 @@
 //! 5. if it is missed: the verdict that is printed in its place, with exit code 0
 //! 6. if it is missed: why
 
-use crate::support::{Ended, Place, ended};
+use crate::support::{Ended, Place, ended, in_harness};
 use live_test::Test;
 use regex::Regex;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 struct Defect {
     folder: PathBuf,
@@ -65,7 +65,7 @@ impl Defect {
 }
 
 fn folder(collection: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(collection)
+    in_harness("tests").join(collection)
 }
 
 fn test_from_line(collection: &str, line: &str) -> Test {

@@ -6,11 +6,7 @@ const RUN: &str = include_str!("report/failed.jsonl");
 
 /// A place with one recorded run.
 fn place() -> Place {
-    let place = Place::new();
-    let folder = place.path("reports").join("failed");
-    std::fs::create_dir_all(&folder).expect("a folder");
-    std::fs::write(folder.join("events.jsonl"), RUN).expect("a file");
-    place
+    Place::with_files(&[("reports/failed/events.jsonl", RUN)])
 }
 
 fn a_run_compared_with_itself_is_the_same() {

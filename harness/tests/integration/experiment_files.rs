@@ -1,9 +1,10 @@
 //! Experiments as files, without a cluster: `explain` prints those that are built in, and a wrong one is refused.
 
-use crate::manifests::{WEB, ends, place};
+use crate::manifests::{WEB, ends};
+use crate::support::Place;
 
 fn a_copy_of_a_built_in_experiment_runs_as_a_schedule() {
-    let place = place(&[]);
+    let place = Place::new();
     for scenario in ["redis.failover", "nats.peer-loss", "node.loss"] {
         std::fs::write(place.path("copy.yaml"), place.gauntlet(&["explain", scenario]).stdout).unwrap();
         ends(&place, "run cordum --schedule copy.yaml --list", 0, "experiment.custom");
@@ -11,7 +12,7 @@ fn a_copy_of_a_built_in_experiment_runs_as_a_schedule() {
 }
 
 fn explain_names_the_closest_scenario_and_those_that_are_files() {
-    let place = place(&[]);
+    let place = Place::new();
     ends(&place, "explain redis.failovr", 2, "redis.failover");
     ends(&place, "explain network.matrix", 2, "these scenarios are files: node.loss");
 }
@@ -35,7 +36,7 @@ fn a_check_or_a_placeholder_that_does_not_fit_is_bad_input() {
         ("", "{faults: [{stop-node-of: {node: $any}}]}", "`$any` is no placeholder"),
     ] {
         let file = format!("experiments: [{{name: own, {keys}steps: [{step}]}}]");
-        let place = place(&[("web.yaml", WEB), ("own.yaml", &file)]);
+        let place = Place::with_files(&[("web.yaml", WEB), ("own.yaml", &file)]);
         let output = ends(&place, "run web.yaml --schedule own.yaml --list", 2, says);
         assert!(output.contains("own.yaml:1:"), "{output}");
     }

@@ -1,6 +1,6 @@
 //! Flux's and Argo CD's settings reach the real renderers. Each ends up in the name of a ConfigMap that is missing.
 
-use crate::manifests::{WEB, ends, place};
+use crate::manifests::{WEB, ends};
 use crate::support::Place;
 
 const OWN: &str = "sourceRef: {kind: GitRepository, name: flux-system}";
@@ -19,7 +19,7 @@ fn flux(name: &str, spec: &str) -> String {
 
 /// A repository without `.git` in the folder `shop`, whose cluster has these objects.
 fn repository(cluster: &str) -> Place {
-    place(&[
+    Place::with_files(&[
         ("private/web.yaml", WEB),
         ("shop/cluster/all.yaml", cluster),
         ("shop/web/kustomization.yaml", "{resources: [web.yaml], namePrefix: old-}"),
@@ -77,7 +77,6 @@ fn circles_end_and_paths_stay_inside() {
 fn a_file_is_found_whose_name_only_kustomize_can_tell() {
     let place = repository(&flux("a", "path: zone"));
     let patch = "- {op: add, path: /files, value: [../web/web.yaml]}";
-    std::fs::create_dir(place.path("shop/zone/plugin")).unwrap();
     for (name, text) in [
         ("kustomization.yaml", "generators: [plugin]"),
         ("plugin/a.yaml", "{apiVersion: builtin, kind: ConfigMapGenerator, metadata: {name: a}}"),
@@ -86,7 +85,7 @@ fn a_file_is_found_whose_name_only_kustomize_can_tell() {
             &format!("{{resources: [a.yaml], patches: [{{target: {{name: a}}, patch: '{patch}'}}]}}"),
         ),
     ] {
-        std::fs::write(place.path(&format!("shop/zone/{name}")), text).unwrap();
+        place.write(&format!("shop/zone/{name}"), text);
     }
     ends(&place, "lint shop/cluster --rules-only", 0, "no mistakes");
 }

@@ -1,6 +1,7 @@
 //! `lint` with several applications, accepted findings, and objects that are defined twice.
 
-use crate::manifests::{ONLY, WEB, ends, place};
+use crate::manifests::{ONLY, WEB, ends};
+use crate::support::Place;
 
 const SETTINGS: &str = "{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: {a: one}}";
 
@@ -25,7 +26,7 @@ spec: {{path: ./{name}, targetNamespace: shop, sourceRef: {{kind: GitRepository,
 }
 
 fn a_base_and_its_overlay_have_one_report_with_each_cause_once() {
-    let place = place(&[
+    let place = Place::with_files(&[
         ("base/web.yaml", &needing(&["settings", "flags"])),
         ("base/kustomization.yaml", "resources: [web.yaml]"),
         ("live/kustomization.yaml", "{namespace: live, resources: [../base, settings.yaml]}"),
@@ -38,7 +39,7 @@ fn a_base_and_its_overlay_have_one_report_with_each_cause_once() {
 }
 
 fn siblings_supply_objects_and_a_broken_one_does_not_end_the_others() {
-    let place = place(&[
+    let place = Place::with_files(&[
         ("cluster/all.yaml", &flux(&["gone", "web", "shared"])),
         ("web/web.yaml", &needing(&["settings"])),
         ("shared/settings.yaml", SETTINGS),
@@ -57,13 +58,14 @@ spec:
   source: {repoURL: 'http://127.0.0.1:1', chart: redis, targetRevision: 1.0.0}
   destination: {namespace: default}";
     for (needed, code) in [("cache-redis", 3), ("settings", 1)] {
-        let place = place(&[("all/cache.yaml", cache), ("all/web.yaml", &needing(&[needed]))]);
+        let place = Place::with_files(&[("all/cache.yaml", cache), ("all/web.yaml", &needing(&[needed]))]);
         assert!(!ends(&place, "lint all --rules-only", code, "not read: cache").contains("no mistakes"));
     }
 }
 
 fn one_finding_is_accepted_in_lint_and_in_a_run() {
-    let place = place(&[("one.yaml", &needing(&["a"])), ("two.yaml", &needing(&["a", "b"])), ("none.yaml", WEB)]);
+    let place =
+        Place::with_files(&[("one.yaml", &needing(&["a"])), ("two.yaml", &needing(&["a", "b"])), ("none.yaml", WEB)]);
     let output = ends(&place, "lint one.yaml --rules-only", 1, "--accept '");
     let accept = output.split('\'').nth(1).unwrap().replace("REASON", "by-hand");
     for command in ["lint --rules-only", &format!("run {ONLY}")] {
@@ -75,7 +77,7 @@ fn one_finding_is_accepted_in_lint_and_in_a_run() {
 
 fn an_object_that_one_cluster_gets_in_two_ways_is_a_mistake() {
     let other = SETTINGS.replace("one", "two");
-    let place = place(&[
+    let place = Place::with_files(&[
         ("cluster/all.yaml", &flux(&["a", "b"])),
         ("a/settings.yaml", SETTINGS),
         ("b/settings.yaml", &other),
@@ -95,7 +97,7 @@ fn a_variable_from_a_secret_is_not_printed() {
     let secret = "{apiVersion: v1, kind: Secret, metadata: {name: vars, namespace: flux-system},
       stringData: {TOKEN: k3x9q7w2m5z8r4}}";
     let sync = flux(&["web"]).replace("path:", "postBuild: {substituteFrom: [{kind: Secret, name: vars}]}, path:");
-    let place = place(&[
+    let place = Place::with_files(&[
         ("cluster/all.yaml", &sync),
         ("cluster/vars.yaml", secret),
         ("web/web.yaml", &needing(&["'${TOKEN}'"])),

@@ -16,15 +16,6 @@ spec:
 const OFF: &str = "--load-restrictor LoadRestrictionsNone";
 pub const ONLY: &str = "--only deployment.manifests";
 
-pub fn place(files: &[(&str, &str)]) -> Place {
-    let place = Place::new();
-    for (name, text) in files {
-        std::fs::create_dir_all(place.path(name).parent().unwrap()).unwrap();
-        std::fs::write(place.path(name), text).unwrap();
-    }
-    place
-}
-
 /// Asserts the exit code and a part of the output, and returns the output.
 #[track_caller]
 pub fn ends(place: &Place, command: &str, code: i32, says: &str) -> String {
@@ -35,7 +26,8 @@ pub fn ends(place: &Place, command: &str, code: i32, says: &str) -> String {
 }
 
 fn a_kustomization_reads_outside_of_its_folder_only_where_that_is_allowed() {
-    let place = place(&[("web.yaml", WEB), ("live/kustomization.yaml", "# live\nresources: [../web.yaml]")]);
+    let place =
+        Place::with_files(&[("web.yaml", WEB), ("live/kustomization.yaml", "# live\nresources: [../web.yaml]")]);
     ends(&place, "lint live", 1, "live/kustomization.yaml:2: Kustomization: it reads ../web.yaml, outside");
     for command in ["init live", "run live", "run web.yaml --from live --list"] {
         ends(&place, command, 2, "outside of its folder");
@@ -51,7 +43,7 @@ fn a_mutant_has_the_load_restrictor_of_its_overlay_or_its_own() {
     let own =
         format!("metadata: {{annotations: {{gauntlet.test/load-restrictor: LoadRestrictionsNone}}}}\n{resources}");
     let [plain, annotated] = ["plain", "own"].map(|name| format!("gauntlet/mutants/a.b/{name}/kustomization.yaml"));
-    let place = place(&[("web.yaml", WEB), (&plain, resources), (&annotated, &own)]);
+    let place = Place::with_files(&[("web.yaml", WEB), (&plain, resources), (&annotated, &own)]);
     ends(&place, "init web.yaml", 0, "wrote");
     ends(&place, &format!("run gauntlet --mutant a.b/plain {ONLY}"), 2, "outside of its folder");
     ends(&place, &format!("run gauntlet --mutant a.b/plain {OFF} {ONLY}"), 0, "1 passed");
@@ -59,13 +51,13 @@ fn a_mutant_has_the_load_restrictor_of_its_overlay_or_its_own() {
 }
 
 fn the_contract_that_is_proposed_for_a_folder_of_manifests_renders() {
-    let place = place(&[("all/web.yaml", WEB)]);
+    let place = Place::with_files(&[("all/web.yaml", WEB)]);
     ends(&place, "init all", 0, "wrote");
     ends(&place, &format!("run gauntlet {ONLY}"), 0, "1 passed");
 }
 
 fn the_load_restrictor_is_invalid_input_without_a_kustomization() {
-    let place = place(&[("all/web.yaml", WEB)]);
+    let place = Place::with_files(&[("all/web.yaml", WEB)]);
     for command in ["lint all", "init all", "run all", "run all/web.yaml", "run cordum --overlay base"] {
         ends(&place, &format!("{command} {OFF}"), 2, "--load-restrictor is for kustomizations");
     }
@@ -80,7 +72,7 @@ fn lint_and_the_scenario_have_the_same_result() {
         (format!("{WEB}{budget}{{minAvailable: '9999999999999999999%'}}}}"), 1, "must not be greater than 100%"),
         (format!("{WEB}{budget}{operated}"), 0, "it selects no pods, unless the operator of Store db supplies that"),
     ] {
-        let place = place(&[("web.yaml", &text)]);
+        let place = Place::with_files(&[("web.yaml", &text)]);
         ends(&place, "lint web.yaml", code, says);
         ends(&place, &format!("run web.yaml {ONLY}"), code, says);
     }
@@ -88,7 +80,7 @@ fn lint_and_the_scenario_have_the_same_result() {
 
 fn control_characters_of_the_input_are_escaped() {
     let named = WEB.replace("{name: web}", r#"{name: "a\e[2Jb"}"#);
-    let place = place(&[("web.yaml", &named), ("system/system.yaml", r#""a\e[2Jb": 1"#)]);
+    let place = Place::with_files(&[("web.yaml", &named), ("system/system.yaml", r#""a\e[2Jb": 1"#)]);
     for (command, code) in [("lint web.yaml", 1), (&format!("run web.yaml {ONLY}"), 1), ("run system", 2)] {
         assert!(!ends(&place, command, code, r"a\u001b[2Jb").contains('\u{1b}'), "{command}");
     }
@@ -96,7 +88,11 @@ fn control_characters_of_the_input_are_escaped() {
 
 fn lint_does_not_take_a_contract_for_a_manifest() {
     let contract = "name: shop\noverlays: {live: {path: live/web.yaml}}\npromises: [{id: two, says: Two run}]\n";
-    let place = place(&[("all/shop/system.yaml", contract), ("all/shop/live/web.yaml", WEB), ("b/system.yaml", WEB)]);
+    let place = Place::with_files(&[
+        ("all/shop/system.yaml", contract),
+        ("all/shop/live/web.yaml", WEB),
+        ("b/system.yaml", WEB),
+    ]);
     ends(&place, "lint ./all/shop --rules-only", 0, "live/web.yaml, the default overlay");
     ends(&place, "lint all --rules-only", 0, "1 object");
     ends(&place, "lint b --rules-only", 0, "1 object");
@@ -105,7 +101,7 @@ fn lint_does_not_take_a_contract_for_a_manifest() {
 fn a_contract_needs_only_an_overlay_and_takes_the_options_of_its_manifests() {
     let contract = "overlays: {live: {path: chart, default: true}, old: {path: old}}
 experiments: [{name: crash, steps: [{faults: [{kill: web}]}]}]";
-    let place = place(&[
+    let place = Place::with_files(&[
         ("shop/system.yaml", contract),
         ("shop/old/web.yaml", WEB),
         ("shop/chart/Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}"),
@@ -125,7 +121,8 @@ experiments: [{name: crash, steps: [{faults: [{kill: web}]}]}]";
 
 fn a_schedule_runs_alone_and_needs_no_contract() {
     let schedule = "experiments: [{name: crash, steps: [{faults: [{kill: web}]}]}]";
-    let place = place(&[("web.yaml", WEB), ("good.yaml", schedule), ("bad.yaml", &schedule.replace("web", "wb"))]);
+    let place =
+        Place::with_files(&[("web.yaml", WEB), ("good.yaml", schedule), ("bad.yaml", &schedule.replace("web", "wb"))]);
     let listed = ends(&place, "run web.yaml --schedule good.yaml --list", 0, "experiment.custom");
     assert!(!listed.contains("pod.kill"), "{listed}");
     ends(&place, "run web.yaml --schedule bad.yaml", 2, "bad.yaml:1:");
@@ -134,7 +131,7 @@ fn a_schedule_runs_alone_and_needs_no_contract() {
 
 fn a_fault_on_something_that_its_workload_lacks_is_bad_input() {
     let schedule = "experiments: [{name: damage, steps: [{faults: [{damage-files: {of: web, named: db}}]}]}]";
-    let place = place(&[("web.yaml", WEB), ("damage.yaml", schedule)]);
+    let place = Place::with_files(&[("web.yaml", WEB), ("damage.yaml", schedule)]);
     ends(&place, "run web.yaml --schedule damage.yaml --list", 2, "volumeClaimTemplates");
 }
 

@@ -1,18 +1,15 @@
 //! Defects of a program. Each patch in `tests/programs/defects` plants one in the README's example,
 //! and names the check that must find it.
 
-use crate::support::{Ended, Place, ended};
+use crate::support::{Ended, Place, ended, in_harness};
 use live_test::Test;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use test_servers::stdout_of;
 
 /// Those that find the defects, and one that stops a node.
 const SCENARIOS: &str = "dependency,dns.outage,disk.full,pod.kill,release.restart,node.loss";
-
-fn in_harness(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
-}
 
 /// An image of the example, which is removed when this is dropped.
 struct Image(String);
@@ -20,18 +17,14 @@ struct Image(String);
 impl Image {
     fn build(place: &Place, tag: &str, patch: Option<&Path>) -> Self {
         let folder = place.path("example");
-        let run = |command: &mut Command| {
-            let output = command.output().expect("the program starts");
-            assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
-        };
-        run(Command::new("cp").arg("-r").arg(in_harness("../docs/example")).arg(&folder));
+        stdout_of(Command::new("cp").arg("-r").arg(in_harness("../docs/example")).arg(&folder));
         if let Some(patch) = patch {
-            run(Command::new("patch").args(["--strip=1", "--input"]).arg(patch).current_dir(&folder));
+            stdout_of(Command::new("patch").args(["--strip=1", "--input"]).arg(patch).current_dir(&folder));
         }
         let compile = "--edition 2024 -C target-feature=+crt-static -o visits main.rs";
         let name = format!("visits:{tag}");
-        run(Command::new("rustc").args(compile.split(' ')).current_dir(&folder));
-        run(Command::new("docker").args(["build", "--tag", &name]).arg(&folder));
+        stdout_of(Command::new("rustc").args(compile.split(' ')).current_dir(&folder));
+        stdout_of(Command::new("docker").args(["build", "--tag", &name]).arg(&folder));
         Self(name)
     }
 }

@@ -1,6 +1,6 @@
 //! Options of charts, charts in kustomizations, remote sources, and tools that are not started.
 
-use crate::manifests::{WEB, ends, place};
+use crate::manifests::{WEB, ends};
 use crate::support::Place;
 
 const API: &str = "--api-versions a.example/v1";
@@ -9,7 +9,7 @@ const API: &str = "--api-versions a.example/v1";
 fn with_chart(base: &str) -> Place {
     let guards = r#"{{ if not (.Capabilities.APIVersions.Has "a.example/v1") }}{{ fail "no API" }}{{ end }}
 {{ if ne .Release.Name "live" }}{{ fail "other name" }}{{ end }}"#;
-    place(&[
+    Place::with_files(&[
         ("shop/.git/HEAD", ""),
         ("shop/base/charts/shop/Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}"),
         ("shop/base/charts/shop/values.yaml", "{}"),
@@ -44,7 +44,7 @@ fn a_remote_source_that_cannot_be_had_is_named_and_inconclusive() {
         ("app/kustomization.yaml", format!("helmCharts: [{{name: db, version: 1.0.0, repo: '{url}'}}]")),
         ("app/Chart.yaml", format!("{{apiVersion: v2, name: shop, version: 1.0.0, {dependency}}}")),
     ] {
-        let place = place(&[(file, &text)]);
+        let place = Place::with_files(&[(file, &text)]);
         ends(&place, "lint app", 3, url);
         ends(&place, "run app", 3, url);
         assert_eq!(std::fs::read_dir(place.path("app")).unwrap().count(), 1, "{text}");
@@ -59,7 +59,7 @@ fn input_of_another_tool_is_refused_with_the_command_that_pipes_it_in() {
         ("app/main.jsonnet", "[]", "jsonnet --yaml-stream app/main.jsonnet | gauntlet lint -"),
         ("app/kustomization.yaml", plugin, "kustomize build --enable-alpha-plugins"),
     ] {
-        let place = place(&[(file, text), ("deploy/web.yaml", WEB)]);
+        let place = Place::with_files(&[(file, text), ("deploy/web.yaml", WEB)]);
         for command in ["lint app", "run app", "init app"] {
             ends(&place, command, 2, says);
         }

@@ -41,6 +41,11 @@ fn waiting(reason: &str, restarts: i32) -> Value {
         "state": {"waiting": {"reason": reason}}, "lastState": {"terminated": {"exitCode": 3}}})
 }
 
+fn running(restarts: i32) -> Value {
+    json!({"name": "main", "image": "shop:1", "imageID": "", "ready": false, "restartCount": restarts,
+        "state": {"running": {}}})
+}
+
 fn both() -> Vec<WorkloadRef> {
     let object = |name: &str| json!({"kind": "Deployment", "metadata": {"name": name, "namespace": "shop"}});
     workloads(&[object("web"), object("db"), json!({"kind": "Service", "metadata": {"name": "web"}})])
@@ -143,10 +148,6 @@ fn a_pod_has_the_time_that_its_probes_allow_to_become_ready() {
 
 #[test]
 fn not_ready_reports_the_time_since_the_start() {
-    let running = |restarts| {
-        json!({"name": "main", "image": "shop:1", "imageID": "", "ready": false, "restartCount": restarts,
-            "state": {"running": {}}})
-    };
     let workloads = both();
     let start = Instant::now();
     let mut startup = Startup::new(true, seconds(300));
@@ -165,10 +166,6 @@ fn not_ready_reports_the_time_since_the_start() {
 
 #[test]
 fn on_a_simulated_cluster_a_probe_has_a_minute_to_succeed() {
-    let running = |restarts| {
-        json!({"name": "main", "image": "shop:1", "imageID": "", "ready": false, "restartCount": restarts,
-            "state": {"running": {}}})
-    };
     let is_found = |is_simulated, looks: &[(u64, i32)]| {
         let workloads = both();
         let start = Instant::now();
@@ -193,8 +190,7 @@ fn on_a_simulated_cluster_a_probe_has_a_minute_to_succeed() {
 
 #[test]
 fn an_unknown_program_may_take_minutes_to_start() {
-    let running = json!({"name": "main", "image": "shop:1", "imageID": "", "ready": false, "restartCount": 0,
-        "state": {"running": {}}});
+    let running = running(0);
     let workloads = both();
     let start = Instant::now();
     let none = Existing::default();

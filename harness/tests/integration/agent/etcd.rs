@@ -1,16 +1,15 @@
 //! Tests the etcd client and its checkers against real members.
 
-use std::process::Command;
 use std::time::Duration;
 
-use super::{AGENT, PROGRAM, assert_changes_kept};
+use super::{AGENT, assert_changes_kept};
 use gauntlet_core::dataset::revisions::RevisionsDump;
 use gauntlet_histories::checkers::Conclusion;
 use gauntlet_histories::checkers::{revisions, writes};
 use serde_json::{Value, json};
 use test_servers::agent::Client;
 use test_servers::etcd::Cluster;
-use test_servers::{require, wait_until};
+use test_servers::{require, stdout_of, wait_until};
 
 const PROGRAMS: [&str; 2] = ["etcd", "etcdctl"];
 
@@ -50,9 +49,7 @@ fn unanswered(client: &Client, more: u64) -> Value {
 
 /// Runs an `agent dataset` command.
 fn dataset(cluster: &Cluster, words: &[&str]) {
-    let output =
-        Command::new(PROGRAM).args(["agent", "store", "etcd"]).args(words).envs(cluster.env()).output().unwrap();
-    assert!(output.status.success(), "{words:?}: {}", String::from_utf8_lossy(&output.stderr));
+    stdout_of(AGENT.command(&["store", "etcd"]).args(words).envs(cluster.env()));
 }
 
 fn known_keys_have_their_revisions_again_once_restored() {

@@ -10,7 +10,7 @@ use std::time::Duration;
 use super::PROGRAM;
 use gauntlet_core::node_agent::{Container, DialOutcome, Direction, Request, Response, Rule};
 use tempfile::TempDir;
-use test_servers::{Process, require, strings, wait_until};
+use test_servers::{Process, require, stdout_of, strings, wait_until};
 
 /// Timeout for something that should happen immediately.
 const SOON: Duration = Duration::from_secs(20);
@@ -122,8 +122,7 @@ impl Node {
 
 /// Runs a program, which must succeed.
 fn run(program: &str, args: &[&str]) {
-    let output = Command::new(program).args(args).output().unwrap();
-    assert!(output.status.success(), "{program} {args:?}: {}", String::from_utf8_lossy(&output.stderr));
+    stdout_of(Command::new(program).args(args));
 }
 
 /// Connects the network namespaces of two processes with a veth pair.

@@ -9,7 +9,7 @@ use gauntlet_histories::checkers::writes::{Needs, check};
 use gauntlet_histories::checkers::{Conclusion, registers, transfers};
 use serde_json::json;
 use test_servers::postgres::Server;
-use test_servers::require;
+use test_servers::{require, stdout_of};
 
 const NEEDS: Needs = Needs { plain: 100, waited: 0 };
 
@@ -57,8 +57,7 @@ fn reinitialized_database_is_detected() {
 
 /// Runs one of PostgreSQL's programs, or the agent, against a server.
 fn run(server: &Server, program: &str, arguments: &[&str]) {
-    let output = Command::new(program).args(arguments).envs(server.env()).output().unwrap();
-    assert!(output.status.success(), "{program} {arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    stdout_of(Command::new(program).args(arguments).envs(server.env()));
 }
 
 fn dataset_is_wiped_and_restored_unchanged() {

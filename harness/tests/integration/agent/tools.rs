@@ -1,7 +1,7 @@
 //! The small tools of the agent, such as its subset of `nats`, against real servers.
 
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 use std::time::Duration;
 
 use super::{AGENT, PROGRAM};
@@ -9,15 +9,9 @@ use test_servers::nats::Nats;
 use test_servers::redis::Cluster;
 use test_servers::{Process, free_port, require, strings, wait_until};
 
-fn agent() -> Command {
-    let mut command = Command::new(PROGRAM);
-    command.arg("agent");
-    command
-}
-
 /// `agent nats ARGS…` as a backup script calls it.
 fn nats(servers: &Nats, args: &[&str]) -> Output {
-    agent().arg("nats").args(servers.options()).args(args).output().unwrap()
+    AGENT.command(&["nats"]).args(servers.options()).args(args).output().unwrap()
 }
 
 fn output_text(output: &Output) -> String {
@@ -116,7 +110,7 @@ fn a_request_is_answered_through_a_context() {
     let servers = Nats::single();
     let folder = tempfile::tempdir().unwrap();
     let env = vec![("XDG_CONFIG_HOME".to_owned(), folder.path().display().to_string())];
-    let nats = |args: &[String]| agent().arg("nats").args(args).envs(env.clone()).output().unwrap();
+    let nats = |args: &[String]| AGENT.command(&["nats"]).args(args).envs(env.clone()).output().unwrap();
     assert!(nats(&[strings(&["context", "add", "default"]), servers.options()].concat()).status.success());
     let reply = strings(&["agent", "nats", "--context=default", "reply", "--echo", "echo"]);
     let _reply = Process::start("reply", folder.path(), PROGRAM, &reply, &env);
@@ -136,7 +130,7 @@ fn server_under_another_name_is_not_trusted() {
             *value = value.replace("localhost", "127.0.0.2");
         }
     }
-    let output = agent().args(["store", "redis", "cluster-view"]).envs(env).output().unwrap();
+    let output = AGENT.command(&["store", "redis", "cluster-view"]).envs(env).output().unwrap();
     let view: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(view["writable_slots"], 0, "{view:#}");
     let error = view["nodes"][0]["error"].as_str().unwrap();
@@ -150,7 +144,7 @@ fn usage_errors_and_failures_have_different_exit_codes() {
         (&["probe", "--help"][..], "--tcp", 0),
         (&["control", "status", "--addr", "127.0.0.1:1"][..], "no client answers at 127.0.0.1:1", 1),
     ] {
-        let output = agent().args(args).output().unwrap();
+        let output = AGENT.command(args).output().unwrap();
         assert_eq!(output.status.code(), Some(code), "{args:?}");
         assert!(output_text(&output).contains(wanted), "{args:?}: {}", output_text(&output));
     }
@@ -159,8 +153,8 @@ fn usage_errors_and_failures_have_different_exit_codes() {
 fn http_works_where_there_are_no_certificate_authorities() {
     let folder = tempfile::tempdir().unwrap();
     let nowhere = folder.path().join("none");
-    let asked = agent()
-        .args(["control", "status", "--addr", &format!("127.0.0.1:{}", free_port())])
+    let asked = AGENT
+        .command(&["control", "status", "--addr", &format!("127.0.0.1:{}", free_port())])
         .env("SSL_CERT_FILE", &nowhere)
         .env("SSL_CERT_DIR", &nowhere)
         .output()
@@ -186,7 +180,7 @@ fn listener_answers_http_and_grpc_health_on_every_port_until_term() {
 }
 
 fn listener_in_place_of_a_job_exits_immediately() {
-    let output = agent().args(["listener", "80", "--ends"]).output().unwrap();
+    let output = AGENT.command(&["listener", "80", "--ends"]).output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{}", output_text(&output));
 }
 

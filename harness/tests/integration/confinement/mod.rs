@@ -5,7 +5,6 @@
 mod files;
 mod network;
 
-use crate::manifests::place;
 use crate::support::{Place, ended};
 use nix::libc;
 use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
@@ -26,7 +25,7 @@ struct Checkout(Place);
 impl Checkout {
     /// `OUTSIDE` in a text stands for that directory. A text that begins with `-> ` makes a link.
     fn new(files: &[(&str, &str)]) -> Self {
-        let place = place(&[
+        let place = Place::with_files(&[
             ("shop/.git/config", CANARY),
             ("outside/file", CANARY),
             ("outside/values.yaml", &format!("name: {CANARY}")),

@@ -3,10 +3,9 @@
 use super::machine::{Machine, NOWHERE, SHOWS_WITHIN};
 use crate::support;
 use crate::support::elsewhere::Elsewhere;
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
+use nix::sys::signal::Signal;
 use std::fs::File;
-use std::process::{Child, Stdio};
+use std::process::Stdio;
 use std::time::Instant;
 
 fn nodes_that_are_not_ready_hold_the_run_up_and_a_killed_run_is_cleaned_up() {
@@ -55,7 +54,7 @@ fn an_interrupt_cancels_kind_create_at_once() {
     let mut run = machine.start(&[], &[("FAKE_HANG", "1")]);
     let creating = machine.await_creating();
     // Signal only the run; on a terminal kind would receive it too.
-    interrupt(&run);
+    support::signal(&run, Signal::SIGINT);
     let began = Instant::now();
     assert_eq!(run.wait().expect("the run ends").code(), Some(130));
     // The fake program hangs for ten minutes.
@@ -70,7 +69,7 @@ fn late_nodes_are_removed_after_an_interrupt() {
         let machine = Machine::new(NOWHERE);
         let mut run = machine.start(&[], &[("FAKE_LATE", late)]);
         machine.await_creating();
-        interrupt(&run);
+        support::signal(&run, Signal::SIGINT);
         assert_eq!(run.wait().expect("the run ends").code(), Some(130), "{late}");
         machine.wait_until("the engine to make a node", || machine.place.path("fake/made").exists());
         machine.assert_nothing_is_left();
@@ -103,7 +102,7 @@ fn an_interrupt_cancels_any_step_at_once() {
         let machine = Machine::new(&cluster.kubeconfig);
         let mut run = machine.start(&[], &[("FAKE_HANG_AT", step)]);
         machine.await_call(step);
-        interrupt(&run);
+        support::signal(&run, Signal::SIGINT);
         let began = Instant::now();
         assert_eq!(run.wait().expect("the run ends").code(), Some(130), "{step}");
         // The fake program hangs for ten minutes.
@@ -117,15 +116,10 @@ fn an_interrupted_run_deletes_its_cluster() {
     let machine = Machine::new(&cluster.kubeconfig);
     let command = machine.run_command(&[], &[]);
     let (_, mut run) = support::run_until(command, "wait for the steady state");
-    interrupt(&run);
+    support::signal(&run, Signal::SIGINT);
     assert_eq!(run.wait().expect("the run ends").code(), Some(130));
     assert!(machine.was_called("kind delete cluster --name gauntlet-"), "{:?}", machine.calls());
     machine.assert_nothing_is_left();
-}
-
-fn interrupt(run: &Child) {
-    let process = Pid::from_raw(i32::try_from(run.id()).expect("a process id"));
-    kill(process, Signal::SIGINT).expect("the run can be signalled");
 }
 
 pub fn tests() -> Vec<live_test::Test> {

@@ -4,6 +4,7 @@ use crate::support::{Ended, Place, ended};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
+use test_servers::stdout_of;
 
 /// Timeout for a call to be recorded.
 pub const SHOWS_WITHIN: Duration = Duration::from_secs(300);
@@ -16,7 +17,7 @@ pub struct Machine {
 impl Machine {
     pub fn new(kubeconfig: &str) -> Self {
         live_test::require_program("nft");
-        let place = Place::new();
+        let place = Place::with_files(&[("small/system.yaml", SYSTEM), ("small/deploy.yaml", MANIFEST)]);
         for folder in ["fake/bin", "fake/clusters", "fake/images", "fake/volumes"] {
             std::fs::create_dir_all(place.path(folder)).unwrap();
         }
@@ -24,9 +25,6 @@ impl Machine {
         for name in ["docker", "kind", "kubectl", "strip"] {
             std::os::unix::fs::symlink(&fake, place.path("fake/bin").join(name)).unwrap();
         }
-        std::fs::create_dir(place.path("small")).unwrap();
-        std::fs::write(place.path("small/system.yaml"), SYSTEM).unwrap();
-        std::fs::write(place.path("small/deploy.yaml"), MANIFEST).unwrap();
         Self { place, kubeconfig: kubeconfig.to_owned() }
     }
 
@@ -81,12 +79,8 @@ impl Machine {
 
     /// Runs a fake docker command, as a run would.
     pub fn docker(&self, arguments: &str) {
-        let docker = Command::new(self.place.path("fake/bin/docker"))
-            .args(arguments.split(' '))
-            .env("FAKE", self.place.path("fake"))
-            .output();
-        let ended = ended(docker.expect("docker starts"));
-        assert_eq!(ended.code, 0, "{arguments}: {}", ended.stderr);
+        let mut docker = Command::new(self.place.path("fake/bin/docker"));
+        stdout_of(docker.args(arguments.split(' ')).env("FAKE", self.place.path("fake")));
     }
 
     /// The state of a node, and its networks.

@@ -36,10 +36,7 @@ fn clean_heals_node_faults_of_a_killed_run() {
     let leading = format!("gauntlet-{id}-control-plane");
     machine.docker(&format!("pause {leading}"));
     let cleaned = machine.clean();
-    assert_eq!(cleaned.code, 3, "{}{}", cleaned.stdout, cleaned.stderr);
-    for expected in [format!("{leading} is paused"), format!("`docker unpause {leading}`")] {
-        assert!(cleaned.stderr.contains(&expected), "{expected}: {}", cleaned.stderr);
-    }
+    cleaned.assert_stderr(3, &[&format!("{leading} is paused"), &format!("`docker unpause {leading}`")]);
     machine.docker(&format!("unpause {leading}"));
 
     // The kubeconfig can also be fetched from kind.

@@ -6,13 +6,12 @@ fn all_missing_programs_are_reported_and_nothing_is_started() {
     let machine = Machine::new(NOWHERE);
     let empty = machine.place.path("empty").display().to_string();
     let ended = machine.run(&[], &[("PATH", &empty)]);
-    assert_eq!(ended.code, 2, "{}{}", ended.stdout, ended.stderr);
     for (gap, remedy) in [
         ("docker is not installed", "install Docker Engine"),
         ("kind is not installed", "install kind from"),
         ("kubectl is not installed", "install kubectl from"),
     ] {
-        assert!(ended.stderr.contains(gap) && ended.stderr.contains(remedy), "{}", ended.stderr);
+        ended.assert_stderr(2, &[gap, remedy]);
     }
 
     let ended = machine.run(&[], &[("FAKE_KIND", "0.29.0"), ("FAKE_FAIL", "docker version")]);
@@ -55,8 +54,7 @@ fn invalid_options_are_reported_before_anything_is_started() {
         (&["--context", "staging"], "--context requires --cluster kubeconfig"),
     ] {
         let ended = machine.run(more, &[]);
-        assert_eq!(ended.code, 2, "{more:?}: {}{}", ended.stdout, ended.stderr);
-        assert!(ended.stderr.contains(message), "{more:?}: {}", ended.stderr);
+        ended.assert_stderr(2, &[message]);
         assert!(!machine.was_called("kind create"), "{more:?}: {:?}", machine.calls());
     }
 }
@@ -82,9 +80,7 @@ fn a_recent_kind_is_required_only_for_pinned_images() {
     }
     for more in [&[][..], &["--kind-config", &file, "--kubernetes", "1.35"]] {
         let ended = machine.run(more, &old);
-        assert_eq!(ended.code, 2, "{more:?}: {}{}", ended.stdout, ended.stderr);
-        assert!(ended.stderr.contains("kind 0.20.0 is too old"), "{more:?}: {}", ended.stderr);
-        assert!(ended.stderr.contains("--node-image"), "{more:?}: {}", ended.stderr);
+        ended.assert_stderr(2, &["kind 0.20.0 is too old", "--node-image"]);
     }
 }
 

@@ -1,14 +1,14 @@
 //! Failed launch steps are reported and leave nothing behind.
 
 use super::machine::{Machine, NOWHERE};
+use crate::support::assert_says;
 use crate::support::elsewhere::Elsewhere;
 
 fn a_failed_step_is_reported_and_nothing_is_left() {
     for step in ["docker build", "kind create cluster"] {
         let machine = Machine::new(NOWHERE);
         let ended = machine.run(&[], &[("FAKE_FAIL", step)]);
-        assert_eq!(ended.code, 3, "{step}: {}{}", ended.stdout, ended.stderr);
-        assert!(ended.stdout.contains(&format!("no luck with {step}")), "{step}: {}", ended.stdout);
+        ended.assert_stdout(3, &[&format!("no luck with {step}")]);
         assert!(machine.was_called("kind delete cluster --name gauntlet-"), "{step}: {:?}", machine.calls());
         machine.assert_nothing_is_left();
     }
@@ -35,11 +35,8 @@ fn a_failed_deletion_is_reported_and_retried_by_clean() {
         // Nothing can be created here either, so the cluster is deleted at once.
         let machine = Machine::new(NOWHERE);
         let ended = machine.run(&[], &[("FAKE_FAIL", step)]);
-        assert_eq!(ended.code, 3, "{step}: {}{}", ended.stdout, ended.stderr);
-        let output = format!("{}{}", ended.stdout, ended.stderr);
-        for expected in ["cannot delete the cluster gauntlet-", &format!("no luck with {step}"), "gauntlet clean"] {
-            assert!(output.contains(expected), "{step}: {expected}: {output}");
-        }
+        let says = ["cannot delete the cluster gauntlet-", &format!("no luck with {step}"), "gauntlet clean"];
+        assert_says(&ended, 3, &says);
         assert!(!machine.left().is_empty(), "{step}: the cluster is forgotten");
         let cleaned = machine.clean();
         assert_eq!(cleaned.code, 0, "{step}: {}{}", cleaned.stdout, cleaned.stderr);
@@ -59,8 +56,7 @@ fn node_and_agent_timeouts_are_reported_and_nothing_is_left() {
     ] {
         let machine = Machine::new(&cluster.kubeconfig);
         let ended = machine.run(more, &[]);
-        assert_eq!(ended.code, 3, "{more:?}: {}{}", ended.stdout, ended.stderr);
-        assert!(ended.stdout.contains(expected), "{more:?}: {}", ended.stdout);
+        ended.assert_stdout(3, &[expected]);
         assert!(ended.stdout.contains(" of 10 nodes have joined") || !more.contains(&"9"), "{}", ended.stdout);
         assert!(machine.was_called("kind delete cluster --name gauntlet-"), "{more:?}: {:?}", machine.calls());
         machine.assert_nothing_is_left();
@@ -77,15 +73,12 @@ fn deletion_falls_back_to_labels_and_reports_stuck_containers() {
 
     // Now neither can, and a later clean-up succeeds.
     let ended = machine.run(&[], &[("FAKE_FAIL", "kind delete"), ("FAKE_STUCK", "1")]);
-    assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
-    let output = format!("{}{}", ended.stdout, ended.stderr);
-    for expected in [
+    let says = [
         "cannot delete the cluster gauntlet-",
         "containers are left after 30s: gauntlet-",
         "remove them with `docker rm --force --volumes gauntlet-",
-    ] {
-        assert!(output.contains(expected), "{expected}: {output}");
-    }
+    ];
+    assert_says(&ended, 3, &says);
     assert!(!machine.left().is_empty());
     let cleaned = machine.clean();
     assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
@@ -103,9 +96,7 @@ fn image_load_failures_are_reported_and_nothing_is_left() {
         let machine = Machine::new(&cluster.kubeconfig);
         std::fs::write(machine.place.path("more.tar"), "more").unwrap();
         let ended = machine.run(&["--image-archive", "more.tar"], &[("FAKE_FAIL", step)]);
-        assert_eq!(ended.code, 3, "{step}: {}{}", ended.stdout, ended.stderr);
-        assert!(ended.stdout.contains(&format!("no luck with {step}")), "{step}: {}", ended.stdout);
-        assert!(ended.stdout.contains(of), "{step}: {}", ended.stdout);
+        ended.assert_stdout(3, &[&format!("no luck with {step}"), of]);
         assert!(machine.was_called("kind delete cluster --name gauntlet-"), "{step}: {:?}", machine.calls());
         machine.assert_nothing_is_left();
     }

@@ -1,6 +1,7 @@
 //! Runs that complete.
 
 use super::machine::Machine;
+use crate::support::assert_says;
 use crate::support::elsewhere::Elsewhere;
 
 fn a_whole_run_creates_loads_and_deletes() {
@@ -47,13 +48,8 @@ fn a_retained_cluster_is_listed_and_deleted_by_name() {
     ended.assert_stdout(3, &["no other node reported its view of the cluster"]);
     let id = machine.created().concat();
     let record = machine.place.path("state/kind").join(&id);
-    let output = format!("{}{}", ended.stdout, ended.stderr);
-    for expected in [
-        format!("reach it with KUBECONFIG={}", record.join("kubeconfig").display()),
-        format!("end it with `gauntlet cluster down {id}`"),
-    ] {
-        assert!(output.contains(&expected), "{expected}: {output}");
-    }
+    let reach = format!("reach it with KUBECONFIG={}", record.join("kubeconfig").display());
+    assert_says(&ended, 3, &[&reach, &format!("end it with `gauntlet cluster down {id}`")]);
     assert!(!record.join("image.tar").exists(), "an archive is left");
     assert!(!machine.was_called("kind delete"), "{:?}", machine.calls());
     // Cleaning up leaves it alone.

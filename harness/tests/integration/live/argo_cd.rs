@@ -1,13 +1,13 @@
 //! The real Argo CD syncs the repository of `docs/gitops` on one cluster, and Gauntlet deploys it on another.
 //! Both API servers add the same defaults, so all other fields can be compared.
 
-use crate::support::{Place, assert_says, copy_folder, ended, releases};
+use crate::support::{Place, Retained, assert_says, copy_folder, in_harness, releases};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::host::apt;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 use std::process::Command;
+use test_servers::stdout_of;
 
 /// Keys by which Argo CD, Gauntlet and Kubernetes track objects.
 const TRACKING: [&str; 8] = [
@@ -60,36 +60,21 @@ fn fields(objects: &[Value]) -> Fields {
     fields
 }
 
-/// The cluster that a run has left in a place. It is deleted also if the test fails.
-struct Retained<'a>(&'a Place);
-
-impl Retained<'_> {
-    fn kubectl(&self, arguments: &[&str]) -> String {
-        let clusters = std::fs::read_dir(self.0.path("state/clusters")).unwrap();
-        let kubeconfig = clusters.map(|it| it.unwrap().path().join("kubeconfig")).find(|it| it.exists()).unwrap();
-        let output = Command::new(releases::kubectl()).arg("--kubeconfig").arg(kubeconfig).args(arguments).output();
-        let ended = ended(output.unwrap());
-        assert_eq!(ended.code, 0, "{}", ended.stderr);
-        ended.stdout
-    }
-}
-
-impl Drop for Retained<'_> {
-    fn drop(&mut self) {
-        for cluster in std::fs::read_dir(self.0.path("state/clusters")).into_iter().flatten().flatten() {
-            self.0.gauntlet(&["cluster", "down", &cluster.file_name().to_string_lossy()]);
-        }
-    }
+/// Runs kubectl on the cluster that a run has left in a place.
+fn kubectl(place: &Place, arguments: &[&str]) -> String {
+    let clusters = std::fs::read_dir(place.path("state/clusters")).unwrap();
+    let kubeconfig = clusters.map(|entry| entry.unwrap().path().join("kubeconfig")).find(|file| file.exists()).unwrap();
+    stdout_of(Command::new(releases::kubectl()).arg("--kubeconfig").arg(kubeconfig).args(arguments))
 }
 
 /// All namespaces and their objects after a run that disturbs nothing.
 fn deployed(place: &Place, run: &[&str]) -> Fields {
-    let cluster = Retained(place);
+    let _retained = Retained(place);
     let ended = place.gauntlet(&[run, &["--smoke", "--skip", "manifests", "--keep"]].concat());
     assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
-    let kinds = cluster.kubectl(&["api-resources", "--namespaced", "--verbs=list", "--output=name"]);
+    let kinds = kubectl(place, &["api-resources", "--namespaced", "--verbs=list", "--output=name"]);
     let kinds = Vec::from_iter(kinds.lines().chain(["namespaces"])).join(",");
-    let list: Value = cluster.kubectl(&["get", &kinds, "--all-namespaces", "--output=json"]).parse().unwrap();
+    let list: Value = kubectl(place, &["get", &kinds, "--all-namespaces", "--output=json"]).parse().unwrap();
     let objects = list["items"].as_array().unwrap();
     assert_order(objects);
     fields(objects)
@@ -114,7 +99,7 @@ fn assert_order(objects: &[Value]) {
 fn argo_cd_syncs_what_gauntlet_resolves_and_that_passes_the_default_run() {
     live_test::require_root();
     tokio::runtime::Runtime::new().unwrap().block_on(apt::install(&["mmdebstrap"])).unwrap();
-    let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/gitops");
+    let example = in_harness("../docs/gitops");
     let checkout = Place::new();
     copy_folder(&example.join("repository"), &checkout.path(""));
     let resolved = deployed(&checkout, &["run", ".", "--app", "shop"]);

@@ -64,9 +64,7 @@ ingresses:
 
 /// The exit code of a run of these scenarios, and its results as `check subject outcome`.
 fn results(only: &str) -> (i32, Vec<String>) {
-    let place = Place::new();
-    std::fs::write(place.path("shop.yaml"), SHOP).unwrap();
-    std::fs::write(place.path("system.yaml"), CONTRACT).unwrap();
+    let place = Place::with_files(&[("shop.yaml", SHOP), ("system.yaml", CONTRACT)]);
     let ended = place.gauntlet(&["run", ".", "--nodes", "1", "--ideal", "--events", "-", "--only", only]);
     assert!([0, 1, 3].contains(&ended.code), "no verdict, but exit code {}: {}", ended.code, ended.stderr);
     assert!(!ended.stdout.contains("no data is lost"), "nothing is written: {}", ended.stdout);
@@ -101,7 +99,6 @@ fn a_promise_about_what_is_not_deployed_is_broken() {
 
 fn a_promised_expectation_about_what_is_not_deployed_is_broken() {
     live_test::require_root();
-    let place = Place::new();
     let contract =
         "{name: shop, title: A shop, document: none, overlays: {production: {path: shop.yaml, default: true}},
       prerequisites: {namespaces: [shop]}, images: [{name: shop/web, runs: {listener: [8080]}}],
@@ -109,8 +106,7 @@ fn a_promised_expectation_about_what_is_not_deployed_is_broken() {
       promises: [{id: all, says: It has all, reference: README,
         expectations: [kubernetes.autoscales, kubernetes.ingresses-lead-in]}]}";
     let web = SHOP.split("---").find(|object| object.contains("kind: Deployment")).unwrap();
-    std::fs::write(place.path("shop.yaml"), web).unwrap();
-    std::fs::write(place.path("system.yaml"), contract).unwrap();
+    let place = Place::with_files(&[("shop.yaml", web), ("system.yaml", contract)]);
     let only = "autoscaler.load,ingress.routes";
     let ended = place.gauntlet(&["run", ".", "--nodes", "1", "--ideal", "--only", only]);
     assert!(ended.stdout.contains("2 failed"), "{}{}", ended.stdout, ended.stderr);
@@ -125,8 +121,7 @@ fn a_port_that_policies_close_is_not_reported_to_answer() {
 }
 
 fn no_stand_in_is_reported_to_have_run_without_a_cluster() {
-    let place = Place::new();
-    std::fs::write(place.path("shop.yaml"), SHOP).unwrap();
+    let place = Place::with_files(&[("shop.yaml", SHOP)]);
     let ended = place.gauntlet(&["run", "shop.yaml", "--only", "deployment.manifests"]);
     assert!(ended.stdout.contains("passed") && !ended.stdout.contains("stand-ins ran"), "{}", ended.stdout);
 }

@@ -27,8 +27,7 @@ fn locked() -> String {
 }
 
 pub(super) fn assert_ends(manifests: &str, options: &str, code: i32, says: &[&str]) {
-    let place = Place::new();
-    std::fs::write(place.path("shop.yaml"), manifests).unwrap();
+    let place = Place::with_files(&[("shop.yaml", manifests)]);
     let arguments = format!("run shop.yaml --nodes 1 --ideal --parallel 1 {options}");
     let ended = place.gauntlet(&arguments.split(' ').collect::<Vec<_>>());
     let words = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");

@@ -11,9 +11,7 @@ fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up(cluster: &El
     let namespaces = cluster.names("namespaces");
 
     let refused = cluster.run("run", &["--only", "redis.failover"]);
-    assert_eq!(refused.code, 2, "{}", refused.stderr);
-    assert!(refused.stderr.contains("create   namespaces cordum"), "the plan is shown: {}", refused.stderr);
-    assert!(refused.stderr.contains("hint: add --yes"), "{}", refused.stderr);
+    refused.assert_stderr(2, &["create   namespaces cordum", "hint: add --yes"]);
 
     let objects = |plan: &str| {
         let count = plan.split_once(" objects: ").and_then(|(before, _)| before.rsplit(' ').next()?.parse().ok());

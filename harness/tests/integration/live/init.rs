@@ -1,7 +1,6 @@
 //! `gauntlet init`: proposes a contract from manifests. Its promises decide no verdict until they are confirmed.
 
 use crate::support::{Ended, Place};
-use std::path::Path;
 
 /// A shop of two services, of which only the front may reach the store.
 const SHOP: &str = r#"
@@ -36,11 +35,6 @@ spec:
       ports: [{port: 9000}]
 "#;
 
-fn write(path: &Path, text: &str) {
-    std::fs::create_dir_all(path.parent().expect("a folder")).expect("the folder can be made");
-    std::fs::write(path, text).expect("the file can be written");
-}
-
 /// Asserts exit code 2, these messages on stderr, and that nothing was written.
 fn assert_refused(place: &Place, ended: &Ended, says: &[&str]) {
     ended.assert_stderr(2, says);
@@ -49,14 +43,11 @@ fn assert_refused(place: &Place, ended: &Ended, says: &[&str]) {
 
 fn unreadable_manifests_are_invalid_input_and_nothing_is_written() {
     let place = Place::new();
-    write(&place.path("idle/all.yaml"), "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n");
-    write(&place.path("odd/all.yaml"), "a: [\n");
-    write(
-        &place.path("raw/web.yaml"),
-        "apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: {{ .Release.Name }}\n",
-    );
-    write(&place.path("tree/live/kustomization.yaml"), "resources: []\n");
-    write(&place.path("nameless.yaml"), "{apiVersion: apps/v1, kind: Deployment, metadata: {generateName: a-}}\n");
+    place.write("idle/all.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n");
+    place.write("odd/all.yaml", "a: [\n");
+    place.write("raw/web.yaml", "apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: {{ .Release.Name }}\n");
+    place.write("tree/live/kustomization.yaml", "resources: []\n");
+    place.write("nameless.yaml", "{apiVersion: apps/v1, kind: Deployment, metadata: {generateName: a-}}\n");
     std::fs::create_dir(place.path("empty")).expect("a folder");
     for (from, says) in [
         ("nowhere", ["cannot read nowhere", "hint: name a folder with a kustomization.yaml"]),
@@ -73,15 +64,15 @@ fn unreadable_manifests_are_invalid_input_and_nothing_is_written() {
 
 fn a_kustomization_that_does_not_render_is_invalid_input() {
     let place = Place::new();
-    write(&place.path("broken/kustomization.yaml"), "resources: [nowhere.yaml]\n");
+    place.write("broken/kustomization.yaml", "resources: [nowhere.yaml]\n");
     assert_refused(&place, &place.gauntlet(&["init", "broken"]), &["does not render", "nowhere.yaml", "hint: see it"]);
 }
 
 fn an_existing_contract_is_never_replaced() {
     let place = Place::new();
-    write(&place.path("shop.yaml"), SHOP);
+    place.write("shop.yaml", SHOP);
     let contract = place.path("gauntlet/system.yaml");
-    write(&contract, "confirmed: long ago\n");
+    place.write("gauntlet/system.yaml", "confirmed: long ago\n");
     let ended = place.gauntlet(&["init", "shop.yaml"]);
     ended.assert_stderr(2, &["system.yaml exists already, and nothing was written"]);
     assert_eq!(std::fs::read_to_string(&contract).unwrap(), "confirmed: long ago\n");
@@ -100,10 +91,10 @@ fn an_existing_contract_is_never_replaced() {
 
 fn an_overlay_is_referred_to() {
     let place = Place::new();
-    write(&place.path("deploy/base/shop.yaml"), SHOP);
+    place.write("deploy/base/shop.yaml", SHOP);
     let base = "resources: [shop.yaml]\nconfigMapGenerator: [{name: made, namespace: shop, literals: [a=b]}]\n";
-    write(&place.path("deploy/base/kustomization.yaml"), base);
-    write(&place.path("deploy/live/kustomization.yaml"), "resources: [../base]\nnamePrefix: live-\n");
+    place.write("deploy/base/kustomization.yaml", base);
+    place.write("deploy/live/kustomization.yaml", "resources: [../base]\nnamePrefix: live-\n");
     let ended = place.gauntlet(&["init", "deploy/live", "--into", "here/system"]);
     assert_eq!(ended.code, 0, "{}", ended.stderr);
     let text = std::fs::read_to_string(place.path("here/system/system.yaml")).unwrap();
@@ -118,12 +109,12 @@ fn an_overlay_is_referred_to() {
 
 fn a_folder_of_manifests_gets_a_kustomization_that_refers_to_them() {
     let place = Place::new();
-    write(&place.path("manifests/shop/templates/shop.yaml"), SHOP);
-    write(
-        &place.path("manifests/shop/more.yaml"),
+    place.write("manifests/shop/templates/shop.yaml", SHOP);
+    place.write(
+        "manifests/shop/more.yaml",
         "{apiVersion: v1, kind: List, items: [{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}]}\n",
     );
-    write(&place.path("manifests/.cache/old.yaml"), "a: [\n");
+    place.write("manifests/.cache/old.yaml", "a: [\n");
     let ended = place.gauntlet(&["init", "manifests"]);
     assert_eq!(ended.code, 0, "{}", ended.stderr);
     let text = std::fs::read_to_string(place.path("gauntlet/deploy/manifests/kustomization.yaml")).unwrap();
@@ -134,7 +125,7 @@ fn a_folder_of_manifests_gets_a_kustomization_that_refers_to_them() {
 
 fn accept_requires_an_existing_proposal() {
     let place = Place::new();
-    write(&place.path("good/shop.yaml"), SHOP);
+    place.write("good/shop.yaml", SHOP);
     let early = place.gauntlet(&["init", "good", "--into", "con", "--accept"]);
     early.assert_stderr(2, &["--accept confirms a proposal that you have read", "gauntlet init --accept con"]);
     assert!(!place.path("con").exists(), "something was written");
@@ -153,13 +144,12 @@ fn matrix(place: &Place) -> Ended {
 fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
     live_test::require_root();
     let place = Place::new();
-    let manifests = place.path("shop.yaml");
     let contract = place.path("gauntlet/system.yaml");
-    write(&manifests, SHOP);
+    place.write("shop.yaml", SHOP);
     assert_eq!(place.gauntlet(&["init", "shop.yaml"]).code, 0);
     let open = SHOP.replace("from: [{podSelector: {matchLabels: {app: front}}}]", "from: []");
     assert_ne!(open, SHOP);
-    write(&manifests, &open);
+    place.write("shop.yaml", &open);
 
     let unconfirmed = matrix(&place);
     unconfirmed.assert_stdout(
@@ -174,12 +164,12 @@ fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
     assert!(!unconfirmed.stderr.contains("BROKEN"), "{}", unconfirmed.stderr);
 
     let text = std::fs::read_to_string(&contract).unwrap();
-    write(&contract, &text.replace("unconfirmed: true", "unconfirmed: false"));
+    place.write("gauntlet/system.yaml", &text.replace("unconfirmed: true", "unconfirmed: false"));
     let confirmed = matrix(&place);
     confirmed.assert_stdout(1, &["network.matrix  failed"]);
     assert!(confirmed.stderr.contains("BROKEN"), "{}", confirmed.stderr);
 
-    write(&manifests, SHOP);
+    place.write("shop.yaml", SHOP);
     let healthy = matrix(&place);
     assert_eq!(healthy.code, 0, "{}{}", healthy.stdout, healthy.stderr);
 }

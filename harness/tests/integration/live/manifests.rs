@@ -1,6 +1,6 @@
 //! A deployment without a contract ends with a verdict, from one command.
 
-use crate::support::{self, Ended, Place};
+use crate::support::{self, Ended, Place, assert_says};
 use std::io::Write;
 use std::process::Stdio;
 
@@ -35,10 +35,6 @@ spec:
 fn ended(place: &Place, manifests: &str, only: &str) -> Ended {
     std::fs::write(place.path("shop.yaml"), manifests).expect("the manifests can be written");
     place.gauntlet(&["run", "shop.yaml", "--nodes", "2", "--stand-ins", "--only", only])
-}
-
-fn assert_says(ended: &Ended, code: i32, says: &[&str]) {
-    ended.assert_in(&format!("{}{}", ended.stdout, ended.stderr), code, says);
 }
 
 fn a_healthy_deployment_passes_and_generated_secrets_are_reported() {
@@ -98,8 +94,7 @@ spec:
 
 fn a_pod_that_exits_until_a_cached_nxdomain_expires_has_started() {
     live_test::require_root();
-    let place = Place::new();
-    std::fs::write(place.path("shop.yaml"), TOO_EARLY).expect("the manifests can be written");
+    let place = Place::with_files(&[("shop.yaml", TOO_EARLY)]);
     let ended = place.gauntlet(&["run", "shop.yaml", "--dns-ttl", "30", "--smoke"]);
     assert_says(&ended, 0, &["2 passed"]);
 }
@@ -118,12 +113,10 @@ fn manifests_are_taken_from_standard_input() {
 fn a_chart_is_rendered_with_the_values_that_are_given() {
     live_test::require_root();
     let place = Place::new();
-    let write = |path: &str, text: &str| std::fs::write(place.path(path), text).expect("the file can be written");
-    std::fs::create_dir_all(place.path("chart/templates")).expect("the folder can be made");
-    write("chart/Chart.yaml", "apiVersion: v2\nname: shop\nversion: 1.0.0\n");
-    write("chart/templates/all.yaml", &shop("{{ .Values.settings }}"));
-    write("chart/values.yaml", "settings: elsewhere\n");
-    write("live.yaml", "settings: settings\n");
+    place.write("chart/Chart.yaml", "apiVersion: v2\nname: shop\nversion: 1.0.0\n");
+    place.write("chart/templates/all.yaml", &shop("{{ .Values.settings }}"));
+    place.write("chart/values.yaml", "settings: elsewhere\n");
+    place.write("live.yaml", "settings: settings\n");
     let ended = place.gauntlet(&["run", "chart", "--values", "live.yaml", "--nodes", "1", "--stand-ins", "--smoke"]);
     assert_says(&ended, 0, &["2 passed (manifests only)"]);
     let ended = place.gauntlet(&["lint", "chart"]);
@@ -132,18 +125,14 @@ fn a_chart_is_rendered_with_the_values_that_are_given() {
 
 fn a_mistake_is_reported_at_its_source_line() {
     let place = Place::new();
-    for folder in ["base", "production"] {
-        std::fs::create_dir(place.path(folder)).expect("the folder can be made");
-    }
-    let write = |path: &str, text: &str| std::fs::write(place.path(path), text).expect("the file can be written");
-    write("base/kustomization.yaml", "resources: [shop.yaml]\n");
-    write("production/kustomization.yaml", "resources: [../base]\npatches:\n  - path: port.yaml\n");
-    write(
+    place.write("base/kustomization.yaml", "resources: [shop.yaml]\n");
+    place.write("production/kustomization.yaml", "resources: [../base]\npatches:\n  - path: port.yaml\n");
+    place.write(
         "production/port.yaml",
         "apiVersion: v1\nkind: Service\nmetadata: {name: web, namespace: shop}\n\
          spec: {ports: [{port: 80, targetPort: htp}]}\n",
     );
-    write("base/shop.yaml", &shop("setings"));
+    place.write("base/shop.yaml", &shop("setings"));
     let of_patch = "production/port.yaml:3: Service shop/web: no container of its pods has a port named htp";
     assert_says(&place.gauntlet(&["lint", "production"]), 1, &[of_patch, "base/shop.yaml:3: Deployment shop/web"]);
 }
@@ -194,11 +183,9 @@ fn an_upgrade_recreates_chart_hooks() {
              {{helm.sh/hook: 'pre-install,pre-upgrade'}}}}, spec: {{template: {{spec: {{restartPolicy: Never, \
              containers: [{{name: m, image: busybox, command: [echo, '{tag}']}}]}}}}}}}}\n"
         );
-        std::fs::create_dir_all(place.path(chart).join("templates")).expect("the folder can be made");
-        let write =
-            |file: &str, text: &str| std::fs::write(place.path(chart).join(file), text).expect("it can be written");
-        write("Chart.yaml", "apiVersion: v2\nname: shop\nversion: 1.0.0\n");
-        write("templates/all.yaml", &format!("{}{hook}", shop("settings").replace("web:1", tag)));
+        place.write(&format!("{chart}/Chart.yaml"), "apiVersion: v2\nname: shop\nversion: 1.0.0\n");
+        let manifests = format!("{}{hook}", shop("settings").replace("web:1", tag));
+        place.write(&format!("{chart}/templates/all.yaml"), &manifests);
     }
     let only = ["--nodes", "2", "--stand-ins", "--only", "release.upgrade"];
     let ended = place.gauntlet(&[&["run", "new", "--from", "old"], &only[..]].concat());
@@ -218,14 +205,13 @@ spec:
 ";
     live_test::require_root();
     let place = Place::new();
-    for folder in ["shop", "db/templates"] {
-        std::fs::create_dir_all(place.path(folder)).expect("the folder can be made");
-    }
-    let write = |file: &str, text: &str| std::fs::write(place.path(file), text).expect("it can be written");
     let dependency = "{name: db, version: 1.0.0, repository: 'file://../db'}";
-    write("shop/Chart.yaml", &format!("apiVersion: v2\nname: shop\nversion: 1.0.0\ndependencies: [{dependency}]\n"));
-    write("db/Chart.yaml", "apiVersion: v2\nname: db\nversion: 1.0.0\n");
-    write("db/templates/all.yaml", OBJECTS);
+    place.write(
+        "shop/Chart.yaml",
+        &format!("apiVersion: v2\nname: shop\nversion: 1.0.0\ndependencies: [{dependency}]\n"),
+    );
+    place.write("db/Chart.yaml", "apiVersion: v2\nname: db\nversion: 1.0.0\n");
+    place.write("db/templates/all.yaml", OBJECTS);
     let ended = place.gauntlet(&["run", "shop", "--nodes", "1", "--only", "release.helm"]);
     assert_says(&ended, 1, &["the hook Pod login (test)", "no login with REDACTED"]);
     assert!(!place.path("shop/charts").exists());

@@ -1,9 +1,8 @@
 //! Custom resources with and without their operator, which is that of `docs/operator`, and versions of Kubernetes.
 
-use crate::support::{Ended, Place, assert_says};
+use crate::support::{Ended, Place, assert_says, in_harness};
 use gauntlet_cluster::host::{self, apt, programs};
 use gauntlet_programs::{Finder, releases};
-use std::path::Path;
 use std::process::Command;
 use std::sync::LazyLock;
 
@@ -40,9 +39,7 @@ fn queue(size: u8) -> String {
 
 /// Runs a command in a folder with these files.
 pub(super) fn with_files(files: &[(&str, &str)], arguments: &[&str]) -> Ended {
-    let place = Place::new();
-    files.iter().for_each(|(name, text)| std::fs::write(place.path(name), text).unwrap());
-    place.gauntlet(arguments)
+    Place::with_files(files).gauntlet(arguments)
 }
 
 fn lint_judges_rules_of_definitions_unless_it_has_no_api_server() {
@@ -80,7 +77,7 @@ fn a_release_is_qualified_on_each_version_in_one_report() {
 }
 
 fn example(file: &str) -> String {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/operator").join(file).display().to_string()
+    in_harness("../docs/operator").join(file).display().to_string()
 }
 
 /// The archive with the operator's image, built once.

@@ -1,13 +1,12 @@
 //! External clients that connect through an Ingress and a Gateway, on an embedded cluster where nginx stands in for the
 //! controller.
 
-use crate::support::{Ended, Place};
-use std::path::Path;
+use crate::support::{Ended, Place, in_harness};
 
 fn ready(overlay: &str) -> Ended {
     live_test::require_root();
     live_test::require_program("curl");
-    let system = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/outside");
+    let system = in_harness("tests/outside");
     let system = system.to_str().expect("the path is UTF-8");
     Place::new().gauntlet(&["run", system, "--overlay", overlay, "--smoke"])
 }

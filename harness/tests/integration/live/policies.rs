@@ -7,8 +7,7 @@ const GUARDED: &str = include_str!("../../../../scenarios/tests/deployments/guar
 /// The output of a run that ends with this code, in one line.
 fn output_of(manifests: &str, options: &[&str], code: i32) -> String {
     live_test::require_root();
-    let place = Place::new();
-    std::fs::write(place.path("all.yaml"), manifests).expect("the manifests can be written");
+    let place = Place::with_files(&[("all.yaml", manifests)]);
     let ended = place.gauntlet(&[&["run", "all.yaml", "--only", "network.matrix"][..], options].concat());
     ended.assert_stdout(code, &[]);
     ended.words()

@@ -66,8 +66,7 @@ fn an_image_missing_from_the_embedded_cluster_is_an_error_not_a_failure() {
 
 fn a_failure_to_start_names_the_policy_the_port_the_name_and_the_request() {
     live_test::require_root();
-    let place = Place::new();
-    std::fs::write(place.path("shop.yaml"), include_str!("connections.yaml")).unwrap();
+    let place = Place::with_files(&[("shop.yaml", include_str!("connections.yaml"))]);
     let says = [
         "dropped by the ingress rules of NetworkPolicy cart",
         "port 81 of Service cart",

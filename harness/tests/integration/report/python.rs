@@ -4,6 +4,7 @@ use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
+use test_servers::stdout_of;
 
 const PACKAGES: [&str; 3] = ["junitparser==5.0.3", "xmlschema==4.3.2", "jsonschema==4.26.0"];
 
@@ -12,9 +13,7 @@ pub fn read(arguments: &[&Path]) -> Value {
     static FOLDER: LazyLock<PathBuf> = LazyLock::new(install);
     live_test::require_program("pip3");
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/integration/report/readers/read.py");
-    let output = python(&FOLDER).arg(script).args(arguments).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    serde_json::from_slice(&output.stdout).unwrap()
+    serde_json::from_str(&stdout_of(python(&FOLDER).arg(script).args(arguments))).unwrap()
 }
 
 fn python(packages: &Path) -> Command {
@@ -29,8 +28,7 @@ fn install() -> PathBuf {
     let imported = python(&folder).args(["-c", "import junitparser, xmlschema, jsonschema"]).output().unwrap();
     if !imported.status.success() {
         let pip = ["-m", "pip", "install", "--quiet", "--upgrade", "--target"];
-        let output = python(&folder).args(pip).arg(&folder).args(PACKAGES).output().unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        stdout_of(python(&folder).args(pip).arg(&folder).args(PACKAGES));
     }
     folder
 }

@@ -3,22 +3,19 @@
 
 use super::python;
 use super::records;
+use crate::support::in_harness;
 use gauntlet_core::event::{Event, Record};
 use gauntlet_report::{RunModel, junit, promises};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-fn here(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
-}
-
 /// Renders these records as JUnit and returns the parsers' result.
 fn junit_of(records: &[Record]) -> Value {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("junit.xml");
     std::fs::write(&file, junit::render(&RunModel::from_records(records), Path::new("reports/r")).unwrap()).unwrap();
-    python::read(&[Path::new("junit"), &here("tests/integration/report/readers/junit-10.xsd"), &file])
+    python::read(&[Path::new("junit"), &in_harness("tests/integration/report/readers/junit-10.xsd"), &file])
 }
 
 fn jenkins_accepts_the_file_and_parsers_find_the_whole_failure() {
@@ -69,7 +66,7 @@ fn a_run_that_died_in_its_set_up_is_an_accepted_file_with_an_error() {
 
 /// Path of the published schema for the current event version.
 fn published() -> PathBuf {
-    here(&format!("../reports/schema/events-{}.schema.json", gauntlet_core::event::SCHEMA))
+    in_harness(&format!("../reports/schema/events-{}.schema.json", gauntlet_core::event::SCHEMA))
 }
 
 fn the_schema_names_every_kind_of_event() {

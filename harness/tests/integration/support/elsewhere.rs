@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use std::io::Write;
 use std::path::PathBuf;
 use std::process::Command;
+use test_servers::stdout_of;
 
 pub const CLUSTER: &str = "elsewhere";
 
@@ -57,9 +58,7 @@ impl Elsewhere {
         drop(writer);
         let mut command = Command::new(&self.kubectl);
         command.arg("--kubeconfig").arg(&self.kubeconfig).args(arguments).stdin(reader);
-        let ended = ended(command.output().expect("kubectl starts"));
-        assert_eq!(ended.code, 0, "kubectl {}: {}", arguments.join(" "), ended.stderr);
-        ended.stdout
+        stdout_of(&mut command)
     }
 
     /// Creates a user of this cluster who may only query their own permissions.

@@ -5,6 +5,8 @@ pub mod host;
 pub mod machine;
 pub mod releases;
 
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
@@ -60,6 +62,22 @@ impl Place {
         Self { folder: tempfile::tempdir().expect("a temporary folder") }
     }
 
+    /// A place with these files.
+    pub fn with_files(files: &[(&str, &str)]) -> Self {
+        let place = Self::new();
+        for (name, text) in files {
+            place.write(name, text);
+        }
+        place
+    }
+
+    /// Writes a file, and makes its folder if that is missing.
+    pub fn write(&self, name: &str, text: &str) {
+        let path = self.path(name);
+        std::fs::create_dir_all(path.parent().expect("a folder")).expect("the folder can be made");
+        std::fs::write(path, text).expect("the file can be written");
+    }
+
     pub fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
@@ -88,7 +106,7 @@ impl Place {
     pub fn copy_of(&self, system: &str) -> PathBuf {
         // Without a renderer, a run would read the rendered copy, which lacks the changes.
         releases::kubectl();
-        let bundled = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios/systems").join(system);
+        let bundled = in_harness("../scenarios/systems").join(system);
         let copy = self.path("system");
         copy_folder(&bundled, &copy);
         copy
@@ -101,6 +119,17 @@ impl Place {
         let text = std::fs::read_to_string(&file).expect("the contract is there");
         std::fs::write(&file, change(text)).expect("the contract can be written");
         copy
+    }
+}
+
+/// Ends the retained clusters of a place, also after a failed assertion.
+pub struct Retained<'a>(pub &'a Place);
+
+impl Drop for Retained<'_> {
+    fn drop(&mut self) {
+        for cluster in self.0.path("state/clusters").read_dir().into_iter().flatten().flatten() {
+            self.0.gauntlet(&["cluster", "down", &cluster.file_name().to_string_lossy()]);
+        }
     }
 }
 
@@ -126,6 +155,11 @@ pub fn run_until(mut command: Command, moment: &str) -> (String, Child) {
     panic!("the run ended with {ended} before it reached `{moment}`:\n{printed}");
 }
 
+pub fn signal(run: &Child, signal: Signal) {
+    let process = Pid::from_raw(i32::try_from(run.id()).expect("a process id"));
+    kill(process, signal).expect("the run can be signalled");
+}
+
 pub fn ended(output: Output) -> Ended {
     Ended {
         code: output.status.code().unwrap_or(-1),
@@ -134,9 +168,14 @@ pub fn ended(output: Output) -> Ended {
     }
 }
 
+/// A path below the folder `harness`.
+pub fn in_harness(path: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
+}
+
 /// The root of the repository.
 pub fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
+    in_harness("..")
 }
 
 /// Asserts that a generated file has this text. With `GAUNTLET_BLESS` it writes the file first.

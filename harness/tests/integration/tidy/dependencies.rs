@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::process::Command;
+use test_servers::stdout_of;
 
 use serde_json::Value;
 
@@ -58,10 +59,8 @@ fn dependencies_have_accepted_licences_and_sources() {
     let banned = listed(&configuration, "deny");
     let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned());
     let target = ["--filter-platform", "x86_64-unknown-linux-gnu"];
-    let output = Command::new(cargo).args(["metadata", "--format-version", "1", "--locked"]).args(target).output();
-    let output = output.expect("cargo starts");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let metadata: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let output = stdout_of(Command::new(cargo).args(["metadata", "--format-version", "1", "--locked"]).args(target));
+    let metadata: Value = serde_json::from_str(&output).unwrap();
     let packages = metadata["packages"].as_array().unwrap();
     assert!(packages.len() > 100, "the dependencies were not found");
     for package in packages {
@@ -79,9 +78,8 @@ fn dependencies_have_accepted_licences_and_sources() {
 fn compiled(arguments: &[&str]) -> BTreeSet<String> {
     let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned());
     let tree = ["tree", "--locked", "--prefix=none", "--format={p} {f}"];
-    let output = Command::new(cargo).args(tree).args(arguments).current_dir(root()).output().expect("cargo starts");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8_lossy(&output.stdout).lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+    let output = stdout_of(Command::new(cargo).args(tree).args(arguments).current_dir(root()));
+    output.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
 }
 
 fn tests_compile_nothing_again_that_the_program_has_compiled() {

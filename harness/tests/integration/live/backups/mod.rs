@@ -9,8 +9,7 @@ const POSTGRES: &str = include_str!("postgres.yaml");
 /// Each of the `expected` results is an outcome and a part of its message.
 fn assert_ends(manifests: &[&str], code: i32, expected: &[(Outcome, &str)]) {
     live_test::require_root();
-    let place = Place::new();
-    std::fs::write(place.path("shop.yaml"), manifests.join("---\n")).unwrap();
+    let place = Place::with_files(&[("shop.yaml", &manifests.join("---\n"))]);
     let ended =
         place.gauntlet(&["run", "shop.yaml", "--nodes", "1", "--ideal", "--events", "-", "--only", "backup.jobs"]);
     let result = |line: &str| match Record::from_line(line).unwrap().event {

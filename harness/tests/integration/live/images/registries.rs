@@ -31,8 +31,7 @@ fn pull(place: &Place, host: &str, version: &str) -> Ended {
 }
 
 fn configure_docker(place: &Place, config: serde_json::Value) {
-    std::fs::create_dir_all(place.path("docker")).unwrap();
-    std::fs::write(place.path("docker/config.json"), config.to_string()).unwrap();
+    place.write("docker/config.json", &config.to_string());
 }
 
 fn an_image_is_pulled_by_tag_by_digest_for_this_platform_and_from_a_mirror() {

@@ -2,19 +2,8 @@
 
 use super::build::{Image, Layer};
 use super::{assert_says, deployment, manifests};
-use crate::support::Place;
+use crate::support::{Place, Retained};
 use serde_json::json;
-
-/// Ends the retained clusters of a place, also after a failed assertion.
-struct Retained<'a>(&'a Place);
-
-impl Drop for Retained<'_> {
-    fn drop(&mut self) {
-        for cluster in self.0.path("state/clusters").read_dir().into_iter().flatten().flatten() {
-            self.0.gauntlet(&["cluster", "down", &cluster.file_name().to_string_lossy()]);
-        }
-    }
-}
 
 fn an_image_that_was_rebuilt_under_its_tag_is_rolled_out_and_judged() {
     live_test::require_root();

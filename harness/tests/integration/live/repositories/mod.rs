@@ -1,14 +1,13 @@
 //! Runs on repositories, and the order of Flux and Argo CD.
 
 use super::operators::with_files;
-use crate::support::{Ended, Place, assert_says, copy_folder};
-use std::path::Path;
+use crate::support::{Ended, Place, assert_says, copy_folder, in_harness};
 
 const WAVES: &str = include_str!("waves.yaml");
 
 fn in_flux_repository(arguments: &[&str]) -> Ended {
     let place = Place::new();
-    let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/integration/live/repositories/flux");
+    let repository = in_harness("tests/integration/live/repositories/flux");
     copy_folder(&repository, &place.path(""));
     place.gauntlet(arguments)
 }
@@ -16,10 +15,8 @@ fn in_flux_repository(arguments: &[&str]) -> Ended {
 /// Runs [`WAVES`] with one change. `old.yaml` has them as they are.
 fn run_waves(from: &str, to: &str, options: &[&str]) -> Ended {
     live_test::require_root();
-    let place = Place::new();
     assert!(WAVES.contains(from));
-    std::fs::write(place.path("old.yaml"), WAVES).unwrap();
-    std::fs::write(place.path("new.yaml"), WAVES.replace(from, to)).unwrap();
+    let place = Place::with_files(&[("old.yaml", WAVES), ("new.yaml", &WAVES.replace(from, to))]);
     place.gauntlet(&[&["run", "new.yaml", "--nodes", "1"], options].concat())
 }
 

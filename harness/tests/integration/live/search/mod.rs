@@ -16,15 +16,10 @@ steadyState: {within: 25s}
 
 fn system() -> Place {
     live_test::require_root();
-    let place = Place::new();
     let fixed = INDEX.replace("until mkdir /data/lock; do sleep 1; done", "mkdir -p /data/lock");
     assert_ne!(fixed, INDEX);
     // Reports within this folder would change its digest.
-    std::fs::create_dir(place.path("index")).unwrap();
-    for (name, text) in [("system.yaml", CONTRACT), ("broken.yaml", INDEX), ("fixed.yaml", &fixed)] {
-        std::fs::write(place.path("index").join(name), text).unwrap();
-    }
-    place
+    Place::with_files(&[("index/system.yaml", CONTRACT), ("index/broken.yaml", INDEX), ("index/fixed.yaml", &fixed)])
 }
 
 fn a_search_refuses_the_options_that_select_scenarios() {
