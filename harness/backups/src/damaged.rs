@@ -56,7 +56,7 @@ pub(super) async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>, k
         let fault = CutFile::damaged(target.claim(ctx).await?, &file, damage);
         let name = damage.to_string();
         let restored = ctx.with_fault(fault, &control, restore::restore(ctx, target, time, &name)).await?;
-        tried.extend(restored.map(|observed| (damage, observed.seen)));
+        tried.extend(restored.map(|result| (damage, result)));
     }
     let check = target.check(ctx, INTACT_BACKUP_RESTORES);
     let intact = restore::restore(ctx, target, time, "intact").await?;

@@ -49,7 +49,7 @@ pub async fn back_up_without_servers(ctx: &ScenarioContext, target: Target<'_>) 
     let observed = ctx.with_faults(servers.iter().map(hold).collect(), &control, observe).await?;
     let steady = ctx.check(STEADY_STATE, target.promise()).when(situation);
     let within = ctx.deployment().contract.steady_state.within.0;
-    Ok(observed.is_some_and(|observed| observed.seen) && ctx.check_steady_state(&steady, within).await)
+    Ok(observed == Some(true) && ctx.check_steady_state(&steady, within).await)
 }
 
 /// Whether the Job mounts a claim of a server, other than the claim for backups.

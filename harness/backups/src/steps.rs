@@ -130,12 +130,9 @@ impl Procedure<'_> {
     }
 
     async fn await_gone(self, job: &str) -> Result<(), Error> {
-        let gone = |snapshot: &Snapshot| {
-            let is_it = |name: String, of: Option<String>| name == job && of.as_deref() == Some(self.namespace);
-            match snapshot.jobs.iter().any(|found| is_it(found.name_any(), found.namespace())) {
-                true => Err("it still exists".to_owned()),
-                false => Ok(()),
-            }
+        let gone = |snapshot: &Snapshot| match ready::find(&snapshot.jobs, (self.namespace, job)) {
+            Some(_) => Err("it still exists".to_owned()),
+            None => Ok(()),
         };
         let ctx = self.ctx;
         let what = format!("the job {job} to be gone");
@@ -163,8 +160,7 @@ impl Procedure<'_> {
 
     async fn delete_pod(self, pod: &str) -> Result<(), Stopped> {
         let ctx = self.ctx;
-        let is_it = |it: &&Arc<Pod>| it.name_any() == pod && it.namespace().as_deref() == Some(self.namespace);
-        let uid = ctx.view().snapshot().pods.iter().find(is_it).and_then(|it| it.uid());
+        let uid = ctx.view().snapshot().pod(self.namespace, pod).and_then(|found| found.uid());
         let api: Api<Pod> = Api::namespaced(ctx.access().client.clone(), self.namespace);
         let deleted = api.delete(pod, &DeleteParams::default()).await;
         drop(deleted.map_err(|error| Stopped::Failed(gauntlet_cluster::access::error_message(&error)))?);

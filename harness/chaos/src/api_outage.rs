@@ -7,11 +7,11 @@
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
+use crate::outage::heartbeats;
 use crate::replace::{KillPods, PodId};
 use async_trait::async_trait;
-use futures::future::try_join_all;
 use gauntlet_cluster::access::Readiness;
-use gauntlet_cluster::nodes::{self, Heartbeat};
+use gauntlet_cluster::nodes::Heartbeat;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::{Access, Cluster};
 use gauntlet_core::interval::Impact;
@@ -54,7 +54,7 @@ impl ApiOutage {
             Readiness::Ready => {}
             Readiness::Unready(why) | Readiness::Refused(why) | Readiness::Unreachable(why) => return Err(why),
         }
-        let now = heartbeats(fault_context).await.map_err(|error| error.message)?;
+        let now = heartbeats(fault_context, fault_context.cluster.workers()).await.map_err(|error| error.message)?;
         let mut heard = fault_context.cluster.workers().iter().zip(self.heartbeats.iter().zip(&now));
         if let Some((node, _)) = heard.find(|(_, (before, now))| before.renewed == now.renewed) {
             return Err(format!("{node} has not renewed its lease since the outage"));
@@ -81,12 +81,6 @@ fn refusal(answer: Readiness, is_seen_stopped: bool) -> Result<String, String> {
     }
 }
 
-async fn heartbeats(fault_context: &FaultContext) -> Result<Vec<Heartbeat>, Error> {
-    let cluster = &fault_context.cluster;
-    let access = fault_context.cluster.access();
-    try_join_all(cluster.workers().iter().map(|node| nodes::heartbeat(access, node))).await
-}
-
 #[async_trait]
 impl Fault for ApiOutage {
     fn disturbance(&self) -> Arc<dyn Disturbance> {
@@ -101,7 +95,7 @@ impl Fault for ApiOutage {
             loss.act(fault_context).await?;
             loss.gone(fault_context).await.map_err(|late| Error::harness(late.to_string()))?;
         }
-        self.heartbeats = heartbeats(fault_context).await?;
+        self.heartbeats = heartbeats(fault_context, fault_context.cluster.workers()).await?;
         lifecycle.stop_api().await
     }
 

@@ -85,20 +85,13 @@ impl Fault for StartCronJob {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         let what = format!("the job {} to start", self.job());
-        let progress = fault_context.progress.as_ref();
-        match fault_context.view.wait_for(&what, STARTS_WITHIN, progress, |now| self.has_begun(now)).await {
-            Ok(()) => Proof::Shown(JobBegun { job: self.job() }.into()),
-            Err(late) => Proof::Missing(late.into()),
-        }
+        fault_context.prove(&what, STARTS_WITHIN, |now| self.has_begun(now), JobBegun { job: self.job() }.into()).await
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         let what = format!("the job {} to be removed", self.job());
-        let progress = fault_context.progress.as_ref();
-        match fault_context.view.wait_for(&what, SHOWS_WITHIN, progress, |now| self.is_removed(now)).await {
-            Ok(()) => Proof::Shown(JobRemoved { job: self.job() }.into()),
-            Err(late) => Proof::Missing(late.into()),
-        }
+        let shown = JobRemoved { job: self.job() }.into();
+        fault_context.prove(&what, SHOWS_WITHIN, |now| self.is_removed(now), shown).await
     }
 }
 

@@ -114,11 +114,7 @@ impl DatabaseMigration {
             let left = snapshot.pods.iter().find(|pod| self.container(pod).is_some());
             left.map_or(Ok(()), |pod| Err(format!("{} is still there", pod.name_any())))
         };
-        let progress = fault_context.progress.as_ref();
-        match fault_context.view.wait_for("the migration pods to be deleted", GONE_WITHIN, progress, gone).await {
-            Ok(()) => Proof::Shown(ReleaseGone.into()),
-            Err(late) => Proof::Missing(late.into()),
-        }
+        fault_context.prove("the migration pods to be deleted", GONE_WITHIN, gone, ReleaseGone.into()).await
     }
 }
 

@@ -5,11 +5,12 @@ use crate::journal::Journal;
 use async_trait::async_trait;
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use gauntlet_cluster::view::View;
+use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Cluster, Progress};
 use gauntlet_core::proof::NotRecorded;
-use gauntlet_core::{Error, Proof};
+use gauntlet_core::{Error, Finding, Proof};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// What a fault acts on and reports to.
 #[derive(Clone)]
@@ -18,6 +19,22 @@ pub struct FaultContext {
     pub view: Arc<View>,
     pub journal: Arc<Journal>,
     pub progress: Arc<dyn Progress>,
+}
+
+impl FaultContext {
+    /// Waits until `condition` holds on the cluster, which proves `shown`. After a timeout the proof is missing.
+    pub async fn prove(
+        &self,
+        what: &str,
+        within: Duration,
+        condition: impl FnMut(&Snapshot) -> Result<(), String> + Send,
+        shown: Finding,
+    ) -> Proof {
+        match self.view.wait_for(what, within, self.progress.as_ref(), condition).await {
+            Ok(()) => Proof::Shown(shown),
+            Err(late) => Proof::Missing(late.into()),
+        }
+    }
 }
 
 /// One fault. Its proofs are based on the observed cluster state, never on the fault's parameters alone.

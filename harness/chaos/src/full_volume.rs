@@ -4,6 +4,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
+use gauntlet_cluster::volumes::claims_of;
 use gauntlet_core::interval::Impact;
 use gauntlet_core::words::count;
 use gauntlet_core::{Capability, Error, Finding, Proof, findings};
@@ -76,9 +77,7 @@ impl Disturbance for VolumesFull {
     }
 
     fn impact(&self, pod: &Pod) -> Option<Impact> {
-        let volumes = pod.spec.as_ref()?.volumes.iter().flatten();
-        let mut claims = volumes.filter_map(|volume| volume.persistent_volume_claim.as_ref());
-        claims.any(|claim| self.volumes.contains_key(&claim.claim_name)).then_some(Impact::Impaired)
+        claims_of(pod).iter().any(|claim| self.volumes.contains_key(claim)).then_some(Impact::Impaired)
     }
 
     fn description(&self) -> String {

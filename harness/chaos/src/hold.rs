@@ -138,7 +138,8 @@ impl Fault for HoldContainer {
     }
 }
 
-pub(crate) fn status_of<'a>(pod: &'a Pod, container: &str) -> Option<&'a ContainerStatus> {
+/// The status of a container, an init container or a sidecar.
+pub fn status_of<'a>(pod: &'a Pod, container: &str) -> Option<&'a ContainerStatus> {
     statuses(pod).find(|status| status.name == container)
 }
 

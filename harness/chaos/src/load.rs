@@ -183,11 +183,8 @@ impl Fault for LoadPods {
             count if i32::try_from(count) == Ok(*replicas) => Ok(()),
             count => Err(format!("it has {count}")),
         };
-        let progress = fault_context.progress.as_ref();
-        match fault_context.view.wait_for(&what, GONE_WITHIN, progress, is_back).await {
-            Ok(()) => Proof::Shown(ReplicasRestored { workload: name.clone(), replicas: *replicas }.into()),
-            Err(late) => Proof::Missing(late.into()),
-        }
+        let shown = ReplicasRestored { workload: name.clone(), replicas: *replicas }.into();
+        fault_context.prove(&what, GONE_WITHIN, is_back, shown).await
     }
 }
 

@@ -5,6 +5,7 @@
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
+use crate::replace::live_pod;
 use crate::volumes::own_claims;
 use async_trait::async_trait;
 use gauntlet_cluster::claims::{Claim, MOUNT};
@@ -19,7 +20,7 @@ use gauntlet_core::proof::NotRecorded;
 use gauntlet_core::words::plural;
 use gauntlet_core::{Capability, Error, Proof, Seed, findings};
 use k8s_openapi::api::core::v1::Pod;
-use kube::{Api, ResourceExt};
+use kube::ResourceExt;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -127,16 +128,11 @@ impl MemberFilesDamaged {
         self.flips.iter().all(Vec::is_empty)
     }
 
-    async fn member(&self, cluster: &dyn Cluster) -> Result<Option<Pod>, Error> {
-        let api: Api<Pod> = Api::namespaced(cluster.access().client.clone(), &self.namespace);
-        api.get_opt(&self.pod).await.with_context(|| format!("cannot get pod {}/{}", self.namespace, self.pod))
-    }
-
     /// Whether the member gets ready, and stays so.
     async fn accepts_files(&self, cluster: &dyn Cluster) -> bool {
         let last_unready = Mutex::new(Instant::now());
         let look = async || {
-            let member = self.member(cluster).await.map_err(|error| error.message)?;
+            let member = live_pod(cluster, &self.namespace, &self.pod).await.map_err(|error| error.message)?;
             let member = member.filter(|pod| pod.metadata.deletion_timestamp.is_none());
             let mut last_unready = last_unready.lock();
             match member {
@@ -152,7 +148,7 @@ impl MemberFilesDamaged {
 
     /// Returns the number of repaired files.
     async fn repair(&self, cluster: &dyn Cluster) -> Result<usize, Error> {
-        let node = self.member(cluster).await?.as_ref().and_then(node_of);
+        let node = live_pod(cluster, &self.namespace, &self.pod).await?.as_ref().and_then(node_of);
         let mut repaired = 0;
         for (claim, flips) in self.claims.iter().zip(&self.flips).filter(|(_, flips)| !flips.is_empty()) {
             let claim = Claim { node: node.clone(), ..claim.clone() };

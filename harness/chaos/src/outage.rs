@@ -13,6 +13,8 @@ use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::nodes::{self, Heartbeat};
 use gauntlet_cluster::poll::poll_until;
+use gauntlet_cluster::ready::is_running;
+use gauntlet_cluster::running::statuses;
 use gauntlet_cluster::traffic::{DialOutcome, Effect, Party, TrafficFault};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::duration::micros;
@@ -100,16 +102,11 @@ impl NodeOutage {
         let fault = from_others(&snapshot, &self.nodes);
         let paths = dialling::answered(fault_context, paths(&snapshot, &fault)).await;
         Ok(Before {
-            heartbeats: self.heartbeats(fault_context).await?,
+            heartbeats: heartbeats(fault_context, &self.nodes).await?,
             addresses: paths.iter().map(|path| address(&snapshot, &path.to)).collect(),
             paths,
             containers: containers(&snapshot, &self.nodes),
         })
-    }
-
-    async fn heartbeats(&self, fault_context: &FaultContext) -> Result<Vec<Heartbeat>, Error> {
-        let access = fault_context.cluster.access();
-        try_join_all(self.nodes.iter().map(|node| nodes::heartbeat(access, node))).await
     }
 
     /// The nodes that renewed their lease between `last` and `now`, with the renewal time.
@@ -123,12 +120,12 @@ impl NodeOutage {
     async fn is_out(&self, fault_context: &FaultContext, before: &Before) -> Result<Finding, Finding> {
         let connections = if self.is_drained { None } else { Some(connections(&before.paths)?) };
         // A renewal that was in flight when the outage began does not count.
-        let last = self.heartbeats(fault_context).await?;
+        let last = heartbeats(fault_context, &self.nodes).await?;
         dialling::silent(fault_context, &before.paths).await?;
         // Twice the longest renewal interval of a healthy node.
         let silence = before.heartbeats.iter().map(|heartbeat| heartbeat.due_every * 2).max().unwrap_or_default();
         tokio::time::sleep(silence).await;
-        let now = self.heartbeats(fault_context).await?;
+        let now = heartbeats(fault_context, &self.nodes).await?;
         if let Some(&(node, at)) = self.renewed(&last, &now).first() {
             return Err(LeaseRenewed { node: node.to_owned(), at: at.to_owned() }.into());
         }
@@ -164,7 +161,7 @@ impl NodeOutage {
 
     /// Checks that the nodes are ready and that their remaining pods show the outage's expected effect.
     async fn returned(&self, fault_context: &FaultContext, before: &Before) -> Result<NodeContainers, String> {
-        let now = self.heartbeats(fault_context).await.map_err(|error| error.message)?;
+        let now = heartbeats(fault_context, &self.nodes).await.map_err(|error| error.message)?;
         if self.renewed(&before.heartbeats, &now).len() < self.nodes.len() {
             return Err("its lease is not renewed".to_owned());
         }
@@ -193,6 +190,11 @@ impl NodeOutage {
         };
         before.paths.iter().filter(stayed).cloned().collect()
     }
+}
+
+pub(crate) async fn heartbeats(fault_context: &FaultContext, names: &[String]) -> Result<Vec<Heartbeat>, Error> {
+    let access = fault_context.cluster.access();
+    try_join_all(names.iter().map(|node| nodes::heartbeat(access, node))).await
 }
 
 #[async_trait]
@@ -259,8 +261,7 @@ fn containers(snapshot: &Snapshot, nodes: &[String]) -> Containers {
         if node.is_none_or(|node| !nodes.contains(node)) || pod.metadata.deletion_timestamp.is_some() {
             continue;
         }
-        let statuses = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
-        let running = statuses.filter(|status| status.state.as_ref().is_some_and(|state| state.running.is_some()));
+        let running = statuses(pod).iter().filter(|status| is_running(status));
         let ids = running.filter_map(|status| status.container_id.clone()).collect();
         all.insert((pod.namespace().unwrap_or_default(), pod.name_any()), (pod.uid().unwrap_or_default(), ids));
     }

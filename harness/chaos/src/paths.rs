@@ -135,13 +135,14 @@ fn is_client(pod: &Pod) -> bool {
     pod.labels().get(AGENT_LABEL).is_some_and(|agent| agent == CLIENT)
 }
 
+pub(crate) fn runs(pod: &Pod) -> bool {
+    pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Running"))
+}
+
 /// A party's running pods on the pod network; for a node, up to `at_most`.
 fn pods(snapshot: &Snapshot, party: &Party, at_most: usize) -> Vec<Arc<Pod>> {
-    let on_network = |pod: &&Arc<Pod>| {
-        let spec = pod.spec.as_ref();
-        let running = pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Running"));
-        running && spec.is_some_and(|spec| spec.host_network != Some(true))
-    };
+    let on_network =
+        |pod: &&Arc<Pod>| runs(pod) && pod.spec.as_ref().is_some_and(|spec| spec.host_network != Some(true));
     let all = snapshot.pods.iter().filter(on_network);
     match party {
         Party::Pod { .. } | Party::Workload { .. } => all.filter(|pod| party.names(&identity(pod))).cloned().collect(),

@@ -247,11 +247,7 @@ impl Fault for FailingRelease {
             Defect::Unnoticed => ("pods of the release to take over", Finding::from(ReleaseRolledOut { deployments })),
         };
         let is_out = |snapshot: &Snapshot| self.releases.iter().try_for_each(|release| release.is_rolled_out(snapshot));
-        let progress = fault_context.progress.as_ref();
-        match fault_context.view.wait_for(what, shows_within(self.defect), progress, is_out).await {
-            Ok(()) => Proof::Shown(shown),
-            Err(late) => Proof::Missing(late.into()),
-        }
+        fault_context.prove(what, shows_within(self.defect), is_out, shown).await
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
@@ -259,15 +255,8 @@ impl Fault for FailingRelease {
             let left = self.releases.iter().find(|release| snapshot.pods.iter().any(|pod| release.made(pod)));
             left.map_or(Ok(()), |release| Err(format!("{} still has pods of the release", release.deployment)))
         };
-        let progress = fault_context.progress.as_ref();
-        match fault_context
-            .view
-            .wait_for("pods of the release to be deleted", shows_within(self.defect), progress, gone)
-            .await
-        {
-            Ok(()) => Proof::Shown(ReleaseGone.into()),
-            Err(late) => Proof::Missing(late.into()),
-        }
+        let shown = ReleaseGone.into();
+        fault_context.prove("pods of the release to be deleted", shows_within(self.defect), gone, shown).await
     }
 }
 

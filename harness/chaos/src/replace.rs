@@ -8,7 +8,7 @@ use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::poll::TimedOut;
-use gauntlet_cluster::ready::{is_running, statuses};
+use gauntlet_cluster::ready::{find, is_running, statuses};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::error::WithContext;
@@ -72,12 +72,9 @@ impl RollingRestart {
 
 /// A workload's `generation` and `observedGeneration`.
 pub(crate) fn generation(workload: &WorkloadRef, snapshot: &Snapshot) -> Option<(i64, i64)> {
-    let is_it = |namespace: Option<String>, name: String| {
-        namespace.as_ref() == Some(&workload.namespace) && name == workload.name
-    };
     macro_rules! of {
         ($objects:expr) => {{
-            let object = $objects.iter().find(|object| is_it(object.namespace(), object.name_any()))?;
+            let object = find(&$objects, (&workload.namespace, &workload.name))?;
             Some((object.metadata.generation?, object.status.as_ref()?.observed_generation?))
         }};
     }
@@ -131,11 +128,8 @@ impl Fault for RollingRestart {
                 None => Ok(()),
             }
         };
-        let progress = fault_context.progress.as_ref();
-        match fault_context.view.wait_for("controllers to begin the restart", SHOWS_WITHIN, progress, waiting).await {
-            Ok(()) => Proof::Shown(RolloutBegun { workloads: self.workloads.len() }.into()),
-            Err(late) => Proof::Missing(late.into()),
-        }
+        let shown = RolloutBegun { workloads: self.workloads.len() }.into();
+        fault_context.prove("controllers to begin the restart", SHOWS_WITHIN, waiting, shown).await
     }
 
     async fn is_healed(&self, _: &FaultContext) -> Proof {
@@ -167,12 +161,6 @@ impl PodId {
         self.find(snapshot).is_some_and(|pod| pod.metadata.deletion_timestamp.is_none())
     }
 
-    /// The pod that has its name now. Read from the API, since the watch cache lags.
-    pub(crate) async fn namesake(&self, cluster: &dyn Cluster) -> Result<Option<Pod>, Error> {
-        let api: Api<Pod> = Api::namespaced(cluster.access().client.clone(), &self.namespace);
-        api.get_opt(&self.name).await.with_context(|| format!("cannot get pod {}/{}", self.namespace, self.name))
-    }
-
     /// Kills the pod's containers and returns their number; `None` if it is gone, or the run has no access to nodes.
     async fn kill(&self, cluster: &dyn Cluster) -> Result<Option<usize>, Error> {
         let Ok(containers) = cluster.containers() else { return Ok(None) };
@@ -182,7 +170,7 @@ impl PodId {
             Ok(Err(error)) => error,
             Err(_) => Error::harness(format!("its node did not answer within {} s", KILLS_WITHIN.as_secs())),
         };
-        match self.namesake(cluster).await?.filter(|pod| Self::from_pod(pod) == *self) {
+        match live_pod(cluster, &self.namespace, &self.name).await?.filter(|pod| Self::from_pod(pod) == *self) {
             None => Ok(None),
             Some(pod) if !statuses(&pod).any(is_running) => Ok(Some(0)),
             Some(_) => Err(error.doing(format!("cannot kill the containers of {}", self.name))),
@@ -202,6 +190,12 @@ impl PodId {
             }
         }
     }
+}
+
+/// The pod that has this name now. Read from the API, since the watch cache lags.
+pub(crate) async fn live_pod(cluster: &dyn Cluster, namespace: &str, name: &str) -> Result<Option<Pod>, Error> {
+    let api: Api<Pod> = Api::namespaced(cluster.access().client.clone(), namespace);
+    api.get_opt(name).await.with_context(|| format!("cannot get pod {namespace}/{name}"))
 }
 
 /// Kills all containers of some pods at once (SIGKILL), and then deletes the pods without a grace period. Without

@@ -1,6 +1,6 @@
 //! The pods that take the place of others while a traffic fault lasts: as its parties, and in the paths that prove it.
 
-use crate::paths::{Path, Target};
+use crate::paths::{Path, Target, runs};
 use crate::replace::PodId;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::traffic::{Party, identity};
@@ -56,10 +56,6 @@ fn successor(old: &Pod, before: &Snapshot, now: &Snapshot) -> Option<String> {
         pod.namespace == old.namespace && (pod.name == old.name || is_sibling && is_new())
     });
     fitting.map(|pod| pod.name).min_by_key(|name| (*name != old.name, name.clone()))
-}
-
-fn runs(pod: &Pod) -> bool {
-    pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Running"))
 }
 
 #[cfg(test)]

@@ -108,11 +108,8 @@ impl Fault for Upgrade {
             let behind = self.changed.iter().find(|changed| !is_begun(changed));
             behind.map_or(Ok(()), |(workload, _)| Err(format!("not yet for {}", workload.name)))
         };
-        let progress = fault_context.progress.as_ref();
-        match fault_context.view.wait_for("controllers to begin the release", SHOWS_WITHIN, progress, waiting).await {
-            Ok(()) => Proof::Shown(RolloutBegun { workloads: self.changed.len() }.into()),
-            Err(late) => Proof::Missing(late.into()),
-        }
+        let shown = RolloutBegun { workloads: self.changed.len() }.into();
+        fault_context.prove("controllers to begin the release", SHOWS_WITHIN, waiting, shown).await
     }
 
     async fn is_healed(&self, _: &FaultContext) -> Proof {

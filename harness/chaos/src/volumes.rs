@@ -3,6 +3,7 @@
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
+use crate::paths::runs;
 use async_trait::async_trait;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::view::Snapshot;
@@ -131,7 +132,8 @@ impl Fault for LoseVolumes {
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         let what = format!("{} pods of {} to run", self.replicas, self.stateful_set);
         let run = |snapshot: &Snapshot| {
-            let running = self.pods(snapshot).iter().filter(|pod| runs(pod)).count();
+            let pods = self.pods(snapshot);
+            let running = pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none() && runs(pod)).count();
             let enough = i32::try_from(running).is_ok_and(|running| running >= self.replicas);
             if enough { Ok(()) } else { Err(format!("{running} run")) }
         };
@@ -146,11 +148,6 @@ impl Fault for LoseVolumes {
             Err(why) => Proof::Missing(why),
         }
     }
-}
-
-fn runs(pod: &Pod) -> bool {
-    let phase = pod.status.as_ref().and_then(|status| status.phase.as_deref());
-    pod.metadata.deletion_timestamp.is_none() && phase == Some("Running")
 }
 
 /// The StatefulSet's pods are stopped and their volumes deleted.

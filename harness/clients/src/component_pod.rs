@@ -6,12 +6,11 @@ use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::forward::Port;
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{agent_pod, apply, namespaces};
+use gauntlet_cluster::{agent_pod, apply, namespaces, running};
 use gauntlet_core::Error;
 use gauntlet_core::manifests::selector::Labels;
 use gauntlet_engine::InspectionContext;
 use k8s_openapi::api::core::v1::Pod;
-use kube::ResourceExt;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -126,12 +125,8 @@ impl<'a> ComponentPod<'a> {
     /// Neither happened in time.
     pub async fn is_up(&self, within: Duration, is_up: impl Fn(&Pod) -> bool + Send + Sync) -> Result<bool, Error> {
         let look = |snapshot: &Snapshot| {
-            let is_it = |pod: &&std::sync::Arc<Pod>| {
-                pod.name_any() == self.name && pod.namespace().as_ref() == Some(&self.namespace)
-            };
-            let pod = snapshot.pods.iter().find(is_it).ok_or_else(|| "it does not exist".to_owned())?;
-            let mut statuses = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
-            let has_failed = statuses.any(|status| status.restart_count > 0);
+            let pod = snapshot.pod(&self.namespace, &self.name).ok_or_else(|| "it does not exist".to_owned())?;
+            let has_failed = running::statuses(pod).iter().any(|status| status.restart_count > 0);
             if has_failed || is_up(pod) { Ok(!has_failed) } else { Err("it is starting".to_owned()) }
         };
         let what = format!("{} to run", self.name);

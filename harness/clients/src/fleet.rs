@@ -417,17 +417,8 @@ impl<'a> Fleet<'a> {
         self.await_more_than(&self.successes().await?, wanted, more, deadline).await
     }
 
-    /// Like [`Fleet::await_progress`], with the successes counted from the start of the clients.
-    pub(super) async fn await_total(
-        &self,
-        wanted: impl Fn(&str) -> bool + Send + Sync,
-        total: u64,
-        deadline: Duration,
-    ) -> Result<Result<(), TimedOut<String>>, Error> {
-        self.await_more_than(&Successes::new(), wanted, total, deadline).await
-    }
-
-    async fn await_more_than(
+    /// Like [`Fleet::await_progress`], with the successes counted from `before`: if empty, from the clients' start.
+    pub(super) async fn await_more_than(
         &self,
         before: &Successes,
         wanted: impl Fn(&str) -> bool + Send + Sync,

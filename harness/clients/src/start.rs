@@ -1,6 +1,7 @@
 //! Starts all clients that the model allows, and shows that they have no problems without a fault.
 
 use super::client::SERVICES;
+use super::fleet::Successes;
 use super::{Client, Fleet, Histories, Load, SERVED, SERVED_WITHIN, checks};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::contract::Deployment;
@@ -131,7 +132,7 @@ async fn request_without_fault<'a>(
 ) -> Result<(Fleet<'a>, Histories), Error> {
     let mut fleet = Fleet::requesting(ctx, part, load, endpoints).await?;
     fleet.add(writers.to_vec()).await?;
-    fleet.await_total(|name| name == SERVICES, SERVED, SERVED_WITHIN).await?.ok();
+    fleet.await_more_than(&Successes::new(), |name| name == SERVICES, SERVED, SERVED_WITHIN).await?.ok();
     fleet.note_unreliable().await?;
     let histories = fleet.so_far_of(|name| name == SERVICES, "control").await?;
     Ok((fleet, histories))
@@ -148,7 +149,8 @@ async fn add_writers<'a>(
     let objection =
         ctx.read_back_once(names(&writers), Box::pin(read_back(ctx, "control", load, writers.clone()))).await?;
     fleet.add(writers).await?;
-    let stretch = fleet.await_total(|name| name != SERVICES, MIN_SUCCESSES, progress_timeout(ctx)).await?;
+    let within = progress_timeout(ctx);
+    let stretch = fleet.await_more_than(&Successes::new(), |name| name != SERVICES, MIN_SUCCESSES, within).await?;
     // An objection already explains the problem, which an error would hide.
     if let Some(late) = stretch.err().filter(|_| objection.is_none()) {
         let error = Error::harness(format!("the clients make no progress before the fault; {}", late.last_seen));

@@ -8,7 +8,7 @@ use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::contract::policy::{Alert, Discovery, Ingress, Monitoring, Target};
 use gauntlet_core::dns;
 use gauntlet_core::manifests::selector::selects;
-use gauntlet_core::manifests::{Manifest, Manifests, list, target_port};
+use gauntlet_core::manifests::{Manifest, Manifests, entries, list, target_port};
 use serde_json::{Value, json};
 
 /// Kinds that no object refers to by name, each with the field of its `spec` that says what it applies to.
@@ -109,8 +109,7 @@ fn is_monitored(service: &Manifest, monitor: &Manifest) -> bool {
     if namespaces.is_empty() {
         namespaces.push(monitor.namespace());
     }
-    let labels = service.object["metadata"]["labels"].as_object().into_iter().flatten();
-    let labels = labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?))).collect();
+    let labels = entries(&service.object["metadata"]["labels"]).collect();
     (spec["namespaceSelector"]["any"] == true || namespaces.contains(&service.namespace()))
         && spec["selector"].is_object()
         && selects(&spec["selector"], &labels)

@@ -29,7 +29,6 @@ use gauntlet_core::check::{Check, CheckKind, CheckResult, Situation, Subject};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Serving;
 use gauntlet_core::contract::reference::Ref;
-use gauntlet_core::finding::Finding;
 use gauntlet_core::manifests::{Manifest, Manifests, quantity};
 use gauntlet_core::property::{ABSENT, Compared, PropertyDifference, or_absent};
 use serde_json::Value;
@@ -97,9 +96,7 @@ struct Context<'a> {
 
 impl<'a> Context<'a> {
     fn object(&self, kind: &str, namespace: &str, name: &str) -> Option<&'a Value> {
-        let mut objects = self.manifests.by_kind(kind);
-        let found = objects.find(|manifest| (manifest.namespace(), manifest.name()) == (namespace, name));
-        found.map(|manifest| &manifest.object)
+        self.manifests.find(kind, namespace, name).map(|manifest| &manifest.object)
     }
 
     /// A check of the manifests. `None` if the contract names no promise of this overlay.
@@ -130,9 +127,7 @@ struct Comparison {
 impl Comparison {
     fn result(self, check: &Check) -> CheckResult {
         let Self { properties, differences } = self;
-        let is_same = differences.is_empty();
-        let finding = Finding::from(Compared { properties, differences });
-        if is_same { check.held(finding) } else { check.broken(finding) }
+        Compared { properties, differences }.result(check)
     }
 
     /// A comparison that reports a missing object.

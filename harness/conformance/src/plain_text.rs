@@ -7,9 +7,8 @@ use gauntlet_core::check_kinds;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::prerequisites::SecretValue;
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_core::manifests::{Manifest, arguments, list};
 use gauntlet_core::redact::plain;
-use serde_json::Value;
 use std::collections::BTreeSet;
 
 check_kinds! {
@@ -46,8 +45,7 @@ fn check_pods(workload: &Workload<'_>, is_key: plain::IsKey<'_>) -> Comparison {
             let Some(value) = variable["value"].as_str() else { continue };
             expect_no_secret(&mut comparison, format!("variable {name}"), plain::is_in_variable(name, value, is_key));
         }
-        let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(Value::as_str);
-        let words: Vec<&str> = words.collect();
+        let words: Vec<&str> = arguments(container).collect();
         if !words.is_empty() {
             let place = format!("arguments of {}", container["name"].as_str().unwrap_or_default());
             expect_no_secret(&mut comparison, place, plain::is_in_arguments(&words, is_key));

@@ -2,6 +2,7 @@
 
 use super::{Comparison, Context, rights};
 use gauntlet_core::check::{Check, CheckResult, Situation, Subject};
+use gauntlet_core::connections::declared;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::{Security, WorkloadEntry};
 use gauntlet_core::manifests::list;
@@ -49,8 +50,7 @@ fn check_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
 
 /// Checks workloads that the contract does not list, if it has a security context for them.
 fn check_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
-    let all = context.manifests.all.iter().copied();
-    let all = all.filter_map(|manifest| Workload::from_manifest(manifest).or_else(|| Workload::from_pod(manifest)));
+    let all = declared::workloads(context.manifests).into_iter();
     let is_listed = |found: &Workload<'_>| {
         let mut listed = context.deployment.listed_workloads();
         listed.any(|it| (it.namespace.as_str(), it.name.as_str()) == (found.namespace, found.name))
@@ -142,10 +142,7 @@ fn check_workload(context: &Context<'_>, promised: &WorkloadEntry) -> Vec<CheckR
         }
     }
     results.extend(context.result(WORKLOAD, Subject::workload(name), promised.promise.as_ref(), inventory));
-    let security = promised.security.as_ref();
-    let security =
-        security.and_then(|of| context.deployment.contract.security.iter().find(|it| it.name.value == of.value));
-    results.extend(security.and_then(|promised| {
+    results.extend(context.deployment.security_of(promised).and_then(|promised| {
         context.result(
             SECURITY,
             Subject::workload(name),

@@ -1,5 +1,6 @@
 //! Properties that were compared with a contract, and their promised and observed values.
 
+use crate::check::{Check, CheckResult};
 use crate::findings;
 use crate::words::list;
 use serde::{Deserialize, Serialize};
@@ -13,6 +14,13 @@ findings! {
             true => list(properties),
             false => differences.iter().map(PropertyDifference::to_string).collect::<Vec<String>>().join("; "),
         };
+}
+
+impl Compared {
+    /// The check holds if nothing differs, and is broken otherwise.
+    pub fn result(self, check: &Check) -> CheckResult {
+        if self.differences.is_empty() { check.held(self) } else { check.broken(self) }
+    }
 }
 
 /// The value of an object that does not exist, or of a field that is not set.

@@ -47,7 +47,7 @@ pub async fn clean(state_dir: &Path, provider: &dyn Provider) -> Cleaned {
         if record.keeps() {
             keep_clusters(state_dir, record.run(), provider, &mut cleaned);
         } else {
-            delete_clusters(state_dir, provider, |id| is_of(id, record.run()), &mut cleaned).await;
+            delete_clusters(state_dir, provider, |id| retained::is_of(id, record.run()), &mut cleaned).await;
         }
         let closed = heal_and_close(record, provider, &mut cleaned).await;
         cleaned.errors.extend(closed.err());
@@ -59,15 +59,11 @@ pub async fn clean(state_dir: &Path, provider: &dyn Provider) -> Cleaned {
 pub async fn end_orphans(state_dir: &Path, provider: &dyn Provider, cleaned: &mut Cleaned) {
     match RunRecord::alive(state_dir) {
         Ok(alive) => {
-            let is_orphan = |id: &str| !alive.iter().any(|run| is_of(id, run));
+            let is_orphan = |id: &str| !alive.iter().any(|run| retained::is_of(id, run));
             delete_clusters(state_dir, provider, is_orphan, cleaned).await;
         }
         Err(error) => cleaned.errors.push(error),
     }
-}
-
-fn is_of(id: &str, run: &str) -> bool {
-    id.strip_prefix(run).is_some_and(|rest| rest.starts_with('-'))
 }
 
 /// Marks clusters as retained whose run was killed before it could do so.
@@ -76,7 +72,7 @@ fn keep_clusters(state_dir: &Path, run: &str, provider: &dyn Provider, cleaned: 
         Ok(ids) => ids,
         Err(error) => return cleaned.errors.push(error),
     };
-    for id in ids.iter().filter(|id| is_of(id, run) && retained::why(state_dir, id).is_none()) {
+    for id in ids.iter().filter(|id| retained::is_of(id, run) && retained::why(state_dir, id).is_none()) {
         let why = format!("kept by run {run}, which was killed: --keep was given");
         cleaned.errors.extend(retained::note(state_dir, id, &why).err());
     }

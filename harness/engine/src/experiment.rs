@@ -15,12 +15,6 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use tokio_util::sync::CancellationToken;
 
-/// The observation made during a fault.
-#[derive(Debug, Clone, Copy)]
-pub struct Observed<T> {
-    pub seen: T,
-}
-
 impl ScenarioContext {
     /// Injects a fault, observes the system under it, and heals it. `None` where the fault had no effect,
     /// which makes the verdict inconclusive: there is nothing to observe then. The system recovers when this returns.
@@ -36,7 +30,7 @@ impl ScenarioContext {
         fault: F,
         control: &Control,
         observe: impl Future<Output = Result<T, Error>> + Send,
-    ) -> Result<Option<Observed<T>>, Error> {
+    ) -> Result<Option<T>, Error> {
         self.with_faults(vec![fault], control, observe).await
     }
 
@@ -49,7 +43,7 @@ impl ScenarioContext {
         faults: Vec<F>,
         control: &Control,
         observe: impl Future<Output = Result<T, Error>> + Send,
-    ) -> Result<Option<Observed<T>>, Error> {
+    ) -> Result<Option<T>, Error> {
         let has_api = !faults.iter().any(|fault| fault.disturbance().stops_control_plane());
         let tests = self.begin_tests(has_api).await?;
         self.save_endangered_logs(faults.iter().map(Fault::disturbance).collect()).await;
@@ -74,7 +68,7 @@ impl ScenarioContext {
             self.prove_healing(fault).await;
         }
         self.phase(Phase::Recovery);
-        Ok(Some(Observed { seen }))
+        Ok(Some(seen))
     }
 
     /// Runs `work` under a fault that only prepares it, such as the release that a rollback needs. The fault is

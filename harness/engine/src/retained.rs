@@ -60,13 +60,16 @@ pub fn all(state_dir: &Path) -> Result<BTreeMap<String, String>, Error> {
     Ok(ids.filter_map(|id| why(state_dir, &id).map(|why| (id, why))).collect())
 }
 
+pub(crate) fn is_of(id: &str, run: &str) -> bool {
+    id.strip_prefix(run).is_some_and(|rest| rest.starts_with('-'))
+}
+
 /// Removes the notes of a run whose clusters are deleted.
 ///
 /// # Errors
 /// The notes cannot be listed.
 pub fn forget_run(state_dir: &Path, run: &str) -> Result<(), Error> {
-    let is_of = |id: &&String| id.strip_prefix(run).is_some_and(|rest| rest.starts_with('-'));
-    all(state_dir)?.keys().filter(is_of).for_each(|id| forget(state_dir, id));
+    all(state_dir)?.keys().filter(|id| is_of(id, run)).for_each(|id| forget(state_dir, id));
     Ok(())
 }
 

@@ -7,7 +7,7 @@ use gauntlet_core::finding::Finding;
 use gauntlet_core::manifests::hook::sleep;
 use gauntlet_core::manifests::shell::{self, script};
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{is_tcp, list};
+use gauntlet_core::manifests::{arguments, is_tcp, list};
 use gauntlet_core::{dns, findings};
 use regex::{Captures, Regex};
 use serde_json::Value;
@@ -62,8 +62,7 @@ impl<'a> Lint<'a, '_> {
     fn never_answers(&self, workload: &Workload<'a>, container: &str, awaited: &Awaited) -> Option<Problem> {
         let name = awaited.name.as_str();
         let reference = Reference::InitContainer(container.to_owned());
-        let mut services = self.manifests.by_kind("Service");
-        let Some(service) = services.find(|it| (it.namespace(), it.name()) == (workload.namespace, name)) else {
+        let Some(service) = self.manifests.find("Service", workload.namespace, name) else {
             return Some(self.missing(workload.manifest, reference, "Service", name));
         };
         let spec = &service.object["spec"];
@@ -97,8 +96,7 @@ impl<'a> Lint<'a, '_> {
 
 /// Unqualified host names that a container waits for indefinitely.
 fn awaited(container: &Value) -> Vec<Awaited> {
-    let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(Value::as_str);
-    let Some(script) = script(&words.collect::<Vec<&str>>()) else { return vec![] };
+    let Some(script) = script(&arguments(container).collect::<Vec<&str>>()) else { return vec![] };
     let literal = |it: &Value| Some((it["name"].as_str()?.to_owned(), it["value"].as_str()?.to_owned()));
     let variables = list(container, "env").filter_map(literal).collect();
     let script = with_variables(&script.replace(OWN_NAMESPACE, ""), &variables);

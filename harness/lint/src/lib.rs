@@ -62,7 +62,7 @@ use gauntlet_core::manifests::pod_template::Place;
 use gauntlet_core::manifests::secret_source::{self, SecretSource};
 use gauntlet_core::manifests::selector::selects;
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, absent, list};
+use gauntlet_core::manifests::{Manifest, Manifests, absent, entries, list};
 use gauntlet_core::{Error, findings};
 use serde::Serialize;
 use serde_json::Value;
@@ -361,8 +361,7 @@ struct Pods<'a> {
 fn pods<'a>(manifests: &Manifests<'a>) -> Vec<Pods<'a>> {
     let template_pods = |manifest: &&'a Manifest| {
         let template = Place::find(&manifest.object, &Place::ALL)?.template(&manifest.object);
-        let labels = template["metadata"]["labels"].as_object().into_iter().flatten();
-        let labels = labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
+        let labels = entries(&template["metadata"]["labels"]);
         Some(Pods { manifest, namespace: manifest.namespace(), labels: labels.collect(), spec: &template["spec"] })
     };
     manifests.all.iter().filter_map(template_pods).collect()

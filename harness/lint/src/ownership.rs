@@ -45,8 +45,7 @@ fn new_disks<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<&'a str> {
     let templates = templates.filter_map(|it| Some((it["metadata"]["name"].as_str()?, &it["spec"])));
     let named = list(workload.spec(), "volumes").filter_map(|volume| {
         let source = Some(&volume["persistentVolumeClaim"]).filter(|it| it["readOnly"] != true)?;
-        let mut claims = lint.manifests.by_kind("PersistentVolumeClaim");
-        let claim = claims.find(|it| it.namespace() == workload.namespace && source["claimName"] == it.name())?;
+        let claim = lint.manifests.find("PersistentVolumeClaim", workload.namespace, source["claimName"].as_str()?)?;
         Some((volume["name"].as_str()?, &claim.object["spec"]))
     });
     templates.chain(named).filter(|(_, claim)| is_new_disk(claim)).map(|(name, _)| name).collect()

@@ -8,7 +8,7 @@ use gauntlet_core::finding::Finding;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::pod_template::service_account;
 use gauntlet_core::manifests::selector::{selects, service_selects};
-use gauntlet_core::manifests::{Manifest, list, replacement, target_port};
+use gauntlet_core::manifests::{Manifest, list, protocol, replacement, target_port};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -327,10 +327,6 @@ fn unknown_names<'r>(rule: &'r Value, pods: &[&Pods<'_>]) -> Vec<&'r str> {
     let unknown =
         list(rule, "ports").map(|port| &port["port"]).filter(|port| pods.iter().all(|it| it.port(port).is_none()));
     unknown.filter_map(Value::as_str).filter(|name| !is_added(name)).collect()
-}
-
-fn protocol(port: &Value) -> &str {
-    port["protocol"].as_str().unwrap_or("TCP")
 }
 
 /// Whether a rule allows any ingress to the pods on a port.

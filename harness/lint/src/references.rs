@@ -44,9 +44,7 @@ impl<'a> Lint<'a, '_> {
         let of_sources = used.filter_map(|needed| source(&needed).zip(needed.key));
         problems.extend(of_sources.filter(|(it, key)| it.lacks(key)).map(|(it, key)| not_in_source(it, key)));
         for needed in workload.needs().into_iter().filter(|needed| !is_made(needed.name) && source(needed).is_none()) {
-            let mut found = self.manifests.by_kind(needed.kind);
-            let found = found.find(|it| (it.namespace(), it.name()) == (workload.namespace, needed.name));
-            match (found, needed.key) {
+            match (self.manifests.find(needed.kind, workload.namespace, needed.name), needed.key) {
                 (Some(found), Some(key)) if !has_key(&found.object, key) => {
                     let object = format!("{} {}", needed.kind, needed.name);
                     let about = format!("{object} {key}");

@@ -6,7 +6,7 @@ use super::{Creator, Lint, Problem};
 use gauntlet_core::expectation::{Expectation, REFERS};
 use gauntlet_core::findings;
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, list, target_port};
+use gauntlet_core::manifests::{Manifest, entries, list, target_port};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -99,8 +99,7 @@ fn is_meant(from: &Manifest, selector: &Value, workload: &Workload<'_>) -> bool 
 
 /// Whether a selector would match these labels but for a typing error in one key or value.
 pub(super) fn nearly_selects(selector: &Value, labels: &BTreeMap<&str, &str>) -> bool {
-    let wanted = selector["matchLabels"].as_object().into_iter().flatten();
-    let wanted = wanted.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
+    let wanted = entries(&selector["matchLabels"]);
     let unmet: Vec<(&str, &str)> = wanted.filter(|(key, value)| labels.get(key) != Some(value)).collect();
     let [(key, value)] = unmet[..] else { return false };
     labels.iter().any(|(own_key, own_value)| is_misspelt(&format!("{key}={value}"), &format!("{own_key}={own_value}")))

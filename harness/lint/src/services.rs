@@ -68,9 +68,8 @@ impl<'a> Lint<'a, '_> {
             let asked = &webhook["clientConfig"]["service"];
             let namespace = asked["namespace"].as_str()?;
             let name = asked["name"].as_str()?;
-            let mut services = self.manifests.by_kind("Service");
             let service_name = format!("{namespace}/{name}");
-            let Some(service) = services.find(|it| (it.namespace(), it.name()) == (namespace, name)) else {
+            let Some(service) = self.manifests.find("Service", namespace, name) else {
                 return Some(self.missing_service(Reference::Webhook, namespace, name, &service_name));
             };
             let port = asked["port"].as_u64().unwrap_or(443);
@@ -120,8 +119,7 @@ impl<'a> Lint<'a, '_> {
     /// Why traffic to this Service port, given by number or name, reaches no pod. `from` is the referring object, if
     /// its reference names no namespace.
     fn leads_nowhere(&self, from: Option<&Manifest>, namespace: &str, name: &str, port: &Value) -> Option<Problem> {
-        let mut services = self.manifests.by_kind("Service");
-        let Some(service) = services.find(|it| (it.namespace(), it.name()) == (namespace, name)) else {
+        let Some(service) = self.manifests.find("Service", namespace, name) else {
             return Some(match from {
                 Some(from) => self.missing(from, Reference::Route, "Service", name),
                 None => self.missing_service(Reference::Route, namespace, name, name),

@@ -5,7 +5,7 @@ use super::Lint;
 use super::commands::{OWN_NAMESPACE, with_variables};
 use gauntlet_core::address::Address;
 use gauntlet_core::connections::mentions::Mention;
-use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::arguments;
 use gauntlet_core::manifests::shell::{self, Token};
 use gauntlet_core::manifests::workload::{PROBES, Workload};
 use serde_json::Value;
@@ -62,7 +62,7 @@ impl<'a> Lint<'a, '_> {
 
 /// The commands on which the `command` and `args` of `source` depend, each as its words.
 fn required(source: &Value, variables: &BTreeMap<String, String>, must_succeed: bool) -> Vec<Vec<String>> {
-    let words: Vec<&str> = list(source, "command").chain(list(source, "args")).filter_map(Value::as_str).collect();
+    let words: Vec<&str> = arguments(source).collect();
     let Some(script) = shell::script(&words) else {
         let command = words.iter().map(|word| with_variables(word, variables)).collect();
         return Vec::from_iter(must_succeed.then_some(command));

@@ -84,8 +84,7 @@ impl<'a> Lint<'a, '_> {
             let path = mount["subPath"].as_str().map(|path| path.trim_matches('/')).filter(|path| !path.is_empty())?;
             let source = &list(workload.spec(), "volumes").find(|volume| volume["name"] == mount["name"])?["configMap"];
             let name = source["name"].as_str().filter(|_| source["optional"] != true)?;
-            let mut maps = self.manifests.by_kind("ConfigMap");
-            let map = maps.find(|map| (map.namespace(), map.name()) == (workload.namespace, name))?;
+            let map = self.manifests.find("ConfigMap", workload.namespace, name)?;
             // An empty ConfigMap is filled in elsewhere.
             if ["data", "binaryData"].iter().all(|part| map.object[*part].is_null()) {
                 return None;

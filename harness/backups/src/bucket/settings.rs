@@ -2,7 +2,7 @@
 
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::{arguments, list};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::Api;
@@ -32,8 +32,7 @@ impl Settings {
         let mut settings = Self::default();
         for container in containers(spec) {
             settings.variables.extend(variables(ctx, namespace, container).await?);
-            let words = list(container, "command").chain(list(container, "args")).filter_map(Value::as_str);
-            settings.texts.push(words.collect::<Vec<&str>>().join(" "));
+            settings.texts.push(arguments(container).collect::<Vec<&str>>().join(" "));
         }
         for volume in list(spec, "volumes") {
             for source in list(&volume["projected"], "sources").chain([volume]) {

@@ -179,7 +179,7 @@ impl<'a> BackupTrial<'a> {
                 let fault = self.hold(pod)?;
                 let rest = self.go_down(outages, down + 1, control.clone());
                 let observed = self.ctx.with_fault(fault, &control, rest).await?;
-                return Ok(observed.map(|observed| observed.seen).unwrap_or_default());
+                return Ok(observed.unwrap_or_default());
             }
             if !outage.readable && !self.becomes_unreadable(outage).await {
                 return Ok(Vec::new());

@@ -3,7 +3,7 @@
 use super::separate_ports::SeparatePorts;
 use crate::address::{self, Address};
 use crate::manifests::workload::Workload;
-use crate::manifests::{Manifests, list};
+use crate::manifests::{Manifests, arguments, list};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -92,8 +92,7 @@ pub fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Me
             }
             found.extend(mentions.into_iter().map(|it| Mention { may_be_shared, ..it }));
         }
-        let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(Value::as_str);
-        let command = expanded(&words.collect::<Vec<&str>>().join(" "), &variables);
+        let command = expanded(&arguments(container).collect::<Vec<&str>>().join(" "), &variables);
         let setting = format!("command of {}", container["name"].as_str().unwrap_or_default());
         found.extend(in_text(&command, &setting, &ports));
     }
@@ -116,8 +115,8 @@ fn files<'a>(manifests: &Manifests<'a>, workload: &Workload<'_>) -> Vec<(String,
     let volumes = list(workload.spec(), "volumes").flat_map(|it| list(&it["projected"], "sources").chain([it]));
     let mut found = Vec::new();
     for source in volumes.map(|volume| &volume["configMap"]) {
-        let mut maps = manifests.by_kind("ConfigMap").filter(|it| it.namespace() == workload.namespace);
-        let Some(map) = maps.find(|it| source["name"] == it.name()) else { continue };
+        let Some(name) = source["name"].as_str() else { continue };
+        let Some(map) = manifests.find("ConfigMap", workload.namespace, name) else { continue };
         for (key, text) in map.object["data"].as_object().into_iter().flatten() {
             if source["items"].is_null() || list(source, "items").any(|item| item["key"] == *key) {
                 found.extend(text.as_str().map(|text| (format!("{key} of ConfigMap {}", map.name()), text)));

@@ -141,6 +141,12 @@ impl<'a> Deployment<'a> {
         self.objects().filter_map(ObjectFields::default_resources)
     }
 
+    /// The security context that a workload names.
+    pub fn security_of(self, workload: &WorkloadEntry) -> Option<&'a Security> {
+        let name = workload.security.as_ref()?;
+        self.contract.security.iter().find(|security| security.name.value == name.value)
+    }
+
     /// Security contexts that also apply to unlisted workloads, if their promise applies to this overlay.
     pub fn security_of_unlisted(self) -> impl Iterator<Item = &'a Security> {
         let is_promised = move |id| self.is_promised(id);

@@ -56,7 +56,7 @@ impl<'a> Container<'a> {
 
     /// The items of `command` and `args`.
     pub fn arguments(&self) -> impl Iterator<Item = &'a str> + use<'a> {
-        list(self.spec, "command").chain(list(self.spec, "args")).filter_map(Value::as_str)
+        super::arguments(self.spec)
     }
 
     /// Whether its command line, or a script in it, starts one of these programs.
@@ -231,7 +231,7 @@ impl<'a> Container<'a> {
     }
 
     fn object(&self, kind: &str, name: &str) -> Option<&'a Manifest> {
-        self.manifests.by_kind(kind).find(|it| it.namespace() == self.workload.namespace && it.name() == name)
+        self.manifests.find(kind, self.workload.namespace, name)
     }
 
     fn entry(&self, kind: &str, name: &str, key: &str) -> ConfigValue {

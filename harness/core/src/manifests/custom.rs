@@ -27,14 +27,15 @@ pub fn is_passive(custom: &Manifest) -> bool {
 /// The custom resources for which an operator may create something. With `only_defined`, only those whose definitions
 /// are among the manifests.
 pub fn active(manifests: &[Manifest], only_defined: bool) -> Vec<&Manifest> {
-    let defines = |definition: &Manifest, custom: &Manifest| {
-        let spec = &definition.object["spec"];
-        definition.kind() == "CustomResourceDefinition"
-            && spec["group"] == custom.group()
-            && spec["names"]["kind"] == custom.kind()
-    };
     let is_wanted = |custom: &&Manifest| !only_defined || manifests.iter().any(|it| defines(it, custom));
     manifests.iter().filter(|it| !is_of_kubernetes(it.group()) && !is_passive(it)).filter(is_wanted).collect()
+}
+
+pub(super) fn defines(definition: &Manifest, custom: &Manifest) -> bool {
+    let spec = &definition.object["spec"];
+    definition.kind() == "CustomResourceDefinition"
+        && spec["group"] == custom.group()
+        && spec["names"]["kind"] == custom.kind()
 }
 
 fn owners(object: &Value) -> impl Iterator<Item = &Value> {

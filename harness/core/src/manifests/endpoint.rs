@@ -185,7 +185,8 @@ pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
     services.collect()
 }
 
-fn is_headless(service: &Manifest) -> bool {
+/// Whether a Service has no cluster IP.
+pub fn is_headless(service: &Manifest) -> bool {
     service.object["spec"]["clusterIP"] == "None"
 }
 

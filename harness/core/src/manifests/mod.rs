@@ -207,8 +207,7 @@ impl<'a> Manifests<'a> {
     /// The variables of a container whose values are in the manifests: literal ones and those from ConfigMaps.
     pub fn environment(&self, namespace: &str, container: &Value) -> BTreeMap<String, String> {
         let field = |kind: &str, source: &Value, field: &str| {
-            let is_it = |it: &&Manifest| it.namespace() == namespace && source["name"] == it.name();
-            self.by_kind(kind).find(is_it).and_then(|it| it.object[field].as_object())
+            source["name"].as_str().and_then(|name| self.find(kind, namespace, name)?.object[field].as_object())
         };
         let data = |source: &Value| field("ConfigMap", source, "data");
         let mut variables = BTreeMap::new();
@@ -238,19 +237,19 @@ impl<'a> Manifests<'a> {
 
     /// Custom resources of kinds that the manifests do not define.
     pub fn undefined(&self) -> impl Iterator<Item = &'a Manifest> {
-        let is_defined = |manifest: &Manifest| {
-            self.by_kind("CustomResourceDefinition").any(|definition| {
-                let spec = &definition.object["spec"];
-                spec["group"] == manifest.group() && spec["names"]["kind"] == manifest.kind()
-            })
-        };
+        let is_defined = |manifest: &Manifest| self.all.iter().any(|other| custom::defines(other, manifest));
         let foreign = self.all.iter().copied().filter(|manifest| !is_of_kubernetes(manifest.group()));
         foreign.filter(move |manifest| !is_defined(manifest))
     }
 
     /// Whether there is an object of that kind and name.
     pub fn has(&self, kind: &str, namespace: &str, name: &str) -> bool {
-        self.by_kind(kind).any(|manifest| manifest.namespace() == namespace && manifest.name() == name)
+        self.find(kind, namespace, name).is_some()
+    }
+
+    /// The first object of that kind and name.
+    pub fn find(&self, kind: &str, namespace: &str, name: &str) -> Option<&'a Manifest> {
+        self.by_kind(kind).find(|manifest| manifest.namespace() == namespace && manifest.name() == name)
     }
 
     /// The workloads in a namespace whose pods a selector matches.
@@ -334,7 +333,12 @@ pub fn target_port(port: &Value) -> &Value {
 }
 
 pub fn is_tcp(port: &Value) -> bool {
-    port["protocol"].as_str().is_none_or(|protocol| protocol == "TCP")
+    protocol(port) == "TCP"
+}
+
+/// The protocol of a port of a container, a Service or a policy.
+pub fn protocol(port: &Value) -> &str {
+    port["protocol"].as_str().unwrap_or("TCP")
 }
 
 /// A number of replicas. One that the API refuses as too large is cut to the largest, so that sums cannot overflow.
@@ -353,7 +357,17 @@ pub fn nested(value: &Value) -> impl Iterator<Item = &Value> {
     })
 }
 
+/// The items of a container's `command` and `args`.
+pub fn arguments(container: &Value) -> impl Iterator<Item = &str> {
+    list(container, "command").chain(list(container, "args")).filter_map(Value::as_str)
+}
+
 /// The items of a list field; empty if the field is absent.
 pub fn list<'a>(object: &'a Value, key: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
     object[key].as_array().into_iter().flatten()
+}
+
+/// The entries of a map whose values are text, such as labels; empty if the map is absent.
+pub fn entries(map: &Value) -> impl Iterator<Item = (&str, &str)> {
+    map.as_object().into_iter().flatten().filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)))
 }

@@ -3,7 +3,7 @@
 pub use gauntlet_api_formats::replacement::{ANNOTATION, hosts};
 
 use super::workload::Workload;
-use super::{Manifest, Manifests, list, target_port};
+use super::{Manifest, Manifests, list, protocol, target_port};
 use crate::{address, dns};
 use gauntlet_api_formats::replacement::closeness;
 use serde_json::{Value, json};
@@ -132,10 +132,6 @@ fn lets_out(policy: &Value, port: &Value) -> bool {
             && (list(rule, "ports").next().is_none() || list(rule, "ports").any(is_it))
     };
     restricts_egress(policy) && list(policy, "egress").any(opens)
-}
-
-fn protocol(port: &Value) -> &str {
-    port["protocol"].as_str().unwrap_or("TCP")
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@
 use super::container::Container;
 use super::settings::Settings;
 use super::workload::{Workload, container_ports};
-use super::{Manifests, image, list};
+use super::{Manifests, arguments, image};
 use serde_json::Value;
 
 /// The kind of store that a workload is.
@@ -188,8 +188,7 @@ pub fn protocol(container: &Value) -> Option<(&'static str, u16)> {
 }
 
 fn is_sentinel(container: &Value) -> bool {
-    let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(Value::as_str);
-    let command_line = words.collect::<Vec<&str>>().join(" ");
+    let command_line = arguments(container).collect::<Vec<&str>>().join(" ");
     ["redis-sentinel", "valkey-sentinel", "--sentinel"].iter().any(|word| command_line.contains(word))
 }
 

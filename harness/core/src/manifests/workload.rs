@@ -3,7 +3,7 @@
 use super::autoscaler::scaling;
 use super::pod_template::{KINDS, Place};
 use super::selector::selects;
-use super::{Manifest, count, is_tcp, list};
+use super::{Manifest, arguments, count, entries, is_tcp, list};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -90,9 +90,7 @@ impl<'a> Workload<'a> {
 
     /// The pod labels. A Job whose template has none gets its job-name label.
     pub fn labels(&self) -> BTreeMap<&'a str, &'a str> {
-        let labels = self.template()["metadata"]["labels"].as_object();
-        let labels = labels.into_iter().flatten().filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
-        let mut labels: BTreeMap<&str, &str> = labels.collect();
+        let mut labels: BTreeMap<&str, &str> = entries(&self.template()["metadata"]["labels"]).collect();
         if labels.is_empty() && self.kind == "Job" {
             labels.insert("batch.kubernetes.io/job-name", self.name);
         }
@@ -183,9 +181,7 @@ impl<'a> Workload<'a> {
 
     /// The command and arguments of each container, one line per container.
     pub fn commands(&self) -> String {
-        let arguments = |container: &'a Value| ["command", "args"].into_iter().flat_map(|key| list(container, key));
-        let line =
-            |container: &'a Value| arguments(container).filter_map(Value::as_str).collect::<Vec<&str>>().join(" ");
+        let line = |container: &'a Value| arguments(container).collect::<Vec<&str>>().join(" ");
         self.all_containers().map(line).collect::<Vec<String>>().join("\n")
     }
 

@@ -5,6 +5,7 @@ use gauntlet_chaos::database_migration::{DatabaseMigration, FailingMigration};
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
 use gauntlet_chaos::upgrade::Upgrade;
 use gauntlet_clients::{inferred, pods};
+use gauntlet_cluster::ready::find;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::Error;
@@ -103,19 +104,16 @@ pub fn keeps_old_pods(deployment: &v1::Deployment) -> bool {
 
 /// Whether the workload's controller replaces its pods automatically.
 pub(crate) fn rolls(workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
-    let is_it = |namespace: Option<String>, name: String| {
-        namespace.as_ref() == Some(&workload.namespace) && name == workload.name
-    };
     match workload.kind.as_str() {
         // A paused Deployment does not complete its restart, which is a finding.
         "Deployment" => true,
         "StatefulSet" => {
-            let object = snapshot.stateful_sets.iter().find(|it| is_it(it.namespace(), it.name_any()));
+            let object = find(&snapshot.stateful_sets, (&workload.namespace, &workload.name));
             let strategy = object.and_then(|it| it.spec.as_ref()?.update_strategy.as_ref()?.type_.clone());
             object.is_some() && strategy.as_deref() != Some("OnDelete")
         }
         "DaemonSet" => {
-            let object = snapshot.daemon_sets.iter().find(|it| is_it(it.namespace(), it.name_any()));
+            let object = find(&snapshot.daemon_sets, (&workload.namespace, &workload.name));
             let strategy = object.and_then(|it| it.spec.as_ref()?.update_strategy.as_ref()?.type_.clone());
             object.is_some() && strategy.as_deref() != Some("OnDelete")
         }

@@ -1,7 +1,8 @@
 //! The workloads and pods that faults hit, and their names in an experiment.
 
 use super::Target;
-use gauntlet_cluster::ready::is_finished;
+use gauntlet_cluster::ready::{is_finished, is_running};
+use gauntlet_cluster::running;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::Error;
 use gauntlet_core::contract::store::Store;
@@ -35,8 +36,7 @@ impl Victim {
     }
 
     pub fn is_running(&self) -> bool {
-        let mut containers = self.pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
-        containers.any(|container| container.state.as_ref().is_some_and(|state| state.running.is_some()))
+        running::statuses(&self.pod).iter().any(is_running)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use gauntlet_chaos::full_volume::VolumesFull;
 use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::volumes::claims_of;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_engine::ScenarioContext;
@@ -25,9 +26,7 @@ pub(super) async fn filled(ctx: &ScenarioContext, workloads: &[WorkloadRef]) -> 
 /// A claim cannot be read.
 pub async fn provisioned(ctx: &ScenarioContext, workload: &WorkloadRef) -> Result<BTreeMap<String, String>, Error> {
     let snapshot = ctx.view().snapshot();
-    let mounted = workload.pods(&snapshot).filter_map(|pod| pod.spec.as_ref()?.volumes.as_ref()).flatten();
-    let claims: Vec<String> =
-        mounted.filter_map(|it| Some(it.persistent_volume_claim.as_ref()?.claim_name.clone())).collect();
+    let claims: Vec<String> = workload.pods(&snapshot).flat_map(|pod| claims_of(pod)).collect();
     let api = Api::<PersistentVolumeClaim>::namespaced(ctx.access().client.clone(), &workload.namespace);
     let mut volumes = BTreeMap::new();
     for name in claims {

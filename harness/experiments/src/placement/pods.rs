@@ -3,6 +3,7 @@
 use gauntlet_cluster::nodes::is_controlled;
 use gauntlet_cluster::ready::is_finished;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::volumes::claims_of;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::selector;
@@ -25,10 +26,10 @@ pub fn node_of(pod: &Pod) -> Option<&String> {
 pub fn bound_pods<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<(&'a VolumePromise, String, Arc<Pod>)> {
     let mut found = Vec::new();
     for promised in deployment.entries::<VolumePromise>().filter(|promised| promised.bound_to_node) {
-        let is_meant = |claim: &&str| promised.claims.iter().any(|it| pattern::matches(it.as_str(), claim));
+        let is_meant = |claim: &String| promised.claims.iter().any(|name| pattern::matches(name.as_str(), claim));
         let pods = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&promised.namespace.value));
         for pod in pods.filter(|pod| is_replaced_when_deleted(pod)) {
-            found.extend(claims_of(pod).find(is_meant).map(|claim| (promised, claim.to_owned(), pod.clone())));
+            found.extend(claims_of(pod).into_iter().find(is_meant).map(|claim| (promised, claim, pod.clone())));
         }
     }
     found
@@ -37,9 +38,4 @@ pub fn bound_pods<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<(&
 /// DaemonSets create no pod for another node.
 fn is_replaced_when_deleted(pod: &Pod) -> bool {
     is_controlled(pod) && !is_finished(pod) && pod.owner_references().iter().all(|owner| owner.kind != "DaemonSet")
-}
-
-pub fn claims_of(pod: &Pod) -> impl Iterator<Item = &str> {
-    let volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
-    volumes.filter_map(|volume| Some(volume.persistent_volume_claim.as_ref()?.claim_name.as_str()))
 }

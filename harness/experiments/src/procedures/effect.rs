@@ -6,11 +6,9 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{jobs, nodes, ready};
 use gauntlet_core::contract::Deployment;
 use k8s_openapi::api::apps::v1;
-use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec};
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 /// Pod templates of Deployments, by namespace and name.
 pub type Templates = BTreeMap<(String, String), PodTemplateSpec>;
@@ -41,9 +39,8 @@ impl<'a> Expected<'a> {
                 workloads.iter().flat_map(|workload| workload.pods(snapshot)).filter_map(|pod| pod.uid()).collect()
             }
             Effect::JobSucceeded(_) => {
-                let jobs: Vec<WorkloadRef> = expected.workloads().collect();
-                let is_it = |job: &&Arc<Job>| jobs.iter().any(|it| is(it, &***job));
-                snapshot.jobs.iter().filter(is_it).filter_map(|job| job.uid()).collect()
+                let found = |job: WorkloadRef| ready::find(&snapshot.jobs, (&job.namespace, &job.name));
+                expected.workloads().filter_map(found).filter_map(|job| job.uid()).collect()
             }
             Effect::Drained => {
                 snapshot.pods.iter().filter(|pod| leaves(pod, node)).filter_map(|pod| pod.uid()).collect()
@@ -77,7 +74,7 @@ impl<'a> Expected<'a> {
 
     fn unmet_by_deployment(&self, workload: &WorkloadRef, snapshot: &Snapshot) -> Option<String> {
         let name = &workload.name;
-        let Some(found) = snapshot.deployments.iter().find(|it| is(workload, &***it)) else {
+        let Some(found) = ready::find(&snapshot.deployments, (&workload.namespace, &workload.name)) else {
             return Some(format!("there is no Deployment {name}"));
         };
         let left = workload.pods(snapshot).filter(|pod| self.is_old(pod)).count();
@@ -94,7 +91,7 @@ impl<'a> Expected<'a> {
     }
 
     fn unmet_by_job(&self, job: &WorkloadRef, snapshot: &Snapshot) -> Option<String> {
-        let found = snapshot.jobs.iter().find(|it| is(job, &***it));
+        let found = ready::find(&snapshot.jobs, (&job.namespace, &job.name));
         if found.and_then(|found| found.uid()).is_some_and(|uid| self.old.contains(&uid)) {
             return Some(format!("{} has not been recreated", job.name));
         }
@@ -120,10 +117,6 @@ impl<'a> Expected<'a> {
     fn is_old(&self, pod: &Pod) -> bool {
         pod.uid().is_some_and(|uid| self.old.contains(&uid))
     }
-}
-
-fn is(workload: &WorkloadRef, object: &impl kube::Resource) -> bool {
-    object.meta().name.as_ref() == Some(&workload.name) && object.meta().namespace.as_ref() == Some(&workload.namespace)
 }
 
 /// Whether a drain evicts the pod: it skips DaemonSet pods and finished pods.
@@ -158,6 +151,7 @@ mod tests {
     use super::*;
     use gauntlet_core::yaml;
     use serde_json::{Value, json};
+    use std::sync::Arc;
 
     const SHOP: &str = "
 name: shop

@@ -452,11 +452,7 @@ impl Fault for Commands {
             other.map_or(Ok(()), |other| Err(format!("{} does not yet", other.name_any())))
         };
         let what = "Deployments to run their original images";
-        let progress = fault_context.progress.as_ref();
-        match fault_context.view.wait_for(what, SETTLES_WITHIN, progress, restored).await {
-            Ok(()) => Proof::Shown(ImagesRestored.into()),
-            Err(late) => Proof::Missing(late.into()),
-        }
+        fault_context.prove(what, SETTLES_WITHIN, restored, ImagesRestored.into()).await
     }
 }
 

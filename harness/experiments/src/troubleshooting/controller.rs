@@ -2,6 +2,7 @@
 
 use gauntlet_clients::component_pod::ComponentPod;
 use gauntlet_cluster::access::error_message;
+use gauntlet_cluster::ready::is_running;
 use gauntlet_conformance::identity;
 use gauntlet_core::Error;
 use gauntlet_core::address::{Address, service_names};
@@ -10,7 +11,7 @@ use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_inspections::ingress::proxy;
 use gauntlet_inspections::ingress::table::{Route, routes};
-use k8s_openapi::api::core::v1::{ContainerStatus, Pod, Service};
+use k8s_openapi::api::core::v1::{Pod, Service};
 use k8s_openapi::api::networking::v1::Ingress;
 use kube::Api;
 use serde::Deserialize;
@@ -100,10 +101,9 @@ impl<'a> Controller<'a> {
         // Nothing listens on this port, so the pod is never ready and no Service routes to it.
         let never = json!({"tcpSocket": {"port": 9}, "periodSeconds": 60});
         let component = ComponentPod::start(ctx, proxy::identity(), json!({}), vec![], never).await?;
-        let runs = |status: &ContainerStatus| status.state.as_ref().is_some_and(|state| state.running.is_some());
         let all_run = |pod: &Pod| {
             let statuses = pod.status.as_ref().and_then(|status| status.container_statuses.as_ref());
-            statuses.is_some_and(|statuses| statuses.iter().all(runs))
+            statuses.is_some_and(|statuses| statuses.iter().all(is_running))
         };
         match component.is_up(STARTS_WITHIN, all_run).await? {
             true => Ok(Self { ctx, component }),

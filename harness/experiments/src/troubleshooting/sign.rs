@@ -1,7 +1,8 @@
 //! Detects symptoms from the status of pods, Services and autoscalers. Pure.
 
 use super::section::Sign;
-use gauntlet_cluster::ready::{is_finished, is_ready};
+use gauntlet_cluster::ready::{is_finished, is_ready, statuses};
+use gauntlet_cluster::volumes::claims_of;
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::core::v1::{Container, ContainerStatus, PersistentVolumeClaim, Pod};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
@@ -52,12 +53,8 @@ pub fn pending_claim(pods: &[&Arc<Pod>], claims: &[PersistentVolumeClaim]) -> Op
         let claim = claims.iter().find(|claim| claim.name_any() == name);
         claim.and_then(|claim| claim.status.as_ref()?.phase.as_deref()) == Some("Pending")
     };
-    let waiting = pods.iter().filter(|pod| is_unschedulable(pod)).filter_map(|pod| pod.spec.as_ref());
-    let mut names = waiting.flat_map(|spec| spec.volumes.iter().flatten()).filter_map(|volume| {
-        let claim = volume.persistent_volume_claim.as_ref()?;
-        Some(claim.claim_name.clone())
-    });
-    names.find(|name| is_pending(name))
+    let waiting = pods.iter().filter(|pod| is_unschedulable(pod));
+    waiting.flat_map(|pod| claims_of(pod)).find(|name| is_pending(name))
 }
 
 /// Why the autoscaler cannot compute a replica count.
@@ -65,13 +62,6 @@ pub fn not_scaled(autoscaler: &HorizontalPodAutoscaler) -> Option<String> {
     let conditions = autoscaler.status.as_ref()?.conditions.as_ref()?;
     let inactive = conditions.iter().find(|it| it.type_ == "ScalingActive" && it.status == "False")?;
     Some(inactive.message.clone().unwrap_or_default())
-}
-
-fn statuses(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
-    let status = pod.status.as_ref();
-    let initial = status.and_then(|status| status.init_container_statuses.as_ref());
-    let others = status.and_then(|status| status.container_statuses.as_ref());
-    initial.into_iter().chain(others).flatten()
 }
 
 /// Whether the pod is unschedulable. The phase is not enough: every new pod is briefly `Pending`.

@@ -1,12 +1,13 @@
 //! `deployment.conformance`: the manifests are compared with everything that the contract says of them.
 //! It needs no cluster.
 
+use super::manifests::already_decided;
 use super::store_settings;
 use gauntlet_core::admission::Answers;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::{CheckResult, Error, Finding, Info, findings};
-use gauntlet_engine::{InspectionContext, Plan, Scenario};
+use gauntlet_core::{CheckResult, Finding, Info, findings};
+use gauntlet_engine::{Plan, Scenario};
 use gauntlet_stores::driver;
 use serde_json::Value;
 
@@ -37,13 +38,11 @@ impl Scenario for Conformance {
         if compared.is_empty() && settings.filter_map(|setting| setting.promise).next().is_none() {
             return Err(NothingToCompare.into());
         }
-        let contexts = deployment.workloads().flat_map(|workload| &workload.security);
-        let contexts =
-            contexts.filter_map(|name| deployment.contract.security.iter().find(|it| it.name.value == name.value));
+        let contexts = deployment.workloads().filter_map(|workload| deployment.security_of(workload));
         let contexts = contexts.chain(deployment.security_of_unlisted()).flat_map(|context| &context.promise);
         let sized =
             deployment.workloads().filter(|workload| workload.replicas_in.contains_key(deployment.overlay_name));
-        let plan = Plan::inspection(|ctx| self.run(ctx)).judges(compared.iter().map(|result| &result.check.promise));
+        let plan = Plan::inspection(already_decided).judges(compared.iter().map(|result| &result.check.promise));
         Ok(vec![plan.judges(contexts).judges(sized.flat_map(|workload| &workload.replicas_promise))])
     }
 
@@ -63,16 +62,11 @@ impl Scenario for Conformance {
     }
 }
 
-impl Conformance {
-    async fn run(&self, _ctx: &InspectionContext) -> Result<(), Error> {
-        Err(Error::harness("this scenario is decided by the manifests alone"))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::systems;
+    use gauntlet_core::Error;
     use gauntlet_core::accepted::counted;
     use gauntlet_core::{Outcome, yaml};
     use std::collections::BTreeMap;

@@ -41,7 +41,7 @@ impl Scenario for Manifests {
     }
 
     fn plan<'a>(&'a self, _: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        Ok(vec![Plan::inspection(|ctx| self.run(ctx))])
+        Ok(vec![Plan::inspection(already_decided)])
     }
 
     fn asks_api_server(&self, _: Deployment<'_>, _: &[Value]) -> bool {
@@ -94,10 +94,8 @@ impl Scenario for Manifests {
     }
 }
 
-impl Manifests {
-    async fn run(&self, _ctx: &InspectionContext) -> Result<(), Error> {
-        Err(Error::harness("this scenario is decided by the manifests alone"))
-    }
+pub(super) async fn already_decided(_ctx: &InspectionContext) -> Result<(), Error> {
+    Err(Error::harness("this scenario is decided by the manifests alone"))
 }
 
 /// The result for an accepted finding. Its subject is the id, by which the engine accepts this result and no other.

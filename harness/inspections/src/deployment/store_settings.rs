@@ -40,14 +40,10 @@ fn check_store(
         let default = || is_known(found, configured).then_some(setting.default.as_str());
         let value = (setting.read)(configured, setting.name).or_else(default)?;
         let check = Check::new(scenario, setting.check, promise.as_str()).about(Subject::workload(found.name));
-        let compared = |differences| Compared { properties: vec![setting.name.to_owned()], differences };
         let difference = PropertyDifference::new(setting.name, setting.expected.as_str(), value);
-        let check = check.when(Situation::NoFault);
-        Some(if setting.is_met_by(value) {
-            check.held(compared(vec![]))
-        } else {
-            check.broken(compared(vec![difference]))
-        })
+        let differences = if setting.is_met_by(value) { vec![] } else { vec![difference] };
+        let compared = Compared { properties: vec![setting.name.to_owned()], differences };
+        Some(compared.result(&check.when(Situation::NoFault)))
     });
     results.collect()
 }

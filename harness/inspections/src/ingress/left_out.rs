@@ -9,7 +9,7 @@ use super::kinds::{
 use super::table::{ANNOTATIONS, Owner};
 use super::tls_versions::CONFIG_MAP;
 use crate::unimplemented::Setting;
-use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_core::manifests::{Manifest, entries, list};
 use gauntlet_core::{CheckKind, pattern};
 use serde_json::Value;
 
@@ -89,10 +89,6 @@ fn other_class(ingress: &Manifest) -> Option<&str> {
 
 fn hosts(ingress: &Manifest) -> impl Iterator<Item = &Value> {
     list(&ingress.object["spec"], "rules").map(|rule| &rule["host"])
-}
-
-fn entries(map: &Value) -> impl Iterator<Item = (&str, &str)> {
-    map.as_object().into_iter().flatten().filter_map(|(name, value)| Some((name.as_str(), value.as_str()?)))
 }
 
 fn is_any(patterns: &str, name: &str) -> bool {

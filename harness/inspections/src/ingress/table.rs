@@ -125,8 +125,7 @@ fn has_certificate(spec: &Value, host: &Value) -> bool {
 }
 
 pub fn service_of<'a>(manifests: &Manifests<'a>, namespace: &str, backend: &Value) -> Option<&'a Manifest> {
-    let name = backend["name"].as_str()?;
-    manifests.by_kind("Service").find(|service| (service.namespace(), service.name()) == (namespace, name))
+    manifests.find("Service", namespace, backend["name"].as_str()?)
 }
 
 fn address(manifests: &Manifests<'_>, namespace: &str, backend: &Value) -> Option<String> {

@@ -4,10 +4,11 @@
 use super::targets::{Target, configuration, gone};
 use gauntlet_clients::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
+use gauntlet_cluster::ready::is_running;
 use gauntlet_core::Error;
 use gauntlet_core::manifests::list;
 use gauntlet_engine::InspectionContext;
-use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
+use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -141,10 +142,9 @@ impl<'a> Prometheus<'a> {
     }
 
     async fn started(&self, sides: &[Side]) -> Result<(), Error> {
-        let runs = |status: &ContainerStatus| status.state.as_ref().is_some_and(|state| state.running.is_some());
         let all_run = |pod: &Pod| {
             let statuses = pod.status.as_ref().and_then(|status| status.container_statuses.as_ref());
-            statuses.is_some_and(|statuses| statuses.iter().all(runs))
+            statuses.is_some_and(|statuses| statuses.iter().all(is_running))
         };
         if !self.component.is_up(STARTS_WITHIN, all_run).await? {
             return Err(Error::harness("Prometheus does not start"));

@@ -9,7 +9,7 @@ use crate::unimplemented::{self, Setting};
 use gauntlet_cluster::running;
 use gauntlet_core::contract::policy::{self, Discovery};
 use gauntlet_core::manifests::selector::selects;
-use gauntlet_core::manifests::{Manifest, list, target_port};
+use gauntlet_core::manifests::{Manifest, entries, list, target_port};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::discovery::v1::{Endpoint, EndpointPort, EndpointSlice};
 use kube::ResourceExt;
@@ -103,8 +103,7 @@ pub fn unimplemented_settings(monitor: &Value) -> Vec<Setting> {
 }
 
 fn labels(object: &Value) -> BTreeMap<&str, &str> {
-    let labels = object["metadata"]["labels"].as_object().into_iter().flatten();
-    labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?))).collect()
+    entries(&object["metadata"]["labels"]).collect()
 }
 
 /// Whether a monitor selects an object. Without a namespace selector, only the monitor's own namespace matches.

@@ -76,8 +76,7 @@ struct Promised<'a> {
 
 fn promised(deployment: Deployment<'_>) -> Vec<Promised<'_>> {
     let promised = deployment.workloads().filter_map(|workload| {
-        let name = workload.security.as_ref()?.as_str();
-        let security = deployment.contract.security.iter().find(|security| security.name.as_str() == name)?;
+        let security = deployment.security_of(workload)?;
         Some(Promised { workload, security, promise: security.promise.as_ref()?.as_str() })
     });
     promised.filter(|promised| confinement::is_restricted(promised.security)).collect()
@@ -101,9 +100,7 @@ impl Scenario for SecurityPods {
         if promised(deployment).is_empty() {
             return Err(NoPodSecurityPromised.into());
         }
-        let named = deployment.workloads().flat_map(|workload| &workload.security);
-        let contexts =
-            named.filter_map(|name| deployment.contract.security.iter().find(|it| it.name.value == name.value));
+        let contexts = deployment.workloads().filter_map(|workload| deployment.security_of(workload));
         Ok(vec![Plan::inspection(|ctx| self.run(ctx)).judges(contexts.flat_map(|context| &context.promise))])
     }
 }
@@ -234,7 +231,7 @@ fn to_inspect(pod: &Pod) -> Result<Vec<InspectedContainer>, Finding> {
         .status
         .iter()
         .flat_map(|status| status.container_statuses.iter().chain(&status.init_container_statuses).flatten());
-    let runs = |status: &&ContainerStatus| status.state.as_ref().is_some_and(|state| state.running.is_some());
+    let runs = |status: &&ContainerStatus| ready::is_running(status);
     let to_inspect = statuses.filter(runs).enumerate().map(|(index, status)| InspectedContainer {
         namespace: namespace.clone(),
         pod: name.clone(),

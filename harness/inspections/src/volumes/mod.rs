@@ -144,10 +144,6 @@ fn missing(patterns: &[&str], claims: &[PersistentVolumeClaim]) -> Vec<PropertyD
     missing.map(|name| PropertyDifference::missing(format!("PersistentVolumeClaim {name}"))).collect()
 }
 
-fn difference(property: String, expected: &str, found: &str) -> PropertyDifference {
-    PropertyDifference::new(property, expected, found)
-}
-
 /// The broken result for differences that were found by inspection alone.
 fn differing(check: &Check, differences: Vec<PropertyDifference>) -> CheckResult {
     let properties = differences.iter().map(|difference| difference.property.clone()).collect();

@@ -1,7 +1,7 @@
 //! Checks that a volume's data survives the deletion of its claim: a new claim binds the volume and reads the data.
 
 use super::own::OwnVolumes;
-use super::{class, difference, differing, one_of_each_class};
+use super::{class, differing, one_of_each_class};
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::property::PropertyDifference;
@@ -71,7 +71,8 @@ pub async fn judge(
 fn other_policy(of: &str, volume: &PersistentVolume) -> Option<PropertyDifference> {
     let policy = volume.spec.as_ref().and_then(|spec| spec.persistent_volume_reclaim_policy.as_deref());
     let policy = policy.unwrap_or(RETAIN);
-    (policy != RETAIN).then(|| difference(format!("persistentVolumeReclaimPolicy of the {of}"), RETAIN, policy))
+    (policy != RETAIN)
+        .then(|| PropertyDifference::new(format!("persistentVolumeReclaimPolicy of the {of}"), RETAIN, policy))
 }
 
 /// Deletes the claim and reads the data through a new one. Returns a result only if the check is broken or unknown.

@@ -1,7 +1,7 @@
 //! Pods on two nodes write to one volume, and each reads what the other one wrote.
 
 use super::own::OwnVolumes;
-use super::{OneNode, difference, differing, one_of_each_class};
+use super::{OneNode, differing, one_of_each_class};
 use gauntlet_core::duration::micros;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::property::PropertyDifference;
@@ -61,7 +61,8 @@ fn other_modes(claims: &[PersistentVolumeClaim]) -> Vec<PropertyDifference> {
     let others = claims.iter().filter_map(|claim| {
         let modes = claim.spec.as_ref().and_then(|spec| spec.access_modes.clone()).unwrap_or_default();
         let is_other = !modes.iter().any(|mode| mode == MODE);
-        is_other.then(|| difference(format!("accessModes of {}", claim.name_any()), MODE, &modes.join(", ")))
+        is_other
+            .then(|| PropertyDifference::new(format!("accessModes of {}", claim.name_any()), MODE, modes.join(", ")))
     });
     others.collect()
 }
@@ -129,6 +130,6 @@ mod tests {
     fn a_claim_for_one_node_is_not_shared_whatever_its_class_can_do() {
         let claims =
             [claim("a", "files", &["ReadWriteOnce", "ReadWriteMany"]), claim("b", "files", &["ReadWriteOnce"])];
-        assert_eq!(other_modes(&claims), [difference("accessModes of b".to_owned(), MODE, "ReadWriteOnce")]);
+        assert_eq!(other_modes(&claims), [PropertyDifference::new("accessModes of b", MODE, "ReadWriteOnce")]);
     }
 }

@@ -5,8 +5,8 @@ use super::Model;
 use super::secrets::invent;
 use crate::needs;
 use crate::row::Row;
+use gauntlet_core::connections::declared;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, list as list_of, secret_source};
 use gauntlet_core::problem::Problems;
 use gauntlet_core::words::by_kind;
@@ -84,8 +84,7 @@ fn missing_runtimes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     if manifests.by_kind("RuntimeClass").next().is_some() {
         return BTreeSet::new();
     }
-    let workloads =
-        manifests.all.iter().filter_map(|it| Workload::from_manifest(it).or_else(|| Workload::from_pod(it)));
+    let workloads = declared::workloads(manifests).into_iter();
     let named = workloads.filter_map(|workload| workload.spec()["runtimeClassName"].as_str());
     named.filter(|name| !name.is_empty()).collect()
 }

@@ -3,8 +3,7 @@
 
 use super::fields::{container_field, mount_of, outlasts_pod, with_value};
 use super::suspects::Broken;
-use gauntlet_cluster::ready::statuses;
-use gauntlet_cluster::ready::was_oom_killed;
+use gauntlet_cluster::ready::{is_running, statuses, was_oom_killed};
 use gauntlet_core::cause::Cause;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::field::Field;
@@ -107,8 +106,7 @@ pub(super) fn probes(broken: &Broken<'_>) -> Vec<Cause> {
             let mut events = broken.failure.facts.events.iter().filter(|it| it.about == about);
             events.rfind(|it| it.message.to_lowercase().starts_with(start)).map(|it| it.message.as_str())
         };
-        let is_stuck =
-            !status.ready && status.restart_count == 0 && status.state.as_ref().is_some_and(|it| it.running.is_some());
+        let is_stuck = !status.ready && status.restart_count == 0 && is_running(status);
         ["liveness", "startup", "readiness"].into_iter().find_map(|probe| {
             let container = status.name.clone();
             let key = format!("{probe}Probe");

@@ -162,7 +162,7 @@ impl Trial<'_> {
         // The policy selects only the canary, so the system has nothing to recover from.
         let without_recovery = ctx.without_phases(&[Phase::Recovery]);
         let observed = without_recovery.with_fault(fault, &control, observe).await?;
-        let (Some(observed), Some(enforcement)) = (observed, effect.enforcement()) else {
+        let (Some(sweep), Some(enforcement)) = (observed, effect.enforcement()) else {
             let is_ignored = effect.is_ignored();
             if is_ignored && !ctx.cluster().capabilities().contains(&Capability::EnforcePolicies) {
                 // A provider that knows why has made the cluster, and so the user can have a better one.
@@ -177,7 +177,7 @@ impl Trial<'_> {
 
         ctx.phase(Phase::Judge);
         let controls = probe_plan.control_probes(&before, &after);
-        Judgement { ctx, probe_plan, policies, claims, sweep: observed.seen, controls, enforcement }.record();
+        Judgement { ctx, probe_plan, policies, claims, sweep, controls, enforcement }.record();
         Ok(())
     }
 

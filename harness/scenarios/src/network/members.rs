@@ -7,6 +7,7 @@ use super::plan::{Plan, ProbeIdentity};
 use super::prober::{Member, ProbeSource, Role, is_opaque};
 use gauntlet_cluster::access::{error_message, unless_missing};
 use gauntlet_cluster::own_pods::{self, Namespaces};
+use gauntlet_cluster::ready::is_running;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{apply, namespaces};
 use gauntlet_core::Error;
@@ -252,8 +253,7 @@ pub fn member(snapshot: &Snapshot, place: &ProbeSource) -> Result<Member, String
     let pod = snapshot.pod(namespace, name).ok_or_else(|| format!("{namespace}/{name} does not exist"))?;
     let status = pod.status.as_ref().ok_or_else(|| format!("{namespace}/{name} has no status"))?;
     let statuses = status.container_statuses.iter().chain(&status.ephemeral_container_statuses).flatten();
-    let running = |state: &k8s_openapi::api::core::v1::ContainerState| state.running.is_some();
-    let runs = statuses.into_iter().any(|s| s.name == *container && s.state.as_ref().is_some_and(running));
+    let runs = statuses.into_iter().any(|status| status.name == *container && is_running(status));
     let address = status.pod_ip.clone().filter(|_| runs);
     let address = address.ok_or_else(|| format!("{namespace}/{name} {container} does not run"))?;
     Ok(Member {

@@ -99,11 +99,10 @@ pub fn policies(deployment: Deployment<'_>, clients: &[Client<'_>]) -> Vec<Value
 /// of the cluster.
 pub fn policies_of_services(endpoints: &[Endpoint], existing: &[Value]) -> Vec<Value> {
     let restricts = |policy: &Value, endpoint: &Endpoint| {
-        let labels = endpoint.labels.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
         let types = policy["spec"]["policyTypes"].as_array();
         policy["metadata"]["namespace"] == endpoint.namespace.as_str()
             && types.is_none_or(|types| types.iter().any(|kind| kind == "Ingress"))
-            && selects(&policy["spec"]["podSelector"], &labels)
+            && selects(&policy["spec"]["podSelector"], &endpoint.labels)
     };
     // The deployment itself must admit traffic from outside.
     let inside = endpoints.iter().filter(|endpoint| !endpoint.is_outside());

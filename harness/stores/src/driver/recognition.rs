@@ -3,6 +3,7 @@
 use gauntlet_core::contract::candidate::{Candidate, Redundancy};
 use gauntlet_core::contract::store::Inferred;
 use gauntlet_core::manifests::container::Container;
+use gauntlet_core::manifests::endpoint::is_headless;
 use gauntlet_core::manifests::workload::{PROBES, container_ports};
 use gauntlet_core::manifests::{Manifest, list, target_port};
 use serde_json::{Value, json};
@@ -64,10 +65,6 @@ impl ServerSignature {
         let named = || ports.iter().find(|(name, _)| self.names.contains(&name.trim_start_matches("tcp-")));
         usual.or_else(named).or(ports.first().filter(|_| is_named || is_probed)).map(|(_, port)| *port)
     }
-}
-
-fn is_headless(service: &Manifest) -> bool {
-    service.object["spec"]["clusterIP"] == "None"
 }
 
 /// `host:port` of a Service that leads to this port and to no other workload; one with a cluster IP if there is any.

@@ -2,6 +2,7 @@
 
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
+use gauntlet_cluster::ready::statuses;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::status::{Condition, ONE_PRIMARY};
@@ -27,10 +28,7 @@ pub async fn new_pods_start(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(),
     let before = ctx.view().snapshot();
     moments.injected().await?;
     let is_new = |pod: &Pod| before.pods.iter().all(|old| old.uid() != pod.uid());
-    let has_started = |pod: &Pod| {
-        let lists = pod.status.iter().flat_map(|status| [&status.init_container_statuses, &status.container_statuses]);
-        is_new(pod) && lists.flatten().flatten().any(|container| container.container_id.is_some())
-    };
+    let has_started = |pod: &Pod| is_new(pod) && statuses(pod).any(|container| container.container_id.is_some());
     let have_started = |now: &Snapshot| {
         let stays =
             |old: &Pod| now.pods.iter().any(|pod| pod.uid() == old.uid() && pod.metadata.deletion_timestamp.is_none());

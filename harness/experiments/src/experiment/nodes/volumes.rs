@@ -1,10 +1,11 @@
 //! What the loss of a node means for volumes that are promised to be bound to it: their pods run nowhere else, even
 //! after an operator has force-deleted them.
 
-use crate::placement::pods::{bound_pods, claims_of, node_of};
+use crate::placement::pods::{bound_pods, node_of};
 use futures::future::try_join_all;
 use gauntlet_cluster::node_loss;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::volumes::claims_of;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::{Check, CheckKind, CheckResult, Error, Finding, Situation, Subject};
 use gauntlet_engine::ScenarioContext;
@@ -88,7 +89,7 @@ fn replacement(
     let is_new = |pod: &&Arc<Pod>| {
         before.pods.iter().all(|known| known.uid() != pod.uid())
             && pod.owner_references() == old.owner_references()
-            && claims_of(pod).any(|it| it == claim)
+            && claims_of(pod).iter().any(|name| name == claim)
     };
     let new = snapshot.pods.iter().filter(is_new).max_by_key(|pod| pod.creation_timestamp()).ok_or("there is none")?;
     let mut conditions = new.status.iter().flat_map(|status| status.conditions.iter().flatten());

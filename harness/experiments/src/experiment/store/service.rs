@@ -6,6 +6,7 @@ use crate::schedule::{Loss, StepCheck};
 use gauntlet_clients::checks::{self, SERVED_AFTER_FAULT, Served};
 use gauntlet_clients::client::SERVICES;
 use gauntlet_clients::{Client, Histories};
+use gauntlet_cluster::volumes::claims_of;
 use gauntlet_core::checks::REFUSALS_NEEDED;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::load::{NOTHING_ACKNOWLEDGED, READS_NEED_QUORUM, WRITES_NEED_QUORUM};
@@ -17,7 +18,6 @@ use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::OperationGroup;
 use gauntlet_stores::driver;
 use gauntlet_stores::driver::replicated::LOST_QUORUM;
-use k8s_openapi::api::core::v1::Pod;
 use std::time::Duration;
 
 check_kinds! {
@@ -180,7 +180,7 @@ impl<'a> StoreChecks<'a> {
             check: self.check(PRIMARY_RETURNS, turn),
             client: self.client().to_owned(),
             replicated_us: self.replicated_us,
-            is_cache: !self.members.pods().iter().any(|pod| has_pvc(pod)),
+            is_cache: self.members.pods().iter().all(|pod| claims_of(pod).is_empty()),
         };
         histories.check(self.ctx(), input);
     }
@@ -201,9 +201,4 @@ fn lost_shards(histories: &Histories, client: &str, turn: &Turn<'_>) -> Option<V
         |address: &str| hosts.iter().any(|host| address.rsplit_once(':').is_some_and(|(own, _)| own == *host));
     let groups = histories.groups(client, |group| matches!(group, OperationGroup::Shard(first) if is_lost(first)));
     Some(groups).filter(|groups| !groups.is_empty())
-}
-
-fn has_pvc(pod: &Pod) -> bool {
-    let mut volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
-    volumes.any(|volume| volume.persistent_volume_claim.is_some())
 }

@@ -3,7 +3,7 @@
 use gauntlet_core::manifests::image::{program, without_tag};
 use gauntlet_core::manifests::selector::Labels;
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, list};
+use gauntlet_core::manifests::{Manifest, Manifests, arguments, list};
 use serde_json::Value;
 
 /// The API group of early Traefik releases, which v3 does not support.
@@ -34,8 +34,7 @@ impl Instance {
         let image = |container: &Value| container["image"].as_str().unwrap_or_default().to_owned();
         let is_it = |container: &&Value| program(&image(container)) == "traefik";
         let container = workload.containers().find(is_it)?;
-        let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(|it| it.as_str());
-        let words: Vec<String> = words.map(str::to_lowercase).collect();
+        let words: Vec<String> = arguments(container).map(str::to_lowercase).collect();
         let crosses = "--providers.kubernetescrd.allowcrossnamespace";
         let entry_point = |word: &String| word.strip_prefix("--entrypoints.")?.split('.').next().map(str::to_owned);
         let image = image(container);

@@ -110,11 +110,7 @@ pub async fn judge(ctx: &InspectionContext) -> Result<bool, Error> {
 }
 
 fn is_running(pods: &[Arc<Pod>], namespace: &str, selector: &Value) -> bool {
-    let is_it = |pod: &Arc<Pod>| {
-        let labels = pod.labels().iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
-        pod.namespace().as_deref() == Some(namespace) && selects(selector, &labels)
-    };
-    pods.iter().any(is_it)
+    pods.iter().any(|pod| pod.namespace().as_deref() == Some(namespace) && selects(selector, pod.labels()))
 }
 
 fn remark_on_untested(ctx: &InspectionContext, rules: &[Rule]) {
@@ -199,7 +195,7 @@ impl IngressRoute<'_> {
         let entries = promised(self.ctx.deployment(), MIDDLEWARE, Some((namespace, name)));
         let entries = entries.into_iter().flat_map(|it| [&it.has, &it.exactly]);
         let promised = entries.map(|fields| &fields["spec"]).find(|spec| spec.is_object()).unwrap_or(&Value::Null);
-        let deployed = self.manifests.by_kind(MIDDLEWARE).find(|it| (it.namespace(), it.name()) == (namespace, name));
+        let deployed = self.manifests.find(MIDDLEWARE, namespace, name);
         let deployed = deployed.map_or(&Value::Null, |it| &it.object["spec"]);
         let check = |check: CheckKind| {
             object_check(self.ctx, (MIDDLEWARE, (namespace, name)), &self.subject, check, expectation::INGRESS_SETTINGS)

@@ -4,7 +4,6 @@
 
 use super::section::AccountAccess;
 use gauntlet_core::check::{Check, CheckResult};
-use gauntlet_core::finding::Finding;
 use gauntlet_core::property::{ABSENT, Compared, PropertyDifference};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -175,9 +174,7 @@ pub fn judge(check: &Check, answers: &[AccessResult]) -> CheckResult {
         .collect();
     let resources: BTreeSet<&str> = verbs.keys().map(|(resource, _)| *resource).collect();
     let properties = resources.into_iter().map(str::to_owned).collect();
-    let is_same = differences.is_empty();
-    let finding = Finding::from(Compared { properties, differences });
-    if is_same { check.held(finding) } else { check.broken(finding) }
+    Compared { properties, differences }.result(check)
 }
 
 fn list(verbs: &[&str]) -> String {

@@ -1,12 +1,13 @@
 //! How long the probes of pods tolerate a failure, and which containers their liveness probes have killed.
 
+use gauntlet_chaos::hold::status_of;
 use gauntlet_cluster::ready::terminations;
 use gauntlet_cluster::running::containers_and_sidecars;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_engine::ScenarioContext;
-use k8s_openapi::api::core::v1::{Container, ContainerStatus, Event, Pod, Probe};
+use k8s_openapi::api::core::v1::{Container, Event, Pod, Probe};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
@@ -17,17 +18,13 @@ use std::time::Duration;
 /// The exit codes of a process that SIGKILL or SIGTERM has ended.
 const SIGNALLED: [i32; 2] = [137, 143];
 
-fn status<'a>(pod: &'a Pod, container: &Container) -> Option<&'a ContainerStatus> {
-    let lists = pod.status.iter().flat_map(|it| [&it.container_statuses, &it.init_container_statuses]);
-    lists.flatten().flatten().find(|status| status.name == container.name)
-}
-
 /// The time from `now` after which every liveness and readiness probe of the pod has given up,
 /// if all its attempts fail.
 pub fn tolerance(pod: &Pod, now: Timestamp) -> Duration {
     let seconds = |number: Option<i32>, default| Duration::from_secs(number.map_or(default, |it| it.max(0) as u64));
     let probe_time = |container: &Container, probe: &Probe| {
-        let started = status(pod, container).and_then(|it| it.state.as_ref()?.running.as_ref()?.started_at.as_ref());
+        let status = status_of(pod, &container.name);
+        let started = status.and_then(|status| status.state.as_ref()?.running.as_ref()?.started_at.as_ref());
         let age = started.and_then(|at| Duration::try_from(now.duration_since(at.0)).ok()).unwrap_or_default();
         let period = seconds(probe.period_seconds, 10);
         let timeout = seconds(probe.timeout_seconds, 1);
@@ -74,7 +71,7 @@ fn pod_history(pod: &Pod, events: &[Event]) -> History {
     let container_ends = |container: &Container| {
         let end = terminations(pod, &container.name).next().filter(|end| end.reason.as_deref() != Some("OOMKilled"));
         let ends = ContainerExits {
-            restarts: status(pod, container).map_or(0, |status| status.restart_count),
+            restarts: status_of(pod, &container.name).map_or(0, |status| status.restart_count),
             kills: count(&format!("Container {} failed liveness probe", container.name)),
             error_statuses: count("Liveness probe failed: HTTP probe failed with statuscode"),
             was_signalled: container.liveness_probe.is_some()
