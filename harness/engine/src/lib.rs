@@ -95,3 +95,7 @@ pub use options::{Options, Schedule};
 pub use rerun::RerunCommand;
 pub use run::run;
 pub use scenario::{Plan, Scenario, any_of};
+
+gauntlet_core::check_inputs! {
+    context::user_tests::FinishedTest = "test", alone;
+}

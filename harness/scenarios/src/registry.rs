@@ -57,6 +57,7 @@ pub fn sections() -> Vec<Section> {
 pub fn readers() -> Vec<Reader> {
     [
         gauntlet_core::checks::READERS,
+        gauntlet_engine::READERS,
         gauntlet_clients::READERS,
         gauntlet_experiments::READERS,
         gauntlet_backups::READERS,

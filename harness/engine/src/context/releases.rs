@@ -15,6 +15,7 @@ use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::prerequisites;
 use gauntlet_cluster::startup::workloads;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checks::step::StepResult;
 use gauntlet_core::manifests::sync;
 use gauntlet_core::{Check, CheckResult, Error};
 use serde_json::Value;
@@ -109,7 +110,7 @@ impl ScenarioContext {
 
     /// As [`Self::upgrade_to`], for `helm rollback` to the deployed release after one upgrade.
     pub fn helm_rollback(&self) -> Upgrade {
-        self.rollout(&self.release, Step::Rollback, vec![])
+        self.rollout(self.deployed_release(), Step::Rollback, vec![])
     }
 
     fn rollout(&self, release: &Arc<Release>, step: Step, beside: Vec<Value>) -> Upgrade {
@@ -196,12 +197,22 @@ impl ScenarioContext {
     pub async fn check_helm(&self, step: Step, chart: &Package) -> Result<(), Error> {
         self.faults.is_disturbed.store(true, Ordering::Relaxed);
         self.faults.is_uninstalled.fetch_or(matches!(step, Step::Uninstall), Ordering::Relaxed);
-        match self.helm(&self.release, step, chart).await {
+        match self.helm(self.deployed_release(), step, chart).await {
             Ok(_) => {}
             Err(StartupFailure::Error(error)) => return Err(error),
-            Err(StartupFailure::Broken(results)) => results.into_iter().for_each(|result| self.record(result)),
+            Err(StartupFailure::Broken(results)) => {
+                results.into_iter().for_each(|result| self.record_failed_step(result))
+            }
         }
         Ok(())
+    }
+
+    /// Records why a command of Helm or a rollout has not succeeded. A failure is saved as the result of its step.
+    fn record_failed_step(&self, result: CheckResult) {
+        if result.is_broken() {
+            self.judge(&Default::default(), &StepResult::new(result.check.clone(), Some(result.finding.clone())));
+        }
+        self.record(result);
     }
 
     pub(crate) fn is_uninstalled(&self) -> bool {
@@ -238,7 +249,7 @@ impl ScenarioContext {
                 for result in results {
                     let check =
                         Check { promise: check.promise.clone(), situation: check.situation.clone(), ..result.check };
-                    self.record(CheckResult { check, ..result });
+                    self.record_failed_step(CheckResult { check, ..result });
                 }
                 Ok(false)
             }

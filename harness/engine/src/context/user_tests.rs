@@ -12,8 +12,9 @@ use gauntlet_core::contract::user_test::{UserTest, When};
 use gauntlet_core::duration::micros;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::words::seconds;
-use gauntlet_core::{CheckResult, Error, Outcome, Situation, Subject, check_kinds, findings};
+use gauntlet_core::{Check, CheckResult, Error, Outcome, Situation, Subject, check_kinds, findings};
 use k8s_openapi::api::core::v1::ContainerState;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant};
@@ -25,6 +26,7 @@ check_kinds! {
 
 findings! {
     /// `file` has the whole log, in the scenario's folder.
+    #[derive(Clone, Serialize, Deserialize)]
     TestEnded { exit_code: Option<i32>, limit_us: u64, file: String, log: String } = "test-ended"
         => format!("{}; its log is in {file}\n{log}", ending(*exit_code, *limit_us)).trim_end().to_owned()
         => format!("the test {{subject}} fails{{during}}: {}", ending(*exit_code, *limit_us));
@@ -122,9 +124,9 @@ impl ScenarioContext {
         let mut has_paused = false;
         loop {
             let test = run.test;
-            let (result, ended) = self.finish_test(run, DURING_FAULT).await?;
-            if result.outcome != Outcome::Held || (has_met_fault && is_observed.is_cancelled()) {
-                self.record(result);
+            let (finished, ended) = self.finish_test(run, DURING_FAULT).await?;
+            if !finished.has_passed() || (has_met_fault && is_observed.is_cancelled()) {
+                self.check_input(finished);
                 return Ok(());
             }
             (run, has_met_fault) = (self.start_test(test, When::During).await?, true);
@@ -144,7 +146,10 @@ impl ScenarioContext {
     }
 
     /// Runs the tests that come after the last fault, if there was one and the system has recovered.
-    pub(crate) async fn end_tests(&self) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// As [`Self::run_test`].
+    pub async fn end_tests(&self) -> Result<(), Error> {
         let tests: Vec<&UserTest> = self.tests(When::After).collect();
         if tests.is_empty() || !self.testing.has_begun.load(Ordering::Relaxed) || self.is_uninstalled() {
             return Ok(());
@@ -168,7 +173,7 @@ impl ScenarioContext {
     /// Its container did not start, or its log cannot be saved.
     pub async fn run_test(&self, test: &UserTest, when: When, situation: Situation) -> Result<(), Error> {
         let run = self.start_test(test, when).await?;
-        self.record(self.finish_test(run, situation).await?.0);
+        self.check_input(self.finish_test(run, situation).await?.0);
         Ok(())
     }
 
@@ -191,8 +196,8 @@ impl ScenarioContext {
         Ok(run)
     }
 
-    /// Returns its result, and when it has ended.
-    async fn finish_test(&self, run: Started<'_>, situation: Situation) -> Result<(CheckResult, Instant), Error> {
+    /// Returns how and when it has ended.
+    async fn finish_test(&self, run: Started<'_>, situation: Situation) -> Result<(FinishedTest, Instant), Error> {
         let Started { test, when, namespace, pod, file, objects } = &run;
         let ended = |snapshot: &Snapshot| Ok(state(snapshot, &run)?.terminated.ok_or("it runs")?.exit_code);
         let what = format!("the test {} to end ({} the fault)", test.name.value, when.as_str());
@@ -204,8 +209,25 @@ impl ScenarioContext {
         apply::delete(self.access(), objects).await?;
         let finding = TestEnded { exit_code, limit_us: micros(test.within.0), file: file.clone(), log: tail(&log) };
         let check = self.check(TEST_PASSES, test.promise.as_str()).about(Subject::entry(test.name.as_str()));
-        let outcome = if exit_code == Some(0) { Outcome::Held } else { Outcome::Broken };
-        Ok((check.when(situation).with_outcome(outcome, finding), ended_at))
+        Ok((FinishedTest { check: check.when(situation), ended: finding }, ended_at))
+    }
+}
+
+/// One run of a test of the contract.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct FinishedTest {
+    check: Check,
+    ended: TestEnded,
+}
+
+impl FinishedTest {
+    fn has_passed(&self) -> bool {
+        self.ended.exit_code == Some(0)
+    }
+
+    pub(crate) fn check(&self) -> CheckResult {
+        let outcome = if self.has_passed() { Outcome::Held } else { Outcome::Broken };
+        self.check.with_outcome(outcome, self.ended.clone())
     }
 }
 

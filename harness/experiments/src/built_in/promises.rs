@@ -58,7 +58,7 @@ pub fn of<'a>(deployment: Deployment<'a>, entry: &Schedule) -> Promises<'a> {
             at_least_one(deployment.entries::<Symptom>().map(|entry| &entry.promise), NoTroubleshootingPromised)
         }
         (Fault::Migrate, _) => at_least_one(deployment.migrations().map(|entry| &entry.promise), NoMigrationsPromised),
-        _ if entry.has(ExperimentCheck::HelmUninstalls) => {
+        _ if entry.uses_helm() => {
             if deployment.overlay.has_chart {
                 Ok(vec![])
             } else {

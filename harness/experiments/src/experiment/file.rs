@@ -1,5 +1,6 @@
 //! Plans and runs an experiment that is written in a file. Built-in experiments and those of users take this same way.
 
+use super::checks::helm::NoChart;
 use super::run::Run;
 use super::stage::Stage;
 use super::store::{self, StoreChecks};
@@ -47,6 +48,7 @@ pub fn plans<'a>(deployment: Deployment<'a>, entry: &'a Schedule, scope: Scope<'
     let Scope { is_meant, check_input } = scope;
     let plan = |store: Option<&'a Store>| match without_roles(deployment, entry) {
         Some(workload) => Plan::untestable(RolesUnknown { workload: workload.to_owned() }),
+        None if entry.uses_helm() && !deployment.overlay.has_chart => Plan::untestable(NoChart),
         None => Plan::new(move |ctx| async move {
             check_input(ctx)?;
             // The cause of a symptom is meant to make something unavailable.

@@ -13,6 +13,7 @@ use crate::replacement::migration;
 use crate::schedule::{self, ExperimentCheck, Fault, Schedule, Step};
 use futures::FutureExt;
 use gauntlet_core::error::WithContext;
+use gauntlet_core::expectation::{ROLLS_BACK, UPGRADES};
 use gauntlet_core::{Error, Situation, findings};
 use gauntlet_engine::ScenarioContext;
 use std::collections::VecDeque;
@@ -122,6 +123,16 @@ impl Run<'_, '_> {
         }))
     }
 
+    /// A migration and a rollback have promises of their own.
+    fn promise_of(&self, step: &Step) -> &str {
+        let of_fault = |fault: &Fault| match fault {
+            Fault::Migrate => Some(migration::documented(self.stage.ctx).ok()?.promise.as_str()),
+            Fault::HelmRollback if self.promise == UPGRADES.id => Some(ROLLS_BACK.id),
+            _ => None,
+        };
+        step.faults.iter().find_map(|timed| of_fault(&timed.fault)).unwrap_or(self.promise)
+    }
+
     fn terms(&self, pending: &Pending, nodes: Option<&NodeChecks<'_>>) -> Terms {
         let ctx = self.stage.ctx;
         let step = &pending.step;
@@ -135,9 +146,7 @@ impl Run<'_, '_> {
             None if drained.is_some() => DRAINED,
             None => terms::situation(step, pending.placeholder.as_ref()).unwrap_or_else(numbered),
         };
-        let migrates = step.faults.iter().any(|timed| matches!(timed.fault, Fault::Migrate));
-        let migration = migrates.then(|| migration::documented(ctx).ok()).flatten();
-        let promise = migration.map_or(self.promise, |migration| migration.promise.as_str());
+        let promise = self.promise_of(step);
         let mut terms = Terms::new(ctx.deployment(), step, promise, situation);
         terms.recovers_from = drained;
         terms.limits.extend(checks::limits(ctx, step, self.promise));

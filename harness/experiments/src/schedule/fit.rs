@@ -29,6 +29,15 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
     if let Some(early) = before_reapply.find(|timed| matches!(timed.fault, Fault::HelmRollback)) {
         validation.add(early, "`helm-rollback` needs an earlier `reapply`, which makes the revision that it undoes");
     }
+    if loses_limits(entry) {
+        let problem =
+            "no limit of availability applies beside `cause-of`, so it takes no other fault and no `services`";
+        validation.add_hinted(
+            &entry.name,
+            problem,
+            "write the cause as a `mistake`, or give it an experiment of its own",
+        );
+    }
     for step in &entry.steps {
         let mut awaited = step.meanwhile.iter().filter_map(Action::workload);
         if let Some(name) = awaited.find(|name| entry.for_each.is_none() && name.value == STORE) {
@@ -44,6 +53,13 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
 }
 
 const NEEDS_FOR_EACH: &str = "`$store` needs `forEach`, such as `forEach: {store: {has: [failover]}}`";
+
+/// Whether a `cause-of` would suspend limits that the experiment states, or that its other faults have.
+fn loses_limits(entry: &Schedule) -> bool {
+    let is_cause = |fault: &Fault| matches!(fault, Fault::CauseOf(_));
+    let has_limits = entry.steps.iter().any(|step| !step.services.is_empty());
+    entry.faults().any(is_cause) && (has_limits || !entry.faults().all(is_cause))
+}
 
 fn is_contradictory(filter: &StoreFilter) -> bool {
     let has = |features: &[Feature]| features.iter().any(|feature| filter.has.contains(feature));
@@ -142,5 +158,23 @@ fn lacking_evidence(entry: &Schedule, step: &Step, check: StepCheck) -> Option<&
             Some("`primary-returns` needs `replicas-in-sync` under `before`")
         }
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_cause_of_a_symptom_shares_its_experiment_with_no_limit_and_no_other_fault() {
+        for (steps, expected) in [
+            ("{faults: [{cause-of: a}]}, {faults: [{cause-of: b}]}", false),
+            ("{faults: [{cause-of: a}]}, {faults: [{kill: web}]}", true),
+            ("{faults: [{cause-of: a}], services: [{name: web, errorsAtMost: 0%}]}", true),
+            ("{faults: [{kill: web}], services: [{name: web, errorsAtMost: 0%}]}", false),
+        ] {
+            let entry = gauntlet_core::yaml::parse("file", &format!("{{name: a, steps: [{steps}]}}")).unwrap();
+            assert_eq!(loses_limits(&entry), expected, "{steps}");
+        }
     }
 }

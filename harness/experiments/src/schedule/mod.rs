@@ -109,6 +109,13 @@ impl Schedule {
         self.checks.iter().any(|check| check.value == wanted)
     }
 
+    /// Whether one of its faults or checks needs a chart.
+    pub fn uses_helm(&self) -> bool {
+        self.before.iter().any(|check| check.value == Precondition::HelmTestsPass)
+            || self.has(ExperimentCheck::HelmUninstalls)
+            || self.faults().any(|fault| matches!(fault, Fault::HelmRollback))
+    }
+
     /// The features that all its stores have.
     pub fn features(&self) -> &[Feature] {
         self.for_each.as_ref().map_or(&[], |subjects| &subjects.store.has)

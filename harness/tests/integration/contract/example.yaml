@@ -175,7 +175,6 @@ experiments:
       - faults: [{fail-migrations, for: 30s}]
       - faults: [reapply, {helm-rollback}]
       - faults: [{run-procedures}]
-      - faults: [{cause-of: A node is not ready}]
       - faults: [{api-outage, id: a, for: 30s}, {api-outage-after-kill: web, after: {ended: a}}]
     promise: availability
     overlays: [production]
@@ -200,6 +199,8 @@ experiments:
       - faults: [{stop-node-of: {all: db}}]
         checks: [synced-writes-kept]
         attempts: 3
+  - name: documented-symptom
+    steps: [{faults: [{cause-of: A node is not ready}]}]
   - name: documented-migration
     steps: [{faults: [{migrate}]}]
     overlays: [staging]

@@ -3,7 +3,7 @@
 use gauntlet_cluster::chart::command::Step;
 use gauntlet_cluster::chart::{Package, hooks};
 use gauntlet_cluster::images;
-use gauntlet_core::{Error, Subject, expectation, findings};
+use gauntlet_core::{CheckResult, Error, Subject, expectation, findings};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::startup::HELM_SUCCEEDS;
 
@@ -25,13 +25,13 @@ pub(super) async fn tests_pass(ctx: &ScenarioContext) -> Result<bool, Error> {
     Ok(!charts.is_empty())
 }
 
-/// Uninstalls the charts, in the reverse order of their installation.
+/// Uninstalls the charts, in the reverse order of their installation. After a failure they stay for its diagnosis.
 pub(super) async fn uninstalls(ctx: &ScenarioContext) -> Result<(), Error> {
-    let charts = ctx.deployed_release().charts();
-    if charts.is_empty() {
-        ctx.record(ctx.check(HELM_SUCCEEDS, expectation::HELM.id).unknown(NoChart));
+    if ctx.results().iter().any(CheckResult::is_broken) {
+        return Ok(());
     }
-    for chart in charts.iter().rev() {
+    ctx.end_tests().await?;
+    for chart in ctx.deployed_release().charts().iter().rev() {
         ctx.check_helm(Step::Uninstall, chart).await?;
     }
     Ok(())
