@@ -128,10 +128,10 @@ fn demanded<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> O
         need: need.clone(),
         needed: floor.needed,
         spare: floor.spare(),
-        lacks_budget: !has_budget && !quorum.needs_budget,
+        lacks_pdb: !has_budget && !quorum.needs_budget,
         beyond_critical: beyond_critical(quorum, &pods, &ctx.view().snapshot()),
     };
-    let is_kept = cover.spare > 0 && !cover.lacks_budget;
+    let is_kept = cover.spare > 0 && !cover.lacks_pdb;
     ctx.check_input(cover);
     if !is_kept {
         return None;
@@ -153,7 +153,7 @@ pub struct QuorumCover {
     needed: u32,
     spare: u32,
     /// No PDB selects its pods, and the store can do without one.
-    lacks_budget: bool,
+    lacks_pdb: bool,
     beyond_critical: Option<Finding>,
 }
 
@@ -162,7 +162,7 @@ impl QuorumCover {
         let need = self.need.clone();
         if self.spare == 0 {
             Some(self.check.not_judged(NoneToSpare { need }))
-        } else if self.lacks_budget {
+        } else if self.lacks_pdb {
             let hint = format!("add a PodDisruptionBudget with minAvailable: {}", self.needed);
             Some(self.check.warning(Finding::from(NoBudgetForQuorum { need }).hint(&hint)))
         } else {
