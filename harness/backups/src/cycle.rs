@@ -161,7 +161,7 @@ impl BackupCycle<'_> {
         // The changes that must not be restored have to be archived too.
         let later = dataset.moment(target.backup.within.0).await?;
         let check = target.check(ctx, LOG_ARCHIVED).when(Situation::NoFault);
-        if !ctx.check_step(&check, moment.unarchived.or(later.unarchived).map_or(Ok(()), |cause| Err(cause.into()))) {
+        if !ctx.check_step(&check, moment.unarchived.or(later.unarchived).map_or(Ok(()), Err)) {
             return Ok(None);
         }
         Ok(Some((Some(target.backup.to_moment(&moment.time)), before)))

@@ -134,8 +134,10 @@ impl StatusCheck {
 
     pub(super) fn copies_return(&self, status: &Status, before: &BTreeMap<String, usize>) -> Decision {
         let copies = |status: &Status, group: &str| status.copies().get(group).copied().unwrap_or(0);
-        let has_returned =
-            |group: &str, count: usize| self.samples.iter().any(|sample| copies(&sample.status, group) >= count);
+        let has_returned = |group: &str, count: usize| {
+            let mut statuses = self.samples.iter().map(|sample| &sample.status);
+            statuses.any(|status| copies(status, group) >= count || is_renamed(status, before, group))
+        };
         let lacking = before.iter().filter(|(group, count)| !has_returned(group, **count));
         let lacking =
             lacking.map(|(group, count)| format!("{group} is on {} of {count} members", copies(status, group)));
@@ -144,5 +146,42 @@ impl StatusCheck {
             return Decision::met([self.check.held(InSync { copies: before.clone() })]);
         }
         self.late(status.silence().unwrap_or(lacking.join(", ")))
+    }
+}
+
+/// A shard is named after its first slot, so a move of slots may rename it. Whether `group` is missing, and each
+/// missing group has a new shard with as many members in sync in its place.
+fn is_renamed(status: &Status, before: &BTreeMap<String, usize>, group: &str) -> bool {
+    let now = status.copies();
+    let missing = before.keys().filter(|name| !now.contains_key(*name));
+    let shards = status.groups.iter().filter(|shard| matches!(shard.holds, Holds::Shard { .. }));
+    let new = shards.filter(|shard| !before.contains_key(&shard.name) && now[&shard.name] >= before[group]);
+    !now.contains_key(group) && new.count() >= missing.count()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::status::{Group, Member, Role};
+
+    #[test]
+    fn a_shard_whose_slots_have_moved_counts_under_its_new_name() {
+        let before = [("slot 0".to_owned(), 2), ("slot 9".to_owned(), 2)].into();
+        for (shards, expected) in [
+            (&[("slot 0", 2), ("slot 1", 2)][..], true),
+            (&[("slot 0", 2), ("slot 1", 1)], false),
+            (&[("slot 0", 2)], false),
+            (&[("slot 1", 2)], false),
+            (&[("slot 1", 2), ("slot 9", 1)], false),
+        ] {
+            let shard = |(name, size): &(&str, usize)| Group {
+                name: (*name).to_owned(),
+                holds: Holds::Shard { elected: None, hosts: vec![] },
+                members: [Member::new("a", Role::Primary), Member::new("b", Role::Replica)][..*size].to_vec(),
+                ..Group::default()
+            };
+            let status = Status { groups: shards.iter().map(shard).collect(), ..Status::default() };
+            assert_eq!(is_renamed(&status, &before, "slot 9"), expected, "{shards:?}");
+        }
     }
 }

@@ -56,7 +56,7 @@ pub async fn rollback_possible(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
     for (namespace, name) in &changed {
         let check = ctx.check(ROLLBACK_POSSIBLE, &turn.terms.promise).about(Subject::workload(name));
         let obstacle = rollout_history::roll_back(ctx.access(), namespace, name).await?;
-        ctx.check_input(StepResult::new(check, obstacle.map(Into::into)));
+        ctx.check_input(StepResult::new(check, obstacle));
     }
     Ok(())
 }
