@@ -5,7 +5,7 @@ use super::primaries::{ONE_PRIMARY, Primaries};
 use super::{Decision, State, StatusCheck};
 use crate::certificate_names::{NAMES_COVERED, NamesNotCovered};
 use crate::finding::{AsExpected, OtherValue};
-use crate::status::{Group, Health, Holds, Member, Status};
+use crate::status::{Agreement, Group, Health, Holds, Member, Status};
 use crate::words::{list, plural};
 use crate::{Subject, check_kinds, findings, names};
 use std::collections::BTreeMap;
@@ -149,14 +149,15 @@ impl StatusCheck {
     }
 }
 
-/// A shard is named after its first slot, so a move of slots may rename it. Whether `group` is missing, and each
-/// missing group has a new shard with as many members in sync in its place.
+/// A shard is named after its first slot, so a move of slots may rename it. Whether `group` is missing although every
+/// slot is served, and each missing group has a new shard with as many members in sync in its place.
 fn is_renamed(status: &Status, before: &BTreeMap<String, usize>, group: &str) -> bool {
     let now = status.copies();
     let missing = before.keys().filter(|name| !now.contains_key(*name));
     let shards = status.groups.iter().filter(|shard| matches!(shard.holds, Holds::Shard { .. }));
     let new = shards.filter(|shard| !before.contains_key(&shard.name) && now[&shard.name] >= before[group]);
-    !now.contains_key(group) && new.count() >= missing.count()
+    let serves_all_slots = status.slots.is_some_and(Agreement::is_majority);
+    serves_all_slots && !now.contains_key(group) && new.count() >= missing.count()
 }
 
 #[cfg(test)]
@@ -180,8 +181,11 @@ mod tests {
                 members: [Member::new("a", Role::Primary), Member::new("b", Role::Replica)][..*size].to_vec(),
                 ..Group::default()
             };
-            let status = Status { groups: shards.iter().map(shard).collect(), ..Status::default() };
+            let slots = Some(Agreement { agree: 4, of: 4 });
+            let status = Status { groups: shards.iter().map(shard).collect(), slots, ..Status::default() };
             assert_eq!(is_renamed(&status, &before, "slot 9"), expected, "{shards:?}");
+            let with_lost_slots = Status { slots: Some(Agreement { agree: 0, of: 4 }), ..status };
+            assert!(!is_renamed(&with_lost_slots, &before, "slot 9"), "{shards:?}");
         }
     }
 }
