@@ -121,6 +121,11 @@ impl Announcer {
         self.0.send_modify(|state| state.has_failed = true);
     }
 
+    /// Whether no result says so far that the system will not recover.
+    pub fn may_recover(&self) -> bool {
+        !self.0.borrow().has_failed
+    }
+
     pub fn is_undecided(&self) -> bool {
         self.0.borrow().is_undecided
     }

@@ -154,6 +154,11 @@ impl Turn<'_> {
                 checks.fail();
             }
         }
+        // The healing may undo what keeps a client from being served, for example the commands of a procedure.
+        let precedes_healing = self.awaits_steady() && !self.has_ended_steady();
+        if precedes_healing && checks.may_recover() && !self.stage.fleet.has_recovered().await? {
+            checks.fail();
+        }
         timeline.await_end().await;
         Ok(())
     }
@@ -178,8 +183,12 @@ impl Turn<'_> {
 
     /// Whether the step has checked the steady state, and nothing has happened since.
     fn has_ended_steady(&self) -> bool {
-        matches!(self.step.meanwhile.last(), Some(Action::AwaitSteady))
+        self.awaits_steady()
             && matches!(&self.step.faults[..], [only] if matches!(only.fault, Fault::Kill(_) | Fault::Restart(_)))
+    }
+
+    fn awaits_steady(&self) -> bool {
+        matches!(self.step.meanwhile.last(), Some(Action::AwaitSteady))
     }
 
     /// # Errors

@@ -88,7 +88,8 @@ pub enum Action {
         /// The time limit.
         within: HumanDuration,
     },
-    /// Checks that the steady state returns before anything is healed, and waits until Services answer.
+    /// Checks that the steady state returns before anything is healed. As the last entry, it also checks that every
+    /// client is served again.
     AwaitSteady,
     /// Runs this entry of `tests` once.
     Test(Ref),
