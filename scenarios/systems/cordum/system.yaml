@@ -857,6 +857,7 @@ accepted:
     reason: after a power cut of all servers, a replica of a stream may not catch up again (finding 59)
     link: FINDINGS.md#finding-59
   - {<<: *replica-is-stuck, promise: nats.durability, check: store.power-loss/client-recovers}
+  - {<<: *replica-is-stuck, promise: kubernetes.has-memory, check: store.power-loss/enough-memory, subject: cordum-nats}
   - promise: redis.failover
     check: store.partition/acknowledged-writes
     overlays: [production]
