@@ -108,7 +108,7 @@ fn despite(file: &str, damage: Damage) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cycle::NoCompleteBackup;
+    use crate::documented::NoCompleteBackup;
     use gauntlet_core::Outcome;
 
     #[test]

@@ -21,8 +21,6 @@ pub struct TestDataset<'a> {
     members: Members<'a>,
     tool: ToolPod<'a>,
     data: &'a dyn TestData,
-    /// Whether the system's own tables are read too.
-    reads_everything: bool,
 }
 
 impl<'a> TestDataset<'a> {
@@ -31,13 +29,7 @@ impl<'a> TestDataset<'a> {
     pub async fn open(ctx: &'a ScenarioContext, store: &'a Store) -> Result<Self, Error> {
         let members = Members::new(ctx, store)?;
         let tool = ToolPod::client(ctx, &Client::Store(store)).await?;
-        Ok(Self { members, tool, data: driver::for_store(store).test_data(), reads_everything: false })
-    }
-
-    /// Includes the system's own tables in dumps. Only valid while no client is writing.
-    #[must_use]
-    pub fn with_everything(self) -> Self {
-        Self { reads_everything: true, ..self }
+        Ok(Self { members, tool, data: driver::for_store(store).test_data() })
     }
 
     /// Reads the dataset as it was written to an older store of the same protocol.
@@ -79,7 +71,7 @@ impl<'a> TestDataset<'a> {
     /// # Errors
     /// The client's message, if not all of it could be read.
     pub async fn dump(&self) -> Result<Snapshot, String> {
-        let words = self.words("dump", if self.reads_everything { &["--everything"] } else { &[] });
+        let words = self.words("dump", &[]);
         parsed(&self.tool.exec_read_only(&words.iter().map(String::as_str).collect::<Vec<_>>(), ANSWERS_WITHIN).await?)
     }
 

@@ -1,49 +1,47 @@
 //! Scenarios for scheduled backups and their restore.
 //!
-//! - [`section`]: the contract's `backups`
-//! - [`names`]: timestamped names of backup files
-//! - [`take`]: takes a backup and lists its files
-//! - [`restore`]: the contract's restore procedure
-//! - [`dataset`]: the test dataset
-//! - [`wipe`]: deletes all data through the store
-//! - [`settling`]: waits until the data read after a restore is final
-//! - [`cycle`]: one cycle of backup, data loss and restore
-//! - `damaged`: restores of damaged backups, which must fail; `outage`: a backup while the servers are down
-//! - `undocumented`, `programs`: backup and restore with a store's own programs
-//! - [`scenario`]: the scenario that each kind of store has; `kinds`: the list of these
+//! - `procedure`: the one procedure for all stores and backups
+//! - `survival`: whether the last good backup outlasts a Job that fails
+//! - [`comparison`]: its comparison of a restore with the source
+//! - `observed`: the scenario `backup.jobs`, for CronJobs of which the contract says nothing; `archive`: compressed
+//!   files and archives; `bucket`: S3
+//! - `documented`: a backup under the contract's `backups`, which [`section`] describes; [`scenario`], `kinds`: its
+//!   scenario for each kind of store
+//! - [`take`]: runs its Job and lists its files; [`names`]: the timestamps in their names
+//! - [`dataset`]: its test dataset; [`wipe`]: deletes all data; [`settling`]: waits until restored data is final
+//! - `restore`: its documented restore; `damaged`: restores from damaged files, which must fail
 //! - [`faulty`]: the scenario `backup.faulty`
-//! - `unlisted`: the scenario `backup.jobs`, for CronJobs that are not under `backups`
-//! - `archive`: compressed files and archives
 //! - [`steps`]: runs the steps of a documented restore or migration; [`job_end`]: waits for the end of a Job
 
 mod archive;
 mod bucket;
-pub mod cycle;
+pub mod comparison;
 mod damaged;
 pub mod dataset;
+mod documented;
 pub mod faulty;
 pub mod job_end;
 mod kinds;
 pub mod names;
-mod outage;
-mod programs;
+mod observed;
+mod procedure;
 pub mod records;
 mod restore;
 pub mod scenario;
 pub mod section;
 pub mod settling;
 pub mod steps;
+mod survival;
 pub mod take;
-mod undocumented;
-mod unlisted;
 pub mod wipe;
 
 pub use faulty::BackupFaulty;
 pub use kinds::OF_STORES;
-pub use unlisted::{BackupJobs, active_backups, suspend_schedules};
+pub use observed::{BackupJobs, active_backups, suspend_schedules};
 
 gauntlet_core::check_inputs! {
     take::Setting = "cron-job-setting", alone;
+    survival::Survival = "backup-survival", alone;
 }
 
 /// The bundled systems, with the sections that the tests of this crate read.

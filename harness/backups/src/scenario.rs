@@ -1,21 +1,17 @@
-//! The backup scenario of a kind of store. The test dataset is backed up as documented while clients work,
-//! then lost, once by deleting it through the store and once with the volumes, and restored as documented.
-//! Everything that was acknowledged before the backup began must be back. Where the contract names no backup,
-//! the store's own programs are used if its driver has any.
+//! The scenario of the backups that the contract documents for one kind of store: the [procedure](crate::procedure)
+//! of all backups, and then restores from damaged files.
 
-use super::cycle::{BackupCycle, Loss};
 use super::damaged::restore_damaged;
 use super::dataset::TestDataset;
-use super::outage::back_up_without_servers;
+use super::documented::Documented;
+use super::procedure;
 use super::section::Backup;
 use super::take::{self, Target};
-use super::undocumented;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
-use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::{Capability, Error, Finding, Info, Subject, expectation, findings};
+use gauntlet_core::{Capability, Error, Finding, Info, Subject, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 use gauntlet_stores::driver;
 
@@ -33,9 +29,8 @@ pub struct BackupScenario {
     pub summary: &'static str,
     /// The kind's name in messages.
     pub kind: &'static str,
-    pub is_meant: fn(&Store) -> bool,
-    /// Whether a backup is also tried while all servers are down.
-    pub tries_outage: bool,
+    /// The protocol of the drivers that it is for.
+    pub protocol: &'static str,
     /// The kinds of damage that a restore must refuse, given the pattern of the backup's files.
     pub refuses: fn(&str) -> Vec<Damage>,
 }
@@ -57,21 +52,13 @@ impl Scenario for BackupScenario {
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        let mut plans = Vec::new();
-        for store in deployment.listed_stores().filter(|store| (self.is_meant)(store)) {
-            let data = driver::for_store(store).test_data();
-            let subject = Subject::store(&store.name.value);
-            let targets: Vec<Target<'a>> = Target::all(deployment).filter(|it| std::ptr::eq(it.store, store)).collect();
-            if let Some(programs) = data.dump_programs().filter(|_| targets.is_empty()) {
-                let plan = Plan::new(move |ctx| undocumented::run(ctx, store, programs));
-                plans.push(plan.about(subject.clone()).judges(deployment.promises_of(&[expectation::BACKS_UP])));
-            }
-            for target in targets {
-                let plan =
-                    data.obstacle(store).map_or_else(|| Plan::new(move |ctx| self.run(ctx, target)), Plan::untestable);
-                plans.push(plan.about(subject.clone()).judges(&target.backup.promise));
-            }
-        }
+        let plans = Target::all(deployment)
+            .filter(|target| driver::for_store(target.store).protocol() == self.protocol)
+            .map(|target| {
+                let obstacle = driver::for_store(target.store).test_data().obstacle(target.store);
+                let plan = obstacle.map_or_else(|| Plan::new(move |ctx| self.run(ctx, target)), Plan::untestable);
+                plan.about(Subject::store(&target.store.name.value)).judges(&target.backup.promise)
+            });
         any_of(plans, NoStoreWithBackup { store_type: self.kind })
     }
 }
@@ -82,9 +69,11 @@ impl BackupScenario {
             ctx.note("recovery to a point in time is not applicable: the contract has no `{until}` in a restore");
         }
         let dataset = TestDataset::open(ctx, target.store).await?;
-        if !backup_and_restore(ctx, target, &dataset).await?
-            || (self.tries_outage && !back_up_without_servers(ctx, target).await?)
-        {
+        let cron_job = target.cron_job(ctx).await?;
+        for setting in take::Setting::all(&target.check(ctx, "cron-job".into()), target.backup, &cron_job) {
+            ctx.check_input(setting);
+        }
+        if !procedure::run(ctx, &mut Documented::new(ctx, target, &dataset).await?).await? {
             return Ok(());
         }
         let damages = (self.refuses)(&target.backup.files);
@@ -94,25 +83,6 @@ impl BackupScenario {
         }
         Ok(())
     }
-}
-
-/// Runs a cycle for each kind of data loss; the second is skipped if the first was not restored. Returns whether both
-/// restored everything.
-async fn backup_and_restore(
-    ctx: &ScenarioContext,
-    target: Target<'_>,
-    dataset: &TestDataset<'_>,
-) -> Result<bool, Error> {
-    let cron_job = target.cron_job(ctx).await?;
-    for setting in take::Setting::all(&target.check(ctx, "cron-job".into()), target.backup, &cron_job) {
-        ctx.check_input(setting);
-    }
-    for (number, loss) in [(1, Loss::Deletion), (2, Loss::Volumes)] {
-        if !(BackupCycle { ctx, target, dataset, number, loss }).run().await? {
-            return Ok(false);
-        }
-    }
-    Ok(true)
 }
 
 /// The backup with the present as its recovery target, if it needs one. Recovery ends only at a later commit in the

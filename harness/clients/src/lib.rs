@@ -3,6 +3,7 @@
 //! - `start`: starts all clients of an experiment, with their control
 //! - [`fleet`]: starts, monitors and stops a fleet
 //! - `judgement`: hands every history to the judge; `period`: the situations that a scenario names
+//! - [`inventories`]: checks that the application's own data is still there after an experiment
 //! - [`checks`]: the control, and checks that scenarios add; [`allowance`]: how many requests may fail
 //! - [`recovery`]: checks that clients are served again after a fault
 //! - [`redundancy`]: checks that stores have all their members in sync again
@@ -12,6 +13,7 @@ pub mod allowance;
 pub mod checks;
 pub mod component_pod;
 pub mod fleet;
+pub mod inventories;
 mod judgement;
 mod period;
 pub mod recovery;
@@ -22,7 +24,7 @@ pub use fleet::{Fleet, Histories, SERVED, SERVED_WITHIN};
 pub use gauntlet_engine::bus::now_us;
 pub use gauntlet_stores::clients::{Client, Load, admission, client, environment, inferred, pods, record_hosts, tool};
 pub use period::StatedLimits;
-pub use start::{ClientsStalled, probe_endpoints, start_all};
+pub use start::{ClientsStalled, Started, probe_endpoints, start_all};
 
 gauntlet_core::check_inputs! {
     checks::JobsDone = "jobs-done", history;

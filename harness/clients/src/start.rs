@@ -2,6 +2,7 @@
 
 use super::client::SERVICES;
 use super::fleet::Successes;
+use super::inventories::Inventories;
 use super::{Client, Fleet, Histories, Load, SERVED, SERVED_WITHIN, checks};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::contract::Deployment;
@@ -28,6 +29,14 @@ const MIN_SUCCESSES: u64 = 50;
 
 const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(60);
 
+/// The clients of an experiment before its first fault.
+pub struct Started<'a> {
+    pub control: Control,
+    pub fleet: Fleet<'a>,
+    /// What the application has in the stores to which they write.
+    pub inventories: Inventories<'a>,
+}
+
 /// Starts the clients of Services, stores, records and pipelines, and the `further` ones. The time in which each of
 /// them succeeds often enough is the control of the faults that follow.
 /// Returns `None` if no Service answers without a fault, and nothing else has a client.
@@ -38,9 +47,11 @@ pub async fn start_all<'a>(
     ctx: &'a ScenarioContext,
     load: Load,
     further: Vec<Client<'a>>,
-) -> Result<Option<(Control, Fleet<'a>)>, Error> {
+) -> Result<Option<Started<'a>>, Error> {
     ctx.phase(Phase::Control);
     let writers = [writers(ctx), further].concat();
+    let stores = writers.iter().filter(|client| matches!(client, Client::Store(_))).filter_map(Client::store).collect();
+    let mut inventories = Inventories::take(ctx, stores).await;
     // With the control of an earlier experiment, the writers need not wait until the Services are known to answer.
     let early = if ctx.has_control(&names(&writers)) { &writers[..] } else { &[] };
     let (of_requests, mut fleet) = start_requests(ctx, load, early).await?;
@@ -50,10 +61,12 @@ pub async fn start_all<'a>(
     }
     if writers.is_empty() {
         ctx.note("no client writes to a store, so this does not test whether data is kept");
-        return Ok(Some((of_requests, fleet)));
+        return Ok(Some(Started { control: of_requests, fleet, inventories }));
     }
     let of_writers = add_writers(ctx, &mut fleet, load, writers).await?;
-    Ok(Some((if of_requests.is_clean() { of_writers } else { of_requests }, fleet)))
+    inventories.take_again().await;
+    let control = if of_requests.is_clean() { of_writers } else { of_requests };
+    Ok(Some(Started { control, fleet, inventories }))
 }
 
 fn names(clients: &[Client<'_>]) -> String {

@@ -4,11 +4,10 @@ use crate::access::Access;
 use crate::forward::{self, Port};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
-use hmac::{Hmac, KeyInit, Mac};
+use gauntlet_core::s3_signature;
 use k8s_openapi::jiff::Timestamp;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
-use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -114,7 +113,7 @@ impl Server {
     /// `query` is encoded and sorted.
     async fn get(&self, access: &Access, path: &str, query: &str) -> Result<Vec<u8>, Error> {
         let path = format!("/{}", utf8_percent_encode(path, IN_PATH));
-        let request = self.login.request(&path, query, Timestamp::now())?;
+        let request = self.login.request(&path, query, Timestamp::now());
         let mut response = forward::send(access, self.port(), request, ANSWERS_WITHIN).await?;
         if response.status != 200 {
             return Err(Error::harness(format!("{} answers {} for {path}", self.port(), response.status)));
@@ -132,29 +131,20 @@ impl Server {
 
 impl Login {
     /// A GET request with a signature of version 4, for the host that port forwarding names.
-    fn request(&self, path: &str, query: &str, now: Timestamp) -> Result<http::request::Builder, Error> {
+    fn request(&self, path: &str, query: &str, now: Timestamp) -> http::request::Builder {
         const SIGNED: &str = "host;x-amz-content-sha256;x-amz-date";
         let time = now.strftime("%Y%m%dT%H%M%SZ").to_string();
         let scope = format!("{}/{}/s3/aws4_request", now.strftime("%Y%m%d"), self.region);
-        let empty = hex(&Sha256::digest(""));
+        let empty = s3_signature::digest(b"");
         let headers = format!("host:localhost\nx-amz-content-sha256:{empty}\nx-amz-date:{time}\n");
-        let digest = hex(&Sha256::digest(["GET", path, query, &headers, SIGNED, &empty].join("\n")));
-        let statement = format!("AWS4-HMAC-SHA256\n{time}\n{scope}\n{digest}");
-        let mut key = format!("AWS4{}", self.secret).into_bytes();
-        for part in scope.split('/').chain([statement.as_str()]) {
-            let mac = Hmac::<Sha256>::new_from_slice(&key).map_err(|_| Error::harness("cannot sign a request"))?;
-            key = mac.chain_update(part).finalize().into_bytes().to_vec();
-        }
-        let proof = format!("Credential={}/{scope}, SignedHeaders={SIGNED}, Signature={}", self.key, hex(&key));
-        Ok(http::Request::get(format!("{path}?{query}").trim_end_matches('?'))
+        let canonical = ["GET", path, query, &headers, SIGNED, &empty].join("\n");
+        let signature = s3_signature::sign(&self.secret, &time, &scope, &canonical);
+        let proof = format!("Credential={}/{scope}, SignedHeaders={SIGNED}, Signature={signature}", self.key);
+        http::Request::get(format!("{path}?{query}").trim_end_matches('?'))
             .header("authorization", format!("AWS4-HMAC-SHA256 {proof}"))
             .header("x-amz-content-sha256", empty)
-            .header("x-amz-date", time))
+            .header("x-amz-date", time)
     }
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 fn listed(bucket: &str, page: &str) -> Result<Vec<Object>, Error> {

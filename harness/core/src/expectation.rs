@@ -153,14 +153,6 @@ pub const KEEPS_DATA: Expectation = Expectation {
     page: "concepts/storage/persistent-volumes/",
 };
 
-pub const BACKS_UP: Expectation = Expectation {
-    id: "postgresql.restores-dumps",
-    says: "A pg_dump backup restores a PostgreSQL database to its earlier state",
-    reason: "A backup that was never restored may be incomplete",
-    reference: "PostgreSQL documentation, SQL Dump",
-    page: "https://www.postgresql.org/docs/current/backup-dump.html",
-};
-
 pub const DUMPS: Expectation = Expectation {
     id: "kubernetes.backup-jobs",
     says: "A CronJob that dumps a store leaves a dump that restores its data, and fails when it cannot take one",
@@ -309,7 +301,7 @@ pub const COMPLETE: Expectation = Expectation {
 };
 
 /// All expectations.
-pub const ALL: [Expectation; 36] = [
+pub const ALL: [Expectation; 35] = [
     ACCEPTED,
     REFERS,
     STARTS,
@@ -327,7 +319,6 @@ pub const ALL: [Expectation; 36] = [
     REAPPLIES,
     REPLACES,
     KEEPS_DATA,
-    BACKS_UP,
     DUMPS,
     STOPS,
     DRAINS,

@@ -12,6 +12,7 @@
 //! - [`words`]: numbers, times and lists in sentences
 //! - [`checks`]: results computed from what a run recorded, also in a recheck
 //! - [`status`]: the members of a store, with role, position and health; [`certificate_names`]: their certificates
+//! - [`inventory`]: what the application has in a store, and whether it outlasts a fault and is in a backup
 //! - [`interval`]: when a fault was in place, and what it hit
 //! - [`proof`]: observations that show that a fault took effect and was healed
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
@@ -32,6 +33,7 @@
 //! - [`quantile`]: percentiles of measured times
 //! - [`timeline`]: what happened when, for reports
 //! - [`dataset`]: test data compared before a loss and after the restore
+//! - [`s3_signature`]: how a request to S3 is signed
 //! - [`digest`]: digests of what was deployed
 //! - [`error`]: errors outside the system under test, with hints
 //! - [`redact`]: removal of secrets from output
@@ -65,6 +67,7 @@ pub mod event;
 pub mod expectation;
 pub mod ingress_probe;
 pub mod interval;
+pub mod inventory;
 pub mod login;
 pub mod manifests;
 pub mod matrix;
@@ -77,6 +80,7 @@ pub mod property;
 pub mod quantile;
 pub mod redact;
 pub mod run;
+pub mod s3_signature;
 pub mod scaling;
 pub mod scenario;
 pub mod search;

@@ -10,7 +10,9 @@ use gauntlet_engine::Scenario;
 use gauntlet_experiments::built_in::{self, BuiltIn};
 use gauntlet_experiments::custom;
 use gauntlet_inspections::{connections, deployment, ingress, monitoring, security, volumes};
-use gauntlet_stores::{logins, stores};
+use gauntlet_stores::inventory::section::DataDeclaration;
+use gauntlet_stores::logins::section::StoreLogin;
+use gauntlet_stores::stores;
 
 /// The scenarios that only look at the deployment.
 const INSPECTIONS: &[&dyn Scenario] = &[
@@ -44,7 +46,7 @@ pub fn all() -> Vec<&'static dyn Scenario> {
 
 /// The sections of the contract beside its kernel.
 pub fn sections() -> Vec<Section> {
-    let mut sections = vec![stores::SECTION, Section::new::<logins::section::StoreLogin>()];
+    let mut sections = vec![stores::SECTION, Section::new::<StoreLogin>(), Section::new::<DataDeclaration>()];
     for section in all().into_iter().filter_map(Scenario::section) {
         if sections.iter().all(|known| known.key != section.key) {
             sections.push(section);
@@ -161,7 +163,6 @@ stores:
         let contract = parse("system.yaml", text).unwrap();
         for (name, expected) in [
             ("postgres.restart", &[("orders", true), ("users", true)][..]),
-            ("backup.postgres", &[("orders", true), ("users", true)]),
             ("etcd.member-loss", &[("locks", false), ("leases", true), ("locks", false), ("leases", true)]),
         ] {
             let scenario = all().into_iter().find(|scenario| scenario.info().name == name).unwrap();

@@ -1,12 +1,14 @@
 //! The stores of a deployment, and how they are reached.
 //!
 //! - [`driver`]: what scenarios know of a kind of store; [`stores`]: the kinds
+//! - [`inventory`]: what the application has in a store
 //! - [`logins`]: the logins and certificates with which a deployment uses its stores
 //! - [`clients`]: what a client is, and its pod
 //! - [`volumes`]: the promises about volumes, and claims to test them with
 
 pub mod clients;
 pub mod driver;
+pub mod inventory;
 pub mod logins;
 pub mod stores;
 pub mod volumes;

@@ -13,7 +13,7 @@ mod notes;
 mod room;
 mod transfer;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use clap::Subcommand;
 use gauntlet_core::Seed;
 use gauntlet_core::dataset::damage::Damage;
@@ -50,6 +50,8 @@ pub enum DatasetCommand {
     },
     /// Read such an archive from stdin, and write its files into a folder.
     Unpack { folder: PathBuf },
+    /// Rename a file or a directory.
+    Rename { from: PathBuf, to: PathBuf },
     /// Repair a damaged file.
     Mend { root: PathBuf, path: PathBuf },
     /// Print the size and digest of the file that `cut` would damage.
@@ -81,6 +83,9 @@ pub async fn run(command: DatasetCommand) -> Result<()> {
         DatasetCommand::RestoreBits { root, flips } => bit_flips::restore(&root, &flips),
         DatasetCommand::Pack { folder, since } => transfer::pack(&folder, since),
         DatasetCommand::Unpack { folder } => transfer::unpack(&folder),
+        DatasetCommand::Rename { from, to } => {
+            std::fs::rename(&from, to).with_context(|| format!("{} could not be renamed", from.display()))
+        }
         DatasetCommand::Mend { root, path } => cut::restore(&root, &path),
         DatasetCommand::Digest { root, path } => cut::digest(&root, &path),
         DatasetCommand::Measure { folder, at_most } => room::measure(&folder, at_most),

@@ -1,15 +1,17 @@
-//! A proxy that lets an S3 server answer for any endpoint, with or without TLS. Each bucket exists once it is named,
-//! and every access key is accepted. It stores nothing itself.
+//! A proxy that lets an S3 server answer for any endpoint, with or without TLS. Each bucket exists once it is named.
+//! It stores nothing itself.
 //!
 //! - `authority`: certificates
+//! - `signature`: whether a request is signed with keys of the deployment
 //! - `translation`: the forms of requests
 
 mod authority;
+mod signature;
 mod translation;
 
 use std::net::{Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use anyhow::{Context, Result};
 use axum::Router;
@@ -19,12 +21,14 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use http::request::Parts;
 use http::{Method, StatusCode};
+use parking_lot::Mutex;
 use rustls::ServerConfig;
 
 use crate::lifecycle::{self, LastClient};
 use crate::tls_or_plain::TlsOrPlain;
 use crate::{http_client, http_server};
 use authority::Authority;
+use signature::{Refusal, Signed};
 
 /// In bytes.
 const LARGEST_BODY: usize = 1 << 30;
@@ -49,6 +53,9 @@ pub struct GatewayArgs {
     /// The S3 server, which asks for no login.
     #[arg(long)]
     server: SocketAddr,
+    /// A file with the access key IDs and secret keys to accept, one to a line.
+    #[arg(long)]
+    keys: PathBuf,
     /// The domains and addresses of the endpoints.
     hosts: Vec<String>,
 }
@@ -56,21 +63,25 @@ pub struct GatewayArgs {
 struct Gateway {
     args: GatewayArgs,
     client: reqwest::Client,
-    /// How many requests had no signature.
-    unsigned: AtomicUsize,
+    keys: Vec<String>,
+    /// Why the last request was refused, since that was last asked.
+    refusal: Mutex<Option<Refusal>>,
 }
 
-/// Serves until SIGTERM. `/_authority` has the certificate to trust, and `/_unsigned` the number of refused requests.
+/// Serves until SIGTERM. `/_authority` has the certificate to trust, and `/_refusal` the error code of the last
+/// request that was refused since the previous question.
 pub async fn run(args: GatewayArgs) -> Result<()> {
     let authority = Authority::new(args.hosts.iter().filter(|it| it.parse::<Ipv4Addr>().is_ok()).cloned().collect())?;
     let pem = authority.pem();
     let tls = ServerConfig::builder().with_no_client_auth().with_cert_resolver(Arc::new(authority));
     let listener = http_server::bind((Ipv4Addr::UNSPECIFIED, args.port).into()).await?;
     let listener = TlsOrPlain::with_config(tls, listener, LastClient::default())?;
-    let gateway = Gateway { args, client: http_client::plain(|it| it)?, unsigned: AtomicUsize::new(0) };
+    let keys = std::fs::read_to_string(&args.keys).with_context(|| format!("cannot read {}", args.keys.display()))?;
+    let keys = keys.lines().map(str::to_owned).collect();
+    let gateway = Gateway { args, client: http_client::plain(|builder| builder)?, keys, refusal: Mutex::default() };
     let router = Router::new()
         .route("/_authority", get(move || std::future::ready(pem.clone())))
-        .route("/_unsigned", get(unsigned))
+        .route("/_refusal", get(last_refusal))
         // Scripts wait for it before they upload.
         .route("/minio/health/{probe}", get(|| std::future::ready(StatusCode::OK)))
         .fallback(answer)
@@ -78,8 +89,8 @@ pub async fn run(args: GatewayArgs) -> Result<()> {
     http_server::serve(listener, router, lifecycle::shutdown_on_signal()?).await
 }
 
-async fn unsigned(State(gateway): State<Arc<Gateway>>) -> String {
-    gateway.unsigned.load(Ordering::Relaxed).to_string()
+async fn last_refusal(State(gateway): State<Arc<Gateway>>) -> &'static str {
+    gateway.refusal.lock().take().map_or("", Into::into)
 }
 
 async fn answer(State(gateway): State<Arc<Gateway>>, request: Request) -> Response {
@@ -99,15 +110,17 @@ impl Gateway {
         let (head, body) = request.into_parts();
         let header = |name: &str| head.headers.get(name).and_then(|it| it.to_str().ok()).unwrap_or_default();
         let query = head.uri.query().unwrap_or_default();
-        let mut body = to_bytes(body, LARGEST_BODY).await.context("cannot read a request")?;
-        if !header("authorization").starts_with("AWS") && !query.contains("Signature=") {
-            self.unsigned.fetch_add(1, Ordering::Relaxed);
-            return Ok(refusal(StatusCode::FORBIDDEN, "AccessDenied"));
-        }
-        if header("x-amz-content-sha256").starts_with("STREAMING-") {
-            body = translation::unchunked(&body).context("a request has malformed chunks")?.into();
-        }
+        let sent = to_bytes(body, LARGEST_BODY).await.context("cannot read a request")?;
+        let body = if header("x-amz-content-sha256").starts_with("STREAMING-") {
+            translation::unchunked(&sent).context("a request has malformed chunks")?.into()
+        } else {
+            sent.clone()
+        };
         let (bucket, key) = translation::bucket_and_key(header("host"), head.uri.path(), &body, &self.args.hosts);
+        if let Err(why) = (Signed { head: &head, body: &sent, bucket }).verify(&self.keys) {
+            *self.refusal.lock() = Some(why);
+            return Ok(refusal(StatusCode::FORBIDDEN, why.into()));
+        }
         let url = format!("http://{}/{bucket}", self.args.server);
         if !bucket.is_empty() {
             let created = self.client.put(&url).send().await.context("cannot create a bucket")?;

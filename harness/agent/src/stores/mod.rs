@@ -3,6 +3,7 @@
 //! Each has a client (`agent client PROTOCOL`), and commands that print JSON (`agent store PROTOCOL COMMAND`).
 //! `fill`, `dump`, `wipe` and `probe` are those of the test dataset. Servers and credentials come from the variables
 //! that the store's own clients use, or from [`login`].
+//! `inventory` lists the application's own data.
 //! `seed` and `contents` are `fill` and `dump` for a backup of which nothing says what it holds.
 
 pub mod etcd;
@@ -20,6 +21,13 @@ use anyhow::{Result, bail};
 use clap::Subcommand;
 
 use crate::client::{Client, Config};
+
+#[derive(Clone, Copy, clap::Args)]
+pub struct InventoryArgs {
+    /// Add a sample of the rows of each table, as hashes.
+    #[arg(long)]
+    samples: bool,
+}
 
 /// Each module has a `Client`, a `LoginTrial`, a `Command` and a function that runs it.
 macro_rules! protocols {

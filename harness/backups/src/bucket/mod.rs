@@ -1,12 +1,14 @@
 //! The S3 buckets to which a CronJob sends its backups. Only servers in the cluster's pods are ever read.
 //!
 //! - `settings`: what the job is told; `endpoint`: the endpoints in that
+//! - `keys`: the values with which it may sign its requests
 //! - `stand_in`: the server that answers for outside endpoints; `deployed`: a server of the deployment
 //! - `reach`: whether the job may run; `excuses`: failures that are not the deployment's
 
 mod deployed;
 mod endpoint;
 mod excuses;
+mod keys;
 mod reach;
 mod settings;
 mod stand_in;
@@ -26,7 +28,6 @@ use settings::Settings;
 use stand_in::StandIn;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
-use tokio::sync::Mutex;
 
 findings! {
     MayWriteOutside { cron_job: String, why: String } = "may-write-outside"
@@ -42,10 +43,14 @@ findings! {
     BucketAddressUnknown { host: String, rules: String } = "bucket-address-unknown"
         => format!("whether {rules} let the job reach {host} depends on the real address of that host");
     BucketNotRead { why: String } = "bucket-not-read" => format!("the job's bucket was not read: {why}");
+    SignatureRefused { code: String } = "signature-refused" => format!(
+        "S3 refused the upload with 403 {code}: it was not signed with an access key ID and a secret key as the \
+         deployment's Secrets have them"
+    );
     BucketReplaced { cron_job: String } = "bucket-replaced"
         => format!(
-            "an S3 server inside the cluster answered {cron_job}: whether the real bucket exists and accepts its \
-             access key was not tested"
+            "an S3 server inside the cluster answered {cron_job}: whether the real bucket exists and knows the \
+             deployment's keys was not tested"
         );
 }
 
@@ -55,7 +60,16 @@ const MOST_BYTES: usize = 512 << 20;
 /// How much of a failed container's log is searched for an excuse.
 const LOG_LINES: i64 = 40;
 
-/// Where the jobs of one CronJob upload to. A cluster has one at a time.
+/// Why Gauntlet's server has refused a request.
+pub enum Refusal {
+    Unsigned,
+    WrongKey(Finding),
+}
+
+/// The objects of each server at one time.
+pub type Objects = Vec<BTreeSet<Object>>;
+
+/// Where the jobs of one CronJob upload to. Only one such Job runs at a time.
 pub struct Bucket<'a> {
     ctx: &'a ScenarioContext,
     namespace: String,
@@ -66,8 +80,6 @@ pub struct Bucket<'a> {
     stand_in: Option<StandIn>,
     /// Why one of the places that the job may upload to cannot be read.
     unread: Option<String>,
-    /// The objects of each server before the last job.
-    before: Mutex<Vec<BTreeSet<Object>>>,
     is_stand_in_used: AtomicBool,
 }
 
@@ -85,7 +97,6 @@ impl<'a> Bucket<'a> {
             deployed: Vec::new(),
             stand_in: None,
             unread: None,
-            before: Mutex::default(),
             is_stand_in_used: AtomicBool::new(false),
         };
         bucket.refusal = bucket.set_up(&pod).await.err();
@@ -134,7 +145,8 @@ impl<'a> Bucket<'a> {
                 return Err(BucketAddressUnknown { host: endpoint.host.clone(), rules }.into());
             }
         }
-        StandIn::start(self.ctx, endpoints).await.map_err(|error| NoBucketServer { why: error.message }.into())
+        let keys = keys::of_job(self.ctx, &self.namespace, &self.settings).await?;
+        StandIn::start(self.ctx, endpoints, keys).await.map_err(|error| NoBucketServer { why: error.message }.into())
     }
 
     /// Why no job of the CronJob may be started.
@@ -146,29 +158,29 @@ impl<'a> Bucket<'a> {
         self.deployed.iter().chain(self.stand_in.as_ref().map(|it| &it.server)).collect()
     }
 
-    /// Adapts a Job that is about to be created, and notes the objects that exist.
-    pub async fn prepare(&self, job: &mut Value) -> Result<(), Error> {
+    /// Adapts a Job that is about to be created, and returns the objects that exist.
+    pub async fn prepare(&self, job: &mut Value) -> Result<Objects, Error> {
         if let Some(stand_in) = &self.stand_in {
+            stand_in.answer(self.ctx).await?;
             stand_in.admit(&mut job["spec"]["template"], &self.settings);
         }
         let mut before = Vec::new();
         for server in self.servers() {
             before.push(server.objects(self.ctx.access()).await?);
         }
-        *self.before.lock().await = before;
-        Ok(())
+        Ok(before)
     }
 
-    /// The objects that were written since [`Self::prepare`], by `BUCKET/KEY`. The error is why they are not known.
-    pub async fn written(&self) -> Result<BTreeMap<String, Vec<u8>>, Finding> {
-        let written = self.download().await.map_err(|error| BucketNotRead { why: error.message })?;
+    /// The objects that were written since `before`, by `BUCKET/KEY`. The error is why they are not known.
+    pub async fn written(&self, before: &Objects) -> Result<BTreeMap<String, Vec<u8>>, Finding> {
+        let written = self.download(before).await.map_err(|error| BucketNotRead { why: error.message })?;
         match &self.unread {
             Some(why) if written.is_empty() => Err(BucketNotRead { why: why.clone() }.into()),
             _ => Ok(written),
         }
     }
 
-    async fn download(&self) -> Result<BTreeMap<String, Vec<u8>>, Error> {
+    async fn download(&self, before: &Objects) -> Result<BTreeMap<String, Vec<u8>>, Error> {
         let access = self.ctx.access();
         if let Some(stand_in) = &self.stand_in
             && !stand_in.server.buckets(access).await?.is_empty()
@@ -176,11 +188,10 @@ impl<'a> Bucket<'a> {
         {
             self.ctx.remark(BucketReplaced { cron_job: self.cron_job.clone() });
         }
-        let before = self.before.lock().await.clone();
         let mut written = BTreeMap::new();
         let mut room = MOST_BYTES;
         for (server, before) in self.servers().into_iter().zip(before) {
-            for object in &server.objects(access).await? - &before {
+            for object in &server.objects(access).await? - before {
                 let too_large = || Error::harness(format!("its new objects have more than {} MiB", MOST_BYTES >> 20));
                 room = room.checked_sub(object.size).ok_or_else(too_large)?;
                 written.insert(object.path.clone(), server.read(access, &object).await?);
@@ -194,20 +205,30 @@ impl<'a> Bucket<'a> {
         !self.servers().is_empty()
     }
 
+    /// Whether the Job's settings show a sign of S3, also of a bucket that cannot be read.
+    pub fn is_mentioned(&self) -> bool {
+        self.has_server() || self.unread.is_some()
+    }
+
     /// Whether [`Self::written`] has read the server that the job uses.
     pub fn is_watched(&self) -> bool {
         self.unread.is_none() && (!self.deployed.is_empty() || self.is_stand_in_used.load(Ordering::Relaxed))
     }
 
+    /// Why Gauntlet's server has refused a request since this was last asked.
+    pub async fn last_refusal(&self) -> Result<Option<Refusal>, Error> {
+        let Some(stand_in) = &self.stand_in else { return Ok(None) };
+        Ok(match stand_in.last_refusal(self.ctx).await?.as_str() {
+            "" => None,
+            "AccessDenied" => Some(Refusal::Unsigned),
+            code => Some(Refusal::WrongKey(SignatureRefused { code: code.to_owned() }.into())),
+        })
+    }
+
     /// Why the failure of a Job, which still exists, says nothing about the deployment.
-    pub async fn excuse(&self, job: &str) -> Option<Finding> {
-        if let Some(excuse) = excuses::in_log(&self.log(job).await, self.stand_in.is_some()) {
-            return Some(excuse);
-        }
-        match self.stand_in.as_ref()?.has_refused(self.ctx).await {
-            Ok(has_refused) => has_refused.then(|| excuses::UnsignedRequest.into()),
-            Err(error) => Some(NoBucketServer { why: error.message }.into()),
-        }
+    pub async fn excuse(&self, job: &str, refusal: Option<&Refusal>) -> Option<Finding> {
+        let unsigned = matches!(refusal, Some(Refusal::Unsigned)).then(|| excuses::UnsignedRequest.into());
+        excuses::in_log(&self.log(job).await, self.stand_in.is_some()).or(unsigned)
     }
 
     async fn log(&self, job: &str) -> String {

@@ -2,6 +2,8 @@
 
 use super::endpoint::{Endpoint, OF_AWS};
 use super::settings::Settings;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::s3::{Login, Server};
@@ -35,20 +37,33 @@ const TRUST_OF_S3: [&str; 3] = ["AWS_CA_BUNDLE", "RCLONE_CA_CERT", "RESTIC_CACER
 pub struct StandIn {
     pub server: Server,
     pod: Value,
+    /// The Secret with the keys that the gateway accepts.
+    keys: Value,
+    /// How the endpoints lead to it, once it runs.
+    diversion: Option<Diversion>,
     /// In PEM.
     authority: String,
 }
 
 impl StandIn {
-    /// Starts an empty server for these endpoints and for those of AWS.
-    pub async fn start(ctx: &ScenarioContext, endpoints: &[Endpoint]) -> Result<Self, Error> {
+    /// Starts an empty server for these endpoints and for those of AWS. It accepts signatures with the `keys`.
+    pub async fn start(
+        ctx: &ScenarioContext,
+        endpoints: &[Endpoint],
+        mut keys: BTreeSet<String>,
+    ) -> Result<Self, Error> {
         static STARTED: AtomicUsize = AtomicUsize::new(0);
         let name = format!("gauntlet-bucket-{}", STARTED.fetch_add(1, Ordering::Relaxed));
-        let login = Login { key: "any".to_owned(), secret: "any".to_owned(), region: "any".to_owned() };
+        let login = Login { key: name.clone(), secret: name.clone(), region: "any".to_owned() };
+        keys.insert(name.clone());
         let server = Server { namespace: ownership::name(&ctx.run, "buckets"), pod: name, port: GATEWAY_PORT, login };
         let hosts = endpoints.iter().map(|it| it.host.clone()).chain(OF_AWS.map(str::to_owned)).collect();
         let ports = endpoints.iter().filter_map(|it| it.port).chain([80, 443]).collect();
-        let mut stand_in = Self { pod: pod(ctx, &server, &hosts), server, authority: String::new() };
+        let keys = json!({"apiVersion": "v1", "kind": "Secret",
+            "metadata": {"name": server.pod, "namespace": server.namespace},
+            "data": {"keys": STANDARD.encode(Vec::from_iter(keys).join("\n"))}});
+        let pod = pod(ctx, &server, &hosts);
+        let mut stand_in = Self { pod, keys, server, diversion: None, authority: String::new() };
         match stand_in.serve(ctx, hosts, ports).await {
             Ok(()) => Ok(stand_in),
             Err(error) => stand_in.stop(ctx).await.and(Err(error)),
@@ -61,12 +76,18 @@ impl StandIn {
         hosts: BTreeSet<String>,
         ports: BTreeSet<u16>,
     ) -> Result<(), Error> {
-        let objects = vec![namespaces::object(&self.server.namespace), self.pod.clone()];
+        let objects = vec![namespaces::object(&self.server.namespace), self.keys.clone(), self.pod.clone()];
         own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, READY_WITHIN, ctx.progress()).await?;
         let address =
             ctx.view().until("the S3 server to run", READY_WITHIN, ctx.progress(), |it| self.address(it)).await??;
         self.authority = self.ask(ctx, "/_authority").await?;
-        ctx.cluster().divert(Some(Diversion { hosts, ports, to: SocketAddr::new(address, GATEWAY_PORT) })).await
+        self.diversion = Some(Diversion { hosts, ports, to: SocketAddr::new(address, GATEWAY_PORT) });
+        Ok(())
+    }
+
+    /// Leads its endpoints to this server, in place of that of another CronJob.
+    pub async fn answer(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+        ctx.cluster().divert(self.diversion.clone()).await
     }
 
     /// The outer error means that the pod may still become ready.
@@ -86,9 +107,9 @@ impl StandIn {
         Ok(forward::get(ctx.access(), self.server.port(), path, ANSWERS_WITHIN).await?.body)
     }
 
-    /// Whether it has refused a request without a signature.
-    pub async fn has_refused(&self, ctx: &ScenarioContext) -> Result<bool, Error> {
-        Ok(self.ask(ctx, "/_unsigned").await? != "0")
+    /// The error code of the last request that it has refused since the previous call; empty if there was none.
+    pub async fn last_refusal(&self, ctx: &ScenarioContext) -> Result<String, Error> {
+        self.ask(ctx, "/_refusal").await
     }
 
     /// Lets the pods of a template find the server and trust it. Their commands and endpoints stay as they are.
@@ -118,7 +139,7 @@ impl StandIn {
 
     pub async fn stop(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.cluster().divert(None).await?;
-        apply::delete(ctx.access(), std::slice::from_ref(&self.pod)).await
+        apply::delete(ctx.access(), &[self.pod.clone(), self.keys.clone()]).await
     }
 }
 
@@ -137,8 +158,10 @@ fn pod(ctx: &ScenarioContext, place: &Server, hosts: &BTreeSet<String>) -> Value
         container
     };
     let hosts = Vec::from_iter(hosts.iter().cloned()).join(" ");
-    let arguments = format!("s3-gateway --port {GATEWAY_PORT} --server 127.0.0.1:{SERVER_PORT} {hosts}");
-    let gateway = container("gateway", ctx.cluster().agent_image(), GATEWAY_PORT, arguments);
+    let arguments =
+        format!("s3-gateway --port {GATEWAY_PORT} --server 127.0.0.1:{SERVER_PORT} --keys /s3/keys {hosts}");
+    let mut gateway = container("gateway", ctx.cluster().agent_image(), GATEWAY_PORT, arguments);
+    gateway["volumeMounts"] = json!([{"name": "keys", "mountPath": "/s3"}]);
     let arguments = format!("serve s3 /data --addr :{SERVER_PORT} --config /dev/null");
     let mut server = container("server", IMAGE, SERVER_PORT, arguments);
     server["volumeMounts"] = json!([{"name": "data", "mountPath": "/data"}]);
@@ -152,7 +175,7 @@ fn pod(ctx: &ScenarioContext, place: &Server, hosts: &BTreeSet<String>) -> Value
             "affinity": ctx.cluster().reserved_node().map(agent_pod::on_node),
             "tolerations": [{"operator": "Exists", "effect": "NoSchedule"}],
             "containers": [gateway, server],
-            "volumes": [{"name": "data", "emptyDir": {}}],
+            "volumes": [{"name": "data", "emptyDir": {}}, {"name": "keys", "secret": {"secretName": place.pod}}],
         },
     })
 }

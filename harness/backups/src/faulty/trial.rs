@@ -3,7 +3,7 @@
 
 use super::checks;
 use super::room::{self, SmallVolume, VolumeSize};
-use crate::cycle::is_restored;
+use crate::comparison::is_restored;
 use crate::damaged::{INCOMPLETE_BACKUP_REPORTED, INTACT_BACKUP_RESTORES, RestoredDamaged, TRUNCATED_BACKUP_REFUSED};
 use crate::dataset::TestDataset;
 use crate::restore;

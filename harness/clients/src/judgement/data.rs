@@ -9,7 +9,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::interval::FaultInterval;
 use gauntlet_core::{Check, Situation, Subject, expectation};
-use gauntlet_engine::ResultContext;
+use gauntlet_engine::{InspectionContext, ResultContext};
 use gauntlet_stores::driver::{self, tolerance};
 use std::time::Duration;
 
@@ -55,6 +55,23 @@ pub(super) fn writers(
         Some(Writer { check: Check { situation: situation.cloned(), ..check }, client: client.name().to_owned(), data })
     };
     fleet.clients().iter().filter_map(writer).collect()
+}
+
+/// Whether the store's settings let the faults since this time cost it all that was written recently.
+pub fn may_lose_all(ctx: &InspectionContext, store: &Store, started_us: u64) -> bool {
+    let deployment = ctx.deployment();
+    let tolerance = driver::for_store(store).tolerance(deployment, store);
+    let faults = super::met_since(ctx.fault_intervals(), started_us);
+    tolerance.may_lose_all_in(
+        &faults,
+        &servers::workload_of(deployment, store),
+        &servers::members_of(deployment, store),
+    )
+}
+
+/// Whether the store is configured not to write its data to disk.
+pub fn is_cache(deployment: Deployment<'_>, store: &Store) -> bool {
+    driver::for_store(store).tolerance(deployment, store).persistence == Persistence::Never
 }
 
 /// How the jobs of these clients have to end.

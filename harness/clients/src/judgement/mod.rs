@@ -10,7 +10,7 @@ mod demands;
 mod measurements;
 mod servers;
 
-pub(super) use data::promise_to_recover;
+pub(super) use data::{is_cache, may_lose_all, promise_to_recover};
 pub(super) use demands::AlwaysAPod;
 pub(super) use servers::is_of_store;
 

@@ -45,6 +45,8 @@ crate::check_inputs! {
     input::Refusals = "refusals", history;
     input::NeedsQuorum = "needs-quorum", history;
     input::Dataset = "dataset", alone;
+    crate::inventory::kept::DataKept = "data-kept", alone;
+    crate::inventory::backed_up::BackupComplete = "backup-complete", alone;
     crate::matrix::probes::MatrixProbes = "matrix", alone;
     disruption::Evictions = "evictions", alone;
     disruption::EvictedPods = "evicted-pods", alone;

@@ -49,7 +49,7 @@ impl Snapshot {
         match self {
             Self::Keys(dump) => dump.keys.is_empty(),
             Self::Streams(dump) => dump.dataset_len() == 0 && dump.consumers() == 0,
-            Self::Tables(dump) => dump.dataset_len() == 0,
+            Self::Tables(dump) => dump.relations.is_empty(),
             Self::Revisions(dump) => dump.keys.is_empty(),
         }
     }
@@ -230,7 +230,6 @@ mod tests {
         let postgres = |items| {
             let relation = |digest| Relation {
                 schema: "s".into(),
-                in_dataset: true,
                 definition: "d".into(),
                 contents: Contents::Rows { count: 1, digest },
             };

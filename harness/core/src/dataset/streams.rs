@@ -23,7 +23,7 @@ pub struct Stream {
     pub consumers: BTreeMap<String, Consumer>,
 }
 
-/// The digest is of headers and payload.
+/// The digest is of headers, payload and subject. The subject of a message of the application is left empty.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Message {
     pub subject: String,

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 /// The schema of the test dataset, and the name of its one table outside of that schema. Only Gauntlet uses them.
 pub const OWN: &str = "gauntlet_kept";
 
-/// Relations by schema-qualified name, as written in SQL.
+/// The relations of the test dataset by schema-qualified name, as written in SQL.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TablesDump {
     pub relations: BTreeMap<String, Relation>,
@@ -18,8 +18,6 @@ pub struct TablesDump {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Relation {
     pub schema: String,
-    /// Whether the relation belongs to the test dataset, which only Gauntlet writes.
-    pub in_dataset: bool,
     /// Digest of its owner, columns, constraints and indexes.
     pub definition: String,
     pub contents: Contents,
@@ -44,9 +42,7 @@ pub struct RecoveryMoment {
 }
 
 impl TablesDump {
-    /// The relations that are missing or changed in `now`, and new relations of the test dataset. Other new tables are
-    /// ignored, and so is a sequence that advanced: it skips values after a crash. The deployment's programs keep
-    /// writing to their tables, so those only have to exist, and to have rows if they had any.
+    /// The relations that are missing, changed or new in `now`. A sequence may advance: it skips values after a crash.
     pub fn against(&self, now: &Self) -> Vec<Difference> {
         let mut differences = Vec::new();
         for (name, before) in &self.relations {
@@ -56,42 +52,29 @@ impl TablesDump {
             };
             differences.extend(change.map(|change| Difference::for_relation(&before.schema, name, change)));
         }
-        let added = now.relations.iter().filter(|(name, it)| it.in_dataset && !self.relations.contains_key(*name));
+        let added = now.relations.iter().filter(|(name, _)| !self.relations.contains_key(*name));
         differences.extend(added.map(|(name, it)| Difference::for_relation(&it.schema, name, Change::New)));
         differences
     }
 
-    /// The relations that are unchanged in a later dump. Those that change by themselves cannot be compared.
-    #[must_use]
-    pub fn unchanged_in(&self, later: &Self) -> Self {
-        let same = self.relations.iter().filter(|(name, relation)| later.relations.get(*name) == Some(relation));
-        Self { relations: same.map(|(name, relation)| (name.clone(), relation.clone())).collect() }
-    }
-
-    /// The number of tables and sequences in the test dataset.
-    pub fn dataset_len(&self) -> usize {
-        self.relations.values().filter(|relation| relation.in_dataset).count()
-    }
-
     /// The size of the dump, as text.
     pub fn summary(&self) -> String {
-        let rows = |relation: &Relation| match relation.contents {
-            Contents::Rows { count, .. } => count,
-            Contents::Sequence { .. } => 0,
-        };
-        let rows: u64 = self.relations.values().map(rows).sum();
+        let rows: u64 = self.relations.values().map(Relation::rows).sum();
         format!("{rows} rows in {} tables and sequences", self.relations.len())
     }
 }
 
 impl Relation {
+    /// Zero for a sequence.
+    pub fn rows(&self) -> u64 {
+        match self.contents {
+            Contents::Rows { count, .. } => count,
+            Contents::Sequence { .. } => 0,
+        }
+    }
+
     fn changed(&self, now: &Self) -> Option<Change> {
         match (&self.contents, &now.contents) {
-            (Contents::Rows { count, .. }, Contents::Rows { count: counted, .. })
-                if !self.in_dataset && self.definition == now.definition && (*count == 0 || *counted > 0) =>
-            {
-                None
-            }
             (Contents::Rows { count, .. }, Contents::Rows { count: counted, .. }) if count != counted => {
                 Some(Change::changed(Property::Rows, count, counted))
             }
@@ -124,27 +107,9 @@ mod tests {
         Contents::Sequence { last, is_used }
     }
 
-    fn dump(relations: &[(&str, bool, &str, Contents)]) -> TablesDump {
-        let relation = |(name, in_dataset, definition, contents): &(&str, bool, &str, Contents)| {
-            let schema = "s".to_owned();
-            let definition = (*definition).to_owned();
-            ((*name).to_owned(), Relation { schema, in_dataset: *in_dataset, definition, contents: contents.clone() })
-        };
-        TablesDump { relations: relations.iter().map(relation).collect() }
-    }
-
-    #[test]
-    fn tables_of_others_may_be_written_to_but_not_be_empty() {
-        let before = dump(&[("orders", false, "d", rows(20, "a"))]);
-        for (after, expected) in [
-            (rows(20, "a"), None),
-            (rows(21, "b"), None),
-            (rows(19, "c"), None),
-            (rows(0, ""), Some(Change::changed(Property::Rows, 20, 0))),
-        ] {
-            let found = before.against(&dump(&[("orders", false, "d", after.clone())]));
-            assert_eq!(found.into_iter().map(|it| it.change).next(), expected, "{after:?}");
-        }
+    fn dump(name: &str, definition: &str, contents: Contents) -> TablesDump {
+        let relation = Relation { schema: "s".to_owned(), definition: definition.to_owned(), contents };
+        TablesDump { relations: [(name.to_owned(), relation)].into() }
     }
 
     #[test]
@@ -160,8 +125,7 @@ mod tests {
             (("d", at(7, true)), ("d", at(1, false)), Some(Change::changed(Property::Position, 7, 1))),
             (("d", at(1, true)), ("d", at(1, false)), Some(Change::changed(Property::Position, 1, 1))),
         ] {
-            let dumped =
-                |(definition, contents): &(&str, Contents)| dump(&[("s.t", true, *definition, contents.clone())]);
+            let dumped = |(definition, contents): &(&str, Contents)| dump("s.t", definition, contents.clone());
             let found = dumped(&before).against(&dumped(&after));
             let found: Vec<Change> = found.into_iter().map(|difference| difference.change).collect();
             assert_eq!(found, expected.into_iter().collect::<Vec<_>>(), "{before:?} {after:?}");
@@ -170,17 +134,10 @@ mod tests {
 
     #[test]
     fn missing_tables_and_new_dataset_tables_are_differences() {
-        let before = dump(&[("s.a", false, "d", rows(1, "a"))]);
-        let now = dump(&[("s.own", true, "d", rows(1, "a")), ("s.other", false, "d", rows(1, "a"))]);
+        let before = dump("s.a", "d", rows(1, "a"));
+        let now = dump("s.own", "d", rows(1, "a"));
         let expected =
             [Difference::for_relation("s", "s.a", Change::Gone), Difference::for_relation("s", "s.own", Change::New)];
         assert_eq!(before.against(&now), expected);
-    }
-
-    #[test]
-    fn relations_that_change_between_dumps_are_excluded() {
-        let first = dump(&[("s.still", true, "d", rows(1, "a")), ("s.busy", false, "d", rows(1, "a"))]);
-        let later = dump(&[("s.still", true, "d", rows(1, "a")), ("s.busy", false, "d", rows(2, "b"))]);
-        assert_eq!(first.unchanged_in(&later), dump(&[("s.still", true, "d", rows(1, "a"))]));
     }
 }

@@ -2,7 +2,8 @@
 
 use crate::drain::watch::Watcher;
 use crate::replacement::configuration::Configuration;
-use gauntlet_clients::{Client, Fleet, Histories, Load, start_all};
+use gauntlet_clients::inventories::{Course, Inventories};
+use gauntlet_clients::{Client, Fleet, Histories, Load, Started, start_all};
 use gauntlet_core::event::Phase;
 use gauntlet_core::{Control, Error};
 use gauntlet_engine::ScenarioContext;
@@ -22,6 +23,7 @@ pub struct Stage<'a> {
     pub quorums: Watcher<'a>,
     /// The Secrets and ConfigMaps before the first step, if one applies a release.
     pub configuration: Option<Configuration>,
+    inventories: Inventories<'a>,
     judgements: Mutex<Vec<Judgement>>,
     /// The number of faults of earlier experiments in the same scenario.
     earlier_faults: usize,
@@ -33,7 +35,8 @@ impl<'a> Stage<'a> {
     /// # Errors
     /// The clients could not be started.
     pub async fn start(ctx: &'a ScenarioContext, load: Load, further: Vec<Client<'a>>) -> Result<Option<Self>, Error> {
-        let Some((control, fleet)) = Box::pin(start_all(ctx, load, further)).await? else { return Ok(None) };
+        let Some(started) = Box::pin(start_all(ctx, load, further)).await? else { return Ok(None) };
+        let Started { control, fleet, inventories } = started;
         let quorums = Watcher::new(vec![]);
         Ok(Some(Self {
             ctx,
@@ -42,6 +45,7 @@ impl<'a> Stage<'a> {
             control,
             quorums,
             configuration: None,
+            inventories,
             judgements: Mutex::default(),
             earlier_faults: ctx.fault_intervals().len(),
         }))
@@ -57,7 +61,8 @@ impl<'a> Stage<'a> {
         self.judgements.lock().unwrap_or_else(PoisonError::into_inner).push(Box::new(judgement));
     }
 
-    /// Judges all clients, and returns their histories. `recovery` says whether the system is steady.
+    /// Judges all clients and the application's own data, and returns the histories.
+    /// `recovery` says whether the system is steady.
     /// An error does not take back what clients have seen under a fault.
     ///
     /// # Errors
@@ -65,7 +70,11 @@ impl<'a> Stage<'a> {
     pub async fn finish(self, recovery: Result<bool, Error>) -> Result<Histories, Error> {
         let ctx = self.ctx;
         let is_steady = if ctx.fault_intervals().is_empty() { recovery.clone()? } else { matches!(recovery, Ok(true)) };
+        let course = (!self.faults().is_empty()).then(|| Course::new(&self.fleet, is_steady));
         let histories = Box::pin(self.fleet.finish_after_recovery(is_steady)).await;
+        if let Some(course) = course {
+            Box::pin(self.inventories.judge(&course)).await;
+        }
         let histories = recovery.and(histories)?;
         ctx.phase(Phase::Judge);
         for judgement in self.judgements.into_inner().unwrap_or_else(PoisonError::into_inner) {

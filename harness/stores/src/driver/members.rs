@@ -69,6 +69,14 @@ impl<'a> Members<'a> {
         self.part(pod).map_or(first, |part| &part.container)
     }
 
+    /// Whether a member mounts the PVC that this entry of a pod's `volumes` names.
+    pub fn mounts(&self, volume: &serde_json::Value) -> bool {
+        let pods = self.pods();
+        let volumes = pods.iter().flat_map(|pod| &pod.spec).flat_map(|spec| spec.volumes.iter().flatten());
+        let mut claims = volumes.flat_map(|own| &own.persistent_volume_claim);
+        claims.any(|claim| volume["persistentVolumeClaim"]["claimName"] == claim.claim_name)
+    }
+
     /// The name of the only member that an address leads to.
     pub fn pod_at(&self, address: &str) -> Option<String> {
         let objects = self.store.inferred.as_ref().map_or(self.ctx.deployed_objects(), |it| &it.services);
@@ -121,17 +129,6 @@ impl<'a> Members<'a> {
         exec::printed(match self.store.secret_for(command) {
             Some(secret) => exec::exec_with_secret(self.ctx.access(), place, command, secret, within).await,
             None => exec::exec_read_only(self.ctx.access(), place, command, within).await,
-        })
-    }
-
-    /// Runs a command that changes state in a pod, without retries.
-    ///
-    /// # Errors
-    /// The command failed or timed out; it may have been executed.
-    pub async fn execute(&self, pod: &str, command: &[&str], within: Duration) -> Result<String, String> {
-        exec::printed(match self.store.secret_for(command) {
-            Some(secret) => exec::exec_with_secret(self.ctx.access(), self.place(pod), command, secret, within).await,
-            None => exec::exec(self.ctx.access(), self.place(pod), command, within).await,
         })
     }
 }

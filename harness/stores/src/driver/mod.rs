@@ -9,7 +9,7 @@
 //! - [`tolerance`]: what a fault may cost
 //! - [`replicated`]: an optional ability: the status of its members; [`watch`]: waits for a condition of that
 //! - [`placement`]: whether a store with shards can fail over without a node
-//! - [`restore`]: an optional ability: restoring its dumps into an empty server
+//! - [`restore`]: restoring its dumps into an empty server
 //! - [`setting`]: server settings that the contract specifies
 
 pub mod addresses;
@@ -51,14 +51,8 @@ pub trait Driver: Any + Send + Sync {
     /// The name of its folder in the agent's `stores`.
     fn protocol(&self) -> &'static str;
 
-    /// The commands that take a dump from a running server, each as the words that a script must have.
-    fn dump_commands(&self) -> &'static [&'static str] {
-        &[]
-    }
-
-    fn restores(&self) -> Option<&dyn restore::Restores> {
-        None
-    }
+    /// How its dumps are recognised and restored.
+    fn restores(&self) -> &dyn restore::Restores;
 
     /// The operations of its client.
     fn model(&self) -> Model;

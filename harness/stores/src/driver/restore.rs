@@ -1,17 +1,24 @@
-//! An optional ability: to recognise dumps by their content, and to restore them into an empty server.
+//! How a kind of store recognises dumps by their content, and restores them into an empty server.
 //!
-//! The agent of such a store has the commands `seed` and `contents`.
+//! Its agent has the commands `seed`, `contents` and `inventory`.
 
 use async_trait::async_trait;
 use gauntlet_core::dataset::Snapshot;
+use gauntlet_core::inventory::Inventory;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// The contents of files, by their paths.
 pub type Files = BTreeMap<String, Vec<u8>>;
 
-/// What a server holds, by database. A kind without databases has one without a name.
-pub type Contents = BTreeMap<String, Snapshot>;
+/// What a server holds.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Contents {
+    /// The test dataset in each database. A kind without databases has one without a name.
+    pub datasets: BTreeMap<String, Snapshot>,
+    /// The application's data.
+    pub inventory: Inventory,
+}
 
 /// What is restored into one server.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,12 +48,17 @@ pub fn opens_with(bytes: &[u8], texts: &[&str]) -> bool {
 pub enum NotRestored {
     /// Nobody could restore it.
     Damaged(String),
+    /// It has rows for tables that it does not create.
+    NeedsDefinitions(String),
     /// With more knowledge it may be possible.
     Unknown(String),
 }
 
 /// The exit code with which a script says that its dump is damaged.
 pub const DAMAGED: i32 = 65;
+
+/// The exit code with which a script says that its dump lacks the definitions of its tables.
+pub const NEEDS_DEFINITIONS: i32 = 66;
 
 /// A container of the pod in which a dump is restored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,7 +69,9 @@ pub enum Image {
     Agent,
 }
 
-/// A pod without data. Its containers share `/work`, and the files of the dump are in `/work/dump`.
+/// A pod without data. Its containers share `/work`, and the files of the dump are in `/work/dump`. Those of a dump
+/// with the definitions for it are in `/work/dump/definitions`. `$EXTENSIONS` has the libraries that the store's own
+/// server has loaded, separated by commas.
 #[async_trait]
 pub trait EmptyServer: Sync {
     /// Runs a command once.
@@ -91,8 +105,8 @@ pub trait Restores: Sync {
         None
     }
 
-    /// The words with which a script asks for tables without their rows.
-    fn row_options(&self) -> &'static [&'static str] {
+    /// The names of the server's process, if a restore has to run as the same user.
+    fn programs(&self) -> &'static [&'static str] {
         &[]
     }
 

@@ -4,7 +4,6 @@ use super::members::Members;
 use async_trait::async_trait;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::Snapshot;
-use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::{Error, Finding, Situation};
 
 /// A pod from which a store is reached as its clients reach it.
@@ -70,11 +69,6 @@ pub trait TestData: Sync {
     fn partial_outages(&self) -> Option<&dyn PartialOutages> {
         None
     }
-
-    /// Its own programs, for a store whose contract names no backup.
-    fn dump_programs(&self) -> Option<DumpPrograms<'_>> {
-        None
-    }
 }
 
 #[async_trait]
@@ -96,25 +90,4 @@ pub struct Outage {
     /// Whether the remaining members together hold a copy of all data. Then a backup may be complete even if clients
     /// cannot read: a leader that has lost its quorum still serves snapshots until it notices.
     pub copied: bool,
-}
-
-/// Shell scripts that run a store's programs in a server's container. `$1` is the user and `$2` the database.
-#[derive(Debug, Clone, Copy)]
-pub struct DumpPrograms<'a> {
-    pub user: &'a str,
-    pub database: &'a str,
-    /// The names of the two programs in messages.
-    pub names: [&'static str; 2],
-    /// Runs before each of the other scripts.
-    pub login: &'static str,
-    /// Fails with a message unless this server can be backed up and restored.
-    pub check: &'static str,
-    /// Prints the backup.
-    pub dump: &'static str,
-    /// Restores the file `$backup`.
-    pub restore: &'static str,
-    /// The kinds of damage that the restore must refuse.
-    pub refuses: &'static [Damage],
-    /// The distance from the end of a backup to the last byte that a checksum covers.
-    pub checksum_from_end: u64,
 }

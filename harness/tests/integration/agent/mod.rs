@@ -3,6 +3,7 @@
 #[cfg(feature = "containers")]
 mod contained;
 mod etcd;
+mod inventories;
 mod jobs;
 mod migrations;
 mod mutual_tls;
@@ -29,6 +30,7 @@ fn assert_changes_kept(history: &History) {
 pub fn tests() -> Vec<live_test::Test> {
     live_test::concat([
         etcd::tests(),
+        inventories::tests(),
         jobs::tests(),
         migrations::tests(),
         nats::tests(),

@@ -65,12 +65,12 @@ fn dataset_is_wiped_and_restored_unchanged() {
     let server = Server::start();
     let folder = tempfile::tempdir().unwrap();
     let dump = || -> TablesDump {
-        let read = AGENT.json(&["store", "postgres", "dump", "--everything"], &server.env())["tables"].take();
+        let read = AGENT.json(&["store", "postgres", "dump"], &server.env())["tables"].take();
         serde_json::from_value(read).unwrap()
     };
     run(&server, PROGRAM, &["agent", "store", "postgres", "fill", "--cycle", "1"]);
     let before = dump();
-    assert!(before.dataset_len() > 3, "{before:?}");
+    assert!(before.relations.len() > 3, "{before:?}");
     let path = folder.path().join("backup");
     let path = path.to_str().unwrap();
     run(&server, "pg_dump", &["--format=custom", "--file", path]);

@@ -61,6 +61,8 @@ network:
   promise: availability
   unconfirmed: true
 
+data:
+  - {workload: db, name: shop/public.sessions, is: transient, overlays: [production]}
 backups:
   - name: nightly
     store: db

@@ -22,7 +22,7 @@ const KEYS: u32 = 60;
 /// A temporary key for the write probe.
 const PROBE: &str = "gauntlet-probe";
 
-async fn connect() -> Result<EtcdLink> {
+pub async fn connect() -> Result<EtcdLink> {
     let client = EtcdLink::from_env(ANSWERS_WITHIN)?;
     lifecycle::retry_until_reached("etcd", REACHED_WITHIN, &CancellationToken::new(), || client.list(PROBE)).await?;
     Ok(client)

@@ -31,7 +31,7 @@ const PAGE: usize = 1000;
 const CANCELLED: [u16; 2] = [408, 499];
 
 /// As a range's start, sorts before all keys. As its end, means "no upper bound".
-const EVERYTHING: &[u8] = &[0];
+pub(super) const EVERYTHING: &[u8] = &[0];
 
 /// Why a request failed.
 #[derive(Debug, thiserror::Error)]
@@ -55,6 +55,18 @@ pub struct KeyValue {
     pub modified: u64,
     /// Number of writes since the key was created.
     pub version: u64,
+}
+
+/// A key without its value.
+pub(super) struct Name {
+    pub key: Vec<u8>,
+    pub has_lease: bool,
+}
+
+impl Name {
+    pub fn text(&self) -> String {
+        String::from_utf8_lossy(&self.key).into_owned()
+    }
 }
 
 #[derive(Deserialize)]
@@ -83,6 +95,8 @@ struct Range {
     kvs: Vec<Pair>,
     #[serde(default)]
     more: bool,
+    #[serde(default, deserialize_with = "number")]
+    count: u64,
 }
 
 #[derive(Deserialize)]
@@ -90,6 +104,8 @@ struct Pair {
     key: String,
     #[serde(default)]
     value: String,
+    /// Absent if the key has none.
+    lease: Option<String>,
     #[serde(deserialize_with = "number")]
     create_revision: u64,
     #[serde(deserialize_with = "number")]
@@ -301,6 +317,18 @@ impl EtcdLink {
         }
     }
 
+    /// The first page of the keys in a range, and the number of keys in the whole range.
+    pub(super) async fn names(&self, from: &[u8], end: &[u8]) -> Result<(Vec<Name>, u64)> {
+        let [from, end] = [from, end].map(|key| STANDARD.encode(key));
+        let question = json!({"key": from, "range_end": end, "limit": PAGE.to_string(), "keys_only": true});
+        let range: Range = self.post_any("kv/range", &question).await?;
+        let name = |pair: Pair| {
+            let key = STANDARD.decode(pair.key).context("etcd sent invalid base64")?;
+            Ok(Name { key, has_lease: pair.lease.is_some() })
+        };
+        Ok((range.kvs.into_iter().map(name).collect::<Result<_>>()?, range.count))
+    }
+
     /// Deletes all keys that begin with `prefix`, which is not empty.
     ///
     /// # Errors
@@ -354,7 +382,7 @@ fn put_body(key: &str, value: &[u8]) -> Value {
 }
 
 /// The first key after all keys that begin with `prefix`.
-fn prefix_end(prefix: &str) -> Vec<u8> {
+pub(super) fn prefix_end(prefix: &str) -> Vec<u8> {
     let mut end = prefix.as_bytes().to_vec();
     // UTF-8 never contains 0xFF, so this cannot overflow.
     if let Some(last) = end.last_mut() {

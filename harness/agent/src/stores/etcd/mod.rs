@@ -2,6 +2,7 @@
 
 mod client;
 mod dataset;
+mod inventory;
 pub mod link;
 mod rights;
 
@@ -15,6 +16,8 @@ pub(super) use rights::LoginTrial;
 
 #[derive(Subcommand)]
 pub enum Command {
+    /// Print what the application has in the store, with sizes and without values.
+    Inventory(super::InventoryArgs),
     /// Write the test dataset, replacing that of the previous cycle.
     #[command(alias = "seed")]
     Fill {
@@ -34,6 +37,7 @@ pub enum Command {
 
 pub(super) async fn run(command: Command) -> Result<()> {
     match command {
+        Command::Inventory(_) => output::json(&inventory::read().await?),
         Command::Fill { cycle } => dataset::fill(cycle).await,
         Command::Dump => dataset::dump().await,
         Command::Wipe => dataset::wipe().await,

@@ -1,4 +1,4 @@
-//! All databases of a server, for a backup of which nothing says what it holds.
+//! The test dataset in all databases of a server, for a backup of which nothing says what it holds.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use mysql_async::prelude::Queryable;
 use super::dataset::{connect, fill_database, quoted, read, tables};
 use crate::output;
 
-const DATABASES: &str = "SELECT schema_name FROM information_schema.schemata
+pub const DATABASES: &str = "SELECT schema_name FROM information_schema.schemata
     WHERE schema_name NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')
     AND schema_name NOT LIKE '%lost+found' ORDER BY schema_name";
 
@@ -32,8 +32,7 @@ pub async fn seed(cycle: u32) -> Result<()> {
     Ok(())
 }
 
-/// Prints the tables of each database, without those of Gauntlet's clients. Definitions depend on a server's settings,
-/// and are left out.
+/// Prints the dataset's tables in each database. Definitions depend on a server's settings, and are left out.
 pub async fn print() -> Result<()> {
     let mut connection = connect().await?;
     let databases: Vec<String> = connection.query(DATABASES).await?;
@@ -41,14 +40,10 @@ pub async fn print() -> Result<()> {
     for database in databases {
         connection.query_drop(format!("USE {}", quoted(&database))).await?;
         let mut relations = BTreeMap::new();
-        for (name, is_view) in tables(&mut connection).await? {
-            let in_dataset = name.starts_with(OWN);
-            if is_view || (name.starts_with("gauntlet_") && !in_dataset) {
-                continue;
-            }
+        for (name, _) in tables(&mut connection).await?.into_iter().filter(|(name, _)| name.starts_with(OWN)) {
             let (_, contents) = read(&mut connection, &name).await.with_context(|| format!("{name} cannot be read"))?;
             let schema = database.clone();
-            relations.insert(name, Relation { schema, in_dataset, definition: String::new(), contents });
+            relations.insert(name, Relation { schema, definition: String::new(), contents });
         }
         all.insert(database, Snapshot::Tables(TablesDump { relations }));
     }

@@ -1,4 +1,4 @@
-//! The test dataset for MySQL: rows of many types in tables with keys and references, and digests of all tables.
+//! The test dataset for MySQL: rows of many types in tables with keys and references, and their digests.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -84,18 +84,17 @@ fn statements(cycle: u32) -> [String; 5] {
     ]
 }
 
-/// Prints the digests of the dataset's tables, or of all tables if `everything` is set.
-pub async fn dump(everything: bool) -> Result<()> {
+/// Prints the digests of the dataset's tables.
+pub async fn dump() -> Result<()> {
     let mut connection = connect().await?;
     let schema: String = connection.query_first("SELECT DATABASE()").await?.context("no database is selected")?;
     connection.query_drop("START TRANSACTION WITH CONSISTENT SNAPSHOT").await?;
     let mut relations = BTreeMap::new();
     for (name, is_view) in tables(&mut connection).await? {
-        let in_dataset = name.starts_with(OWN);
-        if !is_view && (in_dataset || everything) {
+        if !is_view && name.starts_with(OWN) {
             let (definition, contents) =
                 read(&mut connection, &name).await.with_context(|| format!("{name} cannot be read"))?;
-            relations.insert(name, Relation { schema: schema.clone(), in_dataset, definition, contents });
+            relations.insert(name, Relation { schema: schema.clone(), definition, contents });
         }
     }
     output::json(&Snapshot::Tables(TablesDump { relations }))

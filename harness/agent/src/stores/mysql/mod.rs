@@ -3,6 +3,7 @@
 mod client;
 mod contents;
 mod dataset;
+mod inventory;
 mod link;
 mod rights;
 mod role;
@@ -17,17 +18,15 @@ pub(super) use rights::LoginTrial;
 
 #[derive(Subcommand)]
 pub enum Command {
+    /// Print what the application has in the store, with sizes and without values.
+    Inventory(super::InventoryArgs),
     /// Write the test dataset, replacing that of the previous cycle.
     Fill {
         #[arg(long)]
         cycle: u32,
     },
     /// Print digests of the dataset's tables.
-    Dump {
-        /// Include all others of the database.
-        #[arg(long)]
-        everything: bool,
-    },
+    Dump,
     /// Drop all tables and views of the database.
     Wipe,
     /// Check that a table can be created and accepts a row.
@@ -39,14 +38,15 @@ pub enum Command {
         #[arg(long)]
         cycle: u32,
     },
-    /// Print digests of the tables of every database.
+    /// Print digests of the dataset's tables in every database.
     Contents,
 }
 
 pub(super) async fn run(command: Command) -> Result<()> {
     match command {
+        Command::Inventory(args) => output::json(&inventory::read(args).await?),
         Command::Fill { cycle } => dataset::fill(cycle).await,
-        Command::Dump { everything } => dataset::dump(everything).await,
+        Command::Dump => dataset::dump().await,
         Command::Seed { cycle } => contents::seed(cycle).await,
         Command::Contents => contents::print().await,
         Command::Wipe => dataset::wipe().await,

@@ -5,7 +5,7 @@ use async_nats::jetstream;
 use async_nats::jetstream::stream::{Config, RetentionPolicy, StorageType, Stream};
 use futures::TryStreamExt;
 use gauntlet_core::dataset::Snapshot;
-use gauntlet_core::dataset::streams::{Consumer, OWN, StreamsDump};
+use gauntlet_core::dataset::streams::{OWN, StreamsDump};
 
 use super::dataset::{CONSUMER, connect, fill_stream};
 use super::dump;
@@ -49,7 +49,7 @@ pub async fn seed(cycle: u32) -> Result<()> {
     Ok(())
 }
 
-/// Prints the streams without their numbers of replicas, and only the names of the application's durable consumers.
+/// Prints the streams without their numbers of replicas, which a single server cannot restore.
 pub async fn print() -> Result<()> {
     let (_, js) = connect().await?;
     let mut all = StreamsDump::default();
@@ -58,13 +58,6 @@ pub async fn print() -> Result<()> {
         let mut read = dump::read(&stream, MAX_MESSAGES).await.with_context(|| format!("{name} cannot be read"))?;
         read.replicas = 0;
         read.consumers.values_mut().for_each(|consumer| consumer.config.clear());
-        let mut consumers = stream.consumers();
-        while let Some(info) = consumers.try_next().await.context("the consumers cannot be listed")? {
-            let is_saved = info.config.durable_name.is_some() && !info.config.memory_storage;
-            if is_saved && !info.name.starts_with(CONSUMER) {
-                read.consumers.insert(info.name, Consumer::default());
-            }
-        }
         all.streams.insert(name.clone(), read);
     }
     output::json(&Snapshot::Streams(all))

@@ -90,5 +90,8 @@ async fn message(stream: &Stream, sequence: u64) -> Result<Option<(u64, Message)
     }
     summary.add(&found.payload);
     let in_dataset = found.headers.get(HEADER).is_some();
-    Ok(Some((sequence, Message { subject: found.subject.to_string(), digest: summary.finish(), in_dataset })))
+    // A subject of the application may be the key of a bucket, so only the digest has it.
+    summary.add(found.subject.as_bytes());
+    let subject = if in_dataset { found.subject.to_string() } else { String::new() };
+    Ok(Some((sequence, Message { subject, digest: summary.finish(), in_dataset })))
 }

@@ -5,6 +5,7 @@ mod consumer;
 mod contents;
 mod dataset;
 mod dump;
+mod inventory;
 pub mod link;
 mod peers;
 mod rights;
@@ -27,6 +28,8 @@ const STALE_ANSWERS: Duration = Duration::from_secs(2);
 
 #[derive(Subcommand)]
 pub enum Command {
+    /// Print what the application has in the store, with sizes and without values.
+    Inventory(super::InventoryArgs),
     /// Publish messages to each stream, and have consumers fetch and acknowledge some.
     Fill {
         #[arg(long, required = true)]
@@ -65,6 +68,7 @@ pub enum Command {
 
 pub(super) async fn run(command: Command) -> Result<()> {
     match command {
+        Command::Inventory(_) => output::json(&inventory::read().await?),
         Command::Fill { stream, cycle } => dataset::fill(&stream, cycle).await,
         Command::Dump { stream } => dump::dump(&stream).await,
         Command::Seed { cycle } => contents::seed(cycle).await,

@@ -1,4 +1,4 @@
-//! All databases of a server, for a backup of which nothing says what it holds.
+//! The test dataset in all databases of a server, for a backup of which nothing says what it holds.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ const DATABASES: &str = "SELECT datname FROM pg_database
     WHERE datallowconn AND NOT datistemplate AND has_database_privilege(oid, 'CONNECT') ORDER BY datname";
 
 /// A connection to each database that admits this user.
-async fn databases() -> Result<Vec<(String, Client)>> {
+pub async fn databases() -> Result<Vec<(String, Client)>> {
     let mut all = Vec::new();
     for row in rows(&connect().await?, DATABASES).await? {
         let name = row.get(0).context("a database has no name")?;
@@ -50,7 +50,7 @@ pub async fn seed(cycle: u32) -> Result<()> {
     Ok(())
 }
 
-/// Prints the tables of each database.
+/// Prints the dataset's tables in each database.
 pub async fn print() -> Result<()> {
     let mut all = BTreeMap::new();
     for (name, client) in databases().await? {
@@ -67,10 +67,9 @@ async fn tables(client: &Client) -> Result<TablesDump> {
     for row in rows(client, include_str!("tables.sql")).await? {
         let column = |number: usize| row.get(number).context("a column is missing from the result");
         let schema = column(0)?.to_owned();
-        let in_dataset = schema == OWN || column(1)? == OWN;
-        let path = column(2)?;
+        let path = column(1)?;
         let contents = contents(client, "r", path).await.with_context(|| format!("{path} cannot be read"))?;
-        relations.insert(path.to_owned(), Relation { schema, in_dataset, definition: String::new(), contents });
+        relations.insert(path.to_owned(), Relation { schema, definition: String::new(), contents });
     }
     Ok(TablesDump { relations })
 }

@@ -139,7 +139,8 @@ async fn unarchived(client: &Client, within: Duration) -> Result<Option<Finding>
     }
 }
 
-async fn value(client: &Client, statement: &str) -> Result<String> {
+/// The first column of the first row of a statement.
+pub async fn value(client: &Client, statement: &str) -> Result<String> {
     let rows = rows(client, statement).await?;
     let value = rows.first().and_then(|row| row.get(0));
     value.map(str::to_owned).context("the server returned no value")

@@ -19,8 +19,8 @@ pub const BEGIN: &str = "SET datestyle = ISO; SET intervalstyle = postgres; SET 
     SET bytea_output = hex; SET extra_float_digits = 1; SET search_path = pg_catalog; \
     BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
 
-/// Prints the digests of the dataset's relations, or of all relations if `everything` is set.
-pub async fn dump(everything: bool) -> Result<()> {
+/// Prints the digests of the dataset's relations.
+pub async fn dump() -> Result<()> {
     let client = connect().await?;
     client.batch_execute(BEGIN).await.map_err(with_cause)?;
     let mut relations = BTreeMap::new();
@@ -30,12 +30,11 @@ pub async fn dump(everything: bool) -> Result<()> {
         let name = column(1)?;
         let kind = column(2)?;
         let path = column(3)?;
-        let in_dataset = schema == OWN || name == OWN;
-        if !in_dataset && !everything {
+        if schema != OWN && name != OWN {
             continue;
         }
         let contents = contents(&client, kind, path).await.with_context(|| format!("{path} cannot be read"))?;
-        let relation = Relation { schema: schema.to_owned(), in_dataset, definition: column(4)?.to_owned(), contents };
+        let relation = Relation { schema: schema.to_owned(), definition: column(4)?.to_owned(), contents };
         relations.insert(path.to_owned(), relation);
     }
     output::json(&Snapshot::Tables(TablesDump { relations }))

@@ -5,6 +5,7 @@ mod connections;
 mod contents;
 mod dataset;
 mod dump;
+mod inventory;
 pub mod link;
 mod rights;
 mod tls;
@@ -19,17 +20,15 @@ pub(super) use rights::LoginTrial;
 
 #[derive(Subcommand)]
 pub enum Command {
+    /// Print what the application has in the store, with sizes and without values.
+    Inventory(super::InventoryArgs),
     /// Write the test dataset, replacing that of the previous cycle.
     Fill {
         #[arg(long)]
         cycle: u32,
     },
     /// Print digests of the dataset's tables and sequences.
-    Dump {
-        /// Include all others of the database.
-        #[arg(long)]
-        everything: bool,
-    },
+    Dump,
     /// Drop all tables, views and sequences of the database.
     Wipe,
     /// Check that a table can be created and accepts a row.
@@ -39,7 +38,7 @@ pub enum Command {
         #[arg(long)]
         cycle: u32,
     },
-    /// Print digests of the tables of every database.
+    /// Print digests of the dataset's tables in every database.
     Contents,
     /// Print the server's current time, once the write-ahead log up to that time is archived.
     Moment {
@@ -55,8 +54,9 @@ pub enum Command {
 
 pub(super) async fn run(command: Command) -> Result<()> {
     match command {
+        Command::Inventory(args) => output::json(&inventory::read(args).await?),
         Command::Fill { cycle } => dataset::fill(cycle).await,
-        Command::Dump { everything } => dump::dump(everything).await,
+        Command::Dump => dump::dump().await,
         Command::Seed { cycle } => contents::seed(cycle).await,
         Command::Contents => contents::print().await,
         Command::Wipe => dataset::wipe().await,

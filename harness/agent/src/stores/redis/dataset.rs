@@ -33,7 +33,7 @@ pub fn router() -> Result<Router> {
 /// Time for NetworkPolicies to admit a new pod. Connections may be refused until then.
 const ADMITTED_WITHIN: Duration = Duration::from_secs(30);
 
-async fn admitted(router: &Router) -> Result<()> {
+pub async fn admitted(router: &Router) -> Result<()> {
     let until = tokio::time::Instant::now() + ADMITTED_WITHIN;
     loop {
         match router.refresh().await {
@@ -71,6 +71,17 @@ pub async fn fill(prefix: &str, cycle: u32) -> Result<()> {
         written.insert(owner, serde_json::json!({"keys": count, "replicas": replicas}));
     }
     output::json(&written)
+}
+
+/// Deletes all keys, including those outside the dataset.
+pub async fn wipe() -> Result<()> {
+    let router = router()?;
+    admitted(&router).await?;
+    for owner in router.map().shards().into_keys() {
+        let flushed = redis::cmd("FLUSHALL").exec_async(&mut router.connect(owner).await?).await;
+        flushed.with_context(|| format!("{owner} does not flush"))?;
+    }
+    Ok(())
 }
 
 /// Every key of a cycle with the commands that create it. The first command always deletes the key. A key with no

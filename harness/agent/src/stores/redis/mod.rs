@@ -6,6 +6,7 @@ mod cluster_view;
 mod dataset;
 mod describe;
 mod dump;
+mod inventory;
 mod keys;
 pub mod link;
 mod probe;
@@ -26,6 +27,8 @@ pub(super) use rights::LoginTrial;
 
 #[derive(Subcommand)]
 pub enum Command {
+    /// Print what the application has in the store, with sizes and without values.
+    Inventory(super::InventoryArgs),
     /// Write keys of every type to every shard, and print the count per shard.
     #[command(alias = "seed")]
     Fill {
@@ -40,6 +43,8 @@ pub enum Command {
         #[arg(long)]
         prefix: Vec<String>,
     },
+    /// Delete all keys of every shard.
+    Wipe,
     /// Print the role, the peers and the settings of the server or Sentinel at `host:port`.
     Describe { address: String },
     /// Check that every primary accepts a write.
@@ -57,9 +62,11 @@ pub enum Command {
 
 pub(super) async fn run(command: Command) -> Result<()> {
     match command {
+        Command::Inventory(_) => output::json(&inventory::read().await?),
         Command::Fill { cycle } => dataset::fill(&prefixed(OWN.trim_end_matches(':'))?, cycle).await,
         // Also after the prefix of another login.
         Command::Dump { prefix } => dump::dump(&[vec![format!("*{OWN}")], prefix].concat()).await,
+        Command::Wipe => dataset::wipe().await,
         Command::Describe { address } => describe::describe(&address).await,
         Command::Probe { members } => probe::probe(&members).await,
         Command::ClusterView { timeout_ms } => {

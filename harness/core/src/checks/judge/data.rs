@@ -111,7 +111,7 @@ fn add_reads(results: &mut Vec<CheckResult>, new: CheckResult) {
 impl StoreData {
     /// Whether these faults may cost the store all its data, so that its durability is not judged.
     pub fn may_lose_all(&self, faults: &[FaultInterval]) -> bool {
-        self.tolerance.loss_windows(&hits(faults, &self.workload, &self.members)).is_none()
+        self.tolerance.may_lose_all_in(faults, &self.workload, &self.members)
     }
 
     fn check(&self, writer: &Writer, hits: &[Hit<'_>], history: Option<&History>) -> Vec<CheckResult> {

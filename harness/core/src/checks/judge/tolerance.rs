@@ -3,9 +3,10 @@
 use super::{Hit, SETTLES_WITHIN_US};
 use crate::checks::input::Allowance;
 use crate::duration::micros;
-use crate::interval::Impact;
+use crate::interval::{FaultInterval, Impact};
 use gauntlet_histories::checkers::TimeWindow;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Linux writes back older data by itself (`vm.dirty_expire_centisecs`). A store that syncs no sooner may lose all that
@@ -81,6 +82,11 @@ pub fn unsynced_time(synced_within: Duration) -> Duration {
 }
 
 impl Tolerance {
+    /// Whether these faults may cost all its data to the store that has the keys of these workloads.
+    pub fn may_lose_all_in(&self, faults: &[FaultInterval], workload: &str, members: &BTreeSet<String>) -> bool {
+        self.loss_windows(&super::hits(faults, workload, members)).is_none()
+    }
+
     /// `None` if everything may be lost.
     pub(super) fn loss_windows(&self, hits: &[Hit<'_>]) -> Option<LossWindows> {
         let is_cache = self.persistence == Persistence::Never && self.replicas.is_none();

@@ -47,12 +47,8 @@ impl Driver for Etcd {
         needs(server)
     }
 
-    fn restores(&self) -> Option<&dyn Restores> {
-        Some(&restore::Snapshots)
-    }
-
-    fn dump_commands(&self) -> &'static [&'static str] {
-        &["etcdctl snapshot save"]
+    fn restores(&self) -> &dyn Restores {
+        &restore::Snapshots
     }
 
     fn model(&self) -> Model {

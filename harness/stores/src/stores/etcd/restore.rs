@@ -32,11 +32,14 @@ impl Restores for Snapshots {
         // `etcdutl` came with 3.5, and `etcdctl` restores up to that release.
         let is_new = server.run(Image::Store, &["etcdutl", "version"]).await.is_ok();
         let program = if is_new { "etcdutl" } else { "etcdctl" };
-        match server
-            .run(Image::Store, &[program, "snapshot", "restore", "/work/dump/db", "--data-dir=/work/data"])
-            .await
-        {
+        let restore = [program, "snapshot", "restore", "/work/dump/db", "--data-dir=/work/data"];
+        match server.run(Image::Store, &restore).await {
             Err(NotRestored::Unknown(why)) if why.contains("expected sha256") => return Err(NotRestored::Damaged(why)),
+            // A copy of a member's own file has no checksum (etcd, "Disaster recovery"). Nor has a truncated snapshot.
+            Err(NotRestored::Unknown(why)) if why.contains("missing hash") => {
+                let unchecked = [&restore[..], &["--skip-hash-check"]].concat();
+                server.run(Image::Store, &unchecked).await.map_err(|_| NotRestored::Damaged(why))?;
+            }
             restored => restored?,
         }
         tokio::select! {

@@ -14,7 +14,7 @@ use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::login::LoginRules;
 use crate::driver::restore::Restores;
 use crate::driver::survey::Survey;
-use crate::driver::test_data::{DumpPrograms, TestData};
+use crate::driver::test_data::TestData;
 use crate::driver::tolerance;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::Tolerance;
@@ -47,12 +47,8 @@ impl Driver for Mysql {
         needs(server)
     }
 
-    fn restores(&self) -> Option<&dyn Restores> {
-        Some(self)
-    }
-
-    fn dump_commands(&self) -> &'static [&'static str] {
-        &["mysqldump", "mariadb-dump", "mysqlpump", "mydumper"]
+    fn restores(&self) -> &dyn Restores {
+        self
     }
 
     fn model(&self) -> Model {
@@ -106,33 +102,4 @@ impl Driver for Mysql {
     }
 }
 
-/// The official images have the passwords in these variables, and name their programs after themselves.
-const LOGIN: &str = r#"
-if [ "$1" = root ]; then password=${MARIADB_ROOT_PASSWORD:-${MYSQL_ROOT_PASSWORD:-}}; else password=${MARIADB_PASSWORD:-${MYSQL_PASSWORD:-}}; fi
-export MYSQL_PWD="${MYSQL_PWD:-$password}"
-client=$(command -v mariadb || command -v mysql)
-dump=$(command -v mariadb-dump || command -v mysqldump)
-"#;
-
-const IS_PRIMARY: &str = r#"
-[ -n "$client" ] && [ -n "$dump" ] || { echo "it has no client or no dump program" >&2; exit 1; }
-is_read_only=$("$client" --host=127.0.0.1 --user="$1" --skip-column-names --execute='SELECT @@read_only') || exit
-case $is_read_only in 0 | OFF) ;; *) echo "it is read-only" >&2; exit 1 ;; esac
-"#;
-
-impl TestData for Mysql {
-    fn dump_programs(&self) -> Option<DumpPrograms<'_>> {
-        Some(DumpPrograms {
-            user: &self.user,
-            database: &self.database,
-            names: ["mysqldump", "mysql"],
-            login: LOGIN,
-            check: IS_PRIMARY,
-            dump: r#""$dump" --host=127.0.0.1 --user="$1" --single-transaction --no-tablespaces "$2""#,
-            restore: r#""$client" --host=127.0.0.1 --user="$1" "$2" < "$backup""#,
-            // A dump is plain SQL without a checksum, and the client runs whatever it has.
-            refuses: &[],
-            checksum_from_end: 0,
-        })
-    }
-}
+impl TestData for Mysql {}

@@ -4,8 +4,8 @@ use super::Mysql;
 use crate::driver::restore::{Contents, Databases, Dump, EmptyServer, Files, Image, NotRestored, Restores, opens_with};
 use async_trait::async_trait;
 
-/// The last one is that of a dump without comments.
-const OPENINGS: &[&str] = &["-- MySQL dump", "-- MariaDB dump", "/*!40101 SET @"];
+/// The last two are those of dumps without comments.
+const OPENINGS: &[&str] = &["-- MySQL dump", "-- MariaDB dump", "/*!40101 SET @", "/*M!999999"];
 
 #[async_trait]
 impl Restores for Mysql {
@@ -13,8 +13,8 @@ impl Restores for Mysql {
         Dump::of_each(files, "script", |bytes| opens_with(bytes, OPENINGS))
     }
 
-    fn row_options(&self) -> &'static [&'static str] {
-        &["--ignore-table-data", "--no-data", "-d", "--where", "-w"]
+    fn programs(&self) -> &'static [&'static str] {
+        &["mariadbd", "mysqld"]
     }
 
     fn databases(&self) -> Option<Databases<'_>> {

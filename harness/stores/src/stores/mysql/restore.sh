@@ -17,6 +17,7 @@ if command -v mariadb-install-db > /dev/null; then
 else
   "$server" "$@" --initialize-insecure --secure-file-priv=NULL
 fi > log 2>&1 || fail
+[ "$(id -u)" != 0 ] || set -- "$@" --user=root
 "$server" "$@" --bind-address=127.0.0.1 --socket=/work/socket --pid-file=/work/pid --secure-file-priv=/work/dump \
   --performance-schema=OFF --loose-mysqlx=OFF --max-allowed-packet=256M < /dev/null > log 2>&1 &
 sql() { "$client" --no-defaults --socket=/work/socket --user=root --default-character-set=utf8mb4 "$@"; }
@@ -24,4 +25,10 @@ until sql --execute='CREATE DATABASE gauntlet_restored' 2> /dev/null; do
   kill -0 $! 2> /dev/null || fail
   sleep 0.1
 done
-sql gauntlet_restored < dump/script > log 2>&1 || fail
+if [ -e dump/definitions/script ]; then
+  sql gauntlet_restored < dump/definitions/script > log 2>&1 || fail
+fi
+sql gauntlet_restored < dump/script > log 2>&1 && exit
+# The table does not exist.
+grep 'ERROR 1146' log >&2 && exit 66
+fail

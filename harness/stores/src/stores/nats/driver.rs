@@ -38,12 +38,8 @@ impl Driver for JetStream {
         super::needs(server)
     }
 
-    fn restores(&self) -> Option<&dyn Restores> {
-        Some(&super::restore::Snapshots)
-    }
-
-    fn dump_commands(&self) -> &'static [&'static str] {
-        &["nats stream backup", "nats account backup"]
+    fn restores(&self) -> &dyn Restores {
+        &super::restore::Snapshots
     }
 
     fn model(&self) -> Model {

@@ -21,14 +21,13 @@ use crate::driver::login::LoginRules;
 use crate::driver::replicated::Replicated;
 use crate::driver::restore::Restores;
 use crate::driver::survey::Survey;
-use crate::driver::test_data::{DumpPrograms, TestData};
+use crate::driver::test_data::TestData;
 use crate::driver::tolerance;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::Tolerance;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::StatusQuery;
 use gauntlet_core::contract::store::{Store, StoreKind};
-use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::manifests::container::Container;
 use serde::Deserialize;
 use serde_json::json;
@@ -52,12 +51,8 @@ impl Driver for Postgres {
         needs(server)
     }
 
-    fn restores(&self) -> Option<&dyn Restores> {
-        Some(self)
-    }
-
-    fn dump_commands(&self) -> &'static [&'static str] {
-        &["pg_dump", "pg_dumpall", "pg_basebackup"]
+    fn restores(&self) -> &dyn Restores {
+        self
     }
 
     fn model(&self) -> Model {
@@ -111,32 +106,8 @@ impl Driver for Postgres {
     }
 }
 
-const IS_PRIMARY: &str = r#"
-command -v pg_dump > /dev/null && command -v pg_restore > /dev/null || { echo "it has no pg_dump or no pg_restore" >&2; exit 1; }
-is_standby=$(psql --no-psqlrc --no-password --tuples-only --no-align --username="$1" --dbname="$2" \
-  --command='SELECT pg_is_in_recovery()') || exit
-[ "$is_standby" = f ] || { echo "it is a standby" >&2; exit 1; }
-"#;
-
 impl TestData for Postgres {
     fn recovers_to_moment(&self) -> bool {
         true
-    }
-
-    fn dump_programs(&self) -> Option<DumpPrograms<'_>> {
-        Some(DumpPrograms {
-            user: &self.user,
-            database: &self.database,
-            names: ["pg_dump", "pg_restore"],
-            // The official image has the password of its first user in that variable.
-            login: r#"export PGPASSWORD="${PGPASSWORD:-${POSTGRES_PASSWORD:-}}""#,
-            check: IS_PRIMARY,
-            dump: r#"pg_dump --no-password --format=custom --username="$1" --dbname="$2""#,
-            restore: r#"pg_restore --no-password --single-transaction --clean --if-exists --username="$1" --dbname="$2" "$backup""#,
-            refuses: &Damage::ALL,
-            // The compressed data ends with a zlib checksum, and a terminator of five bytes follows it.
-            // The table of contents has none.
-            checksum_from_end: 6,
-        })
     }
 }

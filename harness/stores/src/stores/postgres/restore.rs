@@ -8,10 +8,13 @@ const ARCHIVE: &[u8] = b"PGDMP";
 
 /// Turns an archive into a script. Only a `pg_restore` as new as the Job's `pg_dump` reads it.
 const TO_SCRIPT: &str = r"
-[ -e /work/dump/archive ] || exit 0
-pg_restore --no-owner --no-privileges --no-tablespaces --file=/work/dump/script /work/dump/archive 2> /work/log && exit
-cat /work/log >&2
-grep -qE 'end of file|too short|could not (uncompress|decompress|open input|find block)' /work/log && exit 65
+for folder in /work/dump/definitions /work/dump; do
+  [ -e $folder/archive ] || continue
+  pg_restore --no-owner --no-privileges --no-tablespaces --file=$folder/script $folder/archive 2> /work/log && continue
+  cat /work/log >&2
+  grep -qE 'end of file|too short|could not (uncompress|decompress|open input|find block)' /work/log && exit 65
+  exit 1
+done
 ";
 
 #[async_trait]
@@ -31,23 +34,12 @@ impl Restores for Postgres {
             }
         }
         dumps.extend(Dump::of_each(&rest, "archive", |bytes| bytes.starts_with(ARCHIVE)));
-        let scripts = Dump::of_each(&rest, "script", |bytes| opens_with(bytes, &["-- PostgreSQL database "]));
-        dumps.extend(with_definitions(scripts));
+        dumps.extend(Dump::of_each(&rest, "script", |bytes| opens_with(bytes, &["-- PostgreSQL database "])));
         dumps
     }
 
-    /// A base backup has no rows of unlogged tables.
-    fn row_options(&self) -> &'static [&'static str] {
-        &[
-            "--exclude-table-data",
-            "--exclude-table-data-and-children",
-            "--no-unlogged-table-data",
-            "--filter",
-            "--schema-only",
-            "--section",
-            "-s",
-            "pg_basebackup",
-        ]
+    fn programs(&self) -> &'static [&'static str] {
+        &["postgres", "postmaster"]
     }
 
     fn databases(&self) -> Option<Databases<'_>> {
@@ -69,23 +61,6 @@ impl Restores for Postgres {
     }
 }
 
-/// Gives each script that has only rows the one that has only definitions, if there is exactly one.
-fn with_definitions(mut scripts: Vec<Dump>) -> Vec<Dump> {
-    let has = |dump: &Dump, start: &str| {
-        dump.files.values().flat_map(|it| it.split(|byte| *byte == b'\n')).any(|it| it.starts_with(start.as_bytes()))
-    };
-    let has_rows = |dump: &Dump| has(dump, "-- Data for Name: ");
-    let has_tables = |dump: &Dump| has(dump, "CREATE TABLE ");
-    let definitions = scripts.iter().filter(|it| has_tables(it) && !has_rows(it));
-    let definitions: Vec<Vec<u8>> = definitions.flat_map(|it| it.files.values().cloned()).collect();
-    if let [only] = &definitions[..] {
-        for dump in scripts.iter_mut().filter(|it| has_rows(it) && !has_tables(it)) {
-            dump.files.insert("definitions".to_owned(), only.clone());
-        }
-    }
-    scripts
-}
-
 /// Removes the files of a folder, and returns them in another one.
 fn take(files: &mut Files, folder: &str, into: &str) -> Files {
     let (taken, rest): (Files, Files) = std::mem::take(files).into_iter().partition(|(it, _)| it.starts_with(folder));
@@ -96,19 +71,6 @@ fn take(files: &mut Files, folder: &str, into: &str) -> Files {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn rows_get_their_definitions_only_if_those_are_unambiguous() {
-        for (scripts, expected) in [
-            (&["-- Data for Name: a", "CREATE TABLE a"][..], true),
-            (&["-- Data for Name: a", "CREATE TABLE a", "CREATE TABLE b"], false),
-            (&["CREATE TABLE b\n-- Data for Name: b", "CREATE TABLE a"], false),
-        ] {
-            let files = scripts.iter().enumerate().map(|(n, it)| (n.to_string(), it.as_bytes().to_vec())).collect();
-            let dumps = with_definitions(Dump::of_each(&files, "script", |_| true));
-            assert_eq!(dumps[0].files.contains_key("definitions"), expected, "{scripts:?}");
-        }
-    }
 
     #[test]
     fn dumps_are_recognised_by_content_and_folders_are_kept_together() {

@@ -12,7 +12,8 @@ configure() {
   : > data/pg_ident.conf
   echo 'host all all 127.0.0.1/32 trust' > data/pg_hba.conf
   printf '%s\n' "listen_addresses = '127.0.0.1'" "unix_socket_directories = ''" 'fsync = off' 'hot_standby = off' \
-    'shared_buffers = 16MB' 'max_logical_replication_workers = 0' > data/postgresql.conf
+    'shared_buffers = 16MB' 'max_logical_replication_workers = 0' "shared_preload_libraries = '$EXTENSIONS'" \
+    > data/postgresql.conf
 }
 start() { pg_ctl --wait --log=log start < /dev/null > /dev/null 2>&1 || fail; }
 
@@ -38,12 +39,13 @@ initdb --username=gauntlet --auth=trust --encoding=UTF8 --no-locale --no-sync > 
 configure
 start
 createdb gauntlet_restored || exit
-if [ -e dump/definitions ]; then
-  psql --no-psqlrc --quiet --dbname=gauntlet_restored < dump/definitions > /dev/null 2> log || fail
+if [ -e dump/definitions/script ]; then
+  psql --no-psqlrc --quiet --dbname=gauntlet_restored < dump/definitions/script > /dev/null 2> log || fail
   # Triggers and foreign keys exist already.
   export PGOPTIONS='-c session_replication_role=replica'
 fi
 # Statements about users and about what is to be dropped fail in an empty server, and cost no data.
 psql --no-psqlrc --quiet --echo-errors --dbname=gauntlet_restored < dump/script > /dev/null 2> log || fail
 awk '/ERROR: / { error = $0 }
+  /STATEMENT: +(COPY |INSERT )/ && error ~ /(relation|schema) ".*" does not exist/ { print error; exit 66 }
   /STATEMENT: +(CREATE (UNLOGGED )?TABLE |COPY |INSERT )/ { print error; exit 1 }' log >&2

@@ -48,12 +48,8 @@ macro_rules! common_methods {
             super::needs(server)
         }
 
-        fn restores(&self) -> Option<&dyn Restores> {
-            Some(&super::restore::Snapshots)
-        }
-
-        fn dump_commands(&self) -> &'static [&'static str] {
-            &["--rdb", "--cluster backup"]
+        fn restores(&self) -> &dyn Restores {
+            &super::restore::Snapshots
         }
 
         fn model(&self) -> Model {
@@ -245,20 +241,5 @@ fn client(connection: &Connection<'_>) -> ClientSpec {
         password: Some("REDIS_PASSWORD"),
         tls: Some("REDIS"),
         settings: Some(json!({"prefix": connection.session})),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_backups_of_every_kind_of_redis_are_recognised_and_restored() {
-        let drivers: [&dyn Driver; 3] = [
-            &Cluster { primaries: 3, replicas_per_primary: 1, node_timeout_ms: 1, append_only: true },
-            &Single { append_only: true, saves: true, replicas: 0, is_sharded: false },
-            &Sentinel { replicas: 1, append_only: true, down_after: None },
-        ];
-        assert_eq!(drivers.map(|it| it.restores().is_some() && it.dump_commands().contains(&"--rdb")), [true; 3]);
     }
 }

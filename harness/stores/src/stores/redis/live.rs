@@ -26,14 +26,6 @@ impl Nodes<'_> {
         self.0.query(pod, &self.command(pod, question), ANSWERS_WITHIN).await
     }
 
-    /// Runs a command that changes state on one node, without retries. The output is as for [`Nodes::query`].
-    ///
-    /// # Errors
-    /// The node does not respond; the command may have been executed.
-    pub async fn execute(&self, pod: &str, order: &[&str]) -> Result<String, String> {
-        self.0.execute(pod, &self.command(pod, order), ANSWERS_WITHIN).await
-    }
-
     fn command<'b>(&'b self, pod: &str, words: &[&'b str]) -> Vec<&'b str> {
         self.0.cli(pod).iter().map(String::as_str).chain(words.iter().copied()).collect()
     }

@@ -18,6 +18,10 @@ impl Restores for Snapshots {
         &["/dump.rdb", ".base.rdb", ".aof", ".manifest"]
     }
 
+    fn programs(&self) -> &'static [&'static str] {
+        &["redis-server", "valkey-server"]
+    }
+
     fn variables(&self) -> &'static [(&'static str, &'static str)] {
         &[("REDIS_URL", "redis://127.0.0.1:6379")]
     }

@@ -3,7 +3,10 @@ server=$(command -v redis-server || command -v valkey-server) && cli=$(command -
   { echo "the image has no redis-server or no redis-cli" >&2; exit 1; }
 has_log=no
 [ ! -d /work/dump/appendonlydir ] || has_log=yes
-"$server" --bind 127.0.0.1 --dir /work/dump --save '' --appendonly $has_log --databases 1024 \
+for module in $(echo "$EXTENSIONS" | tr , " "); do
+  set -- "$@" --loadmodule "$module"
+done
+"$server" --bind 127.0.0.1 --dir /work/dump --save '' --appendonly $has_log --databases 1024 "$@" \
   < /dev/null > /work/log 2>&1 &
 until [ "$("$cli" PING 2> /dev/null)" = PONG ]; do
   if ! kill -0 $! 2> /dev/null; then

@@ -20,7 +20,6 @@ const SHARD_DOWN: Situation = Situation::unplanned("shard-down", "while a shard 
 /// Types that every shard must hold for a comparison to show anything.
 const KINDS: usize = 6;
 
-/// It is only written and read, for migrations.
 impl TestData for Single {}
 
 impl TestData for Sentinel {}
@@ -40,18 +39,6 @@ impl TestData for Cluster {
         let Snapshot::Keys(dump) = filled else { return None };
         let full = dump.within(OWN).kinds_by_shard().values().filter(|kinds| kinds.len() == KINDS).count();
         (full < self.primaries as usize).then(|| format!("{full} of {} shards hold keys of every type", self.primaries))
-    }
-
-    async fn wipe(&self, agent: &dyn Agent) -> Result<(), String> {
-        let nodes = Nodes(agent.members());
-        for node in nodes.topology().await.map_err(|error| error.message)?.primaries() {
-            let pod = nodes.existing_pod_of(node).map_err(|error| error.message)?;
-            let answer = nodes.execute(&pod, &["FLUSHALL"]).await.unwrap_or_else(|why| why);
-            if answer.trim() != "OK" {
-                return Err(format!("{pod} does not flush: {}", answer.trim()));
-            }
-        }
-        Ok(())
     }
 
     async fn takes_data(&self, agent: &dyn Agent) -> Result<(), String> {

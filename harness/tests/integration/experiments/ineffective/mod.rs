@@ -27,7 +27,7 @@ const OF_THE_CLUSTER: &[Fault] = &[
     Fault { kind: "node-outage", system: "guestbook", scenario: "node.loss" },
     Fault { kind: "policy", system: "nexus", scenario: "network.matrix" },
     Fault { kind: "traffic", system: "pinboard", scenario: "dependency.outage" },
-    Fault { kind: "wipe", system: "voting", scenario: "backup.postgres" },
+    Fault { kind: "wipe", system: "catalog", scenario: "backup.mysql" },
 ];
 
 /// Faults that replace pods through the Kubernetes API.

@@ -23,30 +23,26 @@ fn assert_ends(manifests: &[&str], code: i32, expected: &[(Outcome, &str)]) {
     assert_eq!(ended.code, code, "{found:#?}");
 }
 
-fn a_dump_of_another_database_or_cut_short_fails_and_one_without_rows_beside_them_warns() {
+fn dumps_that_together_lack_rows_fail_and_so_does_one_that_is_cut_short() {
     let expected = [
-        (Outcome::Warning, "the dump of without-rows has none of the data"),
-        (Outcome::Broken, "dumps the database postgres, but the application uses shop"),
+        (Outcome::Broken, "the table shop/public.orders (1 copy) had 30 rows, and the backup has 0 rows"),
         (Outcome::Broken, "dumps/short is damaged"),
     ];
     assert_ends(&[POSTGRES, include_str!("wrong.yaml")], 1, &expected);
 }
 
-fn chosen_tables_and_base_backups_are_restored_and_an_encrypted_dump_is_inconclusive() {
-    let expected = [
-        (Outcome::Held, "all of 1 tables"),
-        (Outcome::NotJudged, "leaves out the table shop.public.visits"),
-        (Outcome::Held, "all of 10 tables"),
-        (Outcome::Unknown, "workload: encrypted"),
-    ];
-    assert_ends(&[POSTGRES, include_str!("formats.yaml")], 3, &expected);
+fn rows_in_parts_are_restored_after_their_definitions_and_a_report_is_no_backup() {
+    let expected = [(Outcome::Held, "compared: 2 tables, 39 rows"), (Outcome::Held, "its files are unchanged")];
+    assert_ends(&[POSTGRES, include_str!("apart.yaml")], 0, &expected);
 }
 
-fn two_cron_jobs_that_both_save_only_users_fail() {
-    let first = include_str!("wrong.yaml").split("---\n").next().unwrap();
-    let of_users = first.replace("pg_dump --schema-only shop", "pg_dumpall --globals-only");
-    let [daily, weekly] = ["daily", "weekly"].map(|name| of_users.replace("without-rows", name));
-    assert_ends(&[POSTGRES, &daily, &weekly], 1, &[(Outcome::Broken, "all leave out the database shop")]);
+fn chosen_tables_and_base_backups_are_restored_beside_an_encrypted_dump() {
+    assert_ends(&[POSTGRES, include_str!("formats.yaml")], 0, &[(Outcome::Held, "compared: 2 tables, 39 rows")]);
+}
+
+fn an_encrypted_dump_that_is_the_only_backup_is_inconclusive() {
+    let encrypted = include_str!("formats.yaml").rsplit("---\n").next().unwrap().replace("encrypted", "backup");
+    assert_ends(&[POSTGRES, &encrypted], 3, &[(Outcome::Unknown, "workload: backup")]);
 }
 
 fn a_snapshot_of_etcd_is_restored() {
@@ -55,11 +51,12 @@ fn a_snapshot_of_etcd_is_restored() {
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
-        a_dump_of_another_database_or_cut_short_fails_and_one_without_rows_beside_them_warns,
+        dumps_that_together_lack_rows_fail_and_so_does_one_that_is_cut_short,
+        rows_in_parts_are_restored_after_their_definitions_and_a_report_is_no_backup,
         #[slow]
-        chosen_tables_and_base_backups_are_restored_and_an_encrypted_dump_is_inconclusive,
+        chosen_tables_and_base_backups_are_restored_beside_an_encrypted_dump,
         #[slow]
-        two_cron_jobs_that_both_save_only_users_fail,
+        an_encrypted_dump_that_is_the_only_backup_is_inconclusive,
         #[slow]
         a_snapshot_of_etcd_is_restored,
     ]

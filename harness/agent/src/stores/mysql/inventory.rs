@@ -1,0 +1,85 @@
+//! The inventory of a MySQL or MariaDB server: the tables and sequences of each database.
+
+use anyhow::{Context, Result};
+use gauntlet_core::inventory::row_sample::{RowSample, SAMPLED_ROWS};
+use gauntlet_core::inventory::{Inventory, Item, Kind, Retention};
+use mysql_async::Conn;
+use mysql_async::prelude::Queryable;
+
+use super::contents::DATABASES;
+use super::dataset::{connect, quoted};
+use crate::stores::InventoryArgs;
+
+/// The rows of a table with more bytes than this are estimated rather than counted.
+const COUNTED_UP_TO: u64 = 1 << 30;
+
+const TABLES: &str = "SELECT table_name, table_type, coalesce(engine = 'MEMORY', 0),
+    coalesce(data_length, 0), coalesce(table_rows, 0) FROM information_schema.tables
+    WHERE table_schema = DATABASE() AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE')
+    AND left(table_name, 9) <> 'gauntlet_' ORDER BY table_name";
+
+/// A dump rounds the values of a `FLOAT`, and has none of a virtual column.
+const COLUMNS: &str = "SELECT column_name FROM information_schema.columns
+    WHERE table_schema = DATABASE() AND table_name = ? AND data_type <> 'float' AND extra NOT LIKE '%VIRTUAL%'
+    ORDER BY ordinal_position";
+
+pub async fn read(args: InventoryArgs) -> Result<Inventory> {
+    let mut connection = connect().await?;
+    // A count must not wait for the application's locks.
+    connection.query_drop("SET SESSION lock_wait_timeout = 1").await?;
+    let databases: Vec<String> = connection.query(DATABASES).await?;
+    let mut inventory = Inventory::default();
+    for name in databases {
+        let items = items(&mut connection, &name, args).await;
+        inventory.items.extend(items.with_context(|| format!("the database {name} cannot be read"))?);
+    }
+    Ok(inventory)
+}
+
+/// A table that is large, locked or not readable for this user gets the server's estimate as its size.
+async fn items(connection: &mut Conn, database: &str, args: InventoryArgs) -> Result<Vec<Item>> {
+    connection.query_drop(format!("USE {}", quoted(database))).await?;
+    let tables: Vec<(String, String, bool, u64, u64)> = connection.query(TABLES).await?;
+    let mut items = vec![Item::new(Kind::Database, "", database, tables.len() as u64)];
+    for (name, table_type, is_in_memory, bytes, estimate) in tables {
+        for (kind, name, query) in questions(&name, &table_type) {
+            let exact: Option<u64> =
+                if bytes <= COUNTED_UP_TO { connection.query_first(query).await.ok().flatten() } else { None };
+            let is_sampled = args.samples && table_type == "BASE TABLE" && exact.is_some();
+            items.push(Item {
+                sample: if is_sampled { sample(connection, &name).await? } else { RowSample::default() },
+                is_estimate: exact.is_none(),
+                retention: if is_in_memory { Retention::Cache } else { Retention::Permanent },
+                ..Item::new(kind, database, &name, exact.unwrap_or(estimate))
+            });
+        }
+    }
+    Ok(items)
+}
+
+/// The items of a table, each with its name and the query for its size.
+fn questions(name: &str, table_type: &str) -> Vec<(Kind, String, String)> {
+    let table = quoted(name);
+    let rows = (Kind::Table, name.to_owned(), format!("SELECT count(*) FROM {table}"));
+    match table_type {
+        "SEQUENCE" => {
+            vec![(Kind::Sequence, name.to_owned(), format!("SELECT abs(next_not_cached_value) FROM {table}"))]
+        }
+        // A dump leaves out earlier versions of rows unless it is asked for them.
+        "SYSTEM VERSIONED" => {
+            let versions = format!("SELECT count(*) FROM {table} FOR SYSTEM_TIME ALL");
+            vec![rows, (Kind::Table, format!("{name} (with history)"), versions)]
+        }
+        _ => vec![rows],
+    }
+}
+
+/// Empty if the table is locked. Then only its size is compared.
+async fn sample(connection: &mut Conn, table: &str) -> Result<RowSample> {
+    let columns: Vec<String> = connection.exec(COLUMNS, (table,)).await?;
+    let values: Vec<String> = columns.iter().map(|column| format!("cast({} AS binary)", quoted(column))).collect();
+    let select = format!("SELECT DISTINCT crc32(concat_ws('|', {})) FROM {}", values.join(", "), quoted(table));
+    let hashes: Vec<i64> =
+        connection.query(format!("{select} ORDER BY 1 LIMIT {SAMPLED_ROWS}")).await.unwrap_or_default();
+    Ok(RowSample(hashes.into_iter().collect()))
+}

@@ -1,0 +1,57 @@
+//! The values that a Job may use as its access key ID or its secret key.
+
+use super::settings::Settings;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::Secret;
+use kube::Api;
+use kube::api::ListParams;
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+
+/// MinIO's shortest access key ID has three letters.
+const LENGTHS: RangeInclusive<usize> = 3..=128;
+
+/// What stands literally in the Job's settings or in a Secret of its namespace. A key that a script has changed on its
+/// way, for example by percent-encoding it, is not among them.
+pub async fn of_job(ctx: &ScenarioContext, namespace: &str, settings: &Settings) -> Result<BTreeSet<String>, Error> {
+    let api = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace);
+    let secrets = api.list(&ListParams::default().fields("type=Opaque")).await;
+    let secrets = secrets.with_context(|| format!("cannot list the Secrets of {namespace}"))?;
+    let values = secrets.into_iter().flat_map(|secret| secret.data.unwrap_or_default().into_values());
+    let of_secrets = values.filter_map(|bytes| String::from_utf8(bytes.0).ok());
+    let texts = of_secrets.chain(settings.variables.values().cloned()).chain(settings.texts.iter().cloned());
+    Ok(texts.filter(|text| !text.starts_with("-----BEGIN")).flat_map(|text| in_text(&text)).collect())
+}
+
+/// A value may be a key, a file with keys, a URL with keys, or a key in Base64.
+fn in_text(text: &str) -> Vec<String> {
+    let words: Vec<&str> = text.split(|letter: char| letter.is_whitespace() || "\"'`,;{}".contains(letter)).collect();
+    let assigned = words.iter().filter_map(|word| Some(word.split_once('=')?.1));
+    let of_urls = words.iter().flat_map(|word| word.split("://")).flat_map(|word| word.split([':', '@', '=']));
+    let decoded = STANDARD.decode(text.trim()).ok().and_then(|bytes| String::from_utf8(bytes).ok());
+    let all = text.lines().chain(words.iter().copied()).chain(assigned).chain(of_urls).chain(decoded.as_deref());
+    all.map(str::trim).filter(|key| LENGTHS.contains(&key.len())).map(str::to_owned).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_is_found_alone_in_a_file_and_in_a_url() {
+        for text in [
+            "a/b+c\n",
+            "[default]\naws_secret_access_key = a/b+c\n",
+            "export KEY=a/b+c; upload",
+            r#"{"secretKey":"a/b+c"}"#,
+            "https://id:a/b+c@s3.example.com",
+            "YS9iK2M=",
+        ] {
+            assert!(in_text(text).contains(&"a/b+c".to_owned()), "{text}");
+        }
+    }
+}

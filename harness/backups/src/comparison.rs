@@ -1,0 +1,92 @@
+//! Compares what was restored with its source: the application's data by its inventory, and the test data by content.
+
+use gauntlet_core::checks::input::{Dataset, Read};
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::inventory::Inventory;
+use gauntlet_core::inventory::backed_up::{BACKUP_COMPLETE, BackupComplete, OtherBackup};
+use gauntlet_core::inventory::kept::InventoryNotRead;
+use gauntlet_core::{Check, CheckResult, Finding, Outcome, check_kinds, findings};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::inventory::section::{self, Declared};
+use gauntlet_stores::inventory::{self, READ_WITHIN};
+use parking_lot::Mutex;
+use std::time::Duration;
+
+check_kinds! {
+    pub DATA_RESTORED = "data-restored", "everything acknowledged before the backup is restored{after}",
+        "{subject} was not restored completely{after}: {finding}";
+}
+
+findings! {
+    BackupCompared { store: String, compared: Finding } = "backup-compared"
+        => format!("the backup of {store} was restored; {compared}");
+}
+
+/// How long a store is watched for signs that what a backup lacks also shrinks by itself.
+const WATCHED_FOR: Duration = Duration::from_secs(10);
+
+/// The restore of all backups of one store.
+pub struct Restored<'a> {
+    pub store: &'a Store,
+    /// The promise, the subject and the situation of its results.
+    pub check: Check,
+    /// The application's data in it, or why that could not be listed.
+    pub inventory: Result<Inventory, String>,
+    pub other_backup: OtherBackup,
+    /// Whether no check of the test data has failed.
+    pub has_test_data: bool,
+}
+
+/// Checks that the restore has what the `source` had before and after the Jobs. Returns `false` if that has failed.
+pub async fn is_complete(
+    ctx: &ScenarioContext,
+    source: Result<Vec<Inventory>, String>,
+    restored: &Restored<'_>,
+) -> bool {
+    let store = restored.store;
+    let check = restored.check.named(BACKUP_COMPLETE);
+    let input = match (source, restored.inventory.clone()) {
+        (Ok(source), Ok(inventory)) => Mutex::new(BackupComplete {
+            check,
+            workload: store.workload.value.clone(),
+            excluded: section::patterns(ctx.deployment(), store, &[Declared::Transient, Declared::NotBackedUp]),
+            other_backup: restored.other_backup,
+            source,
+            restored: inventory,
+            later: vec![],
+        }),
+        (Err(why), _) => {
+            ctx.record(check.not_judged(InventoryNotRead { why }));
+            return true;
+        }
+        (_, Err(why)) => {
+            ctx.record(check.unknown(InventoryNotRead { why }));
+            return true;
+        }
+    };
+    input.lock().keep_needed_samples();
+    let look = async || {
+        if !input.lock().check().is_broken() {
+            return Ok(());
+        }
+        let inventory = inventory::read(ctx, store, READ_WITHIN).await?;
+        input.lock().later.push(inventory);
+        Err("none so far".to_owned())
+    };
+    // Without such signs, the check fails.
+    let _ = ctx.poll_until("signs that what the backup lacks also shrinks by itself", WATCHED_FOR, look).await;
+    let results = ctx.check_input(input.into_inner()).results;
+    let held = results.iter().find(|result| result.outcome == Outcome::Held);
+    let of_store = ctx.results().into_iter().filter(|result| result.check.is(BACKUP_COMPLETE));
+    let is_first = of_store.filter(|result| result.check.subject == restored.check.subject).count() == 1;
+    if let Some(result) = held.filter(|_| is_first && restored.has_test_data) {
+        ctx.remark(BackupCompared { store: store.name.value.clone(), compared: result.finding.clone() });
+    }
+    !results.iter().any(CheckResult::is_broken)
+}
+
+/// Checks that the test data that was read equals that before the backup, and returns whether it does.
+pub fn is_restored(ctx: &ScenarioContext, check: Check, read: Read) -> bool {
+    let checked = ctx.check_input(Dataset { check, read });
+    checked.results.iter().all(|result| result.outcome == Outcome::Held)
+}

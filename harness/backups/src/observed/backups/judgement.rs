@@ -1,0 +1,304 @@
+//! Restores what the Jobs have left. That shows which of them are backups, and whether those have the test data.
+
+use super::Observed;
+use crate::comparison::{DATA_RESTORED, Restored, is_restored};
+use crate::observed::no_backup::{self, BACKUP_NOT_EMPTY, FilesWritten, Left, Ruling};
+use crate::observed::pairing::{Copies, Origin};
+use crate::observed::restores::{self, Restore};
+use crate::observed::source::Source;
+use crate::observed::trial::Trial;
+use crate::observed::{databases, files};
+use crate::procedure::{Backups, Round};
+use crate::take::{BACKUP_JOB, BACKUP_NOT_SUSPENDED, Target};
+use gauntlet_core::checks::input::Read;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::inventory::backed_up::OtherBackup;
+use gauntlet_core::inventory::{Kind, Retention, summary};
+use gauntlet_core::manifests::{Manifest, Manifests, list};
+use gauntlet_core::{Capability, Finding, Subject, findings, words};
+use gauntlet_stores::driver::restore::{Contents, NotRestored};
+use std::collections::{BTreeMap, BTreeSet};
+
+findings! {
+    DumpSucceeded { cron_job: String } = "dump-succeeded" => format!("a job of {cron_job} succeeded without a fault");
+    CronJobSuspended { cron_job: String } = "cron-job-suspended" => format!("the CronJob {cron_job} is suspended")
+        => "{finding}";
+    DumpedStoreUnusable { why: String } = "dumped-store-unusable"
+        => format!("its store cannot be read, so there is nothing to compare with: {why}");
+    DumpDamaged { path: String, why: String } = "dump-damaged" => format!("{path} is damaged: {why}");
+    DumpNotRestored { path: String, why: String } = "dump-not-restored"
+        => format!("{path} cannot be restored into an empty server: {why}");
+    DumpOfNothing = "dump-of-nothing" => "its dumps have none of the data that the store held when the Jobs began";
+    DumpOfOtherDatabase { saved: Vec<String>, used: Vec<String> } = "dump-of-other-database" => format!(
+        "the backup has the database {}, but the application uses {}",
+        words::list(saved),
+        words::list(used)
+    );
+    DumpOfOtherStore { cron_job: String, saved: Vec<String>, store: String } = "dump-of-other-store"
+        => format!("{cron_job} leaves a backup of {}, and no CronJob leaves one of {store}", words::list(saved))
+        => "{finding}";
+    NoBackupOfStore { amount: String } = "no-backup-of-store" => format!("no CronJob backs up its data ({amount})");
+    DumpOfUnseenData = "dump-of-unseen-data"
+        => "its dump is of data that Gauntlet's credentials do not show in any store";
+    DumpDiffers { store: String } = "dump-differs"
+        => format!("the first backup of {store} was whole, and the second one not: it may be an old copy");
+    AgeUnknown = "age-unknown" => "the backup has no data that Gauntlet writes, so an old copy of it would pass too";
+}
+
+/// What the restores of one round have shown of a trial.
+#[derive(Default)]
+struct Shown {
+    /// The stores of which it has left a backup.
+    saves: BTreeSet<String>,
+    /// By path, the dumps that a server has restored, and why the others were refused.
+    dumps: BTreeMap<String, Option<NotRestored>>,
+    has_unseen_data: bool,
+}
+
+impl<'a> Observed<'a> {
+    pub(super) async fn restore_all(&mut self, round: Round) -> Vec<Restored<'a>> {
+        let mut shown: Vec<Shown> = self.trials.iter().map(|_| Shown::default()).collect();
+        let mut copies = Vec::new();
+        for index in 0..self.sources.len() {
+            copies.push(self.restore_for(index, round, &mut shown).await);
+        }
+        for (trial, shown) in self.trials.iter_mut().zip(&shown) {
+            trial.saves.extend(shown.saves.iter().cloned());
+        }
+        let mut undecided = BTreeSet::new();
+        for (trial, shown) in self.trials.iter().zip(&shown) {
+            if trial.good.is_some() && (round == Round::First || !trial.saves.is_empty()) {
+                undecided.extend(self.judge_trial(trial, shown, round));
+            }
+        }
+        if round == Round::First {
+            self.judge_suspended();
+            self.judge_unsaved_stores();
+        }
+        let compared = copies.into_iter().enumerate().filter_map(|(index, copies)| {
+            let has_undecided = undecided.contains(self.sources[index].name());
+            self.compare(index, &copies?, has_undecided, round)
+        });
+        compared.collect()
+    }
+
+    /// Restores the dumps of the source with this index. `None` if there is nothing to compare them with.
+    async fn restore_for(&self, index: usize, round: Round, shown: &mut [Shown]) -> Option<Copies> {
+        let source = &self.sources[index];
+        let own = self.backups_of(source.members.store);
+        if round == Round::Second && (own.is_empty() || own.iter().any(|trial| trial.is_stale)) {
+            return None;
+        }
+        if let Err(why) = &self.before[index]
+            && round == Round::Second
+        {
+            self.ctx.cannot_test(Subject::store(source.name()), DumpedStoreUnusable { why: why.clone() });
+        }
+        let before = self.before[index].as_ref().ok()?;
+        let is_of_kind = |other: &usize| *other != index && self.sources[*other].protocol() == source.protocol();
+        let others: Vec<&Contents> =
+            (0..self.sources.len()).filter(is_of_kind).filter_map(|other| self.before[other].as_ref().ok()).collect();
+        let mut copies = Copies::default();
+        let restores = restores::all(source, &self.trials, &before.inventory.extensions).await;
+        for Restore { trial, dump, contents } in restores {
+            let origin = contents.as_ref().ok().map(|contents| copies.add(contents, before, &others));
+            let is_its_store = others.is_empty() || self.trials[trial].candidate.calls(source.members.store);
+            let shown = &mut shown[trial];
+            if origin == Some(Origin::ThisStore) || (origin == Some(Origin::Empty) && is_its_store) {
+                shown.saves.insert(source.name().to_owned());
+            }
+            shown.has_unseen_data |= origin == Some(Origin::Unseen);
+            // The server of another store may have restored it.
+            let refusal = shown.dumps.entry(dump.path).or_insert(contents.clone().err());
+            *refusal = refusal.take().filter(|_| contents.is_err());
+        }
+        Some(copies)
+    }
+
+    /// Records what a Job has left. Returns the stores of which it may have left more than could be restored.
+    fn judge_trial(&self, trial: &Trial<'_>, shown: &Shown, round: Round) -> Vec<String> {
+        let ctx = self.ctx;
+        let stores: Vec<String> = trial.candidate.stores().iter().map(|store| store.name.value.clone()).collect();
+        let of_archives = trial.unpacked.refused.iter().filter(|_| !stores.is_empty() || !trial.saves.is_empty());
+        let of_servers = shown.dumps.iter().filter_map(|(path, refusal)| Some((path, refusal.as_ref()?)));
+        let mut left = None;
+        for (path, refusal) in of_servers.chain(of_archives.map(|(path, refusal)| (path, refusal))) {
+            let path = path.clone();
+            match refusal.clone() {
+                NotRestored::Damaged(why) => {
+                    ctx.check_step(&trial.check(DATA_RESTORED), Err(DumpDamaged { path, why }.into()));
+                    return vec![];
+                }
+                NotRestored::NeedsDefinitions(why) => left = left.or(Some(Left::Rows(why))),
+                NotRestored::Unknown(why) => left = Some(Left::Unreadable(DumpNotRestored { path, why }.into())),
+            }
+        }
+        let left = left.unwrap_or_else(|| self.left_by(trial, shown));
+        let may_have_more = match &left {
+            Left::Unreadable(_) => true,
+            Left::Unrecognised(_) | Left::NothingHere => trial.saves.is_empty() && trial.candidate.is_called_backup,
+            Left::Nothing(_) | Left::Rows(_) => false,
+        };
+        if trial.saves.is_empty() {
+            self.judge_without_backup(trial, left);
+        } else if let Left::Unreadable(why) = left {
+            trial.cannot_test(with_contract_lines(trial, why));
+        } else if round == Round::First {
+            let files = trial.written.as_ref().map(files::named).unwrap_or_default();
+            ctx.record(trial.check(BACKUP_JOB).held(DumpSucceeded { cron_job: trial.name() }));
+            ctx.record(trial.check(BACKUP_NOT_EMPTY).held(FilesWritten { cron_job: trial.name(), files }));
+        }
+        if may_have_more { [stores, Vec::from_iter(trial.saves.clone())].concat() } else { vec![] }
+    }
+
+    /// What a Job has left whose dumps, if it has any, were all restored.
+    fn left_by(&self, trial: &Trial<'_>, shown: &Shown) -> Left {
+        let names = match &trial.written {
+            Ok(written) => files::named(written),
+            Err(why) => return Left::Unreadable(why.clone()),
+        };
+        let is_isolated = self.ctx.cluster().capabilities().contains(&Capability::DivertHosts);
+        let is_all_seen = trial.bucket.is_watched() || (is_isolated && !trial.candidate.calls_others());
+        let unreadable = trial.candidate.stores().into_iter().find_map(|store| self.why_unreadable(store));
+        match (files::have_content(&trial.unpacked.files), unreadable.filter(|_| trial.saves.is_empty())) {
+            (true, Some(why)) => Left::Unreadable(DumpedStoreUnusable { why }.into()),
+            (true, None) if shown.has_unseen_data && trial.saves.is_empty() => {
+                Left::Unreadable(DumpOfUnseenData.into())
+            }
+            (true, None) => Left::Unrecognised(names),
+            (false, _) if is_all_seen => Left::Nothing(names),
+            (false, _) => Left::NothingHere,
+        }
+    }
+
+    fn why_unreadable(&self, store: &Store) -> Option<String> {
+        match self.sources.iter().position(|source| source.name() == store.name.value) {
+            Some(index) => self.before[index].clone().err(),
+            None => Some(format!("Gauntlet's client cannot use {}", store.name.value)),
+        }
+    }
+
+    fn judge_without_backup(&self, trial: &Trial<'_>, left: Left) {
+        let is_only_hope = trial.candidate.stores().iter().any(|store| !self.has_backup(store));
+        match no_backup::ruling(&trial.name(), trial.candidate.is_called_backup, is_only_hope, left) {
+            Ruling::Remark(line) => self.ctx.remark(line),
+            Ruling::Inconclusive(why) => trial.cannot_test(with_contract_lines(trial, why)),
+            Ruling::Failed(why) => drop(self.ctx.check_step(&trial.check(BACKUP_NOT_EMPTY), Err(why))),
+        }
+    }
+
+    /// Reports the stores without a backup in a deployment that has one of another store.
+    fn judge_unsaved_stores(&self) {
+        for (source, before) in self.sources.iter().zip(&self.before) {
+            let store = source.members.store;
+            if self.backups().is_empty() || self.has_backup(store) || store.is_cache() {
+                continue;
+            }
+            let check = self.check(store, BACKUP_NOT_EMPTY);
+            let finding = |trial: &Trial<'_>| DumpOfOtherStore {
+                cron_job: trial.name(),
+                saved: Vec::from_iter(trial.saves.clone()),
+                store: source.name().to_owned(),
+            };
+            let items = before.as_ref().map(|before| before.inventory.items.clone()).unwrap_or_default();
+            if let Some(trial) = self.backups().into_iter().find(|trial| trial.is_meant_only_for(store)) {
+                self.ctx.check_step(&check, Err(finding(trial).into()));
+            } else if let Some(trial) = self.backups().into_iter().find(|trial| trial.candidate.calls(store)) {
+                // It may have hidden its failure to dump this one.
+                self.ctx.record(check.warning(finding(trial)));
+            } else if items.iter().any(|item| item.retention != Retention::Cache && item.size > 0) {
+                self.ctx.record_gap(Subject::store(source.name()), NoBackupOfStore { amount: summary(&items) }.into());
+            }
+        }
+    }
+
+    /// Reports the suspended CronJobs that may be the only backup of a store.
+    fn judge_suspended(&self) {
+        for candidate in &self.suspended {
+            let Some(store) = candidate.stores().into_iter().find(|store| !self.has_backup(store)) else { continue };
+            let cron_job = candidate.name().to_owned();
+            self.ctx.record(
+                self.check(store, BACKUP_NOT_SUSPENDED).warning(CronJobSuspended { cron_job: cron_job.clone() }),
+            );
+            self.ctx.cannot_test(Subject::workload(&cron_job), CronJobSuspended { cron_job });
+        }
+    }
+
+    fn has_backup(&self, store: &Store) -> bool {
+        self.has_documented_backup(store) || !self.backups_of(store).is_empty()
+    }
+
+    fn has_documented_backup(&self, store: &Store) -> bool {
+        Target::all(self.ctx.deployment()).any(|target| target.store.name.value == store.name.value)
+    }
+
+    /// Compares the test data in the copies of the source with this index. `None` if no Job is a backup of it.
+    fn compare(&self, index: usize, copies: &Copies, has_undecided: bool, round: Round) -> Option<Restored<'a>> {
+        let source = &self.sources[index];
+        let store = source.members.store;
+        self.backups_of(store).first()?;
+        let check = self.check(store, DATA_RESTORED);
+        let (before, after) = match (&self.before[index], &self.after[index]) {
+            (Ok(before), Ok(after)) => (before, after),
+            (Err(why), _) | (_, Err(why)) => {
+                self.ctx.cannot_test(Subject::store(source.name()), DumpedStoreUnusable { why: why.clone() });
+                return None;
+            }
+        };
+        let other_backup = match has_undecided {
+            _ if self.has_documented_backup(store) => OtherBackup::Documented,
+            true => OtherBackup::Unreadable,
+            false => OtherBackup::None,
+        };
+        let has_test_data = match (self.omission(source, before, copies), copies.dataset(before, after)) {
+            (Some(omission), _) if other_backup == OtherBackup::None => self.ctx.check_step(&check, Err(omission)),
+            (Some(omission), _) if other_backup == OtherBackup::Unreadable => {
+                self.ctx.cannot_test(Subject::store(source.name()), omission);
+                return None;
+            }
+            (_, Some(compared)) => is_restored(self.ctx, check.clone(), Read::Compared(compared)),
+            (_, None) if round == Round::First => true,
+            (_, None) => {
+                self.ctx.record(check.not_judged(AgeUnknown));
+                true
+            }
+        };
+        if !has_test_data && round == Round::Second {
+            self.ctx.remark(DumpDiffers { store: source.name().to_owned() });
+        }
+        Some(Restored { store, check, inventory: Ok(copies.inventory()), other_backup, has_test_data })
+    }
+
+    /// What is wrong with the backup of a store in which the application has nothing, so that no inventory shows it.
+    fn omission(&self, source: &Source<'_>, before: &Contents, copies: &Copies) -> Option<Finding> {
+        let saved = copies.names();
+        if saved.is_empty() {
+            return Some(DumpOfNothing.into());
+        }
+        let is_empty = before.inventory.items.iter().all(|item| item.kind == Kind::Database);
+        let known = source.restores.databases().filter(|_| is_empty)?;
+        let rendered = Manifest::rendered(self.ctx.deployed_objects());
+        let named = databases::named(&Manifests::new(&rendered), source.members.store);
+        let used = databases::used(&Vec::from_iter(before.datasets.keys()), known, &named);
+        (!used.iter().any(|database| copies.has(database))).then(|| DumpOfOtherDatabase { saved, used }.into())
+    }
+}
+
+/// Adds the lines of a contract with which the user's own steps restore the backup.
+fn with_contract_lines(trial: &Trial<'_>, why: Finding) -> Finding {
+    let name = trial.name();
+    let mut volumes = list(&trial.candidate.pod, "volumes");
+    let claim = volumes.find_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str()).unwrap_or("CLAIM");
+    let lines = [
+        "say in a contract how it is restored from a PVC; `gauntlet init` writes the rest:".to_owned(),
+        "backups:".to_owned(),
+        format!("  - name: {name}"),
+        format!("    store: {}", trial.candidate.stores().first().map_or("STORE", |store| store.name.as_str())),
+        format!("    workload: {name}"),
+        format!("    schedule: {:?}", trial.schedule()),
+        format!("    claim: {claim}"),
+        "    files: NAME-{time}.EXTENSION".to_owned(),
+        "    restore: [{run-job: {from: RESTORING-CRONJOB, env: {BACKUP: '{time}'}}}]".to_owned(),
+    ];
+    why.hint(&lines.join("\n    "))
+}

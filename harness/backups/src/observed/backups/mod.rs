@@ -1,0 +1,113 @@
+//! The CronJobs of a deployment as the [`Backups`] of the procedure. The first round shows which of them are backups,
+//! and of which stores. Only those take part in the second.
+//!
+//! - `selection`: which CronJobs are run
+//! - `taking`: their Jobs without a fault; `outage`: without the store
+//! - `judgement`: what their restores show
+
+mod judgement;
+mod outage;
+mod selection;
+mod taking;
+
+use super::candidate::Candidate;
+use super::source::Source;
+use super::trial::Trial;
+use crate::comparison::Restored;
+use crate::procedure::{Backups, Round};
+use crate::survival::Listing;
+use async_trait::async_trait;
+use futures::future::join_all;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::{Check, CheckKind, CheckResult, Error, Situation, Subject, expectation};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::restore::Contents;
+
+pub struct Observed<'a> {
+    ctx: &'a ScenarioContext,
+    /// In the order in which their Jobs run.
+    trials: Vec<Trial<'a>>,
+    /// The CronJobs that are called backups, and that their authors have suspended.
+    suspended: Vec<Candidate<'a>>,
+    sources: Vec<Source<'a>>,
+    /// What each source held before and after the Jobs of this round.
+    before: Vec<Result<Contents, String>>,
+    after: Vec<Result<Contents, String>>,
+}
+
+impl<'a> Observed<'a> {
+    pub fn new(ctx: &'a ScenarioContext) -> Self {
+        Self { ctx, trials: vec![], suspended: vec![], sources: vec![], before: vec![], after: vec![] }
+    }
+
+    /// Removes what was started for each CronJob, and returns the first error.
+    pub async fn close(&self) -> Result<(), Error> {
+        let mut closed = Ok(());
+        for trial in &self.trials {
+            closed = closed.and(trial.close().await);
+        }
+        closed
+    }
+
+    /// The trials that have left a backup.
+    fn backups(&self) -> Vec<&Trial<'a>> {
+        self.trials.iter().filter(|trial| !trial.saves.is_empty()).collect()
+    }
+
+    /// The trials that have left a backup of this store.
+    fn backups_of(&self, store: &Store) -> Vec<&Trial<'a>> {
+        self.trials.iter().filter(|trial| trial.saves.contains(store.name.as_str())).collect()
+    }
+
+    fn has_failed(&self) -> bool {
+        self.ctx.results().iter().any(CheckResult::is_broken)
+    }
+}
+
+#[async_trait]
+impl<'a> Backups<'a> for Observed<'a> {
+    fn stores(&self) -> Vec<&'a Store> {
+        self.sources.iter().map(|source| source.members.store).collect()
+    }
+
+    fn check(&self, store: &Store, kind: CheckKind) -> Check {
+        self.ctx.check(kind, expectation::DUMPS.id).about(Subject::store(&store.name.value)).when(Situation::NoFault)
+    }
+
+    async fn write_test_data(&mut self, _: Round) -> Result<(), Error> {
+        self.before = join_all(Vec::from_iter(self.sources.iter().map(Source::seed))).await;
+        Ok(())
+    }
+
+    async fn take(&mut self, round: Round) -> Result<bool, Error> {
+        match round {
+            Round::First => self.run_all().await?,
+            Round::Second => self.run_backups_again().await?,
+        }
+        self.after = join_all(Vec::from_iter(self.sources.iter().map(Source::contents))).await;
+        Ok(round == Round::First || !self.has_failed())
+    }
+
+    fn needs_servers(&self, store: &Store) -> bool {
+        !self.in_need_of(store).is_empty()
+    }
+
+    async fn take_without_servers(&self, store: &Store, check: &Check) -> Result<bool, Error> {
+        for trial in self.in_need_of(store) {
+            outage::run(trial, check).await?;
+        }
+        Ok(!self.has_failed())
+    }
+
+    async fn list(&self) -> Result<Listing, Error> {
+        self.list_backups().await
+    }
+
+    async fn restore(&mut self, round: Round) -> Result<Option<Vec<Restored<'a>>>, Error> {
+        Ok(Some(self.restore_all(round).await))
+    }
+
+    async fn conclude(&mut self, _: Round) -> Result<bool, Error> {
+        Ok(!self.backups().is_empty() && !self.has_failed())
+    }
+}

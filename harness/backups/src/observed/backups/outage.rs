@@ -1,0 +1,103 @@
+//! Runs the Jobs while their store is down, and lists the dumps that they must leave alone.
+
+use super::Observed;
+use crate::faulty::checks::incomplete;
+use crate::job_end::await_end;
+use crate::observed::trial::{self, Run, Trial};
+use crate::observed::{dates, files};
+use crate::survival::Listing;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use gauntlet_cluster::jobs::Ended;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::{Check, CheckResult, Error, findings, words};
+use gauntlet_stores::driver::restore::Files;
+use sha2::{Digest, Sha256};
+use std::time::Duration;
+
+findings! {
+    DumpJobFailed { message: String } = "dump-job-failed" => format!("the job failed ({message})");
+    PartialDumpLeft { cron_job: String, files: Vec<String> } = "partial-dump-left"
+        => format!(
+            "a job of {cron_job} failed, but left {} under the name of a backup\n\
+             hint: write to another name, and rename the complete file",
+            words::list(files)
+        )
+        => "{finding}";
+}
+
+/// How much longer than without a fault the Job may take to give up.
+const GIVES_UP_WITHIN: Duration = Duration::from_secs(90);
+
+const HIDDEN_FAILURE: &str =
+    "a script has to exit with an error if its dump fails; a shell hides that in a pipe unless `pipefail` is set";
+
+impl<'a> Observed<'a> {
+    /// The backups of the store that need its servers. A Job that never calls them can still copy the files on their
+    /// PVC, or the dumps that an earlier Job has left.
+    pub(super) fn in_need_of(&self, store: &Store) -> Vec<&Trial<'a>> {
+        let mut needing = Vec::new();
+        let mut earlier: Vec<&Vec<u8>> = Vec::new();
+        for trial in self.backups_of(store).into_iter().filter(|trial| !trial.is_stale) {
+            let is_copy =
+                trial.unpacked.files.values().any(|bytes| files::may_be_dump("", bytes) && earlier.contains(&bytes));
+            if trial.candidate.calls(store) || !(is_copy || trial.candidate.mounts(store)) {
+                needing.push(trial);
+            }
+            earlier.extend(trial.unpacked.files.values());
+        }
+        needing
+    }
+
+    /// The dumps that were written since the last good Jobs began.
+    pub(super) async fn list_backups(&self) -> Result<Listing, Error> {
+        let mut listing = Listing::default();
+        for trial in self.backups() {
+            let Some(good) = &trial.good else { continue };
+            let written = trial.written_since(good).await.map_err(|why| Error::harness(why.message))?;
+            listing.dated.extend(written.keys().filter(|path| dates::is_dated(path, trial.schedule())).cloned());
+            let unpacked = trial::unpack(written, &self.sources);
+            for dump in self.sources.iter().flat_map(|source| source.restores.dumps(&unpacked.files)) {
+                let fingerprints = dump.files.values().map(|bytes| STANDARD.encode(Sha256::digest(bytes)));
+                listing.needed.extend(fingerprints.map(|fingerprint| (fingerprint, dump.path.clone())));
+            }
+        }
+        Ok(listing)
+    }
+}
+
+/// Runs one Job, which must not report success.
+pub(super) async fn run(trial: &Trial<'_>, check: &Check) -> Result<(), Error> {
+    let within = trial.good.as_ref().map_or(Duration::ZERO, |good| good.took) + GIVES_UP_WITHIN;
+    let mut run = trial.start(1).await?;
+    let result = match await_end(trial.ctx, trial.namespace(), &run.name, within).await {
+        Ok(ended) => {
+            trial.note_end(&mut run).await?;
+            judge(trial, &run, &ended, check).await
+        }
+        // It may be waiting for the store, and may still report success.
+        Err(late) => check.not_judged(late),
+    };
+    trial.ctx.record(result);
+    trial.delete(&run.name).await
+}
+
+async fn judge(trial: &Trial<'_>, run: &Run, ended: &Ended, check: &Check) -> CheckResult {
+    let written = trial.written_since(run).await;
+    if ended.succeeded {
+        let left = written.map(|files| files::named(&files).into_iter().collect()).map_err(|why| why.message);
+        let result = incomplete(check, Some(ended), left, GIVES_UP_WITHIN);
+        let summary = format!("the backup job {} reports success{{during}}", trial.name());
+        return CheckResult { finding: result.finding.hint(HIDDEN_FAILURE).summarized(summary), ..result };
+    }
+    // Files that cannot be read were reported without a fault.
+    let left = written
+        .ok()
+        .zip(trial.written.as_ref().ok())
+        .map_or_else(Files::new, |(all, good)| files::named_like(good, all));
+    if left.is_empty() {
+        check.held(DumpJobFailed { message: ended.why.clone() })
+    } else {
+        check.warning(PartialDumpLeft { cron_job: trial.name(), files: files::named(&left) })
+    }
+}

@@ -1,0 +1,72 @@
+//! Decides which CronJobs are run, and says why the others are not.
+
+use super::Observed;
+use crate::observed::candidate::Candidate;
+use crate::observed::no_backup::NoBackup;
+use crate::observed::source::Source;
+use crate::observed::trial::Trial;
+use crate::observed::volumes;
+use crate::take::BACKUP_JOB;
+use gauntlet_core::{Capability, Error, Situation, Subject, expectation, findings};
+
+findings! {
+    DumpByStub { cron_job: String } = "dump-by-stub" => format!("a stub runs in the CronJob {cron_job}");
+    CronJobNotRun { cron_job: String } = "cron-job-not-run"
+        => format!("the CronJob {cron_job} is not run on this cluster unless you ask for it: --only backup.jobs");
+}
+
+impl<'a> Observed<'a> {
+    /// Prepares the CronJobs that can be run, and the stores that they may save.
+    pub async fn open(&mut self, candidates: Vec<Candidate<'a>>) -> Result<(), Error> {
+        for candidate in candidates {
+            if candidate.is_suspended {
+                self.suspended.extend(candidate.is_called_backup.then_some(candidate));
+            } else if self.may_run(&candidate) {
+                self.add(Trial::open(self.ctx, candidate).await?).await?;
+            }
+        }
+        for store in self.ctx.deployment().stores().filter(|_| !self.trials.is_empty()) {
+            let source = Source::open(self.ctx, store).await?;
+            for trial in &self.trials {
+                trial.supply(&source).await?;
+            }
+            self.sources.push(source);
+        }
+        Ok(())
+    }
+
+    fn may_run(&self, candidate: &Candidate<'_>) -> bool {
+        let ctx = self.ctx;
+        let cron_job = candidate.name().to_owned();
+        // Any other Job may as well send invoices, which is harmless only where pods reach nothing outside.
+        let may_run_any = ctx.is_named || ctx.cluster().capabilities().contains(&Capability::DivertHosts);
+        if candidate.has_stub && candidate.is_called_backup {
+            let check = ctx.check(BACKUP_JOB, expectation::DUMPS.id).about(Subject::store(&cron_job));
+            ctx.record(check.when(Situation::NoFault).not_judged(DumpByStub { cron_job }));
+        } else if candidate.has_stub {
+            ctx.note(format!("the CronJob {cron_job} is not run, since a stub replaces its image"));
+        } else if !may_run_any && !candidate.is_called_backup {
+            ctx.remark(CronJobNotRun { cron_job });
+        } else {
+            return true;
+        }
+        false
+    }
+
+    async fn add(&mut self, trial: Trial<'a>) -> Result<(), Error> {
+        let can_keep_files = volumes::can_keep_files(&trial.candidate.pod) || trial.bucket.is_mentioned();
+        match trial.bucket.refusal() {
+            Some(why) if trial.candidate.is_called_backup => trial.cannot_test(why),
+            Some(why) => self.ctx.record_gap(Subject::workload(trial.name()), why),
+            None if !can_keep_files && !trial.candidate.is_called_backup => {
+                let why = "it has neither a bucket nor a volume that outlasts its pod".to_owned();
+                self.ctx.remark(NoBackup { cron_job: trial.name(), why });
+            }
+            None => {
+                self.trials.push(trial);
+                return Ok(());
+            }
+        }
+        trial.close().await
+    }
+}

@@ -1,0 +1,98 @@
+//! Runs the Jobs without a fault, and collects what they leave.
+
+use super::Observed;
+use crate::archive::Unpacked;
+use crate::bucket::Refusal;
+use crate::comparison::DATA_RESTORED;
+use crate::observed::no_backup::BACKUP_NOT_EMPTY;
+use crate::observed::source::Source;
+use crate::observed::trial::{self, Run, Trial, UPLOADED};
+use crate::take::BACKUP_JOB;
+use gauntlet_core::{Error, Finding, findings};
+use gauntlet_stores::driver::restore::Files;
+
+findings! {
+    NoDumpUploaded { cron_job: String } = "no-dump-uploaded"
+        => format!("{cron_job} left no dump that Gauntlet recognises in its bucket; the one on its volume is restored")
+        => "{finding}";
+    NoSecondDump { cron_job: String } = "no-second-dump"
+        => format!("a second Job of {cron_job} on the same day took no backup, so later backups were not tested");
+}
+
+impl Observed<'_> {
+    /// Runs every CronJob. One that fails is run again after the others, since it may need what they leave.
+    pub(super) async fn run_all(&mut self) -> Result<(), Error> {
+        let mut failed = Vec::new();
+        let mut last_with_files = None;
+        for (index, trial) in self.trials.iter_mut().enumerate() {
+            match trial.run().await? {
+                Ok(run) => collect(trial.written_since(&run).await, trial, run, &self.sources),
+                Err(run) => failed.push((index, run)),
+            }
+            last_with_files = if trial.unpacked.files.is_empty() { last_with_files } else { Some(index) };
+        }
+        for (index, run) in failed {
+            let trial = &mut self.trials[index];
+            match if Some(index) < last_with_files { trial.run().await? } else { Err(run) } {
+                Ok(run) => collect(trial.written_since(&run).await, trial, run, &self.sources),
+                Err(run) => trial.judge_failure(&run).await,
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs the CronJobs that have left a backup, as if the first Jobs had run two days ago and these one day ago.
+    pub(super) async fn run_backups_again(&mut self) -> Result<(), Error> {
+        for other in self.trials.iter_mut().filter(|trial| trial.saves.is_empty()) {
+            other.unpacked = Unpacked::default();
+        }
+        for trial in self.backups() {
+            trial.backdate(2).await;
+        }
+        for trial in self.trials.iter_mut().filter(|trial| !trial.saves.is_empty()) {
+            match trial.run().await? {
+                Ok(run) => match trial.written_since(&run).await {
+                    Ok(files) if files.is_empty() => not_repeated(trial),
+                    written => collect(written, trial, run, &self.sources),
+                },
+                Err(_) if trial.has_dated_files() => not_repeated(trial),
+                Err(run) => trial.judge_failure(&run).await,
+            }
+        }
+        for trial in self.backups() {
+            if !trial.is_stale {
+                trial.backdate(1).await;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A Job may rightly refuse to take two backups in one day. Without a date in any name, it may never take another.
+fn not_repeated(trial: &mut Trial<'_>) {
+    trial.is_stale = true;
+    let why = NoSecondDump { cron_job: trial.name() };
+    if trial.has_dated_files() {
+        trial.ctx.record(trial.check(DATA_RESTORED).not_judged(why))
+    } else {
+        trial.cannot_test(why)
+    }
+}
+
+/// Unpacks what a Job that has succeeded has `written`.
+fn collect(written: Result<Files, Finding>, trial: &mut Trial<'_>, run: Run, sources: &[Source<'_>]) {
+    trial.written = written;
+    trial.unpacked = trial::unpack(trial.written.clone().unwrap_or_default(), sources);
+    let has_dump = |files: &Files| sources.iter().any(|source| !source.restores.dumps(files).is_empty());
+    let mut uploads = trial.unpacked.files.clone();
+    uploads.retain(|path, _| path.starts_with(UPLOADED));
+    if has_dump(&uploads) {
+        // A good copy on a volume must not hide a bad upload.
+        trial.unpacked.files = uploads;
+    } else if let Some(Refusal::WrongKey(why)) = &run.refusal {
+        trial.ctx.check_step(&trial.check(BACKUP_JOB), Err(why.clone()));
+    } else if trial.good.is_none() && trial.bucket.has_server() && has_dump(&trial.unpacked.files) {
+        trial.ctx.record(trial.check(BACKUP_NOT_EMPTY).warning(NoDumpUploaded { cron_job: trial.name() }));
+    }
+    trial.good = Some(run);
+}

@@ -1,0 +1,104 @@
+//! What the objects of a CronJob say of it: its name, its images and its volumes. Its commands are never read.
+
+use gauntlet_cluster::{images, jobs};
+use gauntlet_core::connections::{Graph, Peer};
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::contract::workload::WorkloadEntry;
+use gauntlet_core::manifests::image::without_tag;
+use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::{self, Members};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// A CronJob that may be a backup.
+pub struct Candidate<'a> {
+    ctx: &'a ScenarioContext,
+    pub workload: &'a WorkloadEntry,
+    /// The `spec` of its pods.
+    pub pod: Value,
+    /// Whether its name or that of an image says so.
+    pub is_called_backup: bool,
+    pub is_suspended: bool,
+    /// Whether a stub runs in place of one of its images.
+    pub has_stub: bool,
+    /// What its settings have an address of, and what its Jobs were seen to call.
+    peers: BTreeSet<Peer>,
+}
+
+pub fn is_name_of_backup(name: &str) -> bool {
+    ["backup", "dump", "snapshot"].iter().any(|word| name.contains(word)) && !name.contains("restore")
+}
+
+impl<'a> Candidate<'a> {
+    /// `None` if it is named like a restore, which must never run unasked.
+    pub fn new(ctx: &'a ScenarioContext, workload: &'a WorkloadEntry) -> Option<Self> {
+        let name = workload.name.as_str();
+        let is_own = |manifest: &Manifest| {
+            manifest.kind() == "CronJob" && manifest.name() == name && manifest.namespace() == workload.namespace.value
+        };
+        let object = Manifest::rendered(ctx.deployed_objects()).into_iter().find(is_own)?.object;
+        let replaced = &ctx.deployment().contract.images;
+        let mut candidate = Self {
+            ctx,
+            workload,
+            pod: object["spec"]["jobTemplate"]["spec"]["template"]["spec"].clone(),
+            is_called_backup: images::names(&object).map(without_tag).chain([name]).any(is_name_of_backup),
+            is_suspended: jobs::is_suspended_by_author(&object),
+            has_stub: images::containers(&object).any(|container| images::is_substitute(container, replaced)),
+            peers: BTreeSet::new(),
+        };
+        candidate.note_calls(&ctx.connections());
+        (!name.contains("restore")).then_some(candidate)
+    }
+
+    pub fn name(&self) -> &'a str {
+        &self.workload.name.value
+    }
+
+    /// Takes its own calls from a graph.
+    pub fn note_calls(&mut self, graph: &Graph) {
+        let own = graph
+            .edges()
+            .iter()
+            .filter(|edge| edge.from.kind == "CronJob" && edge.from.name == self.workload.name.value);
+        self.peers.extend(own.map(|edge| edge.to.clone()).filter(|peer| *peer != Peer::dns()));
+    }
+
+    pub fn calls(&self, store: &Store) -> bool {
+        self.peers.iter().any(|peer| store.involves(&peer.name))
+    }
+
+    /// Whether it calls something that is none of the deployment's stores.
+    pub fn calls_others(&self) -> bool {
+        self.peers.iter().any(|peer| !self.ctx.deployment().stores().any(|store| store.involves(&peer.name)))
+    }
+
+    /// Whether it mounts a PVC of the store's pods.
+    pub fn mounts(&self, store: &Store) -> bool {
+        let members = Members::new(self.ctx, store).ok();
+        let members = members.filter(|members| members.namespace() == self.workload.namespace.value);
+        members.is_some_and(|members| list(&self.pod, "volumes").any(|volume| members.mounts(volume)))
+    }
+
+    /// The stores with which it has to do, also those that clients cannot use. They are those that it calls or whose
+    /// PVC it mounts. If there are none, they are those whose image it runs or after which it is named.
+    pub fn stores(&self) -> Vec<&'a Store> {
+        let unusable = self.ctx.unusable_stores().iter().map(|(store, _)| store);
+        let all = self.ctx.deployment().stores().chain(unusable);
+        let (reached, others): (Vec<_>, Vec<_>) = all.partition(|store| self.calls(store) || self.mounts(store));
+        if reached.is_empty() { others.into_iter().filter(|store| self.resembles(store)).collect() } else { reached }
+    }
+
+    fn resembles(&self, store: &Store) -> bool {
+        let servers = Members::new(self.ctx, store).map(|members| members.pods()).unwrap_or_default();
+        let servers: Vec<Value> = servers.iter().map(|pod| json!(pod.spec)).collect();
+        let images = |pod: &Value| -> BTreeSet<String> {
+            let containers = list(pod, "initContainers").chain(list(pod, "containers"));
+            containers.filter_map(|container| Some(without_tag(container["image"].as_str()?).to_owned())).collect()
+        };
+        let protocol = driver::for_store(store).protocol();
+        servers.iter().any(|server| !images(server).is_disjoint(&images(&self.pod)))
+            || [store.workload.as_str(), protocol].iter().any(|word| self.name().contains(word))
+    }
+}

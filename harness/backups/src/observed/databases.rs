@@ -1,0 +1,146 @@
+//! Which of a server's databases the application uses, if it has no tables that would show that. Pure.
+
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::manifests::Manifests;
+use gauntlet_core::manifests::container::Container;
+use gauntlet_stores::driver::restore::Databases;
+use gauntlet_stores::logins::Given;
+use regex::Regex;
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
+/// The scheme, the hosts and the database of an address. Go's client of MySQL has no scheme.
+static ADDRESS: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"(?:([a-z0-9+]+)://(?:[^[:space:]"']*@)?|@tcp\()([^[:space:]/@"']+)/([[:word:].-]+)"#)
+        .expect("it is valid")
+});
+
+/// `NAME: VALUE`, `NAME=VALUE` or `--NAME VALUE` with a name such as `DB_NAME`. The value may begin an address.
+static SETTING: LazyLock<Regex> = LazyLock::new(|| {
+    let name = "(?:db|database)(?:[_.-]*name)?";
+    Regex::new(&format!(r#"(?i-u)(?:{name}["']? *[=:] *|--[\w.-]*{name} +)["']?([\w.:-]+)"#)).expect("it is valid")
+});
+
+/// What may be names of databases in the variables, arguments and files of a store's callers.
+pub struct Names {
+    /// Those in an address, or in a setting for a database. If no caller has any, as behind a proxy, those of all other
+    /// workloads.
+    stated: BTreeSet<String>,
+    /// All words: a program may have its own name for that setting.
+    mentioned: BTreeSet<String>,
+}
+
+pub fn named(manifests: &Manifests<'_>, store: &Store) -> Names {
+    let serving = manifests.workloads.iter().filter(|it| it.is_serving());
+    let (members, others): (Vec<_>, Vec<_>) = serving.partition(|it| store.runs_in(it.name));
+    let hosts: Vec<&str> = members.iter().copied().flat_map(|it| manifests.services(it)).map(|it| it.name()).collect();
+    let [servers, others] = [members, others].map(|workloads| {
+        let containers = workloads.into_iter().flat_map(|it| Container::all(manifests, it));
+        containers.map(|it| Given::new(String::new(), &it)).collect::<Vec<_>>()
+    });
+    names_for(&hosts, &servers, &others)
+}
+
+fn names_for(hosts: &[&str], servers: &[Given], others: &[Given]) -> Names {
+    let mut names = Names { stated: BTreeSet::new(), mentioned: BTreeSet::new() };
+    let mut of_all = BTreeSet::new();
+    for given in others {
+        let texts: Vec<_> =
+            given.texts().into_iter().map(|(name, it)| (name.to_owned(), given.expanded(&it))).collect();
+        let addresses: Vec<_> = texts.iter().flat_map(|(_, text)| in_addresses(text)).collect();
+        let own = addresses.iter().filter(|(host, _)| words(host).any(|it| hosts.contains(&it)));
+        let own: Vec<String> = own.map(|(_, name)| name.clone()).collect();
+        // A caller with an address may import the server's variables for the sake of a password.
+        let is_meant = |it: &&(String, String)| own.is_empty() || servers.iter().all(|of| !of.variables.contains(it));
+        let set: Vec<String> = texts.iter().filter(is_meant).flat_map(|(name, text)| in_settings(name, text)).collect();
+        of_all.extend(addresses.into_iter().map(|(_, name)| name).chain(set.clone()));
+        if given.mentions(hosts) {
+            names.stated.extend(own.into_iter().chain(set));
+            names.mentioned.extend(texts.iter().flat_map(|(_, text)| words(text)).map(str::to_owned));
+        }
+    }
+    if names.stated.is_empty() {
+        names.stated = of_all;
+    }
+    names
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|it: char| !it.is_alphanumeric() && it != '-' && it != '_')
+}
+
+/// The hosts of each address, with its database.
+fn in_addresses(text: &str) -> Vec<(String, String)> {
+    let all = ADDRESS.captures_iter(text).filter(|it| !it.get(1).is_some_and(|it| it.as_str().starts_with("http")));
+    all.map(|it| (it[2].to_owned(), it[3].to_owned())).collect()
+}
+
+/// The databases in a variable or a file of this name.
+fn in_settings(name: &str, text: &str) -> Vec<String> {
+    let whole = format!("{name}={text}");
+    let lines = whole.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let values = lines.flat_map(|line| SETTING.captures_iter(line)).map(|it| it[1].to_owned());
+    values.filter(|it| !it.contains(':') && it.parse::<u16>().is_err()).collect()
+}
+
+/// Those of the `databases` with the best evidence. Exporters name the built-in one too, so that one comes last.
+pub fn used(databases: &[&String], known: Databases<'_>, names: &Names) -> Vec<String> {
+    let evidence = |name: &String| {
+        let counts = name != known.built_in;
+        let is_named = counts && names.stated.contains(name);
+        let is_likely = counts && (name == known.configured || names.mentioned.contains(name));
+        [is_named, is_named || is_likely, counts]
+    };
+    let best = databases.iter().copied().map(evidence).max();
+    databases.iter().copied().filter(|name| Some(evidence(name)) == best).cloned().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn given(items: &[&str]) -> Given {
+        Given::from_items(Default::default(), items)
+    }
+
+    #[test]
+    fn the_databases_of_other_servers_count_only_if_no_caller_is_known() {
+        let others = [given(&["DB_HOST=one", "DB_NAME=shop"]), given(&["DSN=mysql://two/money"])];
+        for (host, expected) in [("one", &["shop"][..]), ("two", &["money"]), ("three", &["money", "shop"])] {
+            assert_eq!(Vec::from_iter(names_for(&[host], &[], &others).stated), expected, "{host}");
+        }
+    }
+
+    #[test]
+    fn a_database_is_named_in_variables_arguments_and_files() {
+        let servers = [given(&["POSTGRES_DB=main"])];
+        for (items, expected) in [
+            (&["URL=jdbc:postgresql://db:5432/shop?sslrootcert=/ca"][..], "shop"),
+            (&["DSN=host=db dbname=shop"], "shop"),
+            (&["DSN=app:word@tcp(db:3306)/shop"], "shop"),
+            (&["DB_NAME=shop"], "shop"),
+            (&["NAME=shop", "DB=postgres://app:a/b@db/$(NAME)"], "shop"),
+            (&["--host=db", "--database", "shop"], "shop"),
+            (&["/app.yaml=store:\n  url: postgres://app@db:5432/shop"], "shop"),
+            (&["/app.yaml=host: db\n# database: old\ndatabase: 'shop'"], "shop"),
+            (&["POSTGRES_DB=main", "URL=postgres://db/shop"], "shop"),
+            (&["POSTGRES_DB=main", "HOST=db"], "main"),
+            (&["DB_USER=shop"], ""),
+            (&["URL=https://example.com/shop"], ""),
+        ] {
+            let stated = Vec::from_iter(names_for(&["db"], &servers, &[given(items)]).stated);
+            assert_eq!(stated.join(" "), expected, "{items:?}");
+        }
+    }
+
+    #[test]
+    fn callers_know_better_than_the_settings_of_the_server() {
+        let databases = ["app", "postgres", "shop"].map(str::to_owned);
+        for (named, expected) in [("", "app"), ("DB=postgres", "app"), ("DB=shop", "shop"), ("STORE=shop", "app shop")]
+        {
+            let known = Databases { configured: "app", built_in: "postgres" };
+            let names = names_for(&["one"], &[], &[given(&["HOST=one", named])]);
+            assert_eq!(used(&Vec::from_iter(&databases), known, &names).join(" "), expected, "{named}");
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! The pod in which a dump is restored. Its server runs as the store's own does: from the same image, as the same user
+//! and with the same extensions. It has none of the store's other settings, labels or volumes.
+
+use super::pod::{self, AGENT, OwnPod, WITHIN};
+use super::source::Source;
+use crate::archive;
+use async_trait::async_trait;
+use gauntlet_cluster::agent_pod;
+use gauntlet_cluster::exec::{self, Output};
+use gauntlet_cluster::images::PROGRAM;
+use gauntlet_core::Error;
+use gauntlet_core::manifests::image::without_tag;
+use gauntlet_core::manifests::list;
+use gauntlet_stores::driver::restore::{Contents, DAMAGED, Dump, EmptyServer, Image, NEEDS_DEFINITIONS, NotRestored};
+use gauntlet_stores::inventory;
+use kube::ResourceExt;
+use serde_json::{Value, json};
+
+const SERVER: &str = "server";
+const TOOLS: &str = "tools";
+
+/// Prints the user and the group of the first process that has one of the names in its arguments. An entrypoint often
+/// starts as root and then switches to the server's user, so the manifests do not show it.
+const OWNER_OF_PROCESS: &str = r#"
+for process in /proc/[0-9]*; do
+  read -r name 2> /dev/null < "$process/comm" || continue
+  case " $* " in *" $name "*) ;; *) continue ;; esac
+  while read -r field id rest; do
+    case $field in Uid: | Gid:) echo "$id" ;; esac
+  done < "$process/status"
+  exit
+done
+"#;
+
+/// What all pods for the dumps of one store have in common.
+pub struct Template<'a> {
+    source: &'a Source<'a>,
+    /// The `spec` of a member's pod.
+    member: Value,
+    /// The member's container of the server.
+    container: Value,
+    /// The user and the group of its server. `None` if only its image knows them.
+    owner: Option<[u64; 2]>,
+    extensions: String,
+}
+
+impl<'a> Template<'a> {
+    pub async fn new(source: &'a Source<'a>, extensions: &[String]) -> Self {
+        let members = &source.members;
+        let pod = members.pods().pop().unwrap_or_default();
+        let name = pod.name_any();
+        let member = json!(pod.spec);
+        let container = list(&member, "containers").find(|container| container["name"] == members.container(&name));
+        let container = container.cloned().unwrap_or_default();
+        let stated =
+            |key: &str| [&container, &member].into_iter().find_map(|spec| spec["securityContext"][key].as_u64());
+        let declared = stated("runAsUser").map(|user| [user, stated("runAsGroup").unwrap_or(0)]);
+        let owner = observed_owner(source, &name).await.or(declared);
+        Self { source, member, container, owner, extensions: extensions.join(",") }
+    }
+
+    /// Restores a dump in a new pod, and returns what its server holds then. `job` is the `spec` of the pods that have
+    /// taken it.
+    pub async fn restore(&self, job: &Value, dump: &Dump) -> Result<Contents, NotRestored> {
+        let source = self.source;
+        let ctx = source.members.ctx;
+        ctx.note(format!("restoring {} into an empty server", dump.path));
+        let spec = self.spec(job).ok_or_else(|| NotRestored::Unknown("the store has no pod".to_owned()))?;
+        let has_tools = list(&spec, "containers").any(|container| container["name"] == TOOLS);
+        let server = Server { pod: OwnPod::new(ctx, source.members.namespace()), source, has_tools };
+        let line = archive::to_line(&dump.files).map_err(unknown)?;
+        let work = async {
+            let unpack = [PROGRAM, "agent", "dataset", "unpack", "/work/dump"];
+            printed(exec::exec_with_line(ctx.access(), server.pod.place(AGENT), &unpack, &line, WITHIN).await)?;
+            source.restores.restore(&server).await
+        };
+        server.pod.during(spec, work).await.map_err(unknown)?
+    }
+
+    fn spec(&self, job: &Value) -> Option<Value> {
+        let restores = self.source.restores;
+        let image = self.container["image"].as_str()?;
+        let mounts = json!([{"name": "work", "mountPath": "/work"}, {"name": "tmp", "mountPath": "/tmp"}]);
+        let container = |name: &str, image: &str| {
+            let mut container = pod::container(name, image, &mounts);
+            for (key, value) in restores.container().as_object().into_iter().flatten() {
+                container[key] = value.clone();
+            }
+            container["workingDir"] = json!("/work");
+            container["env"] = json!([{"name": "EXTENSIONS", "value": self.extensions}]);
+            container
+        };
+        let mut agent = pod::idle_agent(self.source.members.ctx, &mounts);
+        agent["env"] = restores.variables().iter().map(|(name, value)| json!({"name": name, "value": value})).collect();
+        let mut containers = vec![agent, container(SERVER, image)];
+        if restores.needs_tools_of_job() {
+            let of_job = list(job, "initContainers").chain(list(job, "containers"));
+            let mut of_job = of_job.filter_map(|container| container["image"].as_str());
+            let release = of_job.find(|other| *other != image && without_tag(other) == without_tag(image));
+            containers.extend(release.map(|image| container(TOOLS, image)));
+        }
+        Some(json!({
+            "securityContext": self.security(),
+            "imagePullSecrets": self.member["imagePullSecrets"],
+            "nodeSelector": self.member["nodeSelector"],
+            "tolerations": self.member["tolerations"],
+            "containers": containers,
+            "volumes": [{"name": "work", "emptyDir": {}}, {"name": "tmp", "emptyDir": {}}],
+        }))
+    }
+
+    /// Without a known owner, each container runs as the user of its image.
+    fn security(&self) -> Value {
+        let mut security = agent_pod::security();
+        let specs = [&self.container, &self.member];
+        let forbids_root = specs.iter().any(|spec| spec["securityContext"]["runAsNonRoot"] == true);
+        security["runAsUser"] = json!(self.owner.map(|[user, _]| user));
+        security["runAsGroup"] = json!(self.owner.map(|[_, group]| group));
+        security["runAsNonRoot"] = json!(self.owner.map_or(forbids_root, |[user, _]| user != 0));
+        security
+    }
+}
+
+/// `None` if the image has no shell, or the driver does not need to know.
+async fn observed_owner(source: &Source<'_>, pod: &str) -> Option<[u64; 2]> {
+    let programs = Some(source.restores.programs()).filter(|programs| !programs.is_empty())?;
+    let command = [&["sh", "-c", OWNER_OF_PROCESS, "sh"], programs].concat();
+    let printed = source.members.query(pod, &command, WITHIN).await.ok()?;
+    printed.lines().filter_map(|id| id.parse().ok()).collect::<Vec<u64>>().try_into().ok()
+}
+
+struct Server<'a> {
+    pod: OwnPod<'a>,
+    source: &'a Source<'a>,
+    has_tools: bool,
+}
+
+#[async_trait]
+impl EmptyServer for Server<'_> {
+    async fn run(&self, image: Image, command: &[&str]) -> Result<(), NotRestored> {
+        let container = match image {
+            Image::Agent => AGENT,
+            Image::Job if self.has_tools => TOOLS,
+            Image::Job | Image::Store => SERVER,
+        };
+        printed(exec::exec(self.pod.ctx.access(), self.pod.place(container), command, WITHIN).await).map(drop)
+    }
+
+    async fn contents(&self) -> Result<Contents, NotRestored> {
+        let ask = async |words: &'static [&'static str]| {
+            let command = [&[PROGRAM, "agent", "store", self.source.protocol()], words].concat();
+            printed(exec::exec_read_only(self.pod.ctx.access(), self.pod.place(AGENT), &command, WITHIN).await)
+        };
+        let datasets = self.source.parse(&ask(&["contents"]).await?).map_err(NotRestored::Unknown)?;
+        let inventory = inventory::parse(&ask(&inventory::WITH_SAMPLES).await?).map_err(NotRestored::Unknown)?;
+        Ok(Contents { datasets, inventory })
+    }
+}
+
+fn unknown(error: Error) -> NotRestored {
+    NotRestored::Unknown(error.message)
+}
+
+fn printed(output: Result<Output, Error>) -> Result<String, NotRestored> {
+    let output = output.map_err(unknown)?;
+    let lines: Vec<&str> = output.stderr.trim().lines().collect();
+    let last = lines[lines.len().saturating_sub(3)..].join("; ");
+    match output.code {
+        0 => Ok(output.stdout),
+        DAMAGED => Err(NotRestored::Damaged(last)),
+        NEEDS_DEFINITIONS => Err(NotRestored::NeedsDefinitions(last)),
+        code => Err(NotRestored::Unknown(format!("{last} (exit code {code})"))),
+    }
+}

@@ -1,0 +1,113 @@
+//! `backup.jobs`: runs the CronJobs of which the contract says nothing, and looks at what they leave on volumes and in
+//! buckets. Files that restore into an empty server are a backup, whatever the Job is called and whatever it runs.
+//!
+//! - `candidate`: which CronJobs are run; `suspension`: schedules on clusters that reach real buckets
+//! - `trial`: the Jobs of one CronJob; `volumes`, `files`, `dates`: what they have written
+//! - `source`: a store that they may save; `databases`: those that the application uses
+//! - `pod`, `empty_server`: where a dump is restored; `restores`: all dumps of a store
+//! - `pairing`: which database of which store a restored one is a copy of
+//! - `no_backup`: a Job that has left none
+//! - `backups`: all of this, as the steps of the [procedure](crate::procedure)
+
+mod backups;
+mod candidate;
+mod databases;
+mod dates;
+mod empty_server;
+mod files;
+mod no_backup;
+mod pairing;
+mod pod;
+mod restores;
+mod source;
+mod suspension;
+mod trial;
+mod volumes;
+
+pub use suspension::suspend_schedules;
+
+use super::procedure;
+use super::section::Backup;
+use backups::Observed;
+use candidate::Candidate;
+use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_cluster::host::programs::Tool;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::workload::{WorkloadEntry, WorkloadKind};
+use gauntlet_core::{Capability, Error, Finding, Info, expectation, findings};
+use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_stores::driver::survey;
+
+findings! {
+    NoUnlistedCronJob = "no-unlisted-cron-job"
+        => "this overlay has no CronJob that may be a backup, beside those under `backups`";
+    NoJobLeftBackup = "no-job-left-backup" => "no CronJob has left a backup of a store";
+}
+
+pub struct BackupJobs;
+
+impl Scenario for BackupJobs {
+    fn info(&self) -> Info {
+        Info {
+            name: "backup.jobs",
+            summary: "CronJobs are run: their dumps restore all data, and they fail safely while the store is down",
+            needs: &[HoldContainer::NEEDS, Capability::RestoreData],
+            needs_contract: false,
+            may_reach_outside: true,
+            ..Info::USUAL
+        }
+    }
+
+    fn tools(&self) -> &'static [Tool] {
+        &[Tool::S3Server]
+    }
+
+    fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
+        survey::may_appear(deployment) && cron_jobs(deployment).next().is_some()
+    }
+
+    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+        let has_stores = deployment.stores().next().is_some();
+        if !unlisted(deployment).any(|cron_job| has_stores || candidate::is_name_of_backup(&cron_job.name)) {
+            return Err(NoUnlistedCronJob.into());
+        }
+        Ok(vec![Plan::new(run).judges(deployment.promises_of(&[expectation::DUMPS]))])
+    }
+}
+
+fn cron_jobs(deployment: Deployment<'_>) -> impl Iterator<Item = &WorkloadEntry> {
+    deployment.workloads().filter(|workload| workload.kind == WorkloadKind::CronJob)
+}
+
+/// The CronJobs that neither take nor restore one of the contract's `backups`.
+fn unlisted(deployment: Deployment<'_>) -> impl Iterator<Item = &WorkloadEntry> {
+    cron_jobs(deployment)
+        .filter(move |cron_job| !deployment.entries::<Backup>().any(|backup| backup.runs(&cron_job.name)))
+}
+
+/// The CronJobs that the contract or their names call backups, and that are not suspended.
+pub fn active_backups(ctx: &ScenarioContext) -> Vec<&WorkloadEntry> {
+    let is_listed = |name: &str| ctx.deployment().entries::<Backup>().any(|backup| backup.workload.value == name);
+    let candidates = cron_jobs(ctx.deployment()).filter_map(|cron_job| Candidate::new(ctx, cron_job));
+    let backups = candidates.filter(|candidate| candidate.is_called_backup || is_listed(candidate.name()));
+    backups.filter(|candidate| !candidate.is_suspended).map(|candidate| candidate.workload).collect()
+}
+
+async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
+    ctx.without_fault();
+    let mut candidates: Vec<_> =
+        unlisted(ctx.deployment()).filter_map(|cron_job| Candidate::new(ctx, cron_job)).collect();
+    // Other Jobs may prune, check or upload what those have left.
+    candidates.sort_by_key(|candidate| !candidate.is_called_backup);
+    let mut observed = Observed::new(ctx);
+    let tested = async {
+        observed.open(candidates).await?;
+        procedure::run(ctx, &mut observed).await
+    };
+    let tested = tested.await;
+    tested.and(observed.close().await)?;
+    if ctx.results().is_empty() {
+        ctx.inapplicable(NoJobLeftBackup);
+    }
+    Ok(())
+}

@@ -1,0 +1,70 @@
+//! Restores all dumps that may be of one store, each into an empty server.
+
+use super::empty_server::Template;
+use super::pairing::has_only_definitions;
+use super::source::Source;
+use super::trial::Trial;
+use gauntlet_stores::driver::restore::{Contents, Dump, NotRestored};
+
+/// Each dump takes a pod.
+const MAX_DUMPS: usize = 64;
+
+/// The restore of one dump.
+pub struct Restore {
+    /// The index of the trial whose Job has left it.
+    pub trial: usize,
+    pub dump: Dump,
+    pub contents: Result<Contents, NotRestored>,
+}
+
+/// Restores each dump alone. One that has only rows is then restored after one that has only definitions.
+/// `extensions` are those of the store's own server.
+pub async fn all(source: &Source<'_>, trials: &[Trial<'_>], extensions: &[String]) -> Vec<Restore> {
+    let dumps = trials.iter().enumerate().flat_map(|(index, trial)| {
+        source.restores.dumps(&trial.unpacked.files).into_iter().map(move |dump| (index, dump))
+    });
+    let dumps: Vec<(usize, Dump)> = dumps.collect();
+    if dumps.is_empty() {
+        return vec![];
+    }
+    let template = Template::new(source, extensions).await;
+    let mut restores: Vec<Restore> = Vec::new();
+    for (trial, dump) in dumps {
+        let contents = match restores.iter().find(|earlier| earlier.dump.files == dump.files) {
+            Some(earlier) => earlier.contents.clone(),
+            None if restores.len() >= MAX_DUMPS => {
+                Err(NotRestored::Unknown(format!("at most {MAX_DUMPS} dumps of a store are restored")))
+            }
+            None => template.restore(&trials[trial].candidate.pod, &dump).await,
+        };
+        restores.push(Restore { trial, dump, contents });
+    }
+    for index in 0..restores.len() {
+        if !matches!(restores[index].contents, Err(NotRestored::NeedsDefinitions(_))) {
+            continue;
+        }
+        for dump in with_definitions(&restores[index].dump, &restores) {
+            if let Ok(contents) = template.restore(&trials[restores[index].trial].candidate.pod, &dump).await {
+                restores[index].contents = Ok(contents);
+                break;
+            }
+        }
+    }
+    restores
+}
+
+/// The rows together with each dump that has only definitions, first those whose paths are most like theirs.
+fn with_definitions(rows: &Dump, restores: &[Restore]) -> Vec<Dump> {
+    let restored = restores.iter().filter(|restore| restore.contents.as_ref().is_ok_and(has_only_definitions));
+    let mut definitions: Vec<&Dump> = restored.map(|restore| &restore.dump).collect();
+    let words = |dump: &Dump| dump.path.split(|letter: char| !letter.is_alphanumeric()).map(str::to_owned).collect();
+    let own: Vec<String> = words(rows);
+    definitions
+        .sort_by_key(|dump| std::cmp::Reverse(words(dump).into_iter().filter(|word| own.contains(word)).count()));
+    let together = |definitions: &Dump| {
+        let mut dump = rows.clone();
+        dump.files.extend(definitions.files.iter().map(|(name, bytes)| (format!("definitions/{name}"), bytes.clone())));
+        dump
+    };
+    definitions.into_iter().map(together).collect()
+}

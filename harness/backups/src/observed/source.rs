@@ -1,0 +1,75 @@
+//! A store that a CronJob may save: Gauntlet writes to it, and reads what it holds.
+
+use super::pod::WITHIN;
+use gauntlet_clients::Client;
+use gauntlet_clients::tool::ToolPod;
+use gauntlet_core::Error;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::dataset::Snapshot;
+use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::restore::{Contents, Restores};
+use gauntlet_stores::driver::{self, Members};
+use gauntlet_stores::inventory::{self, READ_WITHIN};
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+/// Each dataset has a cycle of its own, by which a dump shows where and when it was taken.
+static NEXT_CYCLE: AtomicU32 = AtomicU32::new(100);
+
+/// The agent counts the cycle up for each database.
+const CYCLES_PER_STORE: u32 = 50;
+
+pub struct Source<'a> {
+    pub members: Members<'a>,
+    pub restores: &'a dyn Restores,
+    tool: ToolPod<'a>,
+}
+
+impl<'a> Source<'a> {
+    pub async fn open(ctx: &'a ScenarioContext, store: &'a Store) -> Result<Self, Error> {
+        let tool = ToolPod::client(ctx, &Client::Store(store)).await?;
+        Ok(Self { members: Members::new(ctx, store)?, restores: driver::for_store(store).restores(), tool })
+    }
+
+    pub fn name(&self) -> &'a str {
+        &self.members.store.name.value
+    }
+
+    pub fn protocol(&self) -> &'static str {
+        driver::for_store(self.members.store).protocol()
+    }
+
+    async fn tell(&self, command: &[&str]) -> Result<String, String> {
+        self.tool.exec(&[&["store", self.protocol()], command].concat(), WITHIN).await
+    }
+
+    /// Writes a new dataset, and returns all that the store holds then.
+    pub async fn seed(&self) -> Result<Contents, String> {
+        let cycle = NEXT_CYCLE.fetch_add(CYCLES_PER_STORE, Ordering::Relaxed);
+        self.tell(&["seed", "--cycle", &cycle.to_string()]).await?;
+        self.contents().await
+    }
+
+    pub async fn contents(&self) -> Result<Contents, String> {
+        let datasets = self.parse(&self.tell(&["contents"]).await?)?;
+        // The procedure reports an inventory that cannot be read. Here it only helps to tell databases apart.
+        let inventory = inventory::read(self.members.ctx, self.members.store, READ_WITHIN).await.unwrap_or_default();
+        Ok(Contents { datasets, inventory })
+    }
+
+    /// Reads the output of the agent's `contents`.
+    pub fn parse(&self, printed: &str) -> Result<BTreeMap<String, Snapshot>, String> {
+        let parsed = match self.restores.databases() {
+            Some(_) => serde_json::from_str(printed),
+            None => serde_json::from_str(printed).map(|only| [(String::new(), only)].into()),
+        };
+        parsed.map_err(|error| format!("cannot parse the agent's output: {error}"))
+    }
+
+    /// Runs the agent's `supply`, and returns the parts that it has created.
+    pub async fn supply(&self, options: &[&str]) -> Result<Vec<String>, Error> {
+        let printed = self.tell(&[&["supply"], options].concat()).await;
+        let created = printed.and_then(|text| serde_json::from_str(&text).map_err(|error| error.to_string()));
+        created.map_err(|why| Error::harness(format!("cannot create what the backup asks {} for: {why}", self.name())))
+    }
+}

@@ -1,0 +1,42 @@
+//! Keeps Kubernetes from starting CronJobs by their schedules on a cluster whose pods reach real buckets. Only a run
+//! shows which of them are backups, and that run could overwrite or prune real ones.
+
+use crate::section::Backup;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::{Error, findings, words};
+use gauntlet_engine::system::System;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+findings! {
+    SchedulesSuspended { cron_jobs: Vec<String> } = "schedules-suspended" => format!(
+        "deployed as suspended, since a scheduled Job may write outside of the cluster: {}",
+        words::list(cron_jobs)
+    );
+}
+
+/// Has the CronJobs deployed as suspended, also those of the previous release. Those under the contract's `backups`
+/// are left as they are.
+///
+/// # Errors
+/// A release does not render.
+pub async fn suspend_schedules(system: &mut System) -> Result<(), Error> {
+    system.suspended = scheduled(system).await?;
+    let mut all = system.suspended.clone();
+    if let Some(previous) = system.previous.as_mut().map(Arc::make_mut) {
+        previous.suspended = scheduled(previous).await?;
+        all.extend(previous.suspended.clone());
+    }
+    if !all.is_empty() {
+        system.remarks.push(SchedulesSuspended { cron_jobs: Vec::from_iter(all) }.into());
+    }
+    Ok(())
+}
+
+async fn scheduled(system: &System) -> Result<BTreeSet<String>, Error> {
+    let objects = system.all_objects().await?;
+    let cron_jobs = objects.iter().filter(|object| object["kind"] == "CronJob" && object["spec"]["suspend"] != true);
+    let names = cron_jobs.filter_map(|cron_job| cron_job["metadata"]["name"].as_str());
+    let backups: Vec<&Backup> = system.deployment().into_iter().flat_map(Deployment::entries).collect();
+    Ok(names.filter(|name| !backups.iter().any(|backup| backup.runs(name))).map(str::to_owned).collect())
+}

@@ -1,0 +1,325 @@
+//! The Jobs that Gauntlet makes from one CronJob, and what they leave behind.
+
+use super::candidate::Candidate;
+use super::source::Source;
+use super::{dates, volumes};
+use crate::archive::{self, Unpacked};
+use crate::bucket::{Bucket, Objects, Refusal};
+use crate::take::{self, BACKUP_JOB};
+use gauntlet_clients::now_us;
+use gauntlet_cluster::images;
+use gauntlet_cluster::jobs::{self, Ended};
+use gauntlet_cluster::startup::{self, Existing, problems};
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::contract::store::{Store, five_minutes};
+use gauntlet_core::startup::StartupCause;
+use gauntlet_core::{Check, CheckKind, CheckResult, Error, Finding, Situation, Subject, expectation, findings, words};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::restore::Files;
+use gauntlet_stores::driver::{self, Members};
+use k8s_openapi::api::batch::v1::CronJob;
+use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::jiff::tz::TimeZone;
+use k8s_openapi::jiff::{Span, Timestamp};
+use kube::ResourceExt;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::{Duration, Instant};
+
+findings! {
+    FailedBesideStub { seen: Finding } = "failed-beside-stub"
+        => format!("the job failed, but may need a program for which a stub runs: {seen}");
+    PartsSupplied { store: String, parts: Vec<String> } = "parts-supplied" => format!(
+        "Gauntlet created {} in {store} because its backup asks for them; with stubs, nothing shows whether \
+         the application has others",
+        words::list(parts)
+    );
+}
+
+/// The most attempts of a Job without a fault, after the first.
+const RETRIES: i32 = 2;
+
+/// How the paths of objects in a bucket begin.
+pub const UPLOADED: &str = "s3://";
+
+/// A script ends at the first part that it misses, so each may take a Job.
+const MAX_REHEARSALS: usize = 12;
+
+/// One CronJob under test.
+pub struct Trial<'a> {
+    pub ctx: &'a ScenarioContext,
+    pub candidate: Candidate<'a>,
+    cron_job: CronJob,
+    pub bucket: Bucket<'a>,
+    /// Its last Job that has succeeded without a fault.
+    pub good: Option<Run>,
+    /// What that Job has left, or why that is not known.
+    pub written: Result<Files, Finding>,
+    /// The same without compression and archives.
+    pub unpacked: Unpacked,
+    /// The names of the stores of which it has left a backup.
+    pub saves: BTreeSet<String>,
+    /// Whether its second Job has taken no backup, so that the first one is still the last.
+    pub is_stale: bool,
+    /// The Jobs without a fault. They stay until the end, for their logs.
+    jobs: Vec<String>,
+}
+
+/// One Job.
+pub struct Run {
+    pub name: String,
+    /// The objects in the buckets before it began.
+    objects: Objects,
+    /// Its last pod, once it has ended.
+    pod: Option<Arc<Pod>>,
+    pub took: Duration,
+    pub refusal: Option<Refusal>,
+}
+
+impl<'a> Trial<'a> {
+    pub async fn open(ctx: &'a ScenarioContext, candidate: Candidate<'a>) -> Result<Self, Error> {
+        let namespace = candidate.workload.namespace.as_str();
+        let name = candidate.name();
+        let cron_job = jobs::cron_job(ctx.access(), namespace, name).await?;
+        let cron_job = cron_job.ok_or_else(|| Error::harness(format!("there is no CronJob {namespace}/{name}")))?;
+        Ok(Self {
+            ctx,
+            candidate,
+            bucket: Bucket::open(ctx, namespace, &cron_job).await?,
+            cron_job,
+            good: None,
+            written: Ok(Files::new()),
+            unpacked: Unpacked::default(),
+            saves: BTreeSet::new(),
+            is_stale: false,
+            jobs: vec![],
+        })
+    }
+
+    /// Removes its S3 server, and its Jobs unless diagnostics need their logs.
+    pub async fn close(&self) -> Result<(), Error> {
+        let has_failed = self.ctx.results().iter().any(CheckResult::is_broken);
+        for job in self.jobs.iter().filter(|_| !has_failed) {
+            self.delete(job).await?;
+        }
+        self.bucket.close().await
+    }
+
+    pub fn name(&self) -> String {
+        self.cron_job.name_any()
+    }
+
+    pub fn namespace(&self) -> &'a str {
+        self.candidate.workload.namespace.as_str()
+    }
+
+    pub fn schedule(&self) -> &str {
+        &self.cron_job.spec.schedule
+    }
+
+    /// A check about the stores with which it has to do, or else about itself.
+    pub fn check(&self, kind: CheckKind) -> Check {
+        let stores: Vec<String> = self.candidate.stores().iter().map(|store| store.name.value.clone()).collect();
+        let subject = Subject::store(if stores.is_empty() { self.name() } else { words::list(&stores) });
+        self.ctx.check(kind, expectation::DUMPS.id).about(subject).when(Situation::NoFault)
+    }
+
+    /// Whether its name calls it a backup of this store, and of none that it has saved.
+    pub fn is_meant_only_for(&self, store: &Store) -> bool {
+        let name = format!("-{}-", self.name());
+        let is_named = |store: &str| name.contains(&format!("-{store}-"));
+        self.candidate.is_called_backup && is_named(&store.name) && !self.saves.iter().any(|saved| is_named(saved))
+    }
+
+    pub fn cannot_test(&self, why: impl Into<Finding>) {
+        self.ctx.cannot_test(Subject::workload(self.name()), why);
+    }
+
+    /// Runs a Job without a fault to its end. The error is a Job that has not succeeded.
+    pub async fn run(&mut self) -> Result<Result<Run, Run>, Error> {
+        let began = Instant::now();
+        let mut run = self.start(RETRIES).await?;
+        self.jobs.push(run.name.clone());
+        let has_succeeded = self.succeeds(&run.name).await;
+        run.took = began.elapsed();
+        self.note_end(&mut run).await?;
+        match self.ctx.recent_calls().await {
+            Ok(calls) => self.candidate.note_calls(&calls),
+            Err(error) => self.ctx.note(error.message),
+        }
+        Ok(if has_succeeded { Ok(run) } else { Err(run) })
+    }
+
+    /// Creates a Job with at most so many retries.
+    pub async fn start(&self, retries: i32) -> Result<Run, Error> {
+        static STARTED: AtomicU32 = AtomicU32::new(1);
+        // The calls of a pod count for the workload with whose name its own begins. A name has 63 letters at most.
+        let name = format!("{:.50}-gauntlet-{}", self.name(), STARTED.fetch_add(1, Ordering::Relaxed));
+        let mut job = jobs::from_template(&self.cron_job, &name, &self.ctx.run, &BTreeMap::new());
+        let spec = &mut job["spec"];
+        spec["backoffLimit"] = json!(spec["backoffLimit"].as_i64().unwrap_or(i64::MAX).min(retries.into()));
+        // A pod that is restarted in place is deleted, with its log, once it reaches the limit.
+        if spec["template"]["spec"]["restartPolicy"] == "OnFailure" {
+            match retries {
+                RETRIES => spec["backoffLimit"] = json!(RETRIES + 2),
+                _ => spec["template"]["spec"]["restartPolicy"] = json!("Never"),
+            }
+        }
+        let objects = self.bucket.prepare(&mut job).await?;
+        // Kubernetes has times in whole seconds, and the files of an earlier Job must be older than this one.
+        tokio::time::sleep(Duration::from_micros(1_000_000 - now_us() % 1_000_000)).await;
+        jobs::create(self.ctx.access(), self.namespace(), job).await?;
+        Ok(Run { name, objects, pod: None, took: Duration::ZERO, refusal: None })
+    }
+
+    async fn succeeds(&self, job: &str) -> bool {
+        let ctx = self.ctx;
+        let workload = startup::WorkloadRef::new("Job", self.namespace(), job);
+        let what = format!("the job {job} to end");
+        let has_ended = |snapshot: &Snapshot| success(&workload, snapshot);
+        matches!(ctx.view().wait_for(&what, five_minutes().0, ctx.progress(), has_ended).await, Ok(Some(_)))
+    }
+
+    /// Notes what is known of a Job only once it has ended.
+    pub async fn note_end(&self, run: &mut Run) -> Result<(), Error> {
+        let snapshot = self.ctx.view().snapshot();
+        let workload = startup::WorkloadRef::new("Job", self.namespace(), &run.name);
+        run.pod = workload.pods(&snapshot).max_by_key(|pod| pod.creation_timestamp()).cloned();
+        run.refusal = self.bucket.last_refusal().await?;
+        Ok(())
+    }
+
+    pub async fn delete(&self, job: &str) -> Result<(), Error> {
+        jobs::delete(self.ctx.access(), self.namespace(), job).await
+    }
+
+    /// What was written to the Job's volumes and buckets since its last pod began, and is still there.
+    pub async fn written_since(&self, run: &Run) -> Result<Files, Finding> {
+        let pod = run.pod.as_ref().ok_or_else(|| Finding::quote(format!("the pods of {} are gone", run.name)))?;
+        let since = pod.creation_timestamp().map_or(0, |created| created.0.as_second());
+        let stores = self.candidate.stores().into_iter().map(|store| Members::new(self.ctx, store));
+        let stores: Vec<Members<'_>> = stores.collect::<Result<_, _>>()?;
+        let mut files = volumes::of_job(self.ctx, pod, &stores, since).await?;
+        match self.bucket.written(&run.objects).await {
+            Ok(objects) => files.extend(objects.into_iter().map(|(path, bytes)| (format!("{UPLOADED}{path}"), bytes))),
+            Err(why) if files.is_empty() => return Err(why),
+            Err(why) => self.ctx.remark(why),
+        }
+        if files.is_empty() {
+            for members in &stores {
+                files.extend(volumes::of_sidecars(members, since).await?);
+            }
+        }
+        Ok(files)
+    }
+
+    /// Whether one of the files of its last backup has a timestamp that the next scheduled Job would not use again.
+    pub fn has_dated_files(&self) -> bool {
+        self.written.iter().flatten().any(|(path, _)| dates::is_dated(path, self.schedule()))
+    }
+
+    /// Moves the date in the names of its last backup so many days into the past. See [`dates`].
+    pub async fn backdate(&self, days: i64) {
+        let today = Timestamp::now().to_zoned(TimeZone::UTC).date();
+        let paths = self.written.iter().flatten().map(|(path, _)| path.as_str());
+        let paths = paths.filter(|path| !path.starts_with(UPLOADED) && dates::is_dated(path, self.schedule()));
+        let names = dates::backdated(paths, today, today.saturating_sub(Span::new().days(days)));
+        let Some(pod) = self.good.as_ref().and_then(|run| run.pod.as_ref()).filter(|_| !names.is_empty()) else {
+            return;
+        };
+        self.ctx.note(match volumes::rename(self.ctx, pod, &names).await {
+            Ok(()) => format!("the backup of {} now has an earlier date: {}", self.name(), words::lines(&names)),
+            Err(error) => format!("the backup of {} keeps today's date: {}", self.name(), error.message),
+        });
+    }
+
+    fn has_stubs(&self) -> bool {
+        let is_stub = |container: &Value| images::is_substitute(container, &self.ctx.deployment().contract.images);
+        self.ctx.deployed_objects().iter().flat_map(images::containers).any(is_stub)
+    }
+
+    /// Where stubs run in place of the application, creates the parts of a store that the Job asks for in vain.
+    pub async fn supply(&self, source: &Source<'_>) -> Result<(), Error> {
+        let is_its_store = self.candidate.stores().iter().any(|store| store.name.value == source.name());
+        if !(source.restores.supplies_parts() && is_its_store && self.has_stubs()) {
+            return Ok(());
+        }
+        let mut parts = source.supply(&["--begin"]).await?;
+        for _ in 0..MAX_REHEARSALS {
+            let job = self.start(0).await?.name;
+            self.succeeds(&job).await;
+            self.delete(&job).await?;
+            let created = source.supply(&[]).await?;
+            if created.is_empty() {
+                break;
+            }
+            parts.extend(created);
+        }
+        if !parts.is_empty() {
+            self.ctx.remark(PartsSupplied { store: source.name().to_owned(), parts });
+        }
+        Ok(())
+    }
+
+    /// Whether the Job may need a program that does not run, or the databases and streams that it would create.
+    fn may_miss_application(&self) -> bool {
+        let stores = self.candidate.stores();
+        let mut kinds = stores.iter().map(|store| driver::for_store(store).restores());
+        let names_parts = kinds.any(|kind| kind.databases().is_some() || kind.supplies_parts());
+        self.has_stubs() && (stores.is_empty() || names_parts || self.candidate.calls_others())
+    }
+
+    /// Judges a Job that has not succeeded without a fault. That is only a warning if nothing makes it a backup.
+    pub async fn judge_failure(&self, run: &Run) {
+        let ctx = self.ctx;
+        let check = self.check(BACKUP_JOB);
+        if let Some(Refusal::WrongKey(why)) = &run.refusal {
+            ctx.check_step(&check, Err(why.clone()));
+            return;
+        }
+        let workload = startup::WorkloadRef::new("Job", self.namespace(), &run.name);
+        let mut result = match self.bucket.excuse(&run.name, run.refusal.as_ref()).await {
+            Some(excuse) => check.unknown(excuse),
+            None => ctx.judge_failed_job(&check, &workload, five_minutes().0).await,
+        };
+        let is_backup = self.candidate.is_called_backup || !self.saves.is_empty();
+        if self.may_miss_application() {
+            ctx.record(check.not_judged(FailedBesideStub { seen: result.finding }));
+        } else if result.is_broken() {
+            take::remark_on_delays(ctx, self.namespace(), &run.name).await;
+            result.finding = result.finding.hint(&format!("{} was made from the CronJob {}", run.name, self.name()));
+            let other =
+                format!("the CronJob {} fails, so nothing shows whether it is a backup: {{finding}}", self.name());
+            ctx.record(if is_backup { result } else { check.warning(result.finding.summarized(other)) });
+        } else if is_backup {
+            self.cannot_test(result.finding);
+        } else {
+            ctx.record(check.not_judged(result.finding));
+        }
+    }
+}
+
+/// Removes compression and archives from files. Dumps of these `sources` may be in parts.
+pub fn unpack(files: Files, sources: &[Source<'_>]) -> Unpacked {
+    let is_dump = |bytes: &[u8]| {
+        let opening = [(String::new(), bytes[..bytes.len().min(4096)].to_vec())].into();
+        sources.iter().any(|source| !source.restores.dumps(&opening).is_empty())
+    };
+    archive::unpack(files, &is_dump)
+}
+
+/// The end of a job that has succeeded, or `None` once it is certain to fail. The error is its present state.
+fn success(job: &startup::WorkloadRef, snapshot: &Snapshot) -> Result<Option<Ended>, String> {
+    let problems = problems(std::slice::from_ref(job), snapshot, &Existing::default());
+    let is_stuck = problems.iter().any(|problem| match &problem.cause {
+        StartupCause::CrashLoop { restarts, .. } => *restarts >= RETRIES,
+        StartupCause::Image { reason, .. } => reason != "ErrImagePull",
+        cause => matches!(cause, StartupCause::ContainerNotCreated { .. }),
+    });
+    if is_stuck {
+        return Ok(None);
+    }
+    jobs::ended(snapshot, &job.namespace, &job.name).map(|ended| ended.succeeded.then_some(ended))
+}

@@ -1,0 +1,124 @@
+//! Fetches and renames the files that were written to lasting volumes while a Job ran.
+
+use super::pod::{self, AGENT, OwnPod, WITHIN};
+use crate::archive;
+use gauntlet_cluster::images::PROGRAM;
+use gauntlet_cluster::{agent_pod, exec};
+use gauntlet_core::Error;
+use gauntlet_core::manifests::list;
+use gauntlet_engine::InspectionContext;
+use gauntlet_stores::driver::restore::Files;
+use gauntlet_stores::driver::{self, Members};
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// Volumes that keep nothing of what a pod writes.
+const TRANSIENT: [&str; 7] = ["emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI", "image"];
+
+/// The files on the volumes of a Job's pod, each below the name of its volume. `since` is in seconds since 1970.
+pub async fn of_job(ctx: &InspectionContext, pod: &Pod, stores: &[Members<'_>], since: i64) -> Result<Files, Error> {
+    let spec = json!(pod.spec);
+    let volumes = writable(&spec, |_| true);
+    let mut files = fetch(ctx, pod, &volumes, since).await?;
+    for members in stores {
+        let live = driver::for_store(members.store).restores().live_files();
+        for volume in volumes.iter().filter(|volume| members.mounts(volume)) {
+            let is_on_it = |path: &str| path.split('/').next() == volume["name"].as_str();
+            files.retain(|path, _| !(is_on_it(path) && live.iter().any(|end| path.ends_with(end))));
+        }
+    }
+    Ok(files)
+}
+
+/// The files on the volumes that only the sidecars of a store write to: a Job may ask one of those for a backup.
+pub async fn of_sidecars(members: &Members<'_>, since: i64) -> Result<Files, Error> {
+    let mut files = Files::new();
+    for pod in members.pods() {
+        let spec = json!(pod.spec);
+        let name = pod.name_any();
+        let of_server = writable(&spec, |it| it["name"] == members.container(&name));
+        let mut volumes = writable(&spec, |_| true);
+        volumes.retain(|it| !of_server.contains(it) && it["persistentVolumeClaim"].is_object());
+        let found = fetch(members.ctx, &pod, &volumes, since).await?;
+        files.extend(found.into_iter().map(|(path, bytes)| (format!("{name}/{path}"), bytes)));
+    }
+    Ok(files)
+}
+
+/// Whether a pod with this `spec` can write to a volume that outlasts it.
+pub fn can_keep_files(spec: &Value) -> bool {
+    !writable(spec, |_| true).is_empty()
+}
+
+/// Renames files and directories on the volumes of a Job's pod. The paths are as [`of_job`] returns them.
+pub async fn rename(ctx: &InspectionContext, writer: &Pod, names: &BTreeMap<String, String>) -> Result<(), Error> {
+    let namespace = writer.namespace().unwrap_or_default();
+    let pod = OwnPod::new(ctx, &namespace);
+    let spec = json!(writer.spec);
+    let work = async {
+        for (old, new) in names {
+            let [old, new] = [old, new].map(|path| format!("/volumes/{path}"));
+            let command = [PROGRAM, "agent", "dataset", "rename", &old, &new];
+            exec::printed(exec::exec(ctx.access(), pod.place(AGENT), &command, WITHIN).await)
+                .map_err(Error::harness)?;
+        }
+        Ok(())
+    };
+    pod.during(beside(ctx, &spec, &writable(&spec, |_| true)), work).await?
+}
+
+/// The lasting volumes to which some of a pod's containers can write.
+fn writable(spec: &Value, is_meant: impl Fn(&Value) -> bool) -> Vec<Value> {
+    let containers = list(spec, "initContainers").chain(list(spec, "containers")).filter(|it| is_meant(it));
+    let mounts: Vec<&Value> = containers.flat_map(|it| list(it, "volumeMounts")).collect();
+    let lasting = list(spec, "volumes").filter(|it| TRANSIENT.iter().all(|kind| it[*kind].is_null()));
+    let is_written = |volume: &&Value| mounts.iter().any(|it| it["name"] == volume["name"] && it["readOnly"] != true);
+    lasting.filter(is_written).cloned().collect()
+}
+
+async fn fetch(ctx: &InspectionContext, writer: &Pod, volumes: &[Value], since: i64) -> Result<Files, Error> {
+    if volumes.is_empty() {
+        return Ok(Files::new());
+    }
+    let namespace = writer.namespace().unwrap_or_default();
+    let pod = OwnPod::new(ctx, &namespace);
+    let since = since.to_string();
+    let command = [PROGRAM, "agent", "dataset", "pack", "/volumes", "--since", &since];
+    let packed = exec::exec_read_only(ctx.access(), pod.place(AGENT), &command, WITHIN);
+    let mut reader = beside(ctx, &json!(writer.spec), volumes);
+    for mount in reader["containers"][0]["volumeMounts"].as_array_mut().into_iter().flatten() {
+        mount["readOnly"] = json!(true);
+    }
+    let output = pod.during(reader, packed).await??;
+    if output.success() { archive::from_line(&output.stdout) } else { Err(Error::harness(output.stderr.trim())) }
+}
+
+/// A pod on the node of the one with this `spec`, and with its user and groups: another `fsGroup` would change who may
+/// write to the volumes.
+fn beside(ctx: &InspectionContext, spec: &Value, volumes: &[Value]) -> Value {
+    let names = volumes.iter().filter_map(|it| it["name"].as_str());
+    let mounts = names.map(|name| json!({"name": name, "mountPath": format!("/volumes/{name}")}));
+    let mut agent = pod::idle_agent(ctx, &mounts.collect());
+    let stated = |key: &str| {
+        let mut values = list(spec, "containers").chain([spec]).map(|it| &it["securityContext"][key]);
+        values.find(|it| !it.is_null()).cloned()
+    };
+    // Where the image chooses the user, only root is sure to read its files.
+    let unstated = if stated("runAsNonRoot") == Some(json!(true)) { Value::Null } else { json!(0) };
+    let user = stated("runAsUser").unwrap_or(unstated);
+    let security = &mut agent["securityContext"];
+    if user == 0 {
+        security["capabilities"]["add"] = json!(["DAC_OVERRIDE"]);
+    }
+    security["runAsNonRoot"] = json!(user != 0);
+    security["runAsUser"] = user;
+    json!({
+        "affinity": agent_pod::on_node(spec["nodeName"].as_str().unwrap_or_default()),
+        "tolerations": spec["tolerations"],
+        "securityContext": spec["securityContext"],
+        "containers": [agent],
+        "volumes": volumes,
+    })
+}

@@ -1,0 +1,96 @@
+//! The one procedure that tests the backups of every kind of store. It has two rounds:
+//!
+//! 1. New test data is written, and the inventory of each store is taken.
+//! 2. The backup Jobs run, and the inventories are taken again.
+//! 3. Only in the second round, the Jobs run once more while the store is down. They must fail, and must leave the
+//!    backup in place.
+//! 4. The backup is restored, and compared with the test data and the inventories.
+//!
+//! [`Backups`] has what differs: the contract's steps restore a documented backup into the store itself, and Gauntlet
+//! restores any other into an empty server.
+
+mod outage;
+
+use crate::comparison::{self, Restored};
+use crate::survival::Listing;
+use async_trait::async_trait;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::event::Phase;
+use gauntlet_core::{Check, CheckKind, Error};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::inventory;
+
+/// Only a second backup shows a Job that works once, or that hands out its first dump again.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Round {
+    First,
+    Second,
+}
+
+/// The backups of some stores, and a way to restore them. Each method records the results of its own checks, and one
+/// that returns `false` ends the procedure. An error means that Gauntlet could not take a step.
+#[async_trait]
+pub trait Backups<'a>: Send + Sync {
+    /// The stores that may be backed up.
+    fn stores(&self) -> Vec<&'a Store>;
+
+    /// A check about one of them.
+    fn check(&self, store: &Store, kind: CheckKind) -> Check;
+
+    async fn write_test_data(&mut self, round: Round) -> Result<(), Error>;
+
+    /// Runs the Jobs without a fault.
+    async fn take(&mut self, round: Round) -> Result<bool, Error>;
+
+    /// Whether a Job can back up the store only while its servers run.
+    fn needs_servers(&self, store: &Store) -> bool;
+
+    /// Runs such Jobs while the servers are down, and records under `check` that none may report success.
+    async fn take_without_servers(&self, store: &Store, check: &Check) -> Result<bool, Error>;
+
+    /// The files of the last backup, as far as they still exist.
+    async fn list(&self) -> Result<Listing, Error>;
+
+    /// Restores the last backup, and compares the test data. `None` if no backup could be restored.
+    async fn restore(&mut self, round: Round) -> Result<Option<Vec<Restored<'a>>>, Error>;
+
+    /// Checks what has to hold once all data is restored.
+    async fn conclude(&mut self, _round: Round) -> Result<bool, Error> {
+        Ok(true)
+    }
+}
+
+/// Returns whether both rounds have restored everything.
+///
+/// # Errors
+/// Gauntlet could not take a step.
+pub async fn run<'a>(ctx: &'a ScenarioContext, backups: &mut dyn Backups<'a>) -> Result<bool, Error> {
+    Ok(run_round(ctx, backups, Round::First).await? && run_round(ctx, backups, Round::Second).await?)
+}
+
+async fn run_round<'a>(ctx: &'a ScenarioContext, backups: &mut dyn Backups<'a>, round: Round) -> Result<bool, Error> {
+    ctx.phase(Phase::Control);
+    backups.write_test_data(round).await?;
+    let stores = backups.stores();
+    let mut sources = Vec::new();
+    for store in &stores {
+        sources.push(vec![inventory::read_with_samples(ctx, store).await]);
+    }
+    if !backups.take(round).await? {
+        return Ok(false);
+    }
+    for (store, source) in stores.iter().zip(&mut sources) {
+        source.push(inventory::read_with_samples(ctx, store).await);
+    }
+    if round == Round::Second && !outage::back_up_without_servers(ctx, backups).await? {
+        return Ok(false);
+    }
+    let Some(all) = backups.restore(round).await? else { return Ok(false) };
+    let mut is_whole = true;
+    for (store, source) in stores.iter().zip(sources) {
+        let Some(restored) = all.iter().find(|restored| restored.store.name == store.name) else { continue };
+        is_whole &= comparison::is_complete(ctx, source.into_iter().collect(), restored).await;
+        is_whole &= restored.has_test_data;
+    }
+    Ok(is_whole && backups.conclude(round).await?)
+}

@@ -1,0 +1,55 @@
+//! Runs the backups of a store while all its servers are down. No Job may report success, as `pg_dump | gzip` without
+//! `pipefail` does, and none may destroy the last good backup.
+
+use super::Backups;
+use crate::damaged::{BackupsRestored, INCOMPLETE_BACKUP_REPORTED};
+use crate::survival::{BACKUP_SURVIVES, Survival};
+use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_cluster::ready;
+use gauntlet_core::checks::kinds::STEADY_STATE;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::{Check, CheckResult, Control, Error, Proof, Situation};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::driver::Members;
+use kube::ResourceExt;
+
+/// Call it after a backup was restored, which is the control. Returns whether the procedure can go on: no check has
+/// failed, and the system is steady again.
+///
+/// # Errors
+/// Gauntlet could not take a step.
+pub async fn back_up_without_servers<'a>(ctx: &'a ScenarioContext, backups: &dyn Backups<'a>) -> Result<bool, Error> {
+    if !ctx.cluster().capabilities().contains(&HoldContainer::NEEDS) {
+        ctx.note("no backup is tried while the servers are down: this cluster cannot keep containers down");
+        return Ok(true);
+    }
+    for store in backups.stores() {
+        if !backups.needs_servers(store) {
+            ctx.note(format!("no backup is tried while {} is down: no Job needs its servers", store.name.value));
+        } else if !try_without(ctx, backups, store).await? {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+async fn try_without<'a>(ctx: &'a ScenarioContext, backups: &dyn Backups<'a>, store: &Store) -> Result<bool, Error> {
+    let check = backups.check(store, INCOMPLETE_BACKUP_REPORTED).when(Situation::PodDown(store.workload.value.clone()));
+    let before = backups.list().await?;
+    let observe = async {
+        let has_failed_openly = backups.take_without_servers(store, &check).await?;
+        let survival = Survival { check: check.named(BACKUP_SURVIVES), before, after: backups.list().await? };
+        let has_survived = !ctx.check_input(survival).results.iter().any(CheckResult::is_broken);
+        Ok(has_failed_openly && has_survived)
+    };
+    let control = Control::from(Proof::Shown(BackupsRestored.into()));
+    let observed = ctx.with_faults(holds(&Members::new(ctx, store)?), &control, observe).await?;
+    let steady = Check { subject: None, ..check.named(STEADY_STATE) };
+    let within = ctx.deployment().contract.steady_state.within.0;
+    Ok(observed.is_some() && ctx.check_steady_state(&steady, within).await && observed == Some(true))
+}
+
+fn holds(members: &Members<'_>) -> Vec<HoldContainer> {
+    let names = members.pods().into_iter().filter(|pod| ready::is_ready(pod)).map(|pod| pod.name_any());
+    names.map(|pod| HoldContainer::new(members.namespace(), &pod, members.container(&pod))).collect()
+}

@@ -1,0 +1,83 @@
+//! The check that a Job which fails leaves the last good backup in place. Pure.
+
+use gauntlet_core::{Check, CheckResult, check_kinds, findings, words};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+check_kinds! {
+    pub BACKUP_SURVIVES = "backup-survives", "the last good backup of {subject} outlasts a Job that fails",
+        "the last good backup of {subject} is gone after a Job that ran{during}: {finding}";
+}
+
+findings! {
+    BackupUntouched = "backup-untouched" => "its files are unchanged";
+    BackupDestroyed { files: Vec<String> } = "backup-destroyed" => format!(
+        "the Job deleted or overwrote {}\n\
+         hint: write the new backup under a temporary name, and replace or prune earlier ones once it is complete",
+        words::list(files)
+    );
+    BackupOfSameDayOverwritten { files: Vec<String> } = "backup-of-same-day-overwritten" => format!(
+        "a failed Job overwrote {}; the next scheduled Job uses another name, but a retry or a manual run does not",
+        words::list(files)
+    ) => "{finding}";
+}
+
+/// The files of a backup at one time.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Listing {
+    /// The path of each file that a restore needs, by a fingerprint that changes with its content.
+    pub needed: BTreeMap<String, String>,
+    /// The paths in which a later scheduled Job would have another date or time.
+    pub dated: BTreeSet<String>,
+}
+
+/// The files of a backup before and after a Job that could not reach its store.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Survival {
+    pub check: Check,
+    pub before: Listing,
+    pub after: Listing,
+}
+
+impl Survival {
+    /// A file may be renamed, as a rotation does.
+    pub fn check(&self) -> CheckResult {
+        let Self { check, before, after } = self;
+        let lost = before.needed.iter().filter(|(fingerprint, _)| !after.needed.contains_key(*fingerprint));
+        let files = Vec::from_iter(lost.map(|(_, path)| path.clone()).collect::<BTreeSet<_>>());
+        if files.is_empty() {
+            check.held(BackupUntouched)
+        } else if !before.dated.is_empty() && before.dated.is_subset(&after.dated) {
+            check.warning(BackupOfSameDayOverwritten { files })
+        } else {
+            check.broken(BackupDestroyed { files })
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Outcome::{Broken, Held, Warning};
+
+    /// One file, with the fingerprint of its content. A name with a digit has a date.
+    fn listing((path, fingerprint): (&str, &str)) -> Listing {
+        let dated = path.contains(|letter: char| letter.is_ascii_digit()).then(|| path.to_owned());
+        Listing { needed: [(fingerprint.to_owned(), path.to_owned())].into(), dated: dated.into_iter().collect() }
+    }
+
+    #[test]
+    fn a_backup_may_be_renamed_but_neither_deleted_nor_overwritten() {
+        for (before, after, expected) in [
+            (("latest", "rows"), ("latest", "rows"), Held),
+            (("latest", "rows"), ("previous", "rows"), Held),
+            (("latest", "rows"), ("latest", "nothing"), Broken),
+            (("day-1", "rows"), ("day-2", "nothing"), Broken),
+            (("day-1", "rows"), ("day-1", "nothing"), Warning),
+        ] {
+            let check = Check::new("backup.jobs", BACKUP_SURVIVES, "p");
+            let survival = Survival { check, before: listing(before), after: listing(after) };
+            assert_eq!(survival.check().outcome, expected, "{before:?} {after:?}");
+        }
+    }
+}

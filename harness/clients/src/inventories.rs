@@ -1,0 +1,137 @@
+//! Takes the inventory of every store around an experiment, so that the application's own data is judged too.
+
+use crate::judgement::{is_cache, may_lose_all};
+use crate::{Fleet, now_us};
+use futures::future::join_all;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::inventory::kept::{APPLICATION_DATA_KEPT, DataKept, InventoryNotRead, Sample};
+use gauntlet_core::{Check, Outcome, Situation, Subject};
+use gauntlet_engine::InspectionContext;
+use gauntlet_stores::driver;
+use gauntlet_stores::inventory::section::{self, Declared};
+use gauntlet_stores::inventory::{self, READ_WITHIN};
+use parking_lot::Mutex;
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+/// A store that has not recovered gets this long to answer.
+const UNSTEADY_READ_WITHIN: Duration = Duration::from_secs(10);
+
+/// After a suspected loss, the store is watched for as long as the experiment has lasted, within these bounds.
+/// The watch ends as soon as the suspected items are seen to shrink without a fault.
+const SHORTEST_WATCH: Duration = Duration::from_secs(10);
+const LONGEST_WATCH: Duration = Duration::from_secs(60);
+
+/// The inventories of stores before the first fault, or why one could not be read.
+pub struct Inventories<'a> {
+    ctx: &'a InspectionContext,
+    before: Vec<(&'a Store, Result<Vec<Sample>, String>)>,
+}
+
+/// How an experiment has gone, as far as the judgement of inventories depends on that.
+pub struct Course {
+    started_us: u64,
+    /// That of its steps, if they all have the same.
+    situation: Option<Situation>,
+    is_steady: bool,
+    /// The names of the clients that still run. The store of any other was replaced, or got other credentials.
+    clients: Vec<String>,
+}
+
+impl Course {
+    /// `is_steady` says whether the deployment has recovered from the last step.
+    pub fn new(fleet: &Fleet<'_>, is_steady: bool) -> Self {
+        let situations: BTreeSet<_> = fleet.state().periods.iter().map(|period| period.situation.clone()).collect();
+        Self {
+            started_us: fleet.started_us,
+            situation: situations.first().filter(|_| situations.len() == 1).cloned(),
+            is_steady,
+            clients: fleet.clients().iter().map(|client| client.name().to_owned()).collect(),
+        }
+    }
+}
+
+impl<'a> Inventories<'a> {
+    /// Takes the first inventory of each store, before any client writes.
+    pub(super) async fn take(ctx: &'a InspectionContext, stores: Vec<&'a Store>) -> Self {
+        let mut inventories = Self { ctx, before: stores.into_iter().map(|store| (store, Ok(vec![]))).collect() };
+        inventories.take_again().await;
+        inventories
+    }
+
+    /// Takes a further inventory of each store without a fault. It shows what shrinks by itself.
+    pub(super) async fn take_again(&mut self) {
+        let ctx = self.ctx;
+        let readings = self.before.iter_mut().map(|(store, samples)| async move {
+            let Ok(taken) = samples else { return };
+            match sample(ctx, store, READ_WITHIN).await {
+                Ok(sample) => taken.push(sample),
+                Err(why) => *samples = Err(why),
+            }
+        });
+        join_all(Vec::from_iter(readings)).await;
+    }
+
+    /// Takes the inventories after the experiment, and records a result for each store with data of the application.
+    pub async fn judge(mut self, course: &Course) {
+        let ctx = self.ctx;
+        self.before.retain(|(store, _)| course.clients.contains(&store.name.value));
+        let judgements = self.before.into_iter().map(|(store, before)| async move {
+            let check = ctx.check(APPLICATION_DATA_KEPT, driver::durability(store));
+            let check = Check { situation: course.situation.clone(), ..check.about(Subject::store(&store.name.value)) };
+            match before {
+                Ok(before) => judge_store(ctx, store, input(ctx, store, check, before, course), course).await,
+                Err(why) => ctx.record(check.not_judged(InventoryNotRead { why })),
+            }
+        });
+        join_all(Vec::from_iter(judgements)).await;
+    }
+}
+
+async fn sample(ctx: &InspectionContext, store: &Store, within: Duration) -> Result<Sample, String> {
+    Ok(Sample { inventory: inventory::read(ctx, store, within).await?, at_us: now_us() })
+}
+
+fn input(ctx: &InspectionContext, store: &Store, check: Check, before: Vec<Sample>, course: &Course) -> DataKept {
+    let mut transient = section::patterns(ctx.deployment(), store, &[Declared::Transient]);
+    let may_lose_all = may_lose_all(ctx, store, course.started_us);
+    if may_lose_all && is_cache(ctx.deployment(), store) {
+        transient.push("*".to_owned());
+    }
+    let doubt = if may_lose_all {
+        Some("the store's settings allow it to lose recent writes in this fault, and all data here is recent")
+    } else {
+        ctx.next_release().is_ok().then_some("a new release may migrate its data")
+    };
+    let workload = store.workload.value.clone();
+    DataKept { check, workload, transient, doubt: doubt.map(str::to_owned), before, after: vec![] }
+}
+
+async fn judge_store(ctx: &InspectionContext, store: &Store, input: DataKept, course: &Course) {
+    let within = if course.is_steady { READ_WITHIN } else { UNSTEADY_READ_WITHIN };
+    let lasted = Duration::from_micros(now_us().saturating_sub(course.started_us));
+    let began = Instant::now();
+    let input = Mutex::new(input);
+    let look = async || {
+        let sample = sample(ctx, store, within).await?;
+        let mut input = input.lock();
+        input.after.push(sample);
+        let Some(result) = input.check().filter(|result| result.outcome != Outcome::Held) else { return Ok(()) };
+        let watch = if result.is_broken() { lasted.clamp(SHORTEST_WATCH, LONGEST_WATCH) } else { SHORTEST_WATCH };
+        let first_line = result.finding.message.lines().next().unwrap_or_default().to_owned();
+        if began.elapsed() >= watch { Ok(()) } else { Err(first_line) }
+    };
+    let what = format!("signs that the data in {} also shrinks without a fault", store.name.value);
+    let watched = ctx.poll_until(&what, if course.is_steady { LONGEST_WATCH } else { SHORTEST_WATCH }, look).await;
+    let input = input.into_inner();
+    match watched {
+        // The checks of the recovery have failed already.
+        Err(late) if input.after.is_empty() && !course.is_steady => {
+            ctx.record(input.check.not_judged(InventoryNotRead { why: late.last_seen }));
+        }
+        Err(late) if input.after.is_empty() => {
+            ctx.record(input.check.unknown(InventoryNotRead { why: late.last_seen }))
+        }
+        _ => drop(ctx.check_input(input)),
+    }
+}

@@ -1,0 +1,142 @@
+//! The check that a backup has whatever the application had in its store both before and after the backup was taken.
+
+use super::row_sample::{Lacking, RowSample};
+use super::shortfall::{self, Shortfall};
+use super::{Inventory, Item, Kind, Retention, summary};
+use crate::{Check, CheckResult, Finding, Outcome, check_kinds, findings, words};
+use serde::{Deserialize, Serialize};
+
+check_kinds! {
+    pub BACKUP_COMPLETE = "backup-complete", "the backup of {subject} has all of the application's data",
+        "the backup of {subject} is incomplete: {finding}";
+}
+
+findings! {
+    InventoryBackedUp { amount: String, added: u64 } = "inventory-backed-up" => match added {
+        0 => format!("compared: {amount}"),
+        _ => format!(
+            "compared: {amount}; {} further rows were added during the Jobs, and could hide as many missing ones",
+            words::count(*added)
+        ),
+    };
+    SourceEmpty = "source-empty"
+        => "the application had no data to back up, so only Gauntlet's own rows, keys or messages were tested";
+    InventoryNotBackedUp { items: Vec<String> } = "inventory-not-backed-up" => items.join("; ");
+    InventoryMaybeNotBackedUp { items: Vec<String>, why: String } = "inventory-maybe-not-backed-up"
+        => format!("{}; the backup may be incomplete, but {why}", items.join("; ")) => "{finding}";
+}
+
+/// Whether the store has a backup beside those that were restored, which may have what they lack.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum OtherBackup {
+    None,
+    /// An entry of the contract's `backups`, which is tested by itself.
+    Documented,
+    /// Files that Gauntlet cannot restore, such as an encrypted dump.
+    Unreadable,
+}
+
+/// The inventories of a store around a backup, and that of its restore.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct BackupComplete {
+    pub check: Check,
+    /// The store's workload, by which the contract names it.
+    pub workload: String,
+    /// Patterns of the items that the contract excludes from backups.
+    pub excluded: Vec<String>,
+    pub other_backup: OtherBackup,
+    /// Of the store, before and after the Jobs.
+    pub source: Vec<Inventory>,
+    /// Of all its backups together.
+    pub restored: Inventory,
+    /// Of the store at later times. They show which items shrink by themselves.
+    pub later: Vec<Inventory>,
+}
+
+impl BackupComplete {
+    pub fn check(&self) -> CheckResult {
+        let expected = self.expected();
+        let covered = expected.iter().filter(|item| self.restored.covers(item));
+        let shortfalls = covered.filter_map(|item| Shortfall::new(item, &self.restored));
+        let is_certain = |shortfall: &Shortfall<'_>| {
+            self.other_backup == OtherBackup::None && shortfall.expected.retention != Retention::MaybeConsumed
+        };
+        let mut unexplained: Vec<_> = shortfalls.filter(|shortfall| !self.is_explained(shortfall)).collect();
+        unexplained.extend(expected.iter().filter_map(|table| self.hidden_shortfall(table)));
+        let (mut missing, mut undecided): (Vec<_>, Vec<_>) = unexplained.into_iter().partition(is_certain);
+        if !missing.is_empty() {
+            let items = shortfall::sentences(&mut missing, "the backup");
+            self.check.broken(self.with_hint(InventoryNotBackedUp { items }.into(), &missing))
+        } else if !undecided.is_empty() {
+            let (outcome, why) = match self.other_backup {
+                OtherBackup::None => (Outcome::Warning, "the application deletes such entries"),
+                OtherBackup::Documented => (Outcome::Warning, "the contract lists a further backup of the store"),
+                OtherBackup::Unreadable => (Outcome::Unknown, "a Job has left files that Gauntlet cannot restore"),
+            };
+            let items = shortfall::sentences(&mut undecided, "the backup");
+            let finding = InventoryMaybeNotBackedUp { items, why: why.to_owned() };
+            self.check.with_outcome(outcome, self.with_hint(finding.into(), &undecided))
+        } else if expected.is_empty() {
+            self.check.held(SourceEmpty)
+        } else {
+            self.check.held(self.compared(&expected))
+        }
+    }
+
+    /// How many of the sampled old rows of a table that has only grown are missing from the backup.
+    fn sampled(&self, table: &Item) -> Option<Lacking> {
+        let before = self.source.first()?.find(table)?;
+        let after = self.source.last()?.find(table)?;
+        let restored = self.restored.find(table)?;
+        let has_only_grown =
+            restored.size >= before.size && after.size > before.size && after.deleted == before.deleted;
+        has_only_grown.then(|| restored.sample.lacking(&before.sample, &after.sample))?
+    }
+
+    /// New rows may make up the size of a table whose backup lacks old ones.
+    fn hidden_shortfall<'a>(&'a self, table: &'a Item) -> Option<Shortfall<'a>> {
+        let sampled = Some(self.sampled(table).filter(|rows| rows.missing > 0)?);
+        Some(Shortfall { expected: table, found: self.restored.find(table), sampled })
+    }
+
+    /// Drops the samples of the tables that have not grown, whose sizes say enough.
+    pub fn keep_needed_samples(&mut self) {
+        let expected = self.expected();
+        let needed: Vec<String> = expected.iter().filter(|item| self.sampled(item).is_some()).map(Item::path).collect();
+        let items = self.source.iter_mut().chain([&mut self.restored]).flat_map(|inventory| &mut inventory.items);
+        items.filter(|item| !needed.contains(&item.path())).for_each(|item| item.sample = RowSample::default());
+    }
+
+    /// How much of the expected items the backup has, and how much more than that.
+    fn compared(&self, expected: &[Item]) -> InventoryBackedUp {
+        let restored = |item: &Item| self.restored.find(item).map_or(0, |found| found.size);
+        let items: Vec<Item> =
+            expected.iter().map(|item| Item { size: item.size.min(restored(item)), ..item.clone() }).collect();
+        // A dump may choose among the rows of a table. Snapshots of keys and streams are whole.
+        let tables = expected.iter().filter(|item| item.kind == Kind::Table && !item.is_estimate);
+        let tables = tables.filter(|table| self.sampled(table).is_none());
+        let added = tables.map(|table| restored(table).saturating_sub(table.size)).sum();
+        InventoryBackedUp { amount: summary(&items), added }
+    }
+
+    /// A database counts through its tables: a dump does not create one that has none.
+    fn expected(&self) -> Vec<Item> {
+        let mut items = shortfall::lasting(&Vec::from_iter(&self.source), &self.excluded);
+        items.retain(|item| item.kind != Kind::Database);
+        items
+    }
+
+    /// Whether the application may have deleted the missing entries while the backup was taken or restored.
+    fn is_explained(&self, shortfall: &Shortfall<'_>) -> bool {
+        let item = shortfall.expected;
+        let series = [&self.source, &self.later];
+        let turnover: u64 = series.iter().map(|series| shortfall::turnover(item, &Vec::from_iter(*series))).sum();
+        !shortfall.is_beyond_deletion() && (item.position.is_some() || shortfall.missing() <= turnover)
+    }
+
+    fn with_hint(&self, finding: Finding, shortfalls: &[Shortfall<'_>]) -> Finding {
+        let line = shortfall::contract_line(&self.workload, shortfalls, "not-backed-up");
+        finding.hint(&format!("if this is left out on purpose, declare it in the contract: {line}"))
+    }
+}

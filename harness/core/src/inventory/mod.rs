@@ -1,0 +1,203 @@
+//! The inventory of a store: what the application has there, with the size of each item and without any value.
+//! Gauntlet's own test data is not part of it. Every kind of store answers in this shape, so the checks are written
+//! once.
+//!
+//! - [`key_space`]: how keys are grouped into items
+//! - [`row_sample`]: which rows a table has, without their values
+//! - `shortfall`: how an item differs between inventories
+//! - [`kept`]: the check of an experiment; [`backed_up`]: the check of a backup
+
+pub mod backed_up;
+pub mod kept;
+pub mod key_space;
+pub mod row_sample;
+mod shortfall;
+#[cfg(test)]
+mod tests;
+
+use crate::words::{count, plural};
+use row_sample::RowSample;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What the application has in one store at one time.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Inventory {
+    pub items: Vec<Item>,
+    /// The databases and streams that exist, but whose items could not be listed one by one.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub unlisted: BTreeSet<String>,
+    /// The libraries that the server has loaded. A server that restores the data needs them too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub extensions: Vec<String>,
+}
+
+/// One thing that the application has in a store.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Item {
+    pub kind: Kind,
+    /// The database or the stream that it belongs to; empty if there is none.
+    pub parent: String,
+    pub name: String,
+    /// In the unit that its [`Kind`] names.
+    pub size: u64,
+    /// Whether the size comes from statistics or from a sample.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_estimate: bool,
+    /// The number of servers that hold it, if the store tells that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub copies: Option<u64>,
+    pub retention: Retention,
+    /// How many entries were ever added, if the store counts them. A deletion never lowers it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub position: Option<u64>,
+    /// How many entries the store has counted as deleted. A restart of the server may reset the count.
+    pub deleted: u64,
+    /// Only of a table, and only if it was asked for.
+    #[serde(skip_serializing_if = "RowSample::is_empty")]
+    pub sample: RowSample,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Kind {
+    /// Its size is the number of its tables.
+    Database,
+    /// Its size is in rows.
+    #[default]
+    Table,
+    /// Its size is its last value.
+    Sequence,
+    /// All large objects of a database. The size is their number.
+    LargeObjects,
+    /// The keys of a key space that have a single value and do not expire. The size is their number.
+    Keys,
+    /// The lists, hashes, sets and streams of a key space that do not expire. The size is the sum of their lengths.
+    Collections,
+    /// The keys of a key space that have a TTL or a lease. The size is their number.
+    ExpiringKeys,
+    /// Its size is in messages.
+    Stream,
+    /// A key-value or object store. Its size is in entries.
+    Bucket,
+    /// A durable consumer. Its size is the sequence up to which all messages are acknowledged.
+    Consumer,
+}
+
+/// What the configuration of an item says about how long it keeps its entries.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Retention {
+    /// Entries stay until the application deletes them.
+    #[default]
+    Permanent,
+    /// The application removes entries from items of this type, and the store does not tell from which.
+    MaybeConsumed,
+    /// The size goes down by design, as that of a work queue does. The item itself has to stay.
+    Consumed,
+    /// The whole item may be lost, for example an unlogged table.
+    Cache,
+}
+
+impl Inventory {
+    /// The item of the same kind and path as this one.
+    pub fn find(&self, wanted: &Item) -> Option<&Item> {
+        let is_same = |item: &&Item| item.kind == wanted.kind && item.name == wanted.name;
+        self.items.iter().filter(is_same).find(|item| item.parent == wanted.parent)
+    }
+
+    /// Whether this inventory would have the item if the store had it.
+    pub fn covers(&self, item: &Item) -> bool {
+        let is_own_parent = item.parent.is_empty() && !item.kind.is_group();
+        self.find(item).is_some() || !self.unlisted.contains(if is_own_parent { &item.name } else { &item.parent })
+    }
+}
+
+impl Item {
+    /// A permanent item with an exact size.
+    pub fn new(kind: Kind, parent: &str, name: &str, size: u64) -> Self {
+        Self { kind, parent: parent.to_owned(), name: name.to_owned(), size, ..Self::default() }
+    }
+
+    /// Its name in reports and in the contract, such as `shop/public.orders`.
+    pub fn path(&self) -> String {
+        if self.parent.is_empty() { self.name.clone() } else { format!("{}/{}", self.parent, self.name) }
+    }
+
+    /// Whether one of the patterns matches its path or its parent.
+    pub fn is_among(&self, patterns: &[String]) -> bool {
+        let names = [self.path(), self.parent.clone()];
+        let mut names = names.iter().filter(|name| !name.is_empty());
+        names.any(|name| patterns.iter().any(|pattern| crate::pattern::matches(pattern, name)))
+    }
+
+    /// For example `the table shop/public.orders`.
+    fn title(&self) -> String {
+        let noun = match self.kind {
+            Kind::Database => "the database",
+            Kind::Table => "the table",
+            Kind::Sequence => "the sequence",
+            Kind::LargeObjects => return format!("the database {}", self.parent),
+            Kind::Keys | Kind::Collections | Kind::ExpiringKeys => "the key space",
+            Kind::Stream => "the stream",
+            Kind::Bucket => "the bucket",
+            Kind::Consumer => "the consumer",
+        };
+        format!("{noun} {}", self.path())
+    }
+
+    /// For example `1,990 rows`.
+    fn amount(&self) -> String {
+        let about = if self.is_estimate { "about " } else { "" };
+        format!("{about}{}", self.kind.amount(self.size))
+    }
+}
+
+impl Kind {
+    fn amount(self, size: u64) -> String {
+        let unit = match self {
+            Self::Sequence => return format!("the value {}", count(size)),
+            Self::Consumer => return format!("the position {}", count(size)),
+            Self::Collections | Self::Bucket if size != 1 => return format!("{} entries", count(size)),
+            Self::Collections | Self::Bucket => "entry",
+            Self::Database => "table",
+            Self::Table => "row",
+            Self::LargeObjects => "large object",
+            Self::Keys | Self::ExpiringKeys => "key",
+            Self::Stream => "message",
+        };
+        plural(size as usize, unit)
+    }
+
+    /// Whether an item of this kind is only a group of entries, and so is not listed when it is empty.
+    fn is_group(self) -> bool {
+        matches!(self, Self::LargeObjects | Self::Keys | Self::Collections | Self::ExpiringKeys)
+    }
+}
+
+/// How much the items hold, for example `3 tables, 2,204 rows, 1 sequence`.
+pub fn summary(items: &[Item]) -> String {
+    let mut by_kind: BTreeMap<Kind, Vec<&Item>> = BTreeMap::new();
+    for item in items {
+        by_kind.entry(item.kind).or_default().push(item);
+    }
+    let of_kind = |(kind, items): (Kind, Vec<&Item>)| {
+        let size = items.iter().map(|item| item.size).fold(0, u64::saturating_add);
+        let is_estimate = items.iter().any(|item| item.is_estimate);
+        let total = Item { kind, size, is_estimate, ..Item::default() }.amount();
+        let number = |noun: &str| plural(items.len(), noun);
+        match kind {
+            Kind::Database => number("database"),
+            Kind::Sequence => number("sequence"),
+            Kind::Consumer => number("consumer"),
+            Kind::Table => format!("{}, {total}", number("table")),
+            Kind::Stream => format!("{}, {total}", number("stream")),
+            Kind::Bucket => format!("{}, {total}", number("bucket")),
+            Kind::Collections => format!("{total} of collections"),
+            Kind::LargeObjects | Kind::Keys | Kind::ExpiringKeys => total,
+        }
+    };
+    by_kind.into_iter().map(of_kind).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,48 @@
+//! Asks a store for its [`Inventory`]. The agent of every kind of store has the command `inventory`.
+//!
+//! - [`section`]: the contract's `data`, which says what need not be kept or backed up
+
+pub mod section;
+
+use crate::clients::Client;
+use crate::clients::tool::ToolPod;
+use crate::driver;
+use gauntlet_core::contract::store::Store;
+use gauntlet_core::inventory::Inventory;
+use gauntlet_engine::InspectionContext;
+use std::time::Duration;
+
+/// The time for a store to accept a connection, and to count a few million rows or keys.
+pub const READ_WITHIN: Duration = Duration::from_secs(90);
+
+/// The agent's command for [`read_with_samples`].
+pub const WITH_SAMPLES: [&str; 2] = ["inventory", "--samples"];
+
+/// Reads the inventory from the pod of the store's client, with the credentials of that client.
+///
+/// # Errors
+/// The pod does not start, the store does not answer `within` the time, or it refuses.
+pub async fn read(ctx: &InspectionContext, store: &Store, within: Duration) -> Result<Inventory, String> {
+    ask(ctx, store, &["inventory"], within).await
+}
+
+/// As [`read`], with a sample of the rows of each table. That reads every row.
+///
+/// # Errors
+/// As [`read`].
+pub async fn read_with_samples(ctx: &InspectionContext, store: &Store) -> Result<Inventory, String> {
+    ask(ctx, store, &WITH_SAMPLES, READ_WITHIN).await
+}
+
+async fn ask(ctx: &InspectionContext, store: &Store, words: &[&str], within: Duration) -> Result<Inventory, String> {
+    let pod = ToolPod::client(ctx, &Client::Store(store)).await.map_err(|error| error.message)?;
+    parse(&pod.exec_read_only(&[&["store", driver::for_store(store).protocol()], words].concat(), within).await?)
+}
+
+/// Parses the output of the agent's `inventory`.
+///
+/// # Errors
+/// It is no inventory.
+pub fn parse(printed: &str) -> Result<Inventory, String> {
+    serde_json::from_str(printed).map_err(|error| format!("cannot parse the agent's output: {error}"))
+}

@@ -1,0 +1,58 @@
+//! What a contract declares about the application's data.
+
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::model::ManifestName;
+use gauntlet_core::contract::reference::{OverlayFilter, Ref};
+use gauntlet_core::contract::section::Entry;
+use gauntlet_core::contract::store::Store;
+use serde::Deserialize;
+
+/// A part of the application's data that may be lost, or that backups leave out on purpose.
+#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct DataDeclaration {
+    /// The workload of the store's servers.
+    pub workload: Ref,
+    /// The name that a result prints, such as `shop/public.sessions`, `db0/cart:*` or `ORDERS`. `*` stands for any
+    /// text, and the name of a database or a stream covers everything in it.
+    pub name: String,
+    /// What is not demanded of it.
+    pub is: Declared,
+    /// The overlays to which this entry applies; empty means all.
+    #[serde(default)]
+    pub overlays: OverlayFilter,
+}
+
+/// What is not demanded of a part of the data.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Declared {
+    /// It is a cache or a queue. It may shrink or vanish during an experiment, and needs no backup.
+    Transient,
+    /// Backups leave it out on purpose. It still has to outlast every experiment.
+    NotBackedUp,
+}
+
+impl Entry for DataDeclaration {
+    const KEY: &'static str = "data";
+    const DESCRIPTION: &'static str = "The parts of the application's data that may be lost, or need no backup.";
+
+    fn promise(&self) -> Option<&Ref> {
+        None
+    }
+
+    fn overlays(&self) -> &OverlayFilter {
+        &self.overlays
+    }
+
+    fn manifest_names(&self) -> Vec<ManifestName> {
+        vec![ManifestName::Workload(self.workload.clone())]
+    }
+}
+
+/// The patterns of the names in a store that are declared as one of these.
+pub fn patterns(deployment: Deployment<'_>, store: &Store, declared: &[Declared]) -> Vec<String> {
+    let entries = deployment.entries::<DataDeclaration>();
+    let meant = entries.filter(|entry| store.runs_in(&entry.workload) && declared.contains(&entry.is));
+    meant.map(|entry| entry.name.clone()).collect()
+}

@@ -1,0 +1,101 @@
+//! The inventories of real servers have the application's data, and none of Gauntlet's own.
+
+use std::process::Command;
+
+use super::{AGENT, PROGRAM};
+use gauntlet_core::inventory::Inventory;
+use test_servers::{etcd, nats, postgres, redis, require, stdout_of};
+
+/// Writes the test dataset, and returns a line for each item of the inventory.
+fn items(protocol: &str, env: &[(String, String)]) -> Vec<String> {
+    stdout_of(Command::new(PROGRAM).args(["agent", "store", protocol, "seed", "--cycle", "1"]).envs(env.to_vec()));
+    let inventory: Inventory = serde_json::from_value(AGENT.json(&["store", protocol, "inventory"], env)).unwrap();
+    let mut lines: Vec<String> = inventory
+        .items
+        .iter()
+        .map(|item| format!("{:?} {} {} {:?}", item.kind, item.path(), item.size, item.retention))
+        .collect();
+    lines.sort();
+    lines
+}
+
+fn postgres_lists_tables_sequences_and_large_objects() {
+    require(&["pg_ctlcluster"]);
+    let server = postgres::Server::start();
+    server.query(
+        "CREATE TABLE orders (id serial); INSERT INTO orders SELECT FROM generate_series(1, 7);
+        CREATE UNLOGGED TABLE recent AS TABLE orders; CREATE VIEW every_order AS TABLE orders; SELECT lo_create(0)",
+    );
+    let expected = [
+        "Database postgres 2 Permanent",
+        "LargeObjects postgres/large objects 1 Permanent",
+        "Sequence postgres/public.orders_id_seq 7 Permanent",
+        "Table postgres/public.orders 7 Permanent",
+        "Table postgres/public.recent 7 Cache",
+    ];
+    assert_eq!(items("postgres", &server.env()), expected);
+}
+
+fn redis_lists_key_spaces_without_the_names_of_keys() {
+    require(&["redis-server", "redis-cli"]);
+    let server = redis::Single::start();
+    for command in [
+        "MSET cart:alice 1 cart:bob 1 9f3b2 1",
+        "SET cart:carol 1 EX 600",
+        "RPUSH jobs a b c",
+        "LPOP jobs",
+        "-n 3 HSET user:1 name a mail b",
+    ] {
+        server.cli(&Vec::from_iter(command.split(' ')));
+    }
+    let expected = [
+        "Collections db0/jobs 2 MaybeConsumed",
+        "Collections db3/user:* 2 Permanent",
+        "ExpiringKeys db0/cart:* 1 Cache",
+        "Keys db0/(other keys) 1 Permanent",
+        "Keys db0/cart:* 2 Permanent",
+    ];
+    assert_eq!(items("redis", &server.env()), expected);
+}
+
+fn nats_lists_streams_buckets_and_durable_consumers() {
+    require(&["nats-server"]);
+    let server = nats::Nats::single();
+    for command in [
+        "stream add ORDERS --subjects orders.* --defaults",
+        "consumer add ORDERS billing --pull --deliver all --defaults",
+        "request orders.new first",
+        "kv add settings",
+        "kv put settings mode fast",
+    ] {
+        stdout_of(AGENT.command(&["nats"]).args(server.options()).args(command.split(' ')));
+    }
+    let expected =
+        ["Bucket KV_settings 1 Permanent", "Consumer ORDERS/billing 0 Consumed", "Stream ORDERS 1 Permanent"];
+    assert_eq!(items("nats", &server.env()), expected);
+}
+
+fn etcd_lists_key_spaces_and_takes_keys_with_a_lease_for_a_cache() {
+    require(&["etcd", "etcdctl"]);
+    let server = etcd::Cluster::start(1);
+    let env = server.env();
+    let etcdctl = |command: &str| {
+        stdout_of(
+            Command::new("etcdctl").env("ETCDCTL_API", "3").args(["--endpoints", &env[0].1]).args(command.split(' ')),
+        )
+    };
+    let granted = etcdctl("lease grant 600");
+    etcdctl(&format!("put /locks/leader me --lease {}", granted.split(' ').nth(1).unwrap()));
+    etcdctl("put /config/a 1");
+    etcdctl("put /config/b 1");
+    assert_eq!(items("etcd", &env), ["ExpiringKeys /locks/* 1 Cache", "Keys /config/* 2 Permanent"]);
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        postgres_lists_tables_sequences_and_large_objects,
+        redis_lists_key_spaces_without_the_names_of_keys,
+        nats_lists_streams_buckets_and_durable_consumers,
+        etcd_lists_key_spaces_and_takes_keys_with_a_lease_for_a_cache,
+    ]
+}
