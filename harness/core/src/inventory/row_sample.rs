@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 /// A sample of this many rows notices the loss of 2 % of a table 99 times in 100.
 pub const SAMPLED_ROWS: usize = 256;
 
-/// The smallest 32-bit hashes of a table's rows.
+/// The smallest 32-bit hashes of a table's primary keys, or of its whole rows if it has no primary key.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RowSample(pub BTreeSet<i64>);
 

@@ -4,6 +4,7 @@ use std::process::Command;
 
 use super::{AGENT, PROGRAM};
 use gauntlet_core::inventory::Inventory;
+use gauntlet_core::inventory::row_sample::RowSample;
 use test_servers::{etcd, nats, postgres, redis, require, stdout_of};
 
 /// Writes the test dataset, and returns a line for each item of the inventory.
@@ -34,6 +35,24 @@ fn postgres_lists_tables_sequences_and_large_objects() {
         "Table postgres/public.recent 7 Cache",
     ];
     assert_eq!(items("postgres", &server.env()), expected);
+}
+
+fn postgres_samples_rows_by_their_primary_key_if_they_have_one() {
+    require(&["pg_ctlcluster"]);
+    let server = postgres::Server::start();
+    server.query(
+        "CREATE TABLE keyed (id int PRIMARY KEY, online bool); INSERT INTO keyed VALUES (1, true), (2, true);
+        CREATE TABLE plain AS TABLE keyed",
+    );
+    let samples = || -> Vec<RowSample> {
+        let printed = AGENT.json(&["store", "postgres", "inventory", "--samples"], &server.env());
+        let inventory: Inventory = serde_json::from_value(printed).unwrap();
+        inventory.items.into_iter().map(|item| item.sample).filter(|sample| !sample.is_empty()).collect()
+    };
+    let before = samples();
+    server.query("UPDATE keyed SET online = false WHERE id = 1; UPDATE plain SET online = false WHERE id = 1");
+    let unchanged: Vec<usize> = before.iter().zip(samples()).map(|(old, new)| (&old.0 & &new.0).len()).collect();
+    assert_eq!(unchanged, [2, 1]);
 }
 
 fn redis_lists_key_spaces_without_the_names_of_keys() {
@@ -94,6 +113,7 @@ fn etcd_lists_key_spaces_and_takes_keys_with_a_lease_for_a_cache() {
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         postgres_lists_tables_sequences_and_large_objects,
+        postgres_samples_rows_by_their_primary_key_if_they_have_one,
         redis_lists_key_spaces_without_the_names_of_keys,
         nats_lists_streams_buckets_and_durable_consumers,
         etcd_lists_key_spaces_and_takes_keys_with_a_lease_for_a_cache,

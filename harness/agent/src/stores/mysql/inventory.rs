@@ -19,7 +19,7 @@ const TABLES: &str = "SELECT table_name, table_type, coalesce(engine = 'MEMORY',
     AND left(table_name, 9) <> 'gauntlet_' ORDER BY table_name";
 
 /// A dump rounds the values of a `FLOAT`, and has none of a virtual column.
-const COLUMNS: &str = "SELECT column_name FROM information_schema.columns
+const COLUMNS: &str = "SELECT column_name, column_key = 'PRI' FROM information_schema.columns
     WHERE table_schema = DATABASE() AND table_name = ? AND data_type <> 'float' AND extra NOT LIKE '%VIRTUAL%'
     ORDER BY ordinal_position";
 
@@ -76,8 +76,11 @@ fn questions(name: &str, table_type: &str) -> Vec<(Kind, String, String)> {
 
 /// Empty if the table is locked. Then only its size is compared.
 async fn sample(connection: &mut Conn, table: &str) -> Result<RowSample> {
-    let columns: Vec<String> = connection.exec(COLUMNS, (table,)).await?;
-    let values: Vec<String> = columns.iter().map(|column| format!("cast({} AS binary)", quoted(column))).collect();
+    let mut columns: Vec<(String, bool)> = connection.exec(COLUMNS, (table,)).await?;
+    if columns.iter().any(|(_, is_primary_key)| *is_primary_key) {
+        columns.retain(|(_, is_primary_key)| *is_primary_key);
+    }
+    let values: Vec<String> = columns.iter().map(|(name, _)| format!("cast({} AS binary)", quoted(name))).collect();
     let select = format!("SELECT DISTINCT crc32(concat_ws('|', {})) FROM {}", values.join(", "), quoted(table));
     let hashes: Vec<i64> =
         connection.query(format!("{select} ORDER BY 1 LIMIT {SAMPLED_ROWS}")).await.unwrap_or_default();

@@ -66,7 +66,7 @@ async fn relation(client: &Client, database: &str, row: &SimpleQueryRow, args: I
     let estimate = if kind == Kind::Table { column(5)? } else { "0" };
     let is_sampled = args.samples && kind == Kind::Table && exact.is_some();
     Ok(Item {
-        sample: if is_sampled { sample(client, identifier).await } else { RowSample::default() },
+        sample: if is_sampled { sample(client, identifier, row.get(7)).await } else { RowSample::default() },
         is_estimate: exact.is_none(),
         retention: if column(3)? == "t" { Retention::Cache } else { Retention::Permanent },
         deleted: column(6)?.parse()?,
@@ -75,8 +75,9 @@ async fn relation(client: &Client, database: &str, row: &SimpleQueryRow, args: I
 }
 
 /// Empty if the table is locked or takes too long. Then only its size is compared.
-async fn sample(client: &Client, identifier: &str) -> RowSample {
-    let select = format!("SELECT DISTINCT hashtext(gauntlet_row::text) FROM ONLY {identifier} gauntlet_row");
+async fn sample(client: &Client, identifier: &str, primary_key: Option<&str>) -> RowSample {
+    let columns = primary_key.unwrap_or("sampled.*");
+    let select = format!("SELECT DISTINCT hashtext(ROW({columns})::text) FROM ONLY {identifier} sampled");
     let hashes = rows(client, &format!("{LIMITS}; {FORMATS}; {select} ORDER BY 1 LIMIT {SAMPLED_ROWS}")).await;
     RowSample(hashes.iter().flatten().filter_map(|row| row.get(0)?.parse().ok()).collect())
 }
