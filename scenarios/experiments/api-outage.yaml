@@ -1,16 +1,15 @@
-experiments:
-  - name: api-outage
-    description: >-
-      A pod is killed, and the API server goes down before it is replaced. Services keep answering, jobs keep
-      finishing, and the controllers catch up afterwards.
-    promise: kubernetes.replaces-pods
-    clients: {pause: 200ms}
-    steps:
-      - faults:
-          - api-outage-after-kill: $replicated
-        meanwhile:
-          # Lenient liveness probes fail after 60 s, and leaders give up their lease after 15 s.
-          - wait: 2m
-        checks:
-          - controllers-catch-up
-          - jobs-done
+name: api-outage
+description: >-
+  A pod is killed, and the API server goes down before it is replaced. Services keep answering, jobs keep
+  finishing, and the controllers catch up afterwards.
+promise: kubernetes.replaces-pods
+clients: {pause: 200ms}
+steps:
+  - faults:
+      - api-outage-after-kill: $replicated
+    meanwhile:
+      # Lenient liveness probes fail after 60 s, and leaders give up their lease after 15 s.
+      - wait: 2m
+    checks:
+      - controllers-catch-up
+      - jobs-done

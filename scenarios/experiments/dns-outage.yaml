@@ -1,16 +1,15 @@
-experiments:
-  - name: dns-outage
-    description: >-
-      Names do not resolve, and a pod of each workload is replaced meanwhile. Everything recovers by itself, and no
-      store is left with two primaries.
-    promise: kubernetes.outlasts-dns
-    steps:
-      - faults:
-          - dns-outage
-          - kill: {replica: $all}
-        meanwhile:
-          # Longer than resolvers and clients commonly cache a name.
-          - wait: 30s
-        checks:
-          - new-pods-start
-          - stores-have-one-primary
+name: dns-outage
+description: >-
+  Names do not resolve, and a pod of each workload is replaced meanwhile. Everything recovers by itself, and no
+  store is left with two primaries.
+promise: kubernetes.outlasts-dns
+steps:
+  - faults:
+      - dns-outage
+      - kill: {replica: $all}
+    meanwhile:
+      # Longer than resolvers and clients commonly cache a name.
+      - wait: 30s
+    checks:
+      - new-pods-start
+      - stores-have-one-primary

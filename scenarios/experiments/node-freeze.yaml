@@ -1,13 +1,12 @@
-experiments:
-  - name: node-freeze
-    description: >-
-      The node whose loss costs the deployment most is frozen until its pods are evicted and replaced.
-      The old pods have survived, and must end once the node is back.
-    promise: kubernetes.replaces-pods
-    steps:
-      - faults:
-          - freeze-node-of: {node: $busiest}
-        checks:
-          - slots-served
-          - replaced-elsewhere
-          - none-left-over
+name: node-freeze
+description: >-
+  The node whose loss costs the deployment most is frozen until its pods are evicted and replaced.
+  The old pods have survived, and must end once the node is back.
+promise: kubernetes.replaces-pods
+steps:
+  - faults:
+      - freeze-node-of: {node: $busiest}
+    checks:
+      - slots-served
+      - replaced-elsewhere
+      - none-left-over

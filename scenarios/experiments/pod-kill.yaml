@@ -1,19 +1,18 @@
-experiments:
-  - name: pod-kill
-    description: >-
-      The workloads that do the work of clients crash repeatedly, one at a time. Then one pod of each workload is
-      killed. All are replaced, and Services with several replicas keep answering.
-    promise: kubernetes.replaces-pods
-    checks:
-      - claim-used
-    steps:
-      # The pauses let a new pod get work. They differ, so that crashes do not follow the pace of the load.
-      - faults:
-          - kill: $each-application
-          - {kill: $each-application, after: {ready: $each-application}, plus: 1630ms}
-          - {kill: $each-application, after: {ready: $each-application}, plus: 2370ms}
-          - {kill: $each-application, after: {ready: $each-application}, plus: 1910ms}
-      - faults:
-          - kill: $all
-        meanwhile:
-          - await-steady
+name: pod-kill
+description: >-
+  The workloads that do the work of clients crash repeatedly, one at a time. Then one pod of each workload is
+  killed. All are replaced, and Services with several replicas keep answering.
+promise: kubernetes.replaces-pods
+checks:
+  - claim-used
+steps:
+  # The pauses let a new pod get work. They differ, so that crashes do not follow the pace of the load.
+  - faults:
+      - kill: $each-application
+      - {kill: $each-application, after: {ready: $each-application}, plus: 1630ms}
+      - {kill: $each-application, after: {ready: $each-application}, plus: 2370ms}
+      - {kill: $each-application, after: {ready: $each-application}, plus: 1910ms}
+  - faults:
+      - kill: $all
+    meanwhile:
+      - await-steady

@@ -1,17 +1,16 @@
-experiments:
-  - name: quorum-drain
-    description: >-
-      Every PDB is used up. Then nodes are drained through the Eviction API, the last of them while a member on
-      another node is down. No eviction breaks a quorum, and clients lose nothing.
-    promise: kubernetes.drains
-    checks:
-      - quorum-kept
-      - drain-objective
-    steps:
-      - faults:
-          - exhaust-pdbs
-      - faults:
-          - drain-node-of: {node: $each-with-quorum}
-      - faults:
-          - {id: member, hold: {pod: $member}, until: {stalled: drain}}
-          - {id: drain, drain-node-of: {node: $other-member}, after: {unready: member}, atMost: 60s}
+name: quorum-drain
+description: >-
+  Every PDB is used up. Then nodes are drained through the Eviction API, the last of them while a member on
+  another node is down. No eviction breaks a quorum, and clients lose nothing.
+promise: kubernetes.drains
+checks:
+  - quorum-kept
+  - drain-objective
+steps:
+  - faults:
+      - exhaust-pdbs
+  - faults:
+      - drain-node-of: {node: $each-with-quorum}
+  - faults:
+      - {id: member, hold: {pod: $member}, until: {stalled: drain}}
+      - {id: drain, drain-node-of: {node: $other-member}, after: {unready: member}, atMost: 60s}

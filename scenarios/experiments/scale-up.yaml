@@ -1,16 +1,15 @@
-experiments:
-  - name: scale-up
-    description: >-
-      Every workload that is scaled on CPU is under load. Its autoscaler scales up to the maximum, and all pods become
-      ready. Then the targets that a contract promises are tested.
-    promise: kubernetes.autoscales
-    steps:
-      - faults:
-          - cpu-load: $all
-        checks:
-          - scales-out
-      # This comes last, since pods that it adds would count against the rate of the scale-up.
-      - faults:
-          - load-below-target: $all
-        checks:
-          - thresholds
+name: scale-up
+description: >-
+  Every workload that is scaled on CPU is under load. Its autoscaler scales up to the maximum, and all pods become
+  ready. Then the targets that a contract promises are tested.
+promise: kubernetes.autoscales
+steps:
+  - faults:
+      - cpu-load: $all
+    checks:
+      - scales-out
+  # This comes last, since pods that it adds would count against the rate of the scale-up.
+  - faults:
+      - load-below-target: $all
+    checks:
+      - thresholds

@@ -1,14 +1,13 @@
-experiments:
-  - name: sentinel-loss
-    description: >-
-      So many Sentinels are killed and kept down that the others cannot agree on a failover.
-      Once they may start, all find the primary, its replicas and each other again.
-    forEach: {store: {has: [failover, sentinels]}}
-    before:
-      - replicas-in-sync
+name: sentinel-loss
+description: >-
+  So many Sentinels are killed and kept down that the others cannot agree on a failover.
+  Once they may start, all find the primary, its replicas and each other again.
+forEach: {store: {has: [failover, sentinels]}}
+before:
+  - replicas-in-sync
+  - sentinel-quorum
+steps:
+  - faults:
+      - hold: {most-sentinels: $store}
+    checks:
       - sentinel-quorum
-    steps:
-      - faults:
-          - hold: {most-sentinels: $store}
-        checks:
-          - sentinel-quorum

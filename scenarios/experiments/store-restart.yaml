@@ -1,11 +1,10 @@
-experiments:
-  - name: store-restart
-    description: Every pod of a store is killed. Their replacements serve again, with every acknowledged write.
-    forEach: {store: {}}
-    steps:
-      - faults:
-          - kill: {all: $store}
-        meanwhile:
-          - await-steady
-        checks:
-          - served-again
+name: store-restart
+description: Every pod of a store is killed. Their replacements serve again, with every acknowledged write.
+forEach: {store: {}}
+steps:
+  - faults:
+      - kill: {all: $store}
+    meanwhile:
+      - await-steady
+    checks:
+      - served-again

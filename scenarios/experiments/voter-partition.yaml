@@ -1,27 +1,26 @@
-experiments:
-  - name: voter-partition
-    description: >-
-      A network partition separates the leader from its peers, and then each server in turn from its clients.
-      The minority acknowledges nothing, and the majority goes on.
-    forEach: {store: {has: [voters, streams]}}
-    # The client of each server reads the whole stream back at the end, so they write less.
-    clients: {pause: 100ms}
-    before:
-      - members-agree
-      - stream-replicas
-    steps:
-      - faults:
-          - cut-from-peers: {primary: $store}
-        checks:
-          - nothing-acknowledged
-          - majority-served
-          - survivors-keep-running
-          - served-again
-          - members-catch-up
-      - faults:
-          - cut-from-clients: {each: $store}
-        checks:
-          - nothing-acknowledged
-          - majority-served
-          - served-again
-          - members-catch-up
+name: voter-partition
+description: >-
+  A network partition separates the leader from its peers, and then each server in turn from its clients.
+  The minority acknowledges nothing, and the majority goes on.
+forEach: {store: {has: [voters, streams]}}
+# The client of each server reads the whole stream back at the end, so they write less.
+clients: {pause: 100ms}
+before:
+  - members-agree
+  - stream-replicas
+steps:
+  - faults:
+      - cut-from-peers: {primary: $store}
+    checks:
+      - nothing-acknowledged
+      - majority-served
+      - survivors-keep-running
+      - served-again
+      - members-catch-up
+  - faults:
+      - cut-from-clients: {each: $store}
+    checks:
+      - nothing-acknowledged
+      - majority-served
+      - served-again
+      - members-catch-up

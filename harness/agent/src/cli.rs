@@ -8,8 +8,8 @@ use anyhow::Result;
 use clap::{Parser, Subcommand};
 
 use crate::{
-    attempts, burst, client, confinement, dataset, handshake, idle, lifecycle, listener, nats_cli, node, output, probe,
-    request, s3_gateway, self_test, stores, unsynced,
+    attempts, burst, client, confinement, dataset, exchange, handshake, idle, lifecycle, listener, nats_cli, node,
+    output, probe, request, s3_gateway, self_test, stores, unsynced,
 };
 
 /// The agent's arguments, if this program was started as `PROGRAM agent …` or under the name of a tool that the agent
@@ -61,6 +61,8 @@ enum Command {
     Probe(probe::ProbeArgs),
     /// Send one request and print the response, as JSON.
     Request(request::RequestArgs),
+    /// Send the request that the standard input describes, and print the whole response, as JSON.
+    Exchange,
     /// Send many requests to a URL at once, and print how many were refused, as JSON.
     Burst(burst::BurstArgs),
     /// Print the TLS versions that a server accepts and its certificate, as JSON.
@@ -117,6 +119,7 @@ async fn run(command: Command) -> Result<ExitCode> {
         Command::Node(command) => node::run(command).await.map(|()| ExitCode::SUCCESS),
         Command::Probe(args) => output::json(&probe::probe(&args).await).map(|()| ExitCode::SUCCESS),
         Command::Request(args) => output::json(&request::send(&args).await?).map(|()| ExitCode::SUCCESS),
+        Command::Exchange => output::json(&exchange::run().await?).map(|()| ExitCode::SUCCESS),
         Command::Burst(args) => output::json(&burst::burst(&args).await?).map(|()| ExitCode::SUCCESS),
         Command::Handshake(args) => output::json(&handshake::handshakes(&args).await?).map(|()| ExitCode::SUCCESS),
         Command::S3Gateway(args) => s3_gateway::run(args).await.map(|()| ExitCode::SUCCESS),

@@ -27,6 +27,7 @@ pub mod client;
 pub mod confinement;
 pub mod dataset;
 pub mod event_stream;
+mod exchange;
 pub mod handshake;
 pub mod http_client;
 pub mod http_server;

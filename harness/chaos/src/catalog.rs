@@ -45,6 +45,7 @@ disturbances! {
     crate::replace::PodsStopped,
     crate::replace::WorkloadsRestarted,
     crate::small_volume::SmallVolumeMounted,
+    crate::test_changes::TestChanges,
     crate::traffic::TrafficDisturbed,
     crate::upgrade::WorkloadsUpgraded,
     crate::volumes::VolumesDeleted,

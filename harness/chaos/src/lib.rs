@@ -38,6 +38,7 @@ pub mod replace;
 pub mod rollout_history;
 pub mod small_volume;
 mod successors;
+pub mod test_changes;
 pub mod traffic;
 pub mod upgrade;
 pub mod volumes;

@@ -13,6 +13,10 @@ pub struct Period {
     pub limits: Vec<StatedLimits>,
 }
 
+/// The steps of a test between its faults. They may take something down on purpose, so only stated limits apply.
+pub const BETWEEN_FAULTS: Situation =
+    Situation::unplanned("test-steps", "during the steps of the test", "after the steps of the test");
+
 /// Limits that the contract states for one period. They replace the default ones, and no fault excuses them.
 #[derive(Debug, Clone, PartialEq)]
 pub struct StatedLimits {

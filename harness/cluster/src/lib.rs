@@ -41,6 +41,7 @@ pub mod diagnostics;
 pub mod exec;
 pub mod forward;
 pub mod host;
+pub mod host_command;
 pub mod images;
 pub mod jobs;
 pub mod kubectl;

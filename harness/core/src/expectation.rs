@@ -229,7 +229,7 @@ pub const KEEPS_RECORDS: Expectation = Expectation {
 
 pub const PASSES_OWN_TESTS: Expectation = Expectation {
     id: "system.passes-own-tests",
-    says: "The contract's own tests and experiments pass",
+    says: "The deployment's own tests pass",
     reason: "They say what the system's authors require of it under faults",
     reference: "Site Reliability Engineering, Testing for Reliability",
     page: "https://sre.google/sre-book/testing-reliability/",

@@ -64,6 +64,7 @@ pub mod digest;
 pub mod dns;
 pub mod error;
 pub mod event;
+pub mod exchange;
 pub mod expectation;
 pub mod ingress_probe;
 pub mod interval;

@@ -33,6 +33,8 @@ impl ClusterNeed {
 pub struct Info {
     /// `family.name`, for example `redis.failover`.
     pub name: &'static str,
+    /// A further name that selects it, together with others.
+    pub group: Option<&'static str>,
     /// One sentence: what is done and what must hold.
     pub summary: &'static str,
     pub needs: &'static [Capability],
@@ -58,22 +60,23 @@ pub struct Info {
     pub disturbs_nothing: bool,
     /// It runs the contract's migration, whose source overlay is then the default of `--from`.
     pub migrates: bool,
-    /// It removes the deployment, so no scenario follows it on its cluster.
-    pub uninstalls: bool,
-    /// Its faults may add up to more than limits of availability allow for. Requests are measured while they last, and
-    /// no `tests` run then; data and recovery are judged as always.
+    /// It removes the deployment or may change it for good, so no scenario follows it on its cluster.
+    pub spends_deployment: bool,
+    /// Its faults may add up to more than limits of availability allow for. Requests are measured while they last;
+    /// data and recovery are judged as always.
     pub suspends_availability: bool,
 }
 
 impl Info {
-    /// Whether a contract's `tests` may run in it.
-    pub const fn may_inject_faults(&self) -> bool {
-        !self.disturbs_nothing && !self.is_smoke_test
+    /// The names that select it.
+    pub fn names(&self) -> Vec<&'static str> {
+        std::iter::once(self.name).chain(self.group).collect()
     }
 
     /// The values of most scenarios. Each sets its own `name` and `summary`.
     pub const USUAL: Self = Self {
         name: "",
+        group: None,
         summary: "",
         needs: &[],
         cluster: ClusterNeed::Shared,
@@ -86,7 +89,7 @@ impl Info {
         may_reach_outside: false,
         disturbs_nothing: false,
         migrates: false,
-        uninstalls: false,
+        spends_deployment: false,
         suspends_availability: false,
     };
 }
@@ -102,15 +105,20 @@ pub struct Selection {
 }
 
 impl Selection {
-    pub fn selects(&self, name: &str) -> bool {
-        let matches = |pattern: &String| if self.exact { name == pattern } else { name.contains(pattern.as_str()) };
+    /// Whether it selects the scenario with these [names](Info::names).
+    pub fn selects(&self, names: &[&str]) -> bool {
+        let matches = |pattern: &String| names.iter().any(|name| self.matches(pattern, name));
         (self.filters.is_empty() || self.filters.iter().any(matches)) && !self.skip.iter().any(matches)
     }
 
     /// Filters that select none of `names`: most likely typos.
     pub fn idle_filters<'a>(&'a self, names: &[&str]) -> Vec<&'a str> {
-        let hits = |filter: &str| names.iter().any(|n| if self.exact { *n == filter } else { n.contains(filter) });
+        let hits = |filter: &str| names.iter().any(|name| self.matches(filter, name));
         self.filters.iter().map(String::as_str).filter(|filter| !hits(filter)).collect()
+    }
+
+    fn matches(&self, pattern: &str, name: &str) -> bool {
+        if self.exact { name == pattern } else { name.contains(pattern) }
     }
 }
 
@@ -136,7 +144,7 @@ mod tests {
             (&[], true, &["fail"], true),
             (&["redis"], false, &["failover"], false),
         ] {
-            assert_eq!(selection(filters, exact, skip).selects("redis.failover"), selected, "{filters:?} {skip:?}");
+            assert_eq!(selection(filters, exact, skip).selects(&["redis.failover"]), selected, "{filters:?} {skip:?}");
         }
     }
 

@@ -2,7 +2,6 @@
 
 use crate::bus::{now_ms, now_us};
 use crate::context::ScenarioContext;
-use crate::context::user_tests::Started;
 use futures::StreamExt;
 use gauntlet_chaos::disturbance::Disturbance;
 use gauntlet_chaos::fault::inject_unproven;
@@ -13,7 +12,6 @@ use gauntlet_core::{Error, Proof};
 use gauntlet_histories::checkers::TimeWindow;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use tokio_util::sync::CancellationToken;
 
 impl ScenarioContext {
     /// Injects a fault, observes the system under it, and heals it. `None` where the fault had no effect,
@@ -44,8 +42,6 @@ impl ScenarioContext {
         control: &Control,
         observe: impl Future<Output = Result<T, Error>> + Send,
     ) -> Result<Option<T>, Error> {
-        let has_api = !faults.iter().any(|fault| fault.disturbance().stops_control_plane());
-        let tests = self.begin_tests(has_api).await?;
         self.save_endangered_logs(faults.iter().map(Fault::disturbance).collect()).await;
         self.phase(Phase::Inject);
         let mut ongoing = Vec::new();
@@ -59,9 +55,10 @@ impl ScenarioContext {
                 self.heal(&mut fault).await?;
                 self.prove_healing(fault).await;
             }
-            return self.abandon_tests(tests).await.map(|()| None);
+            return Ok(None);
         }
-        let seen = self.observe_beside(tests, observe).await?;
+        self.phase(Phase::Observe);
+        let seen = Box::pin(observe).await?;
         self.phase(Phase::Heal);
         for mut fault in ongoing {
             self.heal(&mut fault).await?;
@@ -103,22 +100,6 @@ impl ScenarioContext {
             }
         }
         futures::stream::iter(saves).buffer_unordered(AT_ONCE).collect::<()>().await;
-    }
-
-    /// Observes faults that are in effect, and repeats the contract's tests until that is over.
-    ///
-    /// # Errors
-    /// `observe` failed, or a test could not be run.
-    pub async fn observe_beside<T>(
-        &self,
-        tests: Vec<Started<'_>>,
-        observe: impl Future<Output = Result<T, Error>> + Send,
-    ) -> Result<T, Error> {
-        self.phase(Phase::Observe);
-        let is_observed = CancellationToken::new();
-        let observe = async { observe.await.inspect(|_| is_observed.cancel()) };
-        let (seen, ()) = futures::future::try_join(Box::pin(observe), self.repeat_tests(tests, &is_observed)).await?;
-        Ok(seen)
     }
 
     /// Judges the time without a fault. Pods that restart or are replaced from now on may have been disturbed.

@@ -96,6 +96,4 @@ pub use rerun::RerunCommand;
 pub use run::run;
 pub use scenario::{Plan, Scenario, any_of};
 
-gauntlet_core::check_inputs! {
-    context::user_tests::FinishedTest = "test", alone;
-}
+gauntlet_core::check_inputs! {}

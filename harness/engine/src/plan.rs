@@ -4,7 +4,6 @@ use crate::scenario::Scenario;
 use crate::system::System;
 use gauntlet_cluster::Kubernetes;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::user_test::UserTest;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::{MissingCapability, SkipReason};
 use gauntlet_core::{Capability, Error, Finding, Seed, Selection, findings, suggest};
@@ -112,14 +111,14 @@ pub fn on_each(planned: Vec<Planned>, versions: &[Kubernetes]) -> Vec<Planned> {
 /// # Errors
 /// A filter matches no scenario; the error suggests the closest name.
 pub fn plan(all: &[&'static dyn Scenario], selection: &Selection, repeat: u32) -> Result<Vec<Planned>, Error> {
-    let names: Vec<&str> = all.iter().map(|scenario| scenario.info().name).collect();
+    let names: Vec<&str> = all.iter().flat_map(|scenario| scenario.info().names()).collect();
     if let Some(filter) = selection.idle_filters(&names).first() {
         let error = Error::input(format!("no scenario matches `{filter}`"));
         let hint = suggest::sentence(filter, names.iter().copied());
         return Err(hint.into_iter().fold(error, Error::hint).hint("see all of them: gauntlet list"));
     }
     let selected: Vec<&'static dyn Scenario> =
-        all.iter().copied().filter(|scenario| selection.selects(scenario.info().name)).collect();
+        all.iter().copied().filter(|scenario| selection.selects(&scenario.info().names())).collect();
     if selected.is_empty() {
         return Err(Error::input("nothing is left to run: --skip excludes every selected scenario"));
     }
@@ -146,11 +145,7 @@ pub fn judges(all: &[&'static dyn Scenario], deployment: Deployment<'_>) -> BTre
     for scenario in all {
         let Ok(plans) = scenario.plan(deployment) else { continue };
         let info = scenario.info();
-        let runs = |test: &&UserTest| info.may_inject_faults() && test.when.iter().any(|it| test.runs(*it, info.name));
-        // An optional scenario may not be in the run, unless a test names it.
-        let tests = deployment.tests().filter(runs).filter(|test| !info.is_optional || !test.scenarios.is_empty());
-        let of_tests = tests.map(|test| test.promise.value.clone());
-        for promise in plans.into_iter().flat_map(|plan| plan.promises).chain(of_tests) {
+        for promise in plans.into_iter().flat_map(|plan| plan.promises) {
             judges.entry(promise).or_default().insert(info.name.to_owned());
         }
     }

@@ -164,7 +164,8 @@ impl Shared {
             // One that does not apply is skipped at once.
             let rank =
                 expected.map_or(0, |_| 1 + first.iter().position(|group| group.contains(name)).unwrap_or(first.len()));
-            let is_last = planned.scenario.info().uninstalls || planned.cluster(&self.options.system).is_particular();
+            let is_last =
+                planned.scenario.info().spends_deployment || planned.cluster(&self.options.system).is_particular();
             let expected = expected.unwrap_or_default();
             Queued { position, repetition: planned.repetition, trial: None, rank, expected, is_last }
         };

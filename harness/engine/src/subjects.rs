@@ -174,7 +174,6 @@ async fn run_plans(scenario: &dyn Scenario, first: &ScenarioContext) -> Result<(
                 ctx.check_memory();
                 ctx.report_bystanders().await;
                 ended?;
-                ctx.end_tests().await?;
                 ctx.observe(|observations| observations.inapplicable.take())
             }
             Ok(_) => Some(NotSteadyAfterFailure.into()),

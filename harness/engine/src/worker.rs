@@ -101,7 +101,7 @@ impl Worker<'_> {
         self.current = run_on(shared, queued, deployed).await;
         let info = planned.scenario.info();
         if let Some(particular) =
-            self.current.take_if(|_| planned.cluster(&shared.options.system).is_particular() || info.uninstalls)
+            self.current.take_if(|_| planned.cluster(&shared.options.system).is_particular() || info.spends_deployment)
         {
             retire(shared, &particular, None).await;
         }
@@ -673,7 +673,6 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         provider: options.provider.clone(),
         rolled_out: Arc::default(),
         controls: shared.controls(planned),
-        testing: Arc::default(),
         has_given_nodes: options.workers.is_some(),
         is_selected: !options.system.selection.is_empty(),
         is_named: options.system.selection.iter().any(|it| it == planned.scenario.info().name),
@@ -785,7 +784,8 @@ fn finish(
         let trial = Trial { name: name.to_owned(), verdict, observations, took_ms, diagnostics };
         return decisions::hand_over(shared, planned, trials, trial);
     }
-    let is_required = shared.options.required.iter().any(|name| name == planned.scenario.info().name);
+    let is_required =
+        shared.options.required.iter().any(|name| planned.scenario.info().names().contains(&name.as_str()));
     let verdict = if is_required { verdict.required() } else { verdict };
     shared.judged(name, verdict.clone());
     shared.emitter.emit(Event::ScenarioFinished {

@@ -3,7 +3,7 @@
 //! - [`schedule`]: faults with targets and times, as a value; [`experiment`]: runs one under load
 //! - [`fault`]: the table of all faults
 //! - [`built_in`]: the scenarios that are files in `scenarios/experiments`
-//! - [`custom`]: the experiments that a contract describes
+//! - [`custom`]: the tests of a user; `matching`: compares what they observe with what they expect
 //! - [`search`]: draws schedules, and shrinks those that show a failure
 //! - `calls`: which workloads call which; [`eviction`]: empties a node; [`mistake`]: wrong values in one object
 //!
@@ -24,6 +24,7 @@ pub mod eviction;
 pub mod experiment;
 pub mod fault;
 mod lasting_pods;
+mod matching;
 pub mod mistake;
 mod placement;
 pub mod procedures;

@@ -5,7 +5,7 @@ use crate::registry;
 use crate::systems;
 use gauntlet_core::contract::model::Promise;
 use gauntlet_core::{Contract, expectation};
-use gauntlet_engine::plan;
+use gauntlet_engine::{Scenario, plan};
 use gauntlet_systems::Mutant;
 use regex::Regex;
 use std::collections::BTreeSet;
@@ -23,13 +23,19 @@ fn bundled() -> Vec<(Contract, Vec<Mutant>)> {
     names.iter().map(read).collect()
 }
 
+/// The scenarios that are built in, and the tests of this bundled system.
+fn scenarios(contract: &Contract) -> Vec<&'static dyn Scenario> {
+    registry::of_system(contract, &systems::load(&contract.name).unwrap().folder).unwrap()
+}
+
 /// Whether no mutant could fail on a promise: no scenario of this system judges it, or all of its failures are
 /// accepted.
 fn cannot_fail(contract: &Contract, promise: &Promise) -> bool {
     let id = promise.id.value.as_str();
     let mut accepted = contract.accepted.iter().filter(|it| it.overlays.is_empty());
     let mut deployments = contract.overlays.keys().filter_map(|overlay| contract.deployment(Some(overlay)));
-    let mut has_judge = || deployments.any(|deployment| plan::judges(&registry::all(), deployment).contains_key(id));
+    let mut has_judge =
+        || deployments.any(|deployment| plan::judges(&scenarios(contract), deployment).contains_key(id));
     promise.judged_in.is_some()
         || (contract.absent_program(promise).is_some() && !has_judge())
         || accepted.any(|it| it.promise.value == id && it.subject.is_none() && it.check.is_none())
@@ -40,8 +46,10 @@ fn every_scenario_has_a_mutant() {
     let bundled = bundled();
     let tried: BTreeSet<&str> =
         bundled.iter().flat_map(|(_, mutants)| mutants).map(|mutant| mutant.scenario.as_str()).collect();
-    let known: BTreeSet<&str> = registry::all().into_iter().map(|scenario| scenario.info().name).collect();
-    let without: Vec<&&str> = known.difference(&tried).collect();
+    let infos: Vec<_> = bundled.iter().flat_map(|(contract, _)| scenarios(contract)).map(Scenario::info).collect();
+    let known: BTreeSet<&str> = infos.iter().map(|info| info.name).collect();
+    let built_in: BTreeSet<&str> = infos.iter().filter(|info| info.group.is_none()).map(|info| info.name).collect();
+    let without: Vec<&&str> = built_in.difference(&tried).collect();
     assert!(without.is_empty(), "add a mutant below scenarios/systems/NAME/mutants/ for {without:?}");
     let unknown: Vec<&&str> = tried.difference(&known).collect();
     assert!(unknown.is_empty(), "there are mutants of scenarios that do not exist: {unknown:?}");

@@ -2,10 +2,10 @@
 
 use crate::network;
 use gauntlet_backups::{BackupFaulty, BackupJobs, OF_STORES};
-use gauntlet_core::Contract;
 use gauntlet_core::checks::saved::Reader;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::problem::Problems;
+use gauntlet_core::{Contract, Error};
 use gauntlet_engine::Scenario;
 use gauntlet_experiments::built_in::{self, BuiltIn};
 use gauntlet_experiments::custom;
@@ -13,6 +13,7 @@ use gauntlet_inspections::{connections, deployment, ingress, monitoring, securit
 use gauntlet_stores::inventory::section::DataDeclaration;
 use gauntlet_stores::logins::section::StoreLogin;
 use gauntlet_stores::stores;
+use std::path::Path;
 
 /// The scenarios that only look at the deployment.
 const INSPECTIONS: &[&dyn Scenario] = &[
@@ -38,10 +39,27 @@ pub fn all() -> Vec<&'static dyn Scenario> {
         INSPECTIONS,
         &files(before_backups),
         OF_STORES,
-        &[&BackupFaulty, &BackupJobs, &custom::CustomExperiments],
+        &[&BackupFaulty, &BackupJobs, &custom::NO_TESTS],
         &files(after_backups),
     ]
     .concat()
+}
+
+/// As [`all`], with the tests of a deployment in place of the scenario that stands for them.
+pub fn with_tests(tests: &[&'static custom::Test]) -> Vec<&'static dyn Scenario> {
+    let own = |scenario: &'static dyn Scenario| match scenario.info().name {
+        custom::NAME if !tests.is_empty() => tests.iter().map(|test| *test as &dyn Scenario).collect(),
+        _ => vec![scenario],
+    };
+    all().into_iter().flat_map(own).collect()
+}
+
+/// As [`with_tests`], for the system with this contract in this folder.
+///
+/// # Errors
+/// One of its tests cannot be read.
+pub fn of_system(contract: &Contract, folder: &Path) -> Result<Vec<&'static dyn Scenario>, Error> {
+    Ok(with_tests(&custom::files::find(contract, &[folder.to_owned()])?))
 }
 
 /// The sections of the contract beside its kernel.
@@ -108,9 +126,11 @@ mod tests {
     fn every_promise_of_a_bundled_system_has_a_judge() {
         let mut need_the_real_program = BTreeSet::new();
         for system in systems::names().unwrap() {
-            let contract = systems::load(&system).unwrap().contract;
+            let found = systems::load(&system).unwrap();
+            let contract = &found.contract;
+            let scenarios = of_system(contract, &found.folder).unwrap();
             for deployment in contract.overlays.keys().filter_map(|overlay| contract.deployment(Some(overlay))) {
-                let judges = plan::judges(&all(), deployment);
+                let judges = plan::judges(&scenarios, deployment);
                 for promise in deployment.promises() {
                     let elsewhere = promise.judged_in.as_deref().is_some_and(systems::is_known);
                     if elsewhere || judges.contains_key(promise.id.as_str()) {

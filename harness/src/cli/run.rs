@@ -60,11 +60,17 @@ pub struct RunArgs {
     )]
     pub only: Vec<String>,
 
-    /// Run only the experiments in FILE, such as a schedule-*.yaml of a report
+    /// Run only the test in FILE, such as a schedule-*.yaml of a report
     ///
-    /// They take the place of the contract's `experiments`. The deployment needs no contract.
+    /// It takes the place of the tests in gauntlet-tests/ and in the contract.
     #[arg(long, value_name = "FILE", conflicts_with = "smoke", hide_short_help = true)]
     pub schedule: Option<PathBuf>,
+
+    /// Let the `run` steps of tests execute commands on this machine
+    ///
+    /// They are not confined, and have your permissions and your environment.
+    #[arg(long, hide_short_help = true)]
+    pub allow_run: bool,
 
     /// Skip scenarios whose name contains FILTER
     ///

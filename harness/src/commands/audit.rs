@@ -43,6 +43,8 @@ use tries::{Effort, Target, Try};
 pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     let found = systems::load(&arguments.system, &gauntlet_scenarios::registry::sections())?;
     let deployment = found.contract.deployment(None);
+    let known = registry::of_system(&found.contract, &found.folder)?;
+    let scenario = |name: &str| known.iter().copied().find(|scenario| scenario.info().name == name);
     let effort = |name: &str| scenario(name).and_then(|scenario| effort(scenario, deployment));
     let mut mutants = systems::mutants(&found.folder)?;
     mutants.retain(|mutant| is_chosen(&mutant.id(), &arguments.only));
@@ -52,12 +54,12 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
         ));
     }
     // A scenario without a mutant can raise false alarms too.
-    let mut scenarios = deployment.map(applicable).unwrap_or_default();
+    let mut scenarios = deployment.map(|deployment| applicable(&known, deployment)).unwrap_or_default();
     scenarios.retain(|name| is_chosen(name, &arguments.only));
     let tries = tries::tries(&found.contract, &mutants, &scenarios, arguments.healthy, effort);
     let inputs = arguments.shard.map(|_| inputs(arguments, &found, &tries)).transpose()?;
     let tries = match arguments.shard {
-        Some(shard) => shard.select(tries, expected),
+        Some(shard) => shard.select(tries, |one| expected(&known, one)),
         None => tries,
     };
     let interrupted = interrupt::token()?;
@@ -84,9 +86,10 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
 }
 
 /// How long a run usually takes.
-fn expected(one: &Try) -> Duration {
-    let scenarios: Duration =
-        one.scenarios.iter().filter_map(|name| scenario(name)).map(|it| it.info().expected.0).sum();
+fn expected(known: &[&dyn Scenario], one: &Try) -> Duration {
+    let infos = known.iter().map(|scenario| scenario.info());
+    let run = infos.filter(|info| one.scenarios.iter().any(|name| name == info.name));
+    let scenarios: Duration = run.map(|info| info.expected.0).sum();
     if one.effort == Effort::Manifests { scenarios } else { scenarios + plan::USUAL_START }
 }
 
@@ -129,13 +132,9 @@ fn is_chosen(id: &str, only: &[String]) -> bool {
 }
 
 /// The names of the scenarios that apply to the deployment.
-fn applicable(deployment: Deployment<'_>) -> Vec<&'static str> {
-    let applicable = registry::all().into_iter().filter(|scenario| plan::applies(*scenario, deployment).is_ok());
+fn applicable(known: &[&dyn Scenario], deployment: Deployment<'_>) -> Vec<&'static str> {
+    let applicable = known.iter().filter(|scenario| plan::applies(**scenario, deployment).is_ok());
     applicable.map(|scenario| scenario.info().name).collect()
-}
-
-fn scenario(name: &str) -> Option<&'static dyn Scenario> {
-    registry::all().into_iter().find(|scenario| scenario.info().name == name)
 }
 
 /// The effort needed to run a scenario. `None` if the healthy deployment would be rolled out over itself.
@@ -193,7 +192,9 @@ fn command(arguments: &AuditArgs, found: &Found, one: &Try) -> Result<Command, E
         command.args(["--mutant", &mutant.id()]);
     }
     let deployment = found.contract.deployment(Some(&one.overlay));
-    let mut before = one.scenarios.iter().filter_map(|name| overlay_of_release_before(scenario(name)?, deployment?));
+    let run =
+        registry::all().into_iter().filter(|scenario| one.scenarios.iter().any(|name| name == scenario.info().name));
+    let mut before = run.filter_map(|scenario| overlay_of_release_before(scenario, deployment?));
     if let Some(overlay) = before.next() {
         command.args(["--from", overlay]);
     }
@@ -224,7 +225,8 @@ mod tests {
             ("release.upgrade", None),
             ("release.migrate", Some(Effort::Faults)),
         ] {
-            assert_eq!(effort(scenario(name).unwrap(), found.contract.deployment(None)), expected, "{name}");
+            let scenario = registry::all().into_iter().find(|scenario| scenario.info().name == name);
+            assert_eq!(effort(scenario.unwrap(), found.contract.deployment(None)), expected, "{name}");
         }
     }
 

@@ -41,12 +41,13 @@ fn explained(expected: Expectation) -> String {
 
 async fn list_system(system: &str) -> Result<(), Error> {
     let found = systems::load(system, &gauntlet_scenarios::registry::sections())?;
+    let scenarios = registry::of_system(&found.contract, &found.folder)?;
     let overlay = deployment::overlay(&found.contract, None)?.overlay_name;
     let system = System::new(found.contract.clone(), found.folder, overlay.to_owned(), None);
     let system = deployment::overlays::renderable(system, true).await?.modelled(true, &registry::sections()).await?;
     let deployment = deployment::overlay(&system.contract, Some(overlay))?;
     print_line(format!("scenarios for {} {}:", found.contract.name.value, deployment.overlay_name));
-    for scenario in registry::all() {
+    for scenario in scenarios {
         let info = scenario.info();
         print_line(format!("  {:22} {}", info.name, info.summary));
         if let Err(cause) = plan::applies(scenario, deployment) {

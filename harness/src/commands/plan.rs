@@ -7,8 +7,10 @@ use crate::deployment;
 use crate::deployment::selection::ApplicationsDeployed;
 use gauntlet_cluster::notice::notice;
 use gauntlet_core::{Error, Finding, Info, Selection, findings};
+use gauntlet_engine::Scenario;
 use gauntlet_engine::plan::{self, Planned};
 use gauntlet_engine::system::System;
+use gauntlet_experiments::custom::Test;
 use gauntlet_experiments::search::{Search, Settings};
 use gauntlet_scenarios::registry;
 use std::collections::BTreeSet;
@@ -16,6 +18,8 @@ use std::collections::BTreeSet;
 findings! {
     LongScenarios { scenarios: Vec<String> } = "long-scenarios"
         => format!("not run by default, since it takes longer: --only {}", scenarios.join(","));
+    TestsNotRun { tests: Vec<String> } = "tests-not-run"
+        => format!("not run, since --smoke leaves out your own tests: --only {}", tests.join(","));
     MayReachOutside { scenarios: Vec<String> } = "may-reach-outside"
         => format!(
             "not run by default on an existing cluster, since the jobs that it starts may reach outside of \
@@ -30,15 +34,23 @@ pub struct RunPlan {
     pub scenarios: Vec<Planned>,
     /// The names of the scenarios of the whole run.
     pub of_all_shards: Vec<String>,
+    /// The user's tests, whether they are selected or not.
+    pub tests: Vec<&'static Test>,
 }
 
 impl RunPlan {
-    /// Loads the deployment, and keeps what runs of the [`selected`] scenarios.
+    /// Loads the deployment, and keeps what runs of the [`selected`] scenarios, or of the `search` in their place.
     ///
     /// # Errors
     /// The input is invalid.
-    pub async fn new(arguments: &RunArgs, selected: Vec<Planned>, pulls_images: bool) -> Result<Self, Error> {
-        let system = deployment::chosen(arguments, pulls_images).await?;
+    pub async fn new(arguments: &RunArgs, search: Option<Settings>, pulls_images: bool) -> Result<Self, Error> {
+        let mut system = deployment::chosen(arguments, pulls_images).await?;
+        let tests = deployment::own_tests::load(&system, arguments).await?;
+        let selected = search.map_or_else(|| selected(arguments, &tests), |settings| Ok(searches(settings)))?;
+        if arguments.smoke && !tests.is_empty() {
+            let names = tests.iter().map(|test| test.info().name.to_owned()).collect();
+            system.remarks.push(TestsNotRun { tests: names }.into());
+        }
         let (mut system, planned) = without_unasked(system, selected, arguments);
         // On a shared cluster, only the requested overlay is deployed.
         if planned.iter().any(|it| it.scenario.info().migrates)
@@ -54,7 +66,24 @@ impl RunPlan {
         }
         let of_all_shards = planned.iter().map(Planned::name).collect();
         let scenarios = schedule::select_shard(arguments.shard, planned, &system);
-        Ok(Self { system, scenarios, of_all_shards })
+        Ok(Self { system, scenarios, of_all_shards, tests })
+    }
+
+    /// The user's tests that this shard runs.
+    pub fn planned_tests(&self) -> impl Iterator<Item = &'static Test> {
+        let is_planned = |test: &&Test| self.applying().any(|planned| planned.scenario.info().name == test.info().name);
+        self.tests.iter().copied().filter(is_planned)
+    }
+
+    /// # Errors
+    /// A test would run a command on this machine, and the command line does not allow that.
+    pub fn check_host_commands(&self, arguments: &RunArgs) -> Result<(), Error> {
+        let Some(deployment) = self.system.deployment().filter(|_| !arguments.allow_run) else { return Ok(()) };
+        let Some(place) = self.planned_tests().flat_map(|test| test.host_commands(deployment)).next() else {
+            return Ok(());
+        };
+        Err(Error::input(format!("{place}: this step runs a command on this machine, with your permissions"))
+            .hint("if you trust the tests, add --allow-run; otherwise leave this one out with --skip"))
     }
 
     /// The scenarios that have something to judge.
@@ -68,26 +97,31 @@ impl RunPlan {
 /// # Errors
 /// The input is invalid.
 pub async fn list(arguments: &RunArgs) -> Result<Vec<String>, Error> {
-    let plan = RunPlan::new(arguments, selected(arguments)?, false).await?;
+    let plan = RunPlan::new(arguments, None, false).await?;
     plan.system.remarks.iter().filter(|it| it.is::<ApplicationsDeployed>()).for_each(|it| notice(it.message.clone()));
     Ok(plan.applying().map(Planned::name).collect())
 }
 
-/// The scenarios that the options select, whatever the deployment is.
+/// The scenarios that the options select among those that are built in and the user's `tests`.
 ///
 /// # Errors
 /// A filter selects nothing, or an option has no effect on what is selected.
-pub fn selected(arguments: &RunArgs) -> Result<Vec<Planned>, Error> {
+pub fn selected(arguments: &RunArgs, tests: &[&'static Test]) -> Result<Vec<Planned>, Error> {
     let selection = Selection { filters: arguments.only.clone(), exact: arguments.exact, skip: arguments.skip.clone() };
     let repetitions = arguments.repeat.unwrap_or(1);
-    let all = registry::all().into_iter().filter(|scenario| !arguments.smoke || scenario.info().is_smoke_test);
-    let planned = plan::plan(&all.collect::<Vec<_>>(), &selection, repetitions)?;
+    let all =
+        registry::with_tests(tests).into_iter().filter(|scenario| !arguments.smoke || scenario.info().is_smoke_test);
+    let mut planned = plan::plan(&all.collect::<Vec<_>>(), &selection, repetitions)?;
+    if arguments.schedule.is_some() {
+        // A copy of a built-in experiment may have its name.
+        planned.retain(|planned| planned.scenario.info().group.is_some());
+    }
     check_selection(arguments, &planned)?;
     Ok(plan::on_each(planned, &arguments.kind.versions()?))
 }
 
 /// One search for each shard. Each is a repetition, and so has a seed of its own.
-pub fn searches(settings: Settings) -> Vec<Planned> {
+fn searches(settings: Settings) -> Vec<Planned> {
     // Plans refer to their scenarios until the program ends.
     let search: &'static Search = Box::leak(Box::new(Search::new(settings)));
     let shards = settings.shard.map_or(1, |shard| shard.of);
@@ -99,9 +133,7 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
     if arguments.exact && arguments.only.is_empty() && arguments.skip.is_empty() {
         return Err(Error::input("--exact requires --only or --skip"));
     }
-    if arguments.schedule.is_some()
-        && planned.iter().any(|it| it.scenario.info().name != gauntlet_experiments::custom::NAME)
-    {
+    if arguments.schedule.is_some() && planned.is_empty() {
         return Err(Error::input("--schedule runs only the experiments in its file").hint("leave out --only"));
     }
     if arguments.from.is_some() && !planned.iter().any(|it| it.scenario.may_upgrade()) {
@@ -126,9 +158,7 @@ fn without_unasked(mut system: System, mut planned: Vec<Planned>, arguments: &Ru
             true => plans(it).iter().flatten().any(|plan| !plan.promises.is_empty()),
             false => !system.contract.promises.is_empty(),
         };
-        let tests = system.deployment().into_iter().flat_map(|deployment| deployment.tests());
-        let has_test = tests.flat_map(|test| &test.scenarios).any(|part| info.name.contains(part.as_str()));
-        info.takes_long && !is_promised && !has_test
+        info.takes_long && !is_promised
     });
     let reaching = leave_out(&|_, info| info.may_reach_outside && arguments.cluster.cluster == "kubeconfig");
     system.remarks.extend(long.map(|scenarios| Finding::from(LongScenarios { scenarios })));

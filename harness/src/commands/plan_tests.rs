@@ -1,7 +1,7 @@
 //! Properties of plans, over the deployments in this repository: a contract only adds, a rerun command plans the same
 //! scenario on the same input, and `--list` is the plan.
 
-use super::plan::{RunPlan, selected};
+use super::plan::RunPlan;
 use super::rerun::rerun_command;
 use crate::cli::{Cli, Command, RunArgs};
 use clap::Parser;
@@ -52,7 +52,7 @@ fn arguments(command: &str) -> RunArgs {
 
 async fn try_plan(command: &str) -> Result<RunPlan, Error> {
     let arguments = arguments(command);
-    Box::pin(RunPlan::new(&arguments, selected(&arguments)?, arguments.cluster.cluster != "embedded")).await
+    Box::pin(RunPlan::new(&arguments, None, arguments.cluster.cluster != "embedded")).await
 }
 
 async fn plan(command: &str) -> RunPlan {

@@ -87,6 +87,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.options("--allow-host", &images.allow_host);
     words.flag("--stand-ins", arguments.stand_ins);
     words.flag("--allow-node-faults", arguments.allow_node_faults);
+    words.flag("--allow-run", arguments.allow_run);
     words.flag("--allow-host-access", arguments.allow_host_access);
     words.flag("--ideal", arguments.ideal);
     words.options("--dns-ttl", arguments.dns_ttl);
@@ -173,11 +174,13 @@ mod tests {
     fn rerunning_a_repetition_uses_the_same_seed() {
         let given = arguments("gauntlet run --only redis.failover,drain --repeat 4");
         let rerun = rerun_command(&given, Some("production"));
-        for planned_then in selected(&given).unwrap() {
+        for planned_then in selected(&given, &[]).unwrap() {
             let then = planned_then.seed(Seed(7));
             let command = rerun.scenario(&planned_then, Seed(7), None);
             let now = arguments(&command);
-            let [planned_now] = selected(&now).unwrap()[..] else { panic!("{command} runs more than one scenario") };
+            let [planned_now] = selected(&now, &[]).unwrap()[..] else {
+                panic!("{command} runs more than one scenario")
+            };
             assert_eq!(planned_now.seed(Seed(now.seed.unwrap())), then, "{command}");
             assert_eq!(planned_now.scenario.info().name, planned_then.scenario.info().name);
         }
@@ -194,7 +197,7 @@ mod tests {
     #[test]
     fn only_an_upgrade_is_rerun_with_the_previous_release() {
         let given = arguments("gauntlet run new --from old --only release.upgrade,pod.kill");
-        for planned in selected(&given).unwrap() {
+        for planned in selected(&given, &[]).unwrap() {
             let command = rerun_command(&given, None).scenario(&planned, Seed(7), None);
             assert_eq!(command.contains("--from old"), command.ends_with("release.upgrade"), "{command}");
         }
@@ -202,7 +205,7 @@ mod tests {
 
     #[test]
     fn repetitions_choose_independently() {
-        let repetitions = selected(&arguments("gauntlet run --exact --only redis.failover --repeat 20")).unwrap();
+        let repetitions = selected(&arguments("gauntlet run --exact --only redis.failover --repeat 20"), &[]).unwrap();
         let seeds: std::collections::BTreeSet<u64> =
             repetitions.iter().map(|planned| planned.seed(Seed(7)).0).collect();
         assert_eq!(seeds.len(), 20);

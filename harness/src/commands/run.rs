@@ -1,6 +1,6 @@
 //! `gauntlet run`: validates the input before anything is started, then hands over to the engine.
 
-use super::plan::{RunPlan, list, searches, selected};
+use super::plan::{RunPlan, list};
 use super::providers::{self, CommandLineProvider, Details, PreparedRun};
 use super::rerun::{redact, rerun_command, search_options, unsharded_command};
 use super::schedule;
@@ -42,7 +42,6 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         list(&arguments).await?.iter().for_each(|name| print_line(format!("{name}: test")));
         return Ok(ExitCode::Passed);
     }
-    let selected = search.map_or_else(|| selected(&arguments), |settings| Ok(searches(settings)))?;
     let details = Details {
         agent_image: arguments.agent_image.as_deref(),
         node_faults: arguments.allow_node_faults,
@@ -58,12 +57,14 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     };
     let provider = providers::choose(&arguments.cluster, &details)?;
     let summary = arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)?;
-    let RunPlan { mut system, scenarios: planned, of_all_shards } =
-        RunPlan::new(&arguments, selected, provider.pulls_images()).await?;
+    let plan = RunPlan::new(&arguments, search, provider.pulls_images()).await?;
+    plan.check_host_commands(&arguments)?;
+    let planned_tests: Vec<_> = plan.planned_tests().collect();
+    let RunPlan { mut system, scenarios: planned, of_all_shards, tests } = plan;
     let schedule = schedule::schedule(&arguments, provider.as_ref(), &planned, &system)?;
     let accepted = deployment::accepted(&system.contract, &arguments.accept)?;
     let interrupted = interrupt::token()?;
-    let prepared = PreparedRun { arguments: &arguments, system: &system, scenarios: &planned };
+    let prepared = PreparedRun { arguments: &arguments, system: &system, scenarios: &planned, tests: &planned_tests };
     let prepare = async {
         provider.prepare(prepared).await?;
         versions(&system, provider.as_ref()).await
@@ -98,7 +99,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     let version = arguments.kind.versions()?.first().copied().or(of_cluster).unwrap_or_default();
     let validator = Arc::new(ControlPlane { version, no_install: arguments.no_install });
     let options = Options {
-        known_scenarios: registry::all(),
+        known_scenarios: registry::with_tests(&tests),
         confirm_stores: gauntlet_stores::stores::confirm,
         run: id,
         rerun,

@@ -10,6 +10,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::with_default_namespace;
 use gauntlet_core::{Error, yaml};
+use gauntlet_experiments::custom::files::FOLDER as TESTS;
 use gauntlet_lint::twins;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -192,14 +193,14 @@ pub fn is_contract(file: &Path) -> bool {
     file.ends_with(gauntlet_systems::CONTRACT) && gauntlet_confinement::text_of(file).is_ok_and(has_overlays)
 }
 
-/// Lists files recursively, without hidden ones. Symlinks to folders are not followed, since they may form cycles.
+/// Lists files recursively, without hidden ones and tests. Symlinks to folders are not followed, since they may form cycles.
 pub(super) fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
     let is_hidden = |path: &Path| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'));
     let mut files = Vec::new();
     for path in gauntlet_confinement::entries(folder)?.into_iter().filter(|path| !is_hidden(path)) {
         if path.is_file() {
             files.push(path);
-        } else if path.is_dir() && !path.is_symlink() {
+        } else if path.is_dir() && !path.is_symlink() && !path.ends_with(TESTS) {
             files.extend(files_in(&path)?);
         }
     }

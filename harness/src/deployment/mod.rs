@@ -5,11 +5,11 @@
 //! - `inputs`: manifests that the command line names; [`overlays`]: those that a contract names
 //! - [`manifests`]: manifests as objects, each with its file
 //! - [`namespace`]: advice on `--namespace` for objects that set none
+//! - [`own_tests`]: the user's tests
 //! - `previous`: manifests from before an upgrade, deployed by the contract of the new ones
 //! - [`repository`]: the applications of a repository, also those of Flux and Argo CD
 //! - `requests`: the URLs of `--get`
 //! - [`revision`]: the files of a git revision
-//! - `schedule`: the experiments of `--schedule`
 //! - [`selection`]: the applications that a run deploys; `unread`: what it needs and has not read
 //! - `sources`: the files that manifests are rendered from; [`kustomization`]: those of a kustomization
 
@@ -19,11 +19,11 @@ pub mod kustomization;
 pub mod manifests;
 pub mod namespace;
 pub mod overlays;
+pub mod own_tests;
 mod previous;
 pub mod repository;
 mod requests;
 pub mod revision;
-mod schedule;
 pub mod selection;
 mod sources;
 mod unread;
@@ -71,9 +71,6 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
         let previous = previous::load(from, &system, arguments).await?;
         system.previous = Some(as_previous(previous, arguments, pulls_images).await?);
     }
-    if let Some(file) = &arguments.schedule {
-        system.contract = Arc::new(schedule::contract_with(&system, file).await?);
-    }
     requests::check(&system, &arguments.get).await?;
     let system = requests::with_urls(system, &arguments.get)?;
     let overlays = [Some(&system), system.previous.as_deref()].into_iter().flatten();
@@ -96,28 +93,10 @@ async fn as_previous(release: System, arguments: &RunArgs, pulls_images: bool) -
 /// Checks what the contract of a modelled system names outside of itself.
 ///
 /// # Errors
-/// It names a Service, a port, a Secret, a workload or a scenario that does not exist.
+/// It names a Service, a port, a Secret or a workload that does not exist.
 pub async fn check_names(system: &System) -> Result<(), Error> {
     gauntlet_proposal::check_names(overlay(&system.contract, Some(&system.overlay))?, &system.all_objects().await?)
-        .map_err(|problems| Error::input(format!("the contract cannot be used:\n{problems}")))?;
-    check_tests(system)
-}
-
-/// Checks that each name under `scenarios` of a test selects a scenario in which it can run.
-fn check_tests(system: &System) -> Result<(), Error> {
-    let infos = registry::all().into_iter().map(|scenario| scenario.info());
-    let known: Vec<&str> = infos.filter(|info| info.may_inject_faults()).map(|info| info.name).collect();
-    for test in &system.contract.tests {
-        if let Some(part) = test.scenarios.iter().find(|part| !known.iter().any(|name| name.contains(part.as_str()))) {
-            let test = test.name.as_str();
-            let part = part.as_str();
-            let error = Error::input(format!("the test {test}: no scenario with a fault has `{part}` in its name"));
-            return Err(gauntlet_core::suggest::sentence(part, known.iter().copied())
-                .into_iter()
-                .fold(error, Error::hint));
-        }
-    }
-    Ok(())
+        .map_err(|problems| Error::input(format!("the contract cannot be used:\n{problems}")))
 }
 
 /// The system with the source overlay of its first migration as the previous release. Unchanged without a migration,

@@ -7,7 +7,7 @@ fn a_copy_of_a_built_in_experiment_runs_as_a_schedule() {
     let place = Place::new();
     for scenario in ["redis.failover", "nats.peer-loss", "node.loss"] {
         std::fs::write(place.path("copy.yaml"), place.gauntlet(&["explain", scenario]).stdout).unwrap();
-        ends(&place, "run cordum --schedule copy.yaml --list", 0, "experiment.custom");
+        ends(&place, "run cordum --schedule copy.yaml --list", 0, "copy: test");
     }
 }
 
@@ -35,15 +35,52 @@ fn a_check_or_a_placeholder_that_does_not_fit_is_bad_input() {
         ("", "{faults: [{kill: [web, {each: web}]}]}", "the only target of its fault"),
         ("", "{faults: [{stop-node-of: {node: $any}}]}", "`$any` is no placeholder"),
     ] {
-        let file = format!("experiments: [{{name: own, {keys}steps: [{step}]}}]");
+        let file = format!("{{{keys}steps: [{step}]}}");
         let place = Place::with_files(&[("web.yaml", WEB), ("own.yaml", &file)]);
         let output = ends(&place, "run web.yaml --schedule own.yaml --list", 2, says);
         assert!(output.contains("own.yaml:1:"), "{output}");
     }
 }
 
+const CRASH: &str = "steps: [{faults: [{kill: web}]}]";
+
+fn each_file_beside_the_manifests_is_a_scenario_of_its_own() {
+    let place = Place::with_files(&[
+        ("app/deploy/web.yaml", WEB),
+        ("app/gauntlet-tests/crash.yaml", CRASH),
+        ("app/gauntlet-tests/scale-out.yml", "steps: [{assert: {file: objects/ready.yaml}}]"),
+        ("app/gauntlet-tests/objects/ready.yaml", "{kind: Pod, status: {phase: Running}}"),
+    ]);
+    let listed = |options: &str| place.gauntlet(&format!("run {options} --list").split(' ').collect::<Vec<_>>()).stdout;
+    for deployment in ["app", "app/deploy"] {
+        assert_eq!(listed(&format!("{deployment} --only experiment.custom")), "crash: test\nscale-out: test\n");
+    }
+    assert_eq!(listed("app --only scale-out"), "scale-out: test\n");
+    assert!(!listed("app --skip experiment.custom").contains("crash"));
+    let shards = listed("app --shard 1/2") + &listed("app --shard 2/2");
+    assert_eq!(shards.matches("crash: test").count(), 1, "{shards}");
+    ends(&place, "run app --only scale-uot", 2, "did you mean `scale-out`");
+}
+
+fn a_wrong_test_is_bad_input_with_its_file_and_line() {
+    for (name, text, says) in [
+        ("a", "steps:\n  - wait: 1s\n  - asert: {}", "a.yaml:3:"),
+        ("a", "steps: [{faults: [{kill: web}]}]\n---\nsteps:\n  - scale: {workload: wbe, replicas: 1}", "a.yaml:4:"),
+        ("a", "steps:\n  - apply: {file: none.yaml}", "a.yaml:2:"),
+        ("a", "steps:\n  - run: {command: [ls]}", "add --allow-run"),
+        ("a", "# nothing", "is empty"),
+        ("a", WEB, "keep other files in a subdirectory"),
+        ("pod.kill", CRASH, "another scenario is called pod.kill"),
+    ] {
+        let place = Place::with_files(&[("web.yaml", WEB), (&format!("gauntlet-tests/{name}.yaml"), text)]);
+        ends(&place, "run web.yaml", 2, says);
+    }
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
+        each_file_beside_the_manifests_is_a_scenario_of_its_own,
+        a_wrong_test_is_bad_input_with_its_file_and_line,
         a_copy_of_a_built_in_experiment_runs_as_a_schedule,
         explain_names_the_closest_scenario_and_those_that_are_files,
         a_check_or_a_placeholder_that_does_not_fit_is_bad_input,

@@ -115,22 +115,22 @@ experiments: [{name: crash, steps: [{faults: [{kill: web}]}]}]";
     ends(&place, "lint shop --rules-only --overlay old", 0, "no mistakes");
     ends(&place, "run shop --set name=web --from old --list", 0, "release.upgrade");
     ends(&place, "run shop --overlay old --set name=web", 2, "--set is for Helm charts");
-    let listed = ends(&place, "run shop --overlay old --list", 0, "experiment.custom");
+    let listed = ends(&place, "run shop --overlay old --list", 0, "crash: test");
     assert!(!listed.contains("release.upgrade") && !listed.contains("api.outage"), "{listed}");
 }
 
 fn a_schedule_runs_alone_and_needs_no_contract() {
-    let schedule = "experiments: [{name: crash, steps: [{faults: [{kill: web}]}]}]";
+    let schedule = "steps: [{faults: [{kill: web}]}]";
     let place =
         Place::with_files(&[("web.yaml", WEB), ("good.yaml", schedule), ("bad.yaml", &schedule.replace("web", "wb"))]);
-    let listed = ends(&place, "run web.yaml --schedule good.yaml --list", 0, "experiment.custom");
+    let listed = ends(&place, "run web.yaml --schedule good.yaml --list", 0, "good: test");
     assert!(!listed.contains("pod.kill"), "{listed}");
     ends(&place, "run web.yaml --schedule bad.yaml", 2, "bad.yaml:1:");
     ends(&place, "run web.yaml --schedule good.yaml --only pod.kill", 2, "leave out --only");
 }
 
 fn a_fault_on_something_that_its_workload_lacks_is_bad_input() {
-    let schedule = "experiments: [{name: damage, steps: [{faults: [{damage-files: {of: web, named: db}}]}]}]";
+    let schedule = "steps: [{faults: [{damage-files: {of: web, named: db}}]}]";
     let place = Place::with_files(&[("web.yaml", WEB), ("damage.yaml", schedule)]);
     ends(&place, "run web.yaml --schedule damage.yaml --list", 2, "volumeClaimTemplates");
 }

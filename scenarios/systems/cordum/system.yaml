@@ -1501,16 +1501,6 @@ procedures:
     promise: settings.reload
     overlays: [production]
 
-experiments:
-  # A replica must know its role after a power cut, also if it has only just got it (finding 55).
-  - name: power-cut-after-init
-    atStart: true
-    steps:
-      - faults: [{stop-node-of: {replica: cordum-redis}}]
-        recoversWithin: 2m
-    promise: redis.init
-    overlays: [production]
-
 renewals:
   - {commands: [kubectl rollout restart deployment -n cordum], promise: certificates.rotation, overlays: [production]}
 

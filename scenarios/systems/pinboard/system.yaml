@@ -88,38 +88,6 @@ records:
     promise: notes
     overlays: [notes]
 
-tests:
-  - name: front-page
-    container: {image: "busybox:1.36", command: [sh, -c, 'wget -q -O - http://web | grep Pinboard']}
-    when: []
-    promise: front-page
-    overlays: [notes]
-
-experiments:
-  - name: without-redis
-    steps:
-      - faults: [{calls: {from: web, to: redis, are: refused}}]
-        meanwhile: [{test: front-page}, {wait: 6s}]
-        services: [{name: web, errorsAtMost: 0%}]
-    promise: front-page
-    overlays: [notes]
-  - name: lost-server
-    steps:
-      - faults: [{kill: web}]
-        meanwhile: [{await-ready: {workload: web, within: 30s}}]
-      - faults:
-          - {calls: {from: web, to: redis, are: refused}, until: {began: crash}}
-          - {id: loss, kill: web}
-          - {id: crash, hold: {same-pod: loss}, for: 1s}
-    promise: replacement
-    overlays: [notes]
-  - name: early-power-cut
-    atStart: true
-    steps:
-      - faults: [{stop-node-of: {replica: board}}]
-    promise: primary
-    overlays: [sentinel]
-
 renewals:
   - commands: [kubectl rollout restart statefulset/bus -n pinboard]
     promise: restart

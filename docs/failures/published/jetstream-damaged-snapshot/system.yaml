@@ -21,21 +21,3 @@ stores:
     port: 4222
     endpoints: ["nats-0.nats.store.svc:4222", "nats-1.nats.store.svc:4222", "nats-2.nats.store.svc:4222"]
     promise: durability
-
-tests:
-  # Adds an entry to the log of the metadata.
-  - name: create-stream
-    container: {image: "gauntlet.test/nats:2.12.1", command: [sh, /tests/create.sh]}
-    files:
-      create.sh: |
-        name=OTHER_$RANDOM
-        body="{\"name\": \"$name\"}"
-        request() {
-          printf '%s\r\n' 'CONNECT {}' 'SUB reply 1' "PUB \$JS.API.STREAM.CREATE.$name reply ${#body}" "$body"
-          sleep 1
-        }
-        for attempt in $(seq 30); do
-          request | timeout 2 nc nats-0.nats.store.svc 4222 | grep '"created"' && exit
-        done
-        exit 1
-    when: []

@@ -1,5 +1,4 @@
-experiments:
-  - name: patroni-is-frozen
-    steps:
-      - faults:
-          - {pause: {of: {primary: postgres}, process: patroni}, for: 35s}
+name: patroni-is-frozen
+steps:
+  - faults:
+      - {pause: {of: {primary: postgres}, process: patroni}, for: 35s}

@@ -1,4 +1,3 @@
-experiments:
-  - name: all-pods-are-replaced
-    steps:
-      - faults: [{kill: {all: redis}}]
+name: all-pods-are-replaced
+steps:
+  - faults: [{kill: {all: redis}}]

@@ -1,4 +1,3 @@
-experiments:
-  - name: primary-is-cut-off
-    steps:
-      - faults: [{cut-from-peers: {primary: redis}, until: {new-primary: redis}, atMost: 30s}]
+name: primary-is-cut-off
+steps:
+  - faults: [{cut-from-peers: {primary: redis}, until: {new-primary: redis}, atMost: 30s}]

@@ -1,4 +1,3 @@
-experiments:
-  - name: primary-restarts-at-once
-    steps:
-      - faults: [{hold: {primary: redis}, for: 0s}]
+name: primary-restarts-at-once
+steps:
+  - faults: [{hold: {primary: redis}, for: 0s}]

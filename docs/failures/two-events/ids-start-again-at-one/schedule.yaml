@@ -1,7 +1,6 @@
-experiments:
-  - name: known
-    steps:
-      - faults:
-          - {id: a, hold: ids-db, for: 20s}
-          - {kill: ids-web, after: {began: a}, plus: 2s}
-    promise: works
+name: known
+steps:
+  - faults:
+      - {id: a, hold: ids-db, for: 20s}
+      - {kill: ids-web, after: {began: a}, plus: 2s}
+promise: works

@@ -1,7 +1,6 @@
-experiments:
-  - name: known
-    steps:
-      - faults:
-          - {id: a, dns-outage, for: 20s}
-          - {hold: pool-db, after: {began: a}, plus: 3s, for: 8s}
-    promise: works
+name: known
+steps:
+  - faults:
+      - {id: a, dns-outage, for: 20s}
+      - {hold: pool-db, after: {began: a}, plus: 3s, for: 8s}
+promise: works

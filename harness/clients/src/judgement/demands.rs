@@ -4,7 +4,7 @@ use super::data::promise_to_recover;
 use super::servers;
 use crate::checks::{SHORTEST_LIMIT, is_request_to};
 use crate::client::SERVICES;
-use crate::period::{Period, StatedLimits};
+use crate::period::{BETWEEN_FAULTS, Period, StatedLimits};
 use crate::{Client, Fleet, Histories, allowance};
 use gauntlet_core::checks::answers::why_late;
 use gauntlet_core::checks::findings::WithoutPods;
@@ -61,6 +61,9 @@ impl Part<'_> {
                     demands.push(Demand { pods: ctx.pod_addresses(), depends_on: stores.clone(), ..demand });
                 }
             }
+        }
+        if self.situation() == BETWEEN_FAULTS {
+            demands.retain(|demand| self.stated(demand.check.subject_name()).is_some());
         }
         let of_stores = servers::of_stores(ctx.deployment());
         let hits_only_stores =

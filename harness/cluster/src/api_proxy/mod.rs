@@ -75,19 +75,28 @@ impl<'a> Proxy<'a> {
     /// # Errors
     /// The port is not known, or the kubeconfig cannot be written.
     pub fn admit(&self, program: Confined) -> Result<Confined, Error> {
-        let address = self.listener.local_addr().with_context(|| "cannot find the port of the proxy for the API")?;
-        let kubeconfig = program.write("kubeconfig", self.kubeconfig(&format!("https://{address}")).to_string())?;
-        Ok(program.with_port(address.port()).with_variable("KUBECONFIG", kubeconfig))
+        let kubeconfig = program.write("kubeconfig", self.kubeconfig(None)?.to_string())?;
+        Ok(program.with_port(self.port()?).with_variable("KUBECONFIG", kubeconfig))
     }
 
-    fn kubeconfig(&self, server: &str) -> Value {
+    fn port(&self) -> Result<u16, Error> {
+        Ok(self.listener.local_addr().with_context(|| "cannot find the port of the proxy for the API")?.port())
+    }
+
+    /// A kubeconfig for this proxy, with a default namespace or without one.
+    ///
+    /// # Errors
+    /// The port is not known.
+    pub fn kubeconfig(&self, namespace: Option<&str>) -> Result<Value, Error> {
+        let server = format!("https://{HOST}:{}", self.port()?);
+        let context = json!({"cluster": "run", "user": "run", "namespace": namespace.unwrap_or_default()});
         let cluster = json!({"server": server, "certificate-authority-data": BASE64.encode(&self.certificate)});
-        json!({
+        Ok(json!({
             "apiVersion": "v1", "kind": "Config", "current-context": "run",
             "clusters": [{"name": "run", "cluster": cluster}],
             "users": [{"name": "run", "user": {"token": self.token}}],
-            "contexts": [{"name": "run", "context": {"cluster": "run", "user": "run"}}],
-        })
+            "contexts": [{"name": "run", "context": context}],
+        }))
     }
 
     /// The method and path of the first request that was outside of the scope.

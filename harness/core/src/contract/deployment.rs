@@ -11,7 +11,6 @@ use super::records::Records;
 use super::reference::{Ref, exists};
 use super::store::{RestoreStep, Store};
 use super::tokens::TokenCheck;
-use super::user_test::UserTest;
 use super::workload::{Security, WorkloadEntry};
 use crate::expectation::Expectation;
 use crate::manifests::endpoint::Endpoint;
@@ -115,7 +114,6 @@ impl<'a> Deployment<'a> {
         quorums: |c| &c.quorums => Quorum;
         pipelines: |c| &c.pipelines => Pipeline;
         records: |c| &c.records => Records;
-        tests: |c| &c.tests => UserTest;
         endpoints: |c| &c.endpoints => Serving;
         certificates: |c| &c.prerequisites.certificates => Certificate;
         secrets: |c| &c.prerequisites.secrets => Secret;

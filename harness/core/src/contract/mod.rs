@@ -14,7 +14,6 @@
 //! - [`cause`]: a mistake in one object; [`command`]: commands as they are printed
 //! - [`objective`]: steady state, pipeline, budgets of time and loss
 //! - [`records`]: what clients write through an HTTP API; [`request`]: the templates for that
-//! - [`user_test`]: containers that test the system around faults
 //! - [`check`]: validation: dangling references and contradictions
 //! - `defaults`: what a contract may leave out because it follows from the rest
 //! - [`deployment`]: the contract as one overlay deploys it
@@ -45,7 +44,6 @@ pub mod section;
 pub mod series;
 pub mod store;
 pub mod tokens;
-pub mod user_test;
 pub mod workload;
 
 pub use deployment::Deployment;

@@ -11,7 +11,6 @@ use super::records::Records;
 use super::reference::{OverlayFilter, Ref};
 use super::store::Store;
 use super::tokens::TokenCheck;
-use super::user_test::UserTest;
 use super::workload::{Image, Security, WorkloadEntry};
 use crate::yaml::Located;
 use serde::Deserialize;
@@ -93,9 +92,6 @@ pub struct Contract {
     /// What clients write through the system's own HTTP API during faults, and read back.
     #[serde(default)]
     pub records: Vec<Records>,
-    /// The system's own tests, which run before, during or after faults.
-    #[serde(default)]
-    pub tests: Vec<UserTest>,
     /// The requests that clients send to Services, and their limits.
     #[serde(default)]
     pub endpoints: Vec<Serving>,

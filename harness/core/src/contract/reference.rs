@@ -9,6 +9,6 @@ pub type Ref = Located<String>;
 pub type OverlayFilter = Vec<Ref>;
 
 /// Whether something that is limited to these overlays exists in `overlay`.
-pub(super) fn exists(only: &OverlayFilter, overlay: &str) -> bool {
+pub fn exists(only: &OverlayFilter, overlay: &str) -> bool {
     only.is_empty() || only.iter().any(|name| name.value == overlay)
 }

@@ -68,19 +68,16 @@ impl Contract {
         self.sections.lists.iter().find_map(|list| list.downcast_ref::<Vec<T>>()).map_or(&[], Vec::as_slice)
     }
 
-    /// The contract with the entries of another file in place of its own. That file has no other key.
-    /// [`Deployment::manifest_names`] then has only the names in that file.
+    /// The contract with the entries of another file in place of its own. [`Deployment::manifest_names`] then has only
+    /// the names in that file, and problems with them name that file.
     ///
     /// # Errors
-    /// The mistakes in that file.
-    pub fn with_entries<T: Entry>(mut self, file: &str, text: &str) -> Result<Self, Problems> {
-        let document = Document::parse(file, text).map_err(super::only)?;
-        if let Some(key) = document.keys().find(|key| key.value != T::KEY) {
-            return Err(Problems(vec![key.problem(file, format!("this file may have only the key `{}`", T::KEY))]));
-        }
+    /// The dangling references and the contradictions in that file.
+    pub fn with_entries<T: Entry>(mut self, file: &str, entries: Vec<T>) -> Result<Self, Problems> {
         self.sections.lists.retain(|list| !list.is::<Vec<T>>());
         self.sections.names.clear();
-        read::<T>(&document, &mut self).map_err(super::only)?;
+        self.origin.file = Some(file.to_owned());
+        add(entries, &mut self);
         let problems = problems_of(file, &self, validate::<T>);
         if problems.is_empty() { Ok(self) } else { Err(Problems(problems)) }
     }
@@ -100,13 +97,16 @@ impl<'a> Deployment<'a> {
 }
 
 fn read<T: Entry>(document: &Document<'_>, contract: &mut Contract) -> Result<(), Box<Problem>> {
-    let entries: Vec<T> = document.read_list(T::KEY)?;
+    add::<T>(document.read_list(T::KEY)?, contract);
+    Ok(())
+}
+
+fn add<T: Entry>(entries: Vec<T>, contract: &mut Contract) {
     contract.sections.namespaces.extend(entries.iter().filter_map(T::namespace).cloned());
     for entry in &entries {
         contract.sections.names.extend(entry.manifest_names().into_iter().map(|name| (name, entry.overlays().clone())));
     }
     contract.sections.lists.push(Arc::new(entries));
-    Ok(())
 }
 
 fn validate<T: Entry>(validation: &mut Validation<'_>) {
@@ -176,12 +176,13 @@ mod tests {
 
     #[test]
     fn the_entries_of_another_file_replace_those_of_the_contract() {
-        let with = |text| parse("alarms: [{namespace: x, promise: p}]").unwrap().with_entries::<Alarm>("other", text);
-        let contract = with("alarms: [{namespace: z, promise: p}]").unwrap();
+        let with = |text| {
+            let entries = vec![crate::yaml::parse::<Alarm>("other", text).unwrap()];
+            parse("alarms: [{namespace: x, promise: p}]").unwrap().with_entries("other", entries)
+        };
+        let contract = with("{namespace: z, promise: p}").unwrap();
         assert!(matches!(contract.entries::<Alarm>(), [only] if only.namespace.value == "z"));
-        for text in ["name: b", "alarms: [{namespace: z, promise: q}]"] {
-            assert!(with(text).unwrap_err().to_string().contains("other:1:"), "{text}");
-        }
+        assert!(with("{namespace: z, promise: q}").unwrap_err().to_string().contains("other:1:"));
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use serde::Deserializer;
 use serde::de::{DeserializeOwned, Visitor};
 
-/// The keys that a struct is parsed from. Serde tells them only to a deserializer.
+/// The keys that a struct or an enum is parsed from. Serde tells them only to a deserializer.
 pub fn field_names<T: DeserializeOwned>() -> &'static [&'static str] {
     struct Fields<'a>(&'a mut &'static [&'static str]);
 
@@ -24,9 +24,18 @@ pub fn field_names<T: DeserializeOwned>() -> &'static [&'static str] {
             self.deserialize_any(visitor)
         }
 
+        fn deserialize_enum<V: Visitor<'de>>(
+            self,
+            name: &'static str,
+            variants: &'static [&'static str],
+            visitor: V,
+        ) -> Result<V::Value, Self::Error> {
+            self.deserialize_struct(name, variants, visitor)
+        }
+
         serde::forward_to_deserialize_any! {
             bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit unit_struct
-            newtype_struct seq tuple tuple_struct map enum identifier ignored_any
+            newtype_struct seq tuple tuple_struct map identifier ignored_any
         }
     }
 

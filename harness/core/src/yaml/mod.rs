@@ -35,6 +35,15 @@ pub fn parse<T: DeserializeOwned>(file: &str, text: &str) -> Result<T, Box<Probl
     Document::parse(file, text)?.read()
 }
 
+/// Parses each document of a file into the same type. Empty documents are skipped.
+///
+/// # Errors
+/// As [`parse`].
+pub fn parse_each<T: DeserializeOwned>(file: &str, text: &str) -> Result<Vec<Located<T>>, Box<Problem>> {
+    let roots = Node::parse_each(text).map_err(|error| problem(file, &error))?;
+    roots.into_iter().map(|root| Document { file, root }.read()).collect()
+}
+
 /// A parsed document, from which any number of types can be read.
 pub struct Document<'a> {
     file: &'a str,

@@ -31,6 +31,14 @@ impl Node {
         serde_saphyr::from_str(source).map(|parsed| Self::new(parsed, &letters))
     }
 
+    /// One for each document of a file.
+    pub fn parse_each(source: &str) -> Result<Vec<Self>, serde_saphyr::Error> {
+        let source = source.trim_start_matches('\u{feff}');
+        let letters: Vec<char> = source.chars().collect();
+        let documents: Vec<Spanned<Parsed>> = serde_saphyr::from_multiple(source)?;
+        Ok(documents.into_iter().map(|parsed| Self::new(parsed, &letters)).collect())
+    }
+
     fn new(parsed: Spanned<Parsed>, source: &[char]) -> Self {
         let child = |parsed| Self::new(parsed, source);
         let content = match parsed.value {

@@ -8,7 +8,6 @@
 //! These modules belong to the last one:
 //! - `releases`: upgrades and rollbacks
 //! - `latecomers`: workloads that controllers create during a scenario
-//! - `user_tests`: the contract's `tests`, which run around faults
 //! - `controls`: the controls that scenarios share
 
 pub(crate) mod controls;
@@ -17,7 +16,6 @@ pub(crate) mod inspection;
 mod latecomers;
 mod releases;
 pub(crate) mod results;
-pub(crate) mod user_tests;
 
 pub use deployment::DeploymentContext;
 pub use inspection::InspectionContext;
@@ -46,7 +44,6 @@ pub struct ScenarioContext {
     pub(crate) rolled_out: Arc<Mutex<Option<Result<Release, StartupFailure>>>>,
     /// `None` if its cluster differs from those of other scenarios.
     pub(crate) controls: Option<Arc<controls::Controls>>,
-    pub(crate) testing: Arc<user_tests::Testing>,
     /// Whether the command line sets the number of nodes.
     pub has_given_nodes: bool,
     /// Whether the command line selects it by name. Otherwise it may run in a short form.
@@ -66,7 +63,7 @@ impl Deref for ScenarioContext {
 impl ScenarioContext {
     /// A copy of the context for the plan with this number, which begins undisturbed.
     pub(crate) fn for_subject(&self, subject: usize) -> Self {
-        let mut ctx = Self { testing: Arc::default(), ..self.clone() };
+        let mut ctx = self.clone();
         ctx.deployed_mut().release = self.deployed_release().clone();
         ctx.deployed_mut().workloads = self.current_workloads();
         ctx.inspection.subject = subject;

@@ -147,7 +147,7 @@ impl Reuse {
     pub fn used(&self, cluster: &str, scenario: Info, is_complete: bool) {
         if let Some(record) = self.record.lock().as_mut().filter(|record| record.cluster == cluster) {
             record.has_had_faults |= !scenario.disturbs_nothing;
-            if !is_complete || scenario.uninstalls {
+            if !is_complete || scenario.spends_deployment {
                 record.is_intact = false;
                 self.note_not_kept(&format!("{} may have left it in another state", scenario.name));
             }

@@ -6,7 +6,7 @@ mod promises;
 
 use crate::certificate::section::Renewal;
 use crate::drain::member_down::replicated_sets;
-use crate::experiment::file::{self, Scope};
+use crate::experiment::file;
 use crate::procedures::section::Procedure;
 use crate::schedule::{Fault, Feature, Placeholder, Schedule, SetUp, Step, StepCheck, Target};
 use crate::troubleshooting::section::Symptom;
@@ -16,20 +16,16 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Finding, Info, findings, yaml};
+use gauntlet_core::{Capability, Finding, Info, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
 use gauntlet_stores::driver::{self, placement, survey};
 use gauntlet_stores::stores::warnings;
 use index::{INDEX, Listed};
-use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 findings! {
     NoStore { store_type: &'static str } = "no-store" => format!("this overlay has no {store_type}");
 }
-
-/// The first line of every file.
-const KEY: &str = "experiments:\n";
 
 static ALL: LazyLock<Vec<BuiltIn>> =
     LazyLock::new(|| INDEX.before_backups.iter().chain(&INDEX.after_backups).map(BuiltIn::new).collect());
@@ -55,10 +51,8 @@ impl BuiltIn {
     /// # Panics
     /// A file has a mistake, which a test rules out.
     fn new(listed: &'static Listed) -> Self {
-        let files: Vec<&str> = listed.files.iter().map(|file| index::text(file).trim_start_matches(KEY)).collect();
-        let text = KEY.to_owned() + &files.join("\n");
-        let file = yaml::parse::<BTreeMap<String, Vec<Schedule>>>(&listed.name, &text);
-        let entries: Vec<Schedule> = file.expect("built-in experiments are valid").into_values().flatten().collect();
+        let text = listed.files.iter().map(|file| index::text(file)).collect::<Vec<_>>().join("---\n");
+        let entries = crate::schedule::parse(&listed.name, &text).expect("built-in experiments are valid");
         let first = entries.iter().flat_map(Schedule::faults).next().and_then(Fault::needs);
         let needs: Vec<Capability> = first.into_iter().chain(listed.also_needs.iter().copied()).collect();
         Self { listed, text, entries, needs: needs.leak() }
@@ -113,7 +107,7 @@ impl Scenario for BuiltIn {
             needs: self.needs,
             // As the last on its cluster, one that uninstalls can share that.
             cluster: set_up.filter(|_| !uninstalls).map_or(ClusterNeed::Shared, SetUp::cluster),
-            uninstalls,
+            spends_deployment: uninstalls,
             migrates: self.has_fault(|fault| matches!(fault, Fault::Migrate)),
             deadline: listed.deadline.unwrap_or(Info::USUAL.deadline),
             expected: listed.expected.unwrap_or(Info::USUAL.expected),
@@ -127,9 +121,8 @@ impl Scenario for BuiltIn {
     /// The scenario that replaces a fixed primary also warns of servers that have no replica at all.
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let is_meant = |store: &Store| self.is_for(store);
-        let scope = Scope { is_meant: &is_meant, check_input: |_| Ok(()) };
         let mut plans: Vec<Plan<'a>> =
-            self.entries.iter().flat_map(|entry| file::plans(deployment, entry, scope)).collect();
+            self.entries.iter().flat_map(|entry| file::plans(deployment, entry, &is_meant)).collect();
         if self.entries.iter().any(|entry| entry.features().contains(&Feature::FixedPrimary)) {
             plans.extend(deployment.stores().filter(|store| self.is_for(store)).flat_map(warnings::plans));
         }
@@ -193,7 +186,8 @@ mod tests {
         for scenario in all() {
             let saved = scenario.entries.iter().map(|entry| crate::schedule::print(entry, &Redactor::default()));
             for text in saved.chain([scenario.text.clone()]) {
-                let read = Contract::clone(&contract).with_entries::<Schedule>(&scenario.listed.name, &text);
+                let entries = crate::schedule::parse(&scenario.listed.name, &text).unwrap();
+                let read = Contract::clone(&contract).with_entries(&scenario.listed.name, entries);
                 assert!(read.is_ok(), "{}\n{text}", read.err().unwrap());
             }
         }

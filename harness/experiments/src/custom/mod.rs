@@ -1,33 +1,77 @@
-//! `experiment.custom`: runs the experiments that a contract describes.
+//! The tests of a user. Each is a scenario with a name of its own, and `experiment.custom` selects all of them.
+//!
+//! - [`files`]: finds and reads them
 
-use crate::experiment::file::{self, Scope};
-use crate::schedule::{Fault, Schedule, SetUp};
+pub mod files;
+
+use crate::experiment::file;
+use crate::schedule::{Action, Fault, Schedule, SetUp};
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::reference::exists;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Finding, Info, Subject, findings, suggest};
-use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use gauntlet_core::{Capability, Finding, Info, Subject, findings};
+use gauntlet_engine::{Plan, Scenario, any_of};
 use gauntlet_stores::driver::survey::may_be_replicated;
 
 findings! {
-    NoExperiments = "no-experiments" => "no contract or --schedule lists `experiments`";
+    NoTests = "no-experiments" => format!("no test in {}/ or in the contract is for this overlay", files::FOLDER);
     NoSubject { experiment: String } = "no-subject"
         => format!("no store of this overlay fits the `forEach` of the experiment {experiment}");
 }
 
 pub const NAME: &str = "experiment.custom";
 
-pub struct CustomExperiments;
+const SUMMARY: &str = "your own tests: their steps pass, no data is lost, and pods and clients recover";
 
-impl Scenario for CustomExperiments {
+/// It takes the place of the tests in the list of scenarios, and in the run of a deployment that has none.
+pub static NO_TESTS: Test = Test { name: NAME, summary: SUMMARY, entries: vec![] };
+
+/// The experiments of one file, or one entry of the contract. They run in order on one deployment.
+pub struct Test {
+    name: &'static str,
+    summary: &'static str,
+    pub entries: Vec<Schedule>,
+}
+
+impl Test {
+    /// Plans refer to their scenarios until the program ends, so it is never dropped.
+    fn new(name: &str, entries: Vec<Schedule>) -> &'static Self {
+        let description = entries.first().and_then(|entry| entry.description.as_deref()).unwrap_or(SUMMARY);
+        let summary = description.split_whitespace().collect::<Vec<_>>().join(" ").leak();
+        Box::leak(Box::new(Self { name: files::scenario_name(name).leak(), summary, entries }))
+    }
+
+    fn entries_for<'a>(&'a self, deployment: Deployment<'a>) -> impl Iterator<Item = &'a Schedule> {
+        self.entries.iter().filter(move |entry| exists(&entry.overlays, deployment.overlay_name))
+    }
+
+    /// The place of each command that it runs on this machine for the deployment, as `FILE:LINE`.
+    pub fn host_commands(&self, deployment: Deployment<'_>) -> Vec<String> {
+        let places = self.entries_for(deployment).flat_map(|entry| {
+            let commands = entry.actions().filter(|action| matches!(action.value, Action::Run(_)));
+            commands.map(|action| format!("{}:{}", entry.file, action.line))
+        });
+        places.collect()
+    }
+
+    fn set_ups(&self) -> impl Iterator<Item = SetUp> {
+        self.entries.iter().flat_map(Schedule::set_ups)
+    }
+}
+
+impl Scenario for Test {
     fn info(&self) -> Info {
         Info {
-            name: NAME,
-            summary: "the contract's own experiments: their checks hold, and pods and clients recover after each step",
+            name: self.name,
+            group: Some(NAME),
+            summary: self.summary,
             deadline: HumanDuration::from_secs(3600),
             needs_contract: false,
+            spends_deployment: self.entries.iter().any(Schedule::may_change)
+                || self.set_ups().any(|set_up| set_up == SetUp::Disposable),
             ..Info::USUAL
         }
     }
@@ -37,19 +81,19 @@ impl Scenario for CustomExperiments {
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        let mut entries: Vec<&Schedule> = deployment.entries().collect();
+        let mut entries: Vec<&Schedule> = self.entries_for(deployment).collect();
         entries.sort_by_key(|entry| {
             (!entry.set_ups().any(SetUp::is_used_up), entry.set_ups().any(|set_up| set_up == SetUp::Disposable))
         });
-        any_of(entries.into_iter().flat_map(|entry| plans(deployment, entry)), NoExperiments)
+        any_of(entries.into_iter().flat_map(|entry| plans(deployment, entry)), NoTests)
     }
 
     fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
-        deployment.entries::<Schedule>().any(|entry| entry.for_each.is_some()) && may_be_replicated(deployment, None)
+        self.entries_for(deployment).any(|entry| entry.for_each.is_some()) && may_be_replicated(deployment, None)
     }
 
     fn cluster(&self, deployment: Deployment<'_>, has_previous: bool) -> ClusterNeed {
-        let set_up = deployment.entries().flat_map(Schedule::set_ups).next();
+        let set_up = self.entries_for(deployment).flat_map(Schedule::set_ups).next();
         set_up
             .filter(|set_up| has_previous || *set_up != SetUp::PreviousRelease)
             .map_or(ClusterNeed::Shared, SetUp::cluster)
@@ -60,17 +104,17 @@ impl Scenario for CustomExperiments {
     }
 
     fn may_upgrade(&self) -> bool {
-        true
+        self.set_ups().any(|set_up| set_up == SetUp::PreviousRelease)
     }
 
-    fn further_needs(&self, deployment: Deployment<'_>) -> Vec<gauntlet_core::Capability> {
-        deployment.entries::<Schedule>().flat_map(Schedule::faults).filter_map(Fault::needs).collect()
+    fn further_needs(&self, deployment: Deployment<'_>) -> Vec<Capability> {
+        self.entries_for(deployment).flat_map(Schedule::faults).filter_map(Fault::needs).collect()
     }
 }
 
 /// A file may have experiments for several kinds of stores. One that names its store must find it.
 fn plans<'a>(deployment: Deployment<'a>, entry: &'a Schedule) -> Vec<Plan<'a>> {
-    let mut plans = file::plans(deployment, entry, Scope { is_meant: &|_| true, check_input: check_services });
+    let mut plans = file::plans(deployment, entry, &|_| true);
     if plans.is_empty() {
         let why = NoSubject { experiment: entry.name.value.clone() };
         let is_named = entry.for_each.as_ref().is_some_and(|subjects| subjects.store.name.is_some());
@@ -80,17 +124,4 @@ fn plans<'a>(deployment: Deployment<'a>, entry: &'a Schedule) -> Vec<Plan<'a>> {
         plan.subject.get_or_insert(Subject::entry(entry.name.as_str()));
     }
     plans
-}
-
-/// Checks those of all experiments, so that a mistake in the last does not wait for the others.
-fn check_services(ctx: &ScenarioContext) -> Result<(), Error> {
-    let known = || ctx.endpoints.iter().map(|endpoint| endpoint.name.as_str());
-    for entry in ctx.deployment().entries::<Schedule>() {
-        let mut names = entry.steps.iter().flat_map(|step| &step.services).map(|limits| limits.name.as_str());
-        if let Some(name) = names.find(|name| !known().any(|it| it == *name)) {
-            let error = Error::input(format!("the experiment {}: clients request no Service {name}", entry.name.value));
-            return Err(suggest::sentence(name, known()).into_iter().fold(error, Error::hint));
-        }
-    }
-    Ok(())
 }

@@ -16,7 +16,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::verdict::MissingCapability;
 use gauntlet_core::words::plural;
-use gauntlet_core::{Error, Subject, findings};
+use gauntlet_core::{Error, Subject, findings, suggest};
 use gauntlet_engine::{Plan, ScenarioContext};
 use gauntlet_stores::driver::Members;
 use gauntlet_stores::driver::replicated;
@@ -34,23 +34,13 @@ findings! {
     };
 }
 
-/// What the scenario that runs a file decides.
-#[derive(Clone, Copy)]
-pub struct Scope<'a> {
-    /// Which of the stores that the file selects are meant.
-    pub is_meant: &'a dyn Fn(&Store) -> bool,
-    /// Finds mistakes in the input that show only on a cluster, before anything is disturbed.
-    pub check_input: fn(&ScenarioContext) -> Result<(), Error>,
-}
-
-/// One plan for each subject of the experiment.
-pub fn plans<'a>(deployment: Deployment<'a>, entry: &'a Schedule, scope: Scope<'_>) -> Vec<Plan<'a>> {
-    let Scope { is_meant, check_input } = scope;
+/// One plan for each subject of the experiment. Of the stores that it selects, only those count that are meant.
+pub fn plans<'a>(deployment: Deployment<'a>, entry: &'a Schedule, is_meant: &dyn Fn(&Store) -> bool) -> Vec<Plan<'a>> {
     let plan = |store: Option<&'a Store>| match without_roles(deployment, entry) {
         Some(workload) => Plan::untestable(RolesUnknown { workload: workload.to_owned() }),
         None if entry.uses_helm() && !deployment.overlay.has_chart => Plan::untestable(NoChart),
         None => Plan::new(move |ctx| async move {
-            check_input(ctx)?;
+            check_services(ctx, entry)?;
             // The cause of a symptom is meant to make something unavailable.
             let causes_symptom = entry.faults().any(|fault| matches!(fault, Fault::CauseOf(_)));
             let lenient = causes_symptom.then(|| ctx.without_availability());
@@ -70,6 +60,15 @@ pub fn plans<'a>(deployment: Deployment<'a>, entry: &'a Schedule, scope: Scope<'
     plans.collect()
 }
 
+/// Finds a mistake in the input that shows only on a cluster, before anything is disturbed.
+fn check_services(ctx: &ScenarioContext, entry: &Schedule) -> Result<(), Error> {
+    let known = || ctx.endpoints.iter().map(|endpoint| endpoint.name.as_str());
+    let mut names = entry.limits().map(|limits| limits.name.as_str());
+    let Some(name) = names.find(|name| !known().any(|other| other == *name)) else { return Ok(()) };
+    let error = Error::input(format!("the experiment {}: clients request no Service {name}", entry.name.value));
+    Err(suggest::sentence(name, known()).into_iter().fold(error, Error::hint))
+}
+
 /// A workload with several pods whose primary the schedule needs, and that cannot be asked for it.
 fn without_roles<'a>(deployment: Deployment<'_>, entry: &'a Schedule) -> Option<&'a str> {
     let targets = entry.faults().flat_map(Fault::targets);
@@ -87,6 +86,10 @@ fn without_roles<'a>(deployment: Deployment<'_>, entry: &'a Schedule) -> Option<
 async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> Result<(), Error> {
     if !can_run(ctx, entry) || !checks::before(ctx, entry).await? {
         return Ok(());
+    }
+    ctx.redactor.learn(entry.actions().flat_map(|action| action.objects()));
+    if entry.faults().next().is_none() {
+        ctx.without_fault();
     }
     if !entry.at_start {
         ctx.sync_set_up().await?;
@@ -122,6 +125,7 @@ async fn start<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Result<Option<
     let pause_ms = entry.clients.pause.map_or(Load::USUAL.pause_ms, |pause| pause.0.as_millis() as u64);
     let load = Load { pause_ms, timeout: entry.clients.timeout.map(|timeout| timeout.0) };
     let Some(mut stage) = Stage::start(ctx, load, pinned_clients(ctx, entry)).await? else { return Ok(None) };
+    stage.file.clone_from(&entry.file);
     if is_about_quorums(entry) {
         stage.quorums = Watcher::new(floor::find(ctx, &stage.fleet).await?);
     }

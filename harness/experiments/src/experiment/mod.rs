@@ -5,7 +5,7 @@
 //! - `stage`: the clients and their control
 //! - [`placeholders`]: from a written step to its turns, with real names
 //! - `turn`: one step, from its first fault to the recovery; `terms`: how it is worded and judged
-//! - `actions`: what happens meanwhile
+//! - `actions`: what a test does and checks; `reversals`: what reverts its changes
 //! - [`checks`]: the checks that a file can name; `store`, [`nodes`]: those of stores and of lost nodes
 //! - `moments`: how checks follow a step; `unjudged`: the checks that had nothing to judge
 //! - `injector`: acts on the cluster for the timeline
@@ -18,6 +18,7 @@ mod injector;
 mod moments;
 pub mod nodes;
 pub mod placeholders;
+mod reversals;
 mod roles;
 mod run;
 mod stage;

@@ -1,7 +1,6 @@
 //! Takes the steps of an experiment in order. A step from which the system does not recover is the last. So is one with
-//! a fault whose effect is not proven.
+//! a fault whose effect is not proven, or with an action that fails.
 
-use super::checks;
 use super::moments::{Announcer, Moment};
 use super::nodes::{self, NodeChecks};
 use super::placeholders::{self, Pending};
@@ -9,12 +8,18 @@ use super::stage::Stage;
 use super::store::{self, StoreChecks};
 use super::terms::{self, DRAINED, Terms};
 use super::turn::Turn;
+use super::{actions, checks};
 use crate::replacement::migration;
-use crate::schedule::{self, ExperimentCheck, Fault, Schedule, Step};
+use crate::schedule::{self, Action, ExperimentCheck, Fault, Schedule, Step};
 use futures::FutureExt;
+use gauntlet_chaos::test_changes::TestChanges;
+use gauntlet_clients::{BETWEEN_FAULTS, SERVED, SERVED_WITHIN};
+use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::error::WithContext;
+use gauntlet_core::event::Phase;
 use gauntlet_core::expectation::{ROLLS_BACK, UPGRADES};
-use gauntlet_core::{Error, Situation, findings};
+use gauntlet_core::yaml::Located;
+use gauntlet_core::{Check, Error, Situation, findings};
 use gauntlet_engine::ScenarioContext;
 use std::collections::VecDeque;
 
@@ -57,15 +62,69 @@ impl Run<'_, '_> {
         let running = entry.checks.iter().map(|check| follow(check.value)).collect();
         let take = async {
             announcer.announce(Moment::Before).await?;
-            let is_steady = self.take_in_order(steps.iter().cloned().collect()).await?;
+            let is_steady = self.take_and_revert(steps.iter().cloned().collect()).boxed().await?;
             announcer.announce(Moment::Recovered).await.map(|_| is_steady)
         };
         announcer.beside(running, take.boxed()).await
     }
 
+    /// Changes are reverted also after a failure, since the next experiment of the file has the same deployment.
+    async fn take_and_revert(&mut self, steps: VecDeque<Pending>) -> Result<bool, Error> {
+        let Stage { ctx, fleet, control, reversals, .. } = self.stage;
+        if !self.entry.may_change() {
+            return self.take_in_order(steps).await;
+        }
+        fleet.enter(BETWEEN_FAULTS, vec![]);
+        let mut changes = ctx.inject(TestChanges {}, control.clone()).await?;
+        self.take_in_order(steps).await?;
+        if !self.entry.services.is_empty() {
+            // The limits also cover what the last step has set in motion, such as a rollout.
+            fleet.enter(BETWEEN_FAULTS, terms::stated(&self.entry.services, self.promise));
+            ctx.wait_for_steady_state(self.steady_within()).await.ok();
+            fleet.progress(SERVED, SERVED_WITHIN).await?;
+        }
+        fleet.enter(BETWEEN_FAULTS, vec![]);
+        ctx.prove_effect(&mut changes).await;
+        ctx.phase(Phase::Heal);
+        ctx.heal(&mut changes).await?;
+        reversals.apply(ctx).await?;
+        ctx.prove_healing(changes).await;
+        ctx.phase(Phase::Recovery);
+        let has_failed_to_recover =
+            ctx.results().iter().any(|result| result.is_broken() && result.check.is(STEADY_STATE));
+        Ok(!has_failed_to_recover && ctx.check_steady_state(&self.steady_state(), self.steady_within()).await)
+    }
+
+    fn steady_state(&self) -> Check {
+        let situation = if self.entry.may_change() { BETWEEN_FAULTS } else { Situation::NoFault };
+        self.stage.ctx.check(STEADY_STATE, self.promise).when(situation)
+    }
+
+    fn steady_within(&self) -> std::time::Duration {
+        self.stage.ctx.deployment().contract.steady_state.within.0
+    }
+
+    /// Takes a step without faults. Returns whether it has passed.
+    async fn act(&self, action: &Located<Action>) -> Result<bool, Error> {
+        let stage = self.stage;
+        save(stage.ctx, self.entry)?;
+        stage.ctx.phase(Phase::Observe);
+        stage.fleet.enter(BETWEEN_FAULTS, terms::stated(&self.entry.services, self.promise));
+        actions::take(stage, action, &self.steady_state(), self.steady_within()).await
+    }
+
     async fn take_in_order(&mut self, mut queue: VecDeque<Pending>) -> Result<bool, Error> {
         let mut number = 0;
+        let mut has_acted = false;
         while let Some(pending) = queue.pop_front() {
+            if let Some(action) = pending.step.action() {
+                if !self.act(action).boxed().await? {
+                    // Nothing suggests that the clients have suffered.
+                    return Ok(true);
+                }
+                has_acted = true;
+                continue;
+            }
             if pending.step.placeholder().is_some() {
                 let turns = placeholders::when_due(self.stage, pending).boxed().await?;
                 turns.into_iter().rev().for_each(|turn| queue.push_front(turn));
@@ -79,7 +138,7 @@ impl Run<'_, '_> {
             }
             number += 1;
         }
-        Ok(number > 0)
+        Ok(number > 0 || has_acted)
     }
 
     /// `None` if the step cannot be taken on this cluster, which a remark says.

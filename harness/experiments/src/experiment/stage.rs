@@ -1,5 +1,6 @@
 //! The clients of an experiment, from their control to the judgement of their histories.
 
+use super::reversals::Reversals;
 use crate::drain::watch::Watcher;
 use crate::replacement::configuration::Configuration;
 use gauntlet_clients::inventories::{Course, Inventories};
@@ -23,6 +24,10 @@ pub struct Stage<'a> {
     pub quorums: Watcher<'a>,
     /// The Secrets and ConfigMaps before the first step, if one applies a release.
     pub configuration: Option<Configuration>,
+    /// The path of the experiment's file, for the results of its actions.
+    pub file: String,
+    /// What reverts the changes of its actions.
+    pub(super) reversals: Reversals,
     inventories: Inventories<'a>,
     judgements: Mutex<Vec<Judgement>>,
     /// The number of faults of earlier experiments in the same scenario.
@@ -45,6 +50,8 @@ impl<'a> Stage<'a> {
             control,
             quorums,
             configuration: None,
+            file: String::new(),
+            reversals: Reversals::default(),
             inventories,
             judgements: Mutex::default(),
             earlier_faults: ctx.fault_intervals().len(),

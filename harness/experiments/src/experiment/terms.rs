@@ -53,12 +53,6 @@ pub struct Terms {
 
 impl Terms {
     pub fn new(deployment: Deployment<'_>, step: &Step, promise: &str, situation: Situation) -> Self {
-        let stated = |limits: &Limits| StatedLimits {
-            subject: limits.name.value.clone(),
-            promise: promise.to_owned(),
-            unavailable_at_most: limits.unavailable_at_most.map(|limit| limit.0),
-            errors_at_most: limits.errors_at_most,
-        };
         let steady_within = deployment.contract.steady_state.within;
         Self {
             promise: promise.to_owned(),
@@ -67,7 +61,7 @@ impl Terms {
             // A drain that waits for a member also waits for its start.
             drains_within: if situation == MEMBER_DOWN { EMPTY_WITHIN.max(steady_within.0) } else { EMPTY_WITHIN },
             situation,
-            limits: step.services.iter().map(stated).collect(),
+            limits: stated(&step.services, promise),
             victims: BTreeMap::new(),
             may_skip_faults: false,
         }
@@ -86,6 +80,17 @@ impl Terms {
         self.recovers_within = objective.within.0;
         self.drains_within = objective.within.0;
     }
+}
+
+/// The limits of a file, as the judge takes them.
+pub(super) fn stated(services: &[Limits], promise: &str) -> Vec<StatedLimits> {
+    let stated = |limits: &Limits| StatedLimits {
+        subject: limits.name.value.clone(),
+        promise: promise.to_owned(),
+        unavailable_at_most: limits.unavailable_at_most.map(|limit| limit.0),
+        errors_at_most: limits.errors_at_most,
+    };
+    services.iter().map(stated).collect()
 }
 
 /// The situation of a step whose checks or whose `placeholder` say what it is about. Other steps have only a number.

@@ -1,4 +1,4 @@
-//! Takes one step: its timeline beside its checks and the contract's tests, and then the recovery.
+//! Takes one step: its timeline beside its checks and its actions, and then the recovery.
 
 use super::actions;
 use super::injector::LiveInjector;
@@ -119,16 +119,16 @@ impl Turn<'_> {
 
     async fn play(&self, checks: &Announcer) -> Result<Played, Error> {
         let ctx = self.stage.ctx;
-        let tests = ctx.begin_tests(!self.step.faults.iter().any(|timed| timed.fault.is_api_outage())).await?;
         let injector = LiveInjector::new(self.stage, self.step, self.number, &self.terms, self.steady_state()).await?;
         let timeline = Timeline::new(self.step, &injector);
         ctx.phase(Phase::Inject);
         let observe = async {
             if !timeline.await_opening().await {
-                return ctx.abandon_tests(tests).await.map(|()| 0);
+                return Ok(0);
             }
             let effective_us = now_us();
-            ctx.observe_beside(tests, self.observe(checks, &timeline)).await.map(|()| effective_us)
+            ctx.phase(Phase::Observe);
+            self.observe(checks, &timeline).await.map(|()| effective_us)
         };
         let ended = try_join(timeline.play(), Box::pin(observe)).await;
         if let Err(error) = &ended {
@@ -152,6 +152,7 @@ impl Turn<'_> {
         for action in &self.step.meanwhile {
             if !actions::take(self.stage, action, &self.steady_state(), self.terms.recovers_within).await? {
                 checks.fail();
+                break;
             }
         }
         // The healing may undo what keeps a client from being served, for example the commands of a procedure.
@@ -188,7 +189,7 @@ impl Turn<'_> {
     }
 
     fn awaits_steady(&self) -> bool {
-        matches!(self.step.meanwhile.last(), Some(Action::AwaitSteady))
+        self.step.meanwhile.last().is_some_and(|action| matches!(action.value, Action::AwaitSteady))
     }
 
     /// # Errors

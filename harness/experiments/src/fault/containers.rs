@@ -25,7 +25,7 @@ pub(super) fn paused(site: Site<'_>, settings: &Pause) -> Vec<PauseProcess> {
 }
 
 /// The one that the target or the model names, or else the first.
-fn main_container(ctx: &ScenarioContext, victim: &Victim) -> String {
+pub fn main_container(ctx: &ScenarioContext, victim: &Victim) -> String {
     if let Some(container) = &victim.container {
         return container.clone();
     }

@@ -22,6 +22,7 @@ pub mod victims;
 pub mod volumes;
 
 pub use aim::{Aim, Site};
+pub use containers::main_container;
 pub use injection::{Injection, Work};
 pub use settings::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Pause, Sidecar};
 pub use target::{Target, Targets};

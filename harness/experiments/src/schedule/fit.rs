@@ -3,7 +3,7 @@
 use super::Schedule;
 use super::check::{ExperimentCheck, Precondition, StepCheck, name};
 use super::loss::Loss;
-use super::step::{Action, Step};
+use super::step::Step;
 use super::subject::{Feature, STORE, StoreFilter};
 use super::timing::TimedFault;
 use crate::fault::Fault;
@@ -39,7 +39,7 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
         );
     }
     for step in &entry.steps {
-        let mut awaited = step.meanwhile.iter().filter_map(Action::workload);
+        let mut awaited = step.meanwhile.iter().filter_map(|action| action.workload());
         if let Some(name) = awaited.find(|name| entry.for_each.is_none() && name.value == STORE) {
             validation.add(name, NEEDS_FOR_EACH);
         }

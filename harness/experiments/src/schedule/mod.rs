@@ -2,13 +2,16 @@
 //! same ones, and nothing here touches a cluster.
 //!
 //! - `timing`: when a [fault](crate::fault) begins and ends; `placeholder`: targets that a deployment decides
-//! - `step`: faults that overlap, and what happens meanwhile
+//! - `step`: faults that overlap; `action`: what a test does and checks, alone or meanwhile
 //! - `subject`: the stores for which it runs; `check`: what is checked of them; `loss`: what a step takes from them
-//! - `order`: which moments of a step precede which; `validation`, `fit`: what cannot be run or judged
+//! - `order`: which moments of a step precede which
+//! - `validation`, `action_validation`, `fit`: what cannot be run or judged
 //! - `set_up`: what an experiment needs of its cluster
 //! - `printing`: a schedule as YAML
 //! - [`timeline`]: begins and ends the faults of a step, on any cluster
 
+mod action;
+mod action_validation;
 mod check;
 mod fit;
 mod loss;
@@ -23,12 +26,13 @@ mod timing;
 mod validation;
 
 pub use crate::fault::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Fault, Pause, Sidecar, Target, Targets};
+pub use action::{Action, Change, Exec, ExpectedOutput, Http, PatchType, Patience};
 pub use check::{ExperimentCheck, Precondition, StepCheck, name as name_of_check};
 pub use loss::Loss;
 pub use placeholder::Placeholder;
 pub use printing::print;
 pub use set_up::SetUp;
-pub use step::{Action, Limits, Step};
+pub use step::{Limits, Step};
 pub use subject::{Feature, ForEach, STORE, StoreFilter};
 pub use timing::{Condition, TimedFault, Timing};
 
@@ -36,18 +40,20 @@ use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::model::ManifestName;
 use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
-use gauntlet_core::contract::user_test::passes_own_tests;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation;
-use gauntlet_core::yaml::Located;
+use gauntlet_core::problem::Problem;
+use gauntlet_core::yaml::{self, Located};
 use serde::{Deserialize, Serialize};
+use std::path::Path;
 
-/// Steps of faults under the load of all clients. After each step, pods and clients must recover.
+/// Steps under the load of all clients. After each step with faults and at the end, pods and clients must recover.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(rename = "Experiment")]
 pub struct Schedule {
-    /// The name in reports.
+    /// The name in reports. In a file it defaults to the name of the file.
+    #[serde(default = "no_name")]
     pub name: Located<String>,
     /// What happens and what must hold, for readers of the file.
     pub description: Option<String>,
@@ -65,8 +71,12 @@ pub struct Schedule {
     /// It runs first, on a deployment that has just started and whose writes may not be on disk yet.
     #[serde(default)]
     pub at_start: bool,
-    /// The steps, in order.
+    /// The steps, in order. Each has `faults`, or is one action.
+    #[schemars(schema_with = "step::schema")]
     pub steps: Vec<Step>,
+    /// Limits for Services during the steps without faults. Other Services may be unavailable then.
+    #[serde(default)]
+    pub services: Vec<Limits>,
     /// The id of the promise or the expectation that this entry is checked for. The default is the promise that the
     /// store outlasts the loss of a member, and without a store a built-in expectation.
     #[serde(default = "passes_own_tests")]
@@ -74,6 +84,17 @@ pub struct Schedule {
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: OverlayFilter,
+    /// The path of the file in which it is written.
+    #[serde(skip)]
+    pub file: String,
+}
+
+fn no_name() -> Located<String> {
+    Located::nowhere(String::new())
+}
+
+fn passes_own_tests() -> Ref {
+    Located::nowhere(expectation::PASSES_OWN_TESTS.id.to_owned())
 }
 
 /// The load of an experiment. It always has all clients.
@@ -99,6 +120,8 @@ impl Schedule {
             checks: vec![],
             at_start: false,
             steps,
+            services: vec![],
+            file: String::new(),
             promise: passes_own_tests(),
             overlays: OverlayFilter::default(),
         }
@@ -121,6 +144,21 @@ impl Schedule {
         self.for_each.as_ref().map_or(&[], |subjects| &subjects.store.has)
     }
 
+    /// The actions of all steps.
+    pub fn actions(&self) -> impl Iterator<Item = &Located<Action>> {
+        self.steps.iter().flat_map(|step| &step.meanwhile)
+    }
+
+    /// Whether the deployment may be different afterwards, although all faults are healed.
+    pub fn may_change(&self) -> bool {
+        self.actions().any(|action| action.may_change())
+    }
+
+    /// Its own limits for Services, and those of its steps.
+    pub fn limits(&self) -> impl Iterator<Item = &Limits> {
+        self.steps.iter().flat_map(|step| &step.services).chain(&self.services)
+    }
+
     /// The faults of all steps.
     pub fn faults(&self) -> impl Iterator<Item = &Fault> {
         self.steps.iter().flat_map(|step| &step.faults).map(|timed| &timed.fault)
@@ -129,7 +167,7 @@ impl Schedule {
 
 impl Entry for Schedule {
     const KEY: &'static str = "experiments";
-    const DESCRIPTION: &'static str = "The system's own experiments, which combine faults, waits and checks.";
+    const DESCRIPTION: &'static str = "Tests that are written here in place of a file. Each needs a `name`.";
 
     fn promise(&self) -> Option<&Ref> {
         Some(&self.promise).filter(|id| id.is_written() && expectation::ALL.iter().all(|known| known.id != id.value))
@@ -157,17 +195,29 @@ impl Entry for Schedule {
                     }
                 }
             }
-            names.extend(step.meanwhile.iter().filter_map(Action::workload).map(|name| workload_name(name, name)));
-            names.extend(step.services.iter().map(|limits| ManifestName::Endpoint(limits.name.clone())));
         }
+        for action in self.actions() {
+            names.extend(action.workload().map(|name| workload_name(name, name)));
+            if let Action::Exec(exec) = &action.value {
+                names.extend(exec.pods.0.iter().filter_map(Target::workload).map(|name| workload_name(name, action)));
+            }
+        }
+        names.extend(self.limits().map(|limits| ManifestName::Endpoint(limits.name.clone())));
         names.retain(|name| !is_placeholder(name));
         names
     }
 
     fn validate(&self, validation: &mut Validation<'_>) {
         validation.not_empty(&self.name);
-        if self.steps.is_empty() || self.steps.iter().any(|step| step.faults.is_empty()) {
-            validation.add(&self.name, "an experiment needs steps, each with a fault");
+        if self.faults().next().is_none() && self.actions().all(|action| matches!(action.value, Action::Wait(_))) {
+            validation.add(&self.name, "an experiment needs steps that do or check something");
+        }
+        if !self.services.is_empty() && !(self.may_change() && self.steps.iter().any(|step| step.faults.is_empty())) {
+            validation
+                .add(&self.name, "`services` needs a step that changes something; a step with faults has its own");
+        }
+        for limits in self.limits().filter(|own| own.errors_at_most.is_none() && own.unavailable_at_most.is_none()) {
+            validation.add(&limits.name, "the Service needs `errorsAtMost` or `unavailableAtMost`");
         }
         if self.clients.pause.is_some_and(|pause| !(10..=500).contains(&pause.0.as_millis())) {
             validation.add(&self.name, "`clients.pause` is from 10ms to 500ms");
@@ -175,10 +225,24 @@ impl Entry for Schedule {
         if self.clients.timeout.is_some_and(|timeout| !(1..=120).contains(&timeout.0.as_secs())) {
             validation.add(&self.name, "`clients.timeout` is from 1s to 2m");
         }
-        self.steps.iter().for_each(|step| validation::check(step, &self.name, validation));
+        self.steps.iter().for_each(|step| validation::check(step, validation));
         fit::check(self, validation);
         set_up::check(self, validation);
     }
+}
+
+/// The experiments of a file, one for each of its documents.
+///
+/// # Errors
+/// The first mistake of its syntax or its keys.
+pub fn parse(file: &str, text: &str) -> Result<Vec<Schedule>, Box<Problem>> {
+    let stem = Path::new(file).file_stem().unwrap_or_default().to_string_lossy();
+    let complete = |Located { value, line, column }: Located<Schedule>| Schedule {
+        name: if value.name.is_written() { value.name } else { Located { value: stem.to_string(), line, column } },
+        file: file.to_owned(),
+        ..value
+    };
+    Ok(yaml::parse_each(file, text)?.into_iter().map(complete).collect())
 }
 
 /// A placeholder is no name in the manifests.

@@ -1,15 +1,15 @@
-//! Writes a schedule as a contract has it, with one line for each fault.
+//! Writes an experiment as a file, with one line for each fault and each action.
 
-use super::{Clients, Schedule};
+use super::{Action, Clients, Schedule};
 use gauntlet_core::Redactor;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::PASSES_OWN_TESTS;
 use gauntlet_proposal::flow;
 use serde_json::{Value, json};
 
-/// The key `experiments` with one entry. The secrets in a `mistake` are redacted.
+/// The secrets in the objects of actions and of a `mistake` are redacted.
 pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
-    let mut lines = vec!["experiments:".to_owned(), format!("  - name: {}", flow(&json!(entry.name)))];
+    let mut lines = vec![format!("name: {}", flow(&json!(entry.name)))];
     let mut keys = json!({
         "description": entry.description,
         "forEach": entry.for_each,
@@ -18,12 +18,17 @@ pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
         "clients": (entry.clients != Clients::default()).then_some(&entry.clients),
         "before": entry.before,
         "checks": entry.checks,
+        "services": entry.services,
     });
     shorten(&mut keys);
-    lines.extend(keys.as_object().into_iter().flatten().map(|(key, value)| format!("    {key}: {}", flow(value))));
-    lines.push("    steps:".to_owned());
+    lines.extend(keys.as_object().into_iter().flatten().map(|(key, value)| format!("{key}: {}", flow(value))));
+    lines.push("steps:".to_owned());
     for step in &entry.steps {
-        lines.push("      - faults:".to_owned());
+        if let Some(action) = step.action() {
+            lines.push(format!("  - {}", flow(&written(action, redactor))));
+            continue;
+        }
+        lines.push("  - faults:".to_owned());
         for timed in &step.faults {
             // The key of a fault without a target has no value, and must stay.
             let mut fault = json!(timed);
@@ -33,14 +38,42 @@ pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
             if let Some(mistake) = fault.get_mut("mistake") {
                 redact(mistake, redactor);
             }
-            lines.push(format!("          - {}", flow(&fault)));
+            lines.push(format!("      - {}", flow(&fault)));
         }
         let mut keys = json!(step);
         shorten(&mut keys);
+        if !step.meanwhile.is_empty() {
+            keys["meanwhile"] = step.meanwhile.iter().map(|action| written(action, redactor)).collect();
+        }
         let others = keys.as_object().into_iter().flatten().filter(|(key, _)| *key != "faults");
-        lines.extend(others.map(|(key, value)| format!("        {key}: {}", flow(value))));
+        lines.extend(others.map(|(key, value)| format!("    {key}: {}", flow(value))));
     }
     lines.join("\n") + "\n"
+}
+
+/// Objects, bodies and expectations keep their empty values, which have a meaning there.
+fn written(action: &Action, redactor: &Redactor) -> Value {
+    let mut action = action.clone();
+    let objects: Value = action.objects().iter().map(|object| redactor.object(object.clone())).collect();
+    if let Some((resource, _)) = action.source_mut() {
+        *resource = objects;
+    }
+    let mut written = json!(action);
+    for settings in written.as_object_mut().into_iter().flat_map(|keys| keys.values_mut()) {
+        let Some(keys) = settings.as_object_mut() else {
+            shorten(settings);
+            continue;
+        };
+        keys.retain(|_, value| !value.is_null());
+        for (key, value) in keys {
+            match (key.as_str(), value) {
+                ("expect", Value::Object(expected)) => expected.retain(|_, value| !value.is_null()),
+                ("timeout" | "throughout" | "within", time) => shorten(time),
+                _ => {}
+            }
+        }
+    }
+    written
 }
 
 /// A mistake has the fields of the object that it changes.
@@ -72,29 +105,30 @@ fn shorten(value: &mut Value) {
 mod tests {
     use super::*;
     use gauntlet_core::yaml;
-    use std::collections::BTreeMap;
 
     #[test]
     fn a_schedule_is_printed_as_it_was_read() {
-        let text = r#"experiments:
-  - name: bad-day
-    atStart: true
-    steps:
-      - faults:
-          - {cut-from-peers: {primary: db}, id: a, until: {new-primary: db}, atMost: "60s"}
-          - {kill: [web, {same-pod: a}], after: {began: a}, plus: "1500ms"}
-          - {dns-outage: null, for: "5s"}
-          - {calls: {from: web, to: db, are: {lossy: "20%"}}}
-          - {pause: {of: web}}
-          - {mistake: {kind: ConfigMap, name: web, namespace: shop, data: {url: null}}}
-        meanwhile: [await-steady, {wait: "2s"}]
-        services: [{name: web, errorsAtMost: "0.5%"}]
-      - faults:
-          - api-outage
-        recoversWithin: "120s"
+        let text = r#"name: bad-day
+atStart: true
+steps:
+  - faults:
+      - {cut-from-peers: {primary: db}, id: a, until: {new-primary: db}, atMost: "60s"}
+      - {kill: [web, {same-pod: a}], after: {began: a}, plus: "1500ms"}
+      - {dns-outage: null, for: "5s"}
+      - {calls: {from: web, to: db, are: {lossy: "20%"}}}
+      - {pause: {of: web}}
+      - {mistake: {kind: ConfigMap, name: web, namespace: shop, data: {url: null}}}
+    meanwhile: [await-steady, {wait: "2s"}]
+    services: [{name: web, errorsAtMost: "0.5%"}]
+  - faults:
+      - api-outage
+    recoversWithin: "120s"
+  - {patch: {resource: [{kind: ConfigMap, metadata: {name: web}, data: {url: null}}]}}
+  - {exec: {in: web, command: [ls], expect: {stdout: ""}, timeout: "5s"}}
+  - await-steady
 "#;
-        let read: BTreeMap<String, Vec<Schedule>> = yaml::parse("schedule.yaml", text).unwrap();
-        assert_eq!(print(&read["experiments"][0], &Redactor::default()), text);
+        let read: Schedule = yaml::parse("schedule.yaml", text).unwrap();
+        assert_eq!(print(&read, &Redactor::default()), text);
     }
 
     #[test]

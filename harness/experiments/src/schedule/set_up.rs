@@ -1,4 +1,4 @@
-//! How a cluster has to be set up for an experiment. All experiments of an overlay share one cluster.
+//! How a cluster has to be set up for an experiment. All experiments of a file share one cluster.
 
 use super::{ExperimentCheck, Fault, Placeholder, Schedule};
 use gauntlet_core::contract::check::Validation;
@@ -44,9 +44,9 @@ impl SetUp {
     fn conflict_with(self, earlier: Self) -> Option<String> {
         if self == earlier {
             (self.is_used_up() || self == Self::Disposable)
-                .then(|| format!("the experiments of an overlay can have only one `{}`", self.key()))
+                .then(|| format!("a test can have only one `{}`", self.key()))
         } else {
-            Some(format!("the experiments of an overlay cannot have both `{}` and `{}`", earlier.key(), self.key()))
+            Some(format!("a test cannot have both `{}` and `{}`", earlier.key(), self.key()))
         }
     }
 }
@@ -66,15 +66,16 @@ impl Schedule {
     }
 }
 
-/// Reports an experiment that does not fit on one cluster with those before it.
+/// Reports an experiment that does not fit on one cluster with those before it in its file.
 pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
     let overlays = validation.overlay_names(&entry.overlays);
     let earlier = validation.contract.entries::<Schedule>().iter().take_while(|other| !std::ptr::eq(*other, entry));
+    let earlier = earlier.filter(|other| !other.file.is_empty());
     let beside = earlier.filter(|it| validation.overlay_names(&it.overlays).iter().any(|name| overlays.contains(name)));
     let mut needed: Vec<SetUp> = beside.flat_map(Schedule::set_ups).collect();
     for set_up in entry.set_ups() {
         if let Some(conflict) = needed.iter().find_map(|earlier| set_up.conflict_with(*earlier)) {
-            let hint = "they share one cluster: move one to a file of its own, and run that with --schedule";
+            let hint = "they share one cluster: move one to a file of its own";
             return validation.add_hinted(&entry.name, conflict, hint);
         }
         needed.push(set_up);
@@ -84,7 +85,7 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn experiments_of_one_overlay_must_fit_on_one_cluster() {
+    fn experiments_of_one_file_must_fit_on_one_cluster() {
         let upgrade = "steps: [{faults: [upgrade]}]";
         let fill = "steps: [{faults: [{fill-volumes-of: db}]}]";
         let start = "atStart: true, steps: [{faults: [{kill: db}]}]";
@@ -97,12 +98,12 @@ mod tests {
             (upgrade, fill, "a", "both `upgrade` and `fill-volumes-of`"),
             (start, upgrade, "a", "both `atStart` and `upgrade`"),
         ] {
-            let text = format!(
-                "name: a\noverlays: {{a: {{path: a, default: true}}, b: {{path: b}}}}\n\
-                 experiments: [{{name: one, overlays: [a], {first}}}, {{name: two, overlays: [{overlay}], {second}}}]"
-            );
-            let problems =
-                crate::systems::parse("system.yaml", &text).err().map(|it| it.to_string()).unwrap_or_default();
+            let overlays = "name: a\noverlays: {a: {path: a, default: true}, b: {path: b}}";
+            let contract = crate::systems::parse("system.yaml", overlays).unwrap();
+            let text = format!("{{overlays: [a], {first}}}\n---\n{{overlays: [{overlay}], {second}}}");
+            let entries = super::super::parse("test.yaml", &text).unwrap();
+            let problems = contract.with_entries("test.yaml", entries).err();
+            let problems = problems.map(|problems| problems.to_string()).unwrap_or_default();
             assert!(problems.contains(expected) && problems.is_empty() == expected.is_empty(), "{text}: {problems}");
         }
     }

@@ -1,27 +1,35 @@
 //! One step of a schedule: faults that may overlap, what happens while they last, and what must hold.
+//! A step without faults has one action.
 
+use super::action::Action;
 use super::check::StepCheck;
 use super::loss::Loss;
-use super::timing::TimedFault;
+use super::timing::{Resumed, TimedFault};
 use crate::fault::{Calls, Fault};
 use gauntlet_core::contract::objective::Percent;
-use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::yaml::Located;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use gauntlet_core::yaml::{Located, field_names};
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{Error, IntoDeserializer, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::fmt;
 use std::num::NonZeroU8;
+use std::sync::LazyLock;
+
+/// The keys of a step with faults.
+const STEP_KEYS: [&str; 7] = ["faults", "meanwhile", "checks", "services", "recoversWithin", "attempts", "optional"];
 
 /// Faults that may overlap. The system recovers before the next step.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[serde(remote = "Self", deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(rename = "ExperimentStep")]
 pub struct Step {
     /// By default they begin in order, and end after the last entry of `meanwhile`.
     pub faults: Vec<Located<TimedFault>>,
-    /// Waits and tests while the faults are in effect, in order.
+    /// What is done and checked while the faults are in effect, in order.
     #[serde(default)]
-    pub meanwhile: Vec<Action>,
+    pub meanwhile: Vec<Located<Action>>,
     /// What must hold beside the checks of data, availability and recovery that every step has.
     #[serde(default)]
     pub checks: Vec<Located<StepCheck>>,
@@ -53,6 +61,11 @@ impl Step {
         }
     }
 
+    /// Its one action, if it has no fault.
+    pub fn action(&self) -> Option<&Located<Action>> {
+        self.meanwhile.first().filter(|_| self.faults.is_empty())
+    }
+
     /// What its fault takes, if it has only one.
     pub fn loss(&self) -> Option<Loss> {
         if let [only] = &self.faults[..] { Loss::of(only) } else { None }
@@ -74,31 +87,77 @@ impl Step {
     }
 }
 
-/// What happens while faults are in effect.
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case", rename_all_fields = "camelCase")]
-#[schemars(rename = "ExperimentAction")]
-pub enum Action {
-    /// Lets the faults last for this time.
-    Wait(HumanDuration),
-    /// Checks that all pods of a workload, of its current template, are ready in time.
-    AwaitReady {
-        /// The workload.
-        workload: Ref,
-        /// The time limit.
-        within: HumanDuration,
-    },
-    /// Checks that the steady state returns before anything is healed. As the last entry, it also checks that every
-    /// client is served again.
-    AwaitSteady,
-    /// Runs this entry of `tests` once.
-    Test(Ref),
+/// A step without faults is written as its one action.
+impl Serialize for Step {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self.action() {
+            Some(action) => action.serialize(serializer),
+            None => Self::serialize(self, serializer),
+        }
+    }
 }
 
-impl Action {
-    pub(super) fn workload(&self) -> Option<&Ref> {
-        if let Self::AwaitReady { workload, .. } = self { Some(workload) } else { None }
+/// The first key tells the two forms apart. Serde's `untagged` would lose the positions and the reasons of mistakes.
+impl<'de> Deserialize<'de> for Step {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let Located { value, line, column } = Located::<WrittenStep>::deserialize(deserializer)?;
+        Ok(match value {
+            WrittenStep::Faults(step) => step,
+            WrittenStep::Action(value) => {
+                Self { meanwhile: vec![Located { value: *value, line, column }], ..Self::new(None::<Fault>) }
+            }
+        })
     }
+}
+
+enum WrittenStep {
+    Faults(Step),
+    Action(Box<Action>),
+}
+
+impl<'de> Deserialize<'de> for WrittenStep {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(StepVisitor)
+    }
+}
+
+struct StepVisitor;
+
+impl<'de> Visitor<'de> for StepVisitor {
+    type Value = WrittenStep;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a step, such as `faults: [{kill: web}]` or `scale: {workload: web, replicas: 3}`")
+    }
+
+    fn visit_str<E: Error>(self, word: &str) -> Result<WrittenStep, E> {
+        Deserialize::deserialize(word.into_deserializer()).map(WrittenStep::Action)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<WrittenStep, A::Error> {
+        static FIRST_KEYS: LazyLock<Vec<&str>> = LazyLock::new(|| [field_names::<Action>(), &STEP_KEYS].concat());
+        let key: String = map.next_key()?.ok_or_else(|| Error::custom("this step is empty"))?;
+        if !FIRST_KEYS.contains(&key.as_str()) {
+            return Err(Error::unknown_field(&key, &FIRST_KEYS));
+        }
+        let whole = MapAccessDeserializer::new(Resumed { key: Some(key.clone()), map: &mut map });
+        if STEP_KEYS.contains(&key.as_str()) {
+            let step = Step::deserialize(whole)?;
+            let has_fault = !step.faults.is_empty();
+            return has_fault.then_some(WrittenStep::Faults(step)).ok_or_else(|| Error::custom("`faults` is empty"));
+        }
+        let action = Deserialize::deserialize(whole)?;
+        match map.next_key::<String>()? {
+            Some(other) => Err(Error::custom(format!("`{other}` belongs under `{key}`, or in a step of its own"))),
+            None => Ok(WrittenStep::Action(action)),
+        }
+    }
+}
+
+/// The schema of an entry of `steps`.
+pub(super) fn schema(generator: &mut SchemaGenerator) -> Schema {
+    let forms = [generator.subschema_for::<Step>(), generator.subschema_for::<Action>()];
+    json_schema!({"type": "array", "items": {"anyOf": forms}})
 }
 
 /// What clients of a Service may notice.

@@ -146,7 +146,7 @@ impl<'de> Visitor<'de> for TimedFaultVisitor {
                     )));
                 }
                 _ => {
-                    let entry = OneEntry { key: Some(key), map: &mut map };
+                    let entry = Resumed { key: Some(key), map: &mut map };
                     fault = Some(Fault::deserialize(MapAccessDeserializer::new(entry))?);
                 }
             }
@@ -155,17 +155,20 @@ impl<'de> Visitor<'de> for TimedFaultVisitor {
     }
 }
 
-/// An entry of a map whose key was already read, as a map of its own.
-struct OneEntry<A> {
-    key: Option<String>,
-    map: A,
+/// A map of which one key was already read, from that key on.
+pub(super) struct Resumed<A> {
+    pub key: Option<String>,
+    pub map: A,
 }
 
-impl<'de, A: MapAccess<'de>> MapAccess<'de> for OneEntry<A> {
+impl<'de, A: MapAccess<'de>> MapAccess<'de> for Resumed<A> {
     type Error = A::Error;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, A::Error> {
-        self.key.take().map(|key| seed.deserialize(key.into_deserializer())).transpose()
+        match self.key.take() {
+            Some(key) => seed.deserialize(key.into_deserializer()).map(Some),
+            None => self.map.next_key_seed(seed),
+        }
     }
 
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, A::Error> {

@@ -1,8 +1,10 @@
 //! Finds what cannot be run in a step, before a cluster starts.
 
+use super::action::Action;
+use super::action_validation::{self, LONGEST_WAIT};
 use super::order::Moment::{Began, Ended};
 use super::placeholder::{Placeholder, is_placeholder};
-use super::step::{Action, Step};
+use super::step::Step;
 use super::timing::{Condition, TimedFault};
 use crate::fault::Target;
 use crate::fault::{Calls, CallsAre, Fault};
@@ -10,18 +12,13 @@ use crate::procedures::section::Procedure;
 use crate::troubleshooting::section::Symptom;
 use gauntlet_core::Contract;
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::yaml::Located;
 use std::time::Duration;
 
 /// The longest delay of calls.
 const LONGEST_DELAY: Duration = Duration::from_secs(600);
 
-/// Half of the time limit of an experiment.
-const LONGEST_WAIT: Duration = Duration::from_secs(1800);
-
-/// Mistakes without a place of their own are reported at the experiment's `name`.
-pub fn check(step: &Step, name: &Ref, validation: &mut Validation<'_>) {
+pub fn check(step: &Step, validation: &mut Validation<'_>) {
     for (index, timed) in step.faults.iter().enumerate() {
         if let Some(problem) = step.problem(index) {
             validation.add(timed, problem);
@@ -31,19 +28,8 @@ pub fn check(step: &Step, name: &Ref, validation: &mut Validation<'_>) {
         }
         lacking_in_contract(validation.contract, &timed.fault).into_iter().for_each(|lack| validation.add(timed, lack));
     }
-    let tests: Vec<&str> = validation.contract.tests.iter().map(|test| test.name.as_str()).collect();
     for action in &step.meanwhile {
-        match action {
-            Action::Test(test) => validation.require_known("test", test, &tests),
-            Action::AwaitReady { workload, .. } if is_placeholder(workload) => {
-                validation.add(workload, "`await-ready` needs the name of a workload; `await-steady` waits for all");
-            }
-            Action::Wait(time) if time.0 > LONGEST_WAIT => validation.add(name, "a `wait` is at most 30m"),
-            _ => {}
-        }
-    }
-    for limits in step.services.iter().filter(|it| it.errors_at_most.is_none() && it.unavailable_at_most.is_none()) {
-        validation.add(&limits.name, "the Service needs `errorsAtMost` or `unavailableAtMost`");
+        action_validation::problem(action).into_iter().for_each(|problem| validation.add(action, problem));
     }
 }
 
@@ -258,7 +244,7 @@ fn needs_api(step: &Step, outage: usize) -> bool {
     };
     step.faults[outage].timing.until.is_some()
         || !(0..step.faults.len()).all(is_apart)
-        || step.meanwhile.iter().any(|action| !matches!(action, Action::Wait(_)))
+        || step.meanwhile.iter().any(|action| !matches!(action.value, Action::Wait(_)))
 }
 
 #[cfg(test)]
@@ -307,9 +293,12 @@ mod tests {
             ("faults: [{calls: {from: web, to: web, are: reset}, for: 1s}], checks: [speed-returns]", "no `for`"),
             ("faults: [{stop-node-of: web}], checks: [synced-writes-kept]", "`{all: "),
             ("faults: [dns-outage], checks: [new-pods-start]", "a `kill`"),
-            ("faults: []", "each with a fault"),
+            ("faults: []", "`faults` is empty"),
             ("faults: [{calls: {from: web, to: web, are: {lossy: 0%}}}]", "from 1% to 100%"),
-            ("faults: [{kill: web}], meanwhile: [{test: smoke}]", "no test is called"),
+            ("scale: {workload: web, replicas: 3}", ""),
+            ("wait: 1s", "do or check something"),
+            ("asert: {}", "did you mean `assert`"),
+            ("assert: {resource: {kind: Pod}}, timeout: 1m", "`timeout` belongs under `assert`"),
             ("faults: [api-outage, {kill: web}]", "no other fault"),
             ("faults: [{kill: web}], services: [{name: web}]", "needs `errorsAtMost`"),
         ] {

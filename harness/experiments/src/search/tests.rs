@@ -169,8 +169,7 @@ impl Fake {
     /// The verdict, the description and the steps of the only finding.
     fn finding(&self) -> (&'static str, &Found, Vec<Step>) {
         let [(trial, Some(text))] = &self.reported[..] else { panic!("{} findings", self.reported.len()) };
-        let mut file: BTreeMap<String, Vec<Schedule>> = yaml::parse("found.yaml", text).unwrap();
-        let steps = file.remove("experiments").unwrap().remove(0).steps;
+        let Schedule { steps, .. } = yaml::parse("found.yaml", text).unwrap();
         (trial.verdict.word(), trial.observations.found.as_ref().unwrap(), steps)
     }
 }

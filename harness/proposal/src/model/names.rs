@@ -9,14 +9,13 @@ use gauntlet_core::contract::objective::{Pipeline, Serving, with_request_setting
 use gauntlet_core::contract::records::Records;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::request::Request;
-use gauntlet_core::contract::user_test::UserTest;
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, entrance, list};
 use gauntlet_core::problem::{Problem, Problems};
 use gauntlet_core::yaml::Located;
 use gauntlet_core::{dns, suggest};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Checks the names in the contract of a [model](super::Model) against its objects.
 ///
@@ -30,7 +29,6 @@ pub fn check_names(deployment: Deployment<'_>, objects: &[Value]) -> Result<(), 
     let names = Names { file, deployment, manifests: Manifests::new(&all), endpoints };
     let mut problems: Vec<Problem> = deployment.records().flat_map(|records| names.check_records(records)).collect();
     problems.extend(deployment.pipelines().flat_map(|pipeline| names.check_pipeline(pipeline)));
-    problems.extend(deployment.tests().flat_map(|test| names.check_test(test)));
     problems.extend(deployment.endpoints().filter_map(|entry| names.check_endpoint(entry)));
     problems.extend(deployment.manifest_names().filter_map(|name| names.check_name(name)));
     problems.sort_by_key(|problem| (problem.line, problem.column));
@@ -92,14 +90,6 @@ impl<'a> Names<'a> {
         }
         let message = format!("the Service `{}` has no port {port}", service.name());
         Some(self.problem(request, message, Some(format!("it has {}", ports.join(", ")))))
-    }
-
-    fn check_test(&self, test: &UserTest) -> Vec<Problem> {
-        let object = json!({"kind": "Pod", "metadata": {"name": "test"}, "spec": {"containers": [test.container]}});
-        let pod = Manifest { object, file: String::new() };
-        let needs = Workload::from_pod(&pod).into_iter().flat_map(|pod| pod.needs());
-        let secrets = needs.filter(|needed| needed.kind == "Secret");
-        secrets.filter_map(|it| self.check_secret(&test.name, test.namespace.as_deref(), it.name, it.key)).collect()
     }
 
     fn check_endpoint(&self, entry: &Serving) -> Option<Problem> {

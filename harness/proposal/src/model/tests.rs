@@ -67,8 +67,6 @@ fn names_that_stand_for_nothing_are_found() {
     };
     let secret =
         |name: &str, key: &str| records("web:8080", &format!("secrets: {{a: {{secret: {name}, key: {key}}}}}"));
-    let test =
-        |name: &str| format!("tests: [{{name: a, container: {{image: a, envFrom: [secretRef: {{name: {name}}}]}}}}]");
     for (entries, expected) in [
         (records("web.shop.svc:8080", ""), ""),
         (records("web-0.pods.shop.svc:9", ""), ""),
@@ -83,8 +81,6 @@ fn names_that_stand_for_nothing_are_found() {
         (secret("invented", "token"), ""),
         (secret("logn", "password"), "did you mean `login`?"),
         (secret("login", "pasword"), "the Secret `login` has no key `pasword`"),
-        (test("login"), ""),
-        (test("logn"), "system.yaml:2:16: no Secret is called `logn`"),
         ("endpoints: [{service: wbe}]".to_owned(), "no Service is called `wbe`"),
     ] {
         let model = model(&entries);

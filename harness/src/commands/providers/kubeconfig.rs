@@ -11,13 +11,11 @@ use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::ownership;
 use gauntlet_cluster::render;
 use gauntlet_core::Error;
-use gauntlet_core::contract::Deployment;
 use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_engine::folder::RunRecord;
 use gauntlet_engine::plan::{self as engine_plan, Planned};
 use gauntlet_engine::retained;
 use gauntlet_engine::system::System;
-use gauntlet_experiments::custom;
 use gauntlet_experiments::procedures::section::Procedure;
 use gauntlet_experiments::schedule::{Fault, Schedule};
 use gauntlet_provider_embedded::default_state_dir;
@@ -103,7 +101,7 @@ impl CommandLineProvider for Kubeconfig {
 
 /// What a run will do to a cluster that has other users.
 fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value]) -> consent::Plan<'a> {
-    let PreparedRun { arguments, system, scenarios } = run;
+    let PreparedRun { arguments, system, scenarios, .. } = run;
     let prerequisites = &system.contract.prerequisites;
     let deployment = system.deployment();
     let applies = |planned: &Planned| {
@@ -147,13 +145,9 @@ fn charts(system: &System) -> impl Iterator<Item = &Package> {
 /// The procedures whose commands the run executes.
 fn procedures(run: PreparedRun<'_>) -> impl Iterator<Item = &Procedure> {
     let has_scenario = |name: &str| run.scenarios.iter().any(|planned| planned.scenario.info().name == name);
-    let are_run = |deployment: &Deployment<'_>| {
-        let mut own_faults = deployment.entries::<Schedule>().flat_map(Schedule::faults);
-        let is_in_own_file =
-            has_scenario(custom::NAME) && own_faults.any(|fault| matches!(fault, Fault::RunProcedures));
-        has_scenario("procedures.printed") || is_in_own_file
-    };
-    run.system.deployment().filter(are_run).into_iter().flat_map(|deployment| deployment.entries::<Procedure>())
+    let mut own_faults = run.tests.iter().flat_map(|test| &test.entries).flat_map(Schedule::faults);
+    let are_run = has_scenario("procedures.printed") || own_faults.any(|fault| matches!(fault, Fault::RunProcedures));
+    run.system.deployment().filter(|_| are_run).into_iter().flat_map(|deployment| deployment.entries::<Procedure>())
 }
 
 /// Refuses commands whose text shows that they reach outside of the run. The others are confined when they run.

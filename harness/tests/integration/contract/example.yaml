@@ -141,17 +141,6 @@ records:
     updateAppends: true
     visibleWithin: 5s
 
-tests:
-  - name: checkout
-    container: {image: "hurl:6", args: [--test, /tests/cart.hurl]}
-    files: {cart.hurl: GET http://web.shop.svc/cart}
-    when: [before, during, after]
-    scenarios: [pod.kill]
-    namespace: shop
-    labels: {role: client}
-    within: 2m
-    promise: availability
-
 experiments:
   - name: bad-day
     atStart: false
@@ -180,6 +169,25 @@ experiments:
       - faults: [{api-outage, id: a, for: 30s}, {api-outage-after-kill: web, after: {ended: a}}]
     promise: availability
     overlays: [production]
+  - name: fast-mode
+    services: [{name: web, errorsAtMost: 0%}]
+    steps:
+      - faults: [{drain-node-of: web}]
+        meanwhile:
+          - scale: {workload: web, replicas: 5}
+          - apply: {file: objects/job.yaml}
+          - patch: {resource: {kind: ConfigMap, metadata: {name: settings}, data: {mode: fast}}, type: strategic}
+          - delete: {resource: {kind: Pod, metadata: {name: db-0}}, timeout: 1m, refused: {$contains: denied}}
+          - assert: {resource: {kind: Deployment, metadata: {name: web}, status: {readyReplicas: 5}}, timeout: 2m}
+          - error: {file: objects/failed-pod.yaml, throughout: 10s}
+          - exec: {in: {primary: db}, container: db, command: [pg_isready], timeout: 1m, retry: true}
+          - exec: {in: web, command: [cat, /etc/mode], expect: {exitCode: 0, stdout: fast, stderr: ''}, throughout: 5s}
+          - http: {url: 'http://web/cart', method: POST, headers: {X-User: ada}, body: {item: 7}, timeout: 1m, retry: true}
+          - http: {url: 'http://web/', expect: {status: 200, headers: {X-Mode: fast}, body: {$contains: Shop}}, throughout: 5s}
+          - http: {url: 'http://web:9000/', expect: {error: {$contains: refused}}}
+          - run: {command: [pytest, e2e], expect: {stdout: {$contains: passed}}, timeout: 5m, retry: true}
+          - run: {command: [./probe], throughout: 30s}
+          - wait: 10s
   - name: sentinels-then-every-server
     description: Most Sentinels are down. Then each server is replaced in turn.
     forEach: {store: {name: carts, has: [failover, sentinels], lacks: [streams]}}

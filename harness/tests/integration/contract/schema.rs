@@ -6,6 +6,7 @@ use crate::support::{assert_published, root};
 use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Contract, yaml};
+use gauntlet_experiments::schedule::Schedule;
 use gauntlet_proposal::SCHEMA_FILE;
 use gauntlet_scenarios::registry;
 use schemars::Schema;
@@ -67,6 +68,12 @@ fn the_published_schema_is_that_of_the_contract() {
     assert_published(&root().join("scenarios/systems").join(SCHEMA_FILE), &format!("{:#}\n", schema()));
 }
 
+fn the_published_schema_of_a_test_is_that_of_an_experiment() {
+    let settings = SchemaSettings::draft07().with_transform(RecursiveTransform(for_editors));
+    let schema = settings.into_generator().into_root_schema_for::<Schedule>().to_value();
+    assert_published(&root().join("scenarios/experiments/test.schema.json"), &format!("{schema:#}\n"));
+}
+
 fn bundled_contracts_name_the_schema_in_their_first_line() {
     let expected = format!("# yaml-language-server: $schema=../{SCHEMA_FILE}");
     for text in bundled() {
@@ -101,6 +108,7 @@ fn text_may_be_written_as_a_number_or_a_boolean() {
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         the_published_schema_is_that_of_the_contract,
+        the_published_schema_of_a_test_is_that_of_an_experiment,
         bundled_contracts_name_the_schema_in_their_first_line,
         every_part_of_the_schema_refuses_unknown_keys,
         text_may_be_written_as_a_number_or_a_boolean,

@@ -183,15 +183,11 @@ fn an_unknown_key_or_value_is_reported_with_all_that_are_allowed_there() {
     }
 }
 
-fn records_tests_and_experiments_that_would_verify_nothing_are_refused() {
+fn records_and_renewals_that_would_verify_nothing_are_refused() {
     let pinboard = include_str!("../../../../scenarios/systems/pinboard/system.yaml");
     for (from, to, expected) in [
         ("body: '{value}'", "body: text", "`write` must contain {value}"),
         ("get?{id}", "get?{key}", "{key} has no value here"),
-        ("command: [sh,", "comand: [sh,", "has no field `comand`"),
-        ("when: []", "files: {../x: a}", "the name of a file"),
-        ("are: refused}}]", "are: refused}}, {kill: web, for: 1s}]", "nothing to heal"),
-        ("wait: 6s", "wait: 5h", "at most 30m"),
         ("[kubectl rollout restart statefulset/bus -n pinboard]", "[]", "needs `commands`"),
     ] {
         let parsed = gauntlet_scenarios::registry::parse("system.yaml", &pinboard.replacen(from, to, 1));
@@ -212,6 +208,6 @@ pub fn tests() -> Vec<live_test::Test> {
         dangling_reference_is_reported_with_its_position,
         every_mistake_is_reported_at_once,
         an_unknown_key_or_value_is_reported_with_all_that_are_allowed_there,
-        records_tests_and_experiments_that_would_verify_nothing_are_refused,
+        records_and_renewals_that_would_verify_nothing_are_refused,
     ]
 }

@@ -24,7 +24,7 @@ const PARTS: &[Part] = &[
     Part { system: "pinboard", overlay: "notes", scenarios: "dependency.slow,disk.full" },
     Part { system: "pinboard", overlay: "reloading", scenarios: "certificate.renewal" },
     Part { system: "pinboard", overlay: "restarting", scenarios: "certificate.renewal" },
-    Part { system: "pinboard", overlay: "sentinel", scenarios: "store.partition,experiment.custom" },
+    Part { system: "pinboard", overlay: "sentinel", scenarios: "store.partition,early-power-cut" },
 ];
 
 /// A slow test that a run of the system with these options passes. Its report stays in `target/tmp/reports`.

@@ -15,7 +15,6 @@ pub(super) fn check(validation: &mut Validation<'_>) {
     stores(validation);
     ports(validation);
     pipelines(validation);
-    tests(validation);
     images(validation);
     losses(validation);
     failovers(validation);
@@ -159,34 +158,6 @@ fn images(validation: &mut Validation<'_>) {
         if !image.jobs.iter().all(fits) {
             validation
                 .add(&image.name, "`jobs` is for images that run a listener; another stand-in may only `migrate`");
-        }
-    }
-}
-
-/// The fields of a container that have a use in a pod that runs once, and has only the volume of its files.
-const CONTAINER_FIELDS: [&str; 9] =
-    ["image", "imagePullPolicy", "command", "args", "workingDir", "env", "envFrom", "resources", "securityContext"];
-
-fn tests(validation: &mut Validation<'_>) {
-    for test in &validation.contract.tests {
-        if test.container["image"].as_str().is_none_or(str::is_empty) {
-            validation.add(&test.name, "`container` needs an `image`");
-        }
-        if ["command", "args", "env", "envFrom"]
-            .iter()
-            .any(|key| !test.container[key].is_null() && !test.container[key].is_array())
-        {
-            validation.add(&test.name, "`command`, `args`, `env` and `envFrom` of `container` are lists, as in a pod");
-        }
-        let fields = test.container.as_object().into_iter().flat_map(|fields| fields.keys());
-        for field in fields.filter(|field| !CONTAINER_FIELDS.contains(&field.as_str())) {
-            let hint = format!("it may have {}", CONTAINER_FIELDS.join(", "));
-            validation.add_hinted(&test.name, format!("the container of a test has no field `{field}`"), hint);
-        }
-        let is_plain = |name: &str| name.chars().all(|it| it.is_ascii_alphanumeric() || "-_.".contains(it));
-        for name in test.files.keys().filter(|name| !is_plain(name) || name.is_empty() || name.starts_with("..")) {
-            validation
-                .add(&test.name, format!("the name of a file has only letters, digits, `-`, `_` and `.`: `{name}`"));
         }
     }
 }

@@ -38,7 +38,6 @@ fn not_empty(validation: &mut Validation<'_>) {
         .chain(c.network.iter().flat_map(|x| &x.peers).map(|x| &x.name))
         .chain(c.ingresses.iter().map(|x| &x.name))
         .chain(c.records.iter().map(|x| &x.name))
-        .chain(c.tests.iter().map(|x| &x.name))
         .chain(c.pipelines.iter().map(|x| &x.name));
     names.for_each(|name| validation.not_empty(name));
 }
@@ -48,8 +47,7 @@ fn valid_dns_names(validation: &mut Validation<'_>) {
     let c = validation.contract;
     let labels = (c.prerequisites.namespaces.iter().map(|name| ("namespace", name)))
         .chain(c.network.iter().flat_map(|x| &x.peers).map(|peer| ("peer", &peer.name)))
-        .chain(c.records.iter().map(|x| ("pod", &x.name)))
-        .chain(c.tests.iter().map(|x| ("pod", &x.name)));
+        .chain(c.records.iter().map(|x| ("pod", &x.name)));
     for (what, name) in labels.filter(|(_, name)| !dns::is_label(&name.value)) {
         refuse(validation, what, name, "lower-case letters, digits and inner dashes, at most 63 characters");
     }

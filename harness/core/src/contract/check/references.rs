@@ -30,13 +30,12 @@ type Name = (Located<String>, Vec<Ref>);
 fn unique(validation: &mut Validation<'_>) {
     let contract = validation.contract;
     let everywhere = |name: &Located<String>| (name.clone(), vec![]);
-    let tables: [(&str, Vec<Name>); 9] = [
+    let tables: [(&str, Vec<Name>); 8] = [
         ("promise", contract.promises.iter().map(|p| everywhere(&p.id)).collect()),
         ("workload", contract.workloads.iter().map(|w| (w.name.clone(), w.overlays.clone())).collect()),
         ("store", contract.stores.iter().map(|s| (s.name.clone(), s.overlays.clone())).collect()),
         ("pipeline", contract.pipelines.iter().map(|p| (p.name.clone(), p.overlays.clone())).collect()),
         ("entry of `records`", contract.records.iter().map(|r| (r.name.clone(), r.overlays.clone())).collect()),
-        ("test", contract.tests.iter().map(|t| (t.name.clone(), t.overlays.clone())).collect()),
         ("authority", contract.prerequisites.authorities.iter().map(|a| everywhere(&a.name)).collect()),
         ("security context", contract.security.iter().map(|s| everywhere(&s.name)).collect()),
         ("token", contract.tokens.iter().map(|t| (t.name.clone(), t.overlays.clone())).collect()),
@@ -73,7 +72,6 @@ fn overlays(validation: &mut Validation<'_>) {
         .chain(c.nodes.iter().map(|x| &x.overlays))
         .chain(c.pipelines.iter().map(|x| &x.overlays))
         .chain(c.records.iter().map(|x| &x.overlays))
-        .chain(c.tests.iter().map(|x| &x.overlays))
         .chain(c.endpoints.iter().map(|x| &x.overlays))
         .chain(c.promises.iter().map(|x| &x.overlays))
         .chain(c.accepted.iter().map(|x| &x.overlays))
@@ -113,7 +111,6 @@ fn promises(validation: &mut Validation<'_>) {
         .chain(c.endpoints.iter().filter_map(|x| x.promise.as_ref()));
     let required = (c.quorums.iter().map(|x| &x.promise))
         .chain(c.objects.iter().map(|x| &x.promise))
-        .chain(c.tests.iter().map(|x| &x.promise).filter(|id| id.is_written()))
         .chain(c.migrations.iter().map(|x| &x.promise))
         .chain(c.tokens.iter().map(|x| &x.promise))
         .chain(c.tokens.iter().filter_map(|x| x.identity.as_ref()).map(|x| &x.promise))

@@ -30,7 +30,6 @@ pub(super) async fn uninstalls(ctx: &ScenarioContext) -> Result<(), Error> {
     if ctx.results().iter().any(CheckResult::is_broken) {
         return Ok(());
     }
-    ctx.end_tests().await?;
     for chart in ctx.deployed_release().charts().iter().rev() {
         ctx.check_helm(Step::Uninstall, chart).await?;
     }

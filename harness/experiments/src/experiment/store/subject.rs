@@ -86,6 +86,10 @@ pub fn bound_steps(members: Members<'_>, entry: &Schedule) -> Result<Vec<Step>, 
     replace(&mut steps, &name_of_store(members));
     let mut steps: Vec<Step> =
         yaml::parse(&entry.name, &steps.to_string()).map_err(|problem| Error::harness(problem.to_string()))?;
+    let written = entry.steps.iter().flat_map(|step| &step.meanwhile);
+    for (action, written) in steps.iter_mut().flat_map(|step| &mut step.meanwhile).zip(written) {
+        action.line = written.line;
+    }
     let deployment = ctx.deployment();
     let has_objective = deployment.failover(&store.name).is_some() || deployment.consensus(&store.name).is_some();
     let is_its_time = has_objective && is_about_members(entry) && !entry.promise.is_written();

@@ -55,7 +55,7 @@ fn the_shards_of_a_search_that_finds_nothing_pass_and_name_what_they_have_not_tr
 
 /// Runs an experiment with these steps, which must pass.
 fn passes(place: &Place, deployment: &[&str], steps: &str) -> String {
-    std::fs::write(place.path("steps.yaml"), format!("experiments: [{{name: own, steps: [{steps}]}}]")).unwrap();
+    std::fs::write(place.path("steps.yaml"), format!("steps: [{steps}]")).unwrap();
     let ended = place.gauntlet(&[&["run"], deployment, &["--schedule", "steps.yaml", "--report", "own"]].concat());
     assert_says(&ended, 0, &["1 passed"]);
     let run = std::fs::read_dir(place.path("own")).unwrap().next().unwrap().unwrap().path();

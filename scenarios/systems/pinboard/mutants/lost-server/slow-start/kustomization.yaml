@@ -5,7 +5,7 @@ metadata:
   name: slow-start
   annotations:
     gauntlet.test/breaks: replacement
-    gauntlet.test/check: experiment.custom/pods-ready
+    gauntlet.test/check: lost-server/pods-ready
 resources:
   - ../../../notes
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: ready-only-with-redis
   annotations:
     gauntlet.test/breaks: front-page
-    gauntlet.test/check: experiment.custom/few-requests-fail
+    gauntlet.test/check: without-redis/few-requests-fail
 resources:
   - ../../../notes
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: front-page-is-empty
   annotations:
     gauntlet.test/breaks: front-page
-    gauntlet.test/check: experiment.custom/test-passes
+    gauntlet.test/check: without-redis/step-passes
 resources:
   - ../../../notes
 patches:

@@ -1,0 +1,115 @@
+//! Runs a command of a test on the caller's machine. It is not confined, and has the caller's environment.
+//! It also gets a kubeconfig for the run's cluster, and an address on loopback for each port of each Service.
+//!
+//! - `service_ports`: those addresses
+
+mod service_ports;
+
+use crate::access::Access;
+use crate::api_proxy::{Proxy, Scope};
+use crate::exec::Output;
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use service_ports::ServicePorts;
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::{Read, Seek, Write};
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::Duration;
+use tokio::process::Command;
+
+/// Kills its process group once its input ends, which also happens if Gauntlet is killed.
+const WATCHDOG: &str = "read -r line; kill -KILL 0";
+
+/// The most that is kept of each output.
+const LONGEST_OUTPUT: u64 = 16 << 20;
+
+pub struct HostCommand<'a> {
+    pub access: &'a Access,
+    pub run: &'a str,
+    /// Those of the deployment. On a cluster that has other users, the kubeconfig is good for no others.
+    pub namespaces: BTreeSet<String>,
+    /// The default namespace of the kubeconfig.
+    pub namespace: &'a str,
+    /// The working directory.
+    pub folder: &'a Path,
+}
+
+/// How a command has ended.
+pub struct Ended {
+    pub output: Output,
+    /// It was killed at its time limit.
+    pub is_late: bool,
+}
+
+impl HostCommand<'_> {
+    /// Runs a program with arguments. Everything that it has started is killed when it ends, or after `within`.
+    ///
+    /// # Errors
+    /// The program cannot be started, or the cluster does not answer.
+    pub async fn run(&self, program: &str, arguments: &[String], within: Duration) -> Result<Ended, Error> {
+        let scope = Scope { namespaces: self.namespaces.clone(), nodes: vec![] };
+        let proxy = Proxy::bind(self.access, self.run, self.access.is_shared.then_some(scope)).await?;
+        let ports = ServicePorts::bind(self.access, &self.namespaces, self.namespace).await?;
+        let doing = || "cannot write a kubeconfig for the command";
+        let mut kubeconfig = tempfile::NamedTempFile::new().with_context(doing)?;
+        write!(kubeconfig, "{}", proxy.kubeconfig(Some(self.namespace))?).with_context(doing)?;
+        let mut command = Command::new(program);
+        command.args(arguments).current_dir(self.folder).envs(ports.variables());
+        command.env("KUBECONFIG", kubeconfig.path()).env("NAMESPACE", self.namespace).env("PATH", path()?);
+        let ended = async { ended(command, within).await.with_context(|| format!("cannot run {program}")) };
+        proxy.serving(ports.serving(ended)).await
+    }
+}
+
+/// The caller's `PATH`, and then the folder of the `kubectl` that Gauntlet uses.
+fn path() -> Result<OsString, Error> {
+    let own = std::env::var_os("PATH").unwrap_or_default();
+    let of_kubectl = gauntlet_programs::find("kubectl").and_then(|program| program.parent().map(PathBuf::from));
+    std::env::join_paths(std::env::split_paths(&own).chain(of_kubectl)).with_context(|| "cannot extend PATH")
+}
+
+async fn ended(mut command: Command, within: Duration) -> std::io::Result<Ended> {
+    let mut watchdog = Command::new("/bin/sh").args(["-c", WATCHDOG]).stdin(Stdio::piped()).process_group(0).spawn()?;
+    let group = watchdog.id().ok_or_else(|| std::io::Error::other("its watchdog has ended"))?;
+    // Files preserve the output of a command that is killed.
+    let stdout = tempfile::tempfile()?;
+    let stderr = tempfile::tempfile()?;
+    command.stdin(Stdio::null()).stdout(stdout.try_clone()?).stderr(stderr.try_clone()?);
+    let mut child = command.process_group(group.cast_signed()).kill_on_drop(true).spawn()?;
+    let status = tokio::time::timeout(within, child.wait()).await.ok().transpose()?;
+    // This closes its input.
+    watchdog.wait().await?;
+    let code = status.and_then(|status| status.code()).unwrap_or(-1);
+    Ok(Ended { output: Output { stdout: text(stdout)?, stderr: text(stderr)?, code }, is_late: status.is_none() })
+}
+
+fn text(mut file: File) -> std::io::Result<String> {
+    let mut bytes = Vec::new();
+    file.rewind()?;
+    file.take(LONGEST_OUTPUT).read_to_end(&mut bytes)?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_late_command_keeps_its_output_and_leaves_no_process() {
+        let mut command = Command::new("sh");
+        command.args(["-c", "sleep 600 & echo $!; wait"]);
+        let Ended { output, is_late } = ended(command, Duration::from_secs(2)).await.unwrap();
+        assert!(is_late && !output.success());
+        let state = format!("/proc/{}/stat", output.stdout.trim().parse::<u32>().unwrap());
+        let is_alive = || std::fs::read_to_string(&state).is_ok_and(|line| !line.contains(") Z "));
+        let gone = async {
+            while is_alive() {
+                tokio::task::yield_now().await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(20), gone).await.unwrap();
+    }
+}

@@ -1,0 +1,92 @@
+//! Finds the tests of a deployment, and reads them with the files of objects that they name.
+
+use super::Test;
+use crate::schedule::{self, Schedule};
+use gauntlet_cluster::render;
+use gauntlet_core::problem::Problem;
+use gauntlet_core::{Contract, Error};
+use std::path::{Path, PathBuf};
+
+/// The directory of tests, beside the manifests or the contract.
+pub const FOLDER: &str = "gauntlet-tests";
+
+/// The name of a scenario is part of the names of pods.
+const LONGEST_NAME: usize = 40;
+
+/// The entries of the contract's `experiments`, and then the files in the [`FOLDER`] of each of these directories.
+///
+/// # Errors
+/// One cannot be read, or has a mistake that shows without the deployment.
+pub fn find(contract: &Contract, beside: &[PathBuf]) -> Result<Vec<&'static Test>, Error> {
+    let mut tests = Vec::new();
+    for entry in contract.entries::<Schedule>() {
+        let file = contract.origin.file.clone().unwrap_or_default();
+        tests.push(Test::new(&entry.name, vec![with_objects(Schedule { file, ..entry.clone() })?]));
+    }
+    let is_yaml = |path: &PathBuf| path.extension().is_some_and(|extension| extension == "yaml" || extension == "yml");
+    for folder in beside.iter().map(|folder| folder.join(FOLDER)).filter(|folder| folder.is_dir()) {
+        let hint = format!("each YAML file in {} is a test: keep other files in a subdirectory", folder.display());
+        for path in gauntlet_confinement::entries(&folder)?.into_iter().filter(is_yaml) {
+            let is_manifest = || render::read(&path).is_ok_and(|read| !read.objects.is_empty());
+            tests.push(read(&path).map_err(|error| if is_manifest() { error.hint(&hint) } else { error })?);
+        }
+    }
+    Ok(tests)
+}
+
+/// The test in this file, which gives it its name.
+///
+/// # Errors
+/// As [`find`].
+pub fn read(path: &Path) -> Result<&'static Test, Error> {
+    let file = path.display().to_string();
+    let text = gauntlet_confinement::text(&file, gauntlet_confinement::open(path)?)?;
+    let entries = schedule::parse(&file, &text).map_err(|problem| unusable(&problem))?;
+    if entries.is_empty() {
+        return Err(Error::input(format!("the test {file} is empty")).hint("give it `steps`, or remove it"));
+    }
+    let entries = entries.into_iter().map(with_objects).collect::<Result<_, _>>()?;
+    Ok(Test::new(&path.file_stem().unwrap_or_default().to_string_lossy(), entries))
+}
+
+fn unusable(problem: &Problem) -> Error {
+    Error::input(format!("the test cannot be used:\n{problem}"))
+}
+
+/// The experiment with the objects of each `file` as a `resource`. A step that has both is refused later.
+fn with_objects(mut entry: Schedule) -> Result<Schedule, Error> {
+    let folder = Path::new(&entry.file).parent().unwrap_or(Path::new(""));
+    for action in entry.steps.iter_mut().flat_map(|step| &mut step.meanwhile) {
+        let place = action.problem(&entry.file, "");
+        let Some((resource, file)) = action.value.source_mut() else { continue };
+        let Some(name) = file.take_if(|_| resource.is_null()) else { continue };
+        let path = folder.join(&name);
+        let text = gauntlet_confinement::text_of(&path);
+        let text = text.map_err(|error| unusable(&Problem { message: error.message, ..place }))?;
+        let objects = gauntlet_core::yaml::parse_all(&path.display().to_string(), &text);
+        *resource = objects.map_err(|problem| unusable(&problem))?.into();
+    }
+    Ok(entry)
+}
+
+/// The name in lower case, with `-` in place of what could not be in a path, an option or the name of a pod.
+pub(super) fn scenario_name(written: &str) -> String {
+    let plain = |letter: char| if letter.is_ascii_alphanumeric() || "._".contains(letter) { letter } else { '-' };
+    let name: String = written.chars().map(plain).take(LONGEST_NAME).collect();
+    let name = name.trim_matches(|letter: char| !letter.is_ascii_alphanumeric());
+    if name.is_empty() { "test".to_owned() } else { name.to_ascii_lowercase() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_name_of_a_file_becomes_one_of_a_scenario() {
+        for (written, expected) in
+            [("scale-in", "scale-in"), ("security.tls", "security.tls"), ("-My Test#2,", "my-test-2"), ("..", "test")]
+        {
+            assert_eq!(scenario_name(written), expected);
+        }
+    }
+}

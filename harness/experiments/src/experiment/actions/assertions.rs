@@ -1,0 +1,155 @@
+//! `assert` and `error`. They watch the objects, so that `throughout` sees every version of each.
+
+use super::attempts::Ending;
+use super::objects::{Selection, description};
+use crate::matching::{self, Difference};
+use crate::schedule::{Action, Patience};
+use futures::StreamExt;
+use futures::future::try_join_all;
+use gauntlet_cluster::view::watches;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::redact::REDACTED;
+use gauntlet_core::words::plural;
+use gauntlet_core::{Error, Redactor};
+use gauntlet_engine::ScenarioContext;
+use kube::ResourceExt;
+use kube::api::DynamicObject;
+use kube::runtime::WatchStreamExt;
+use kube::runtime::watcher::{self, Event};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::time::{Instant, timeout_at};
+
+/// The first list of the objects gets this long. It does not count for the time of the assertion.
+const LISTED_WITHIN: Duration = Duration::from_secs(30);
+
+/// The objects that a watch has delivered, by name.
+type Objects = BTreeMap<String, Value>;
+
+/// Watches for all objects of the action at once.
+pub(super) async fn check(ctx: &ScenarioContext, action: &Action) -> Result<Ending, Error> {
+    let is_wanted = matches!(action, Action::Assert(_));
+    let mut selections = Vec::new();
+    for written in action.objects() {
+        selections.push(Selection::new(ctx, written).await?);
+    }
+    let watches: Vec<_> =
+        selections.iter().map(|selection| watch(ctx, selection, is_wanted, action.patience())).collect();
+    Ok(try_join_all(watches).await?.into_iter().collect())
+}
+
+async fn watch(
+    ctx: &ScenarioContext,
+    selection: &Selection,
+    is_wanted: bool,
+    patience: Patience,
+) -> Result<Ending, Error> {
+    let parameters = selection.parameters();
+    let (label_selector, field_selector) = (parameters.label_selector, parameters.field_selector);
+    let config = watcher::Config { label_selector, field_selector, ..watches() };
+    let mut events = watcher::watcher(selection.api.clone(), config).default_backoff().boxed();
+    let time = patience.throughout.unwrap_or(patience.timeout);
+    let mut objects = Objects::new();
+    let mut is_complete = false;
+    let mut began = None;
+    let mut last = Err("the API does not answer".to_owned());
+    let first_deadline = Instant::now() + LISTED_WITHIN;
+    while let Ok(Some(event)) = timeout_at(began.map_or(first_deadline, |began| began + time), events.next()).await {
+        match event {
+            Ok(event) => is_complete = update(&mut objects, event),
+            Err(error) => last = Err(error.to_string()),
+        }
+        if !std::mem::take(&mut is_complete) {
+            continue;
+        }
+        let after = began.get_or_insert_with(Instant::now).elapsed();
+        match (judge(&selection.object, &objects, is_wanted, &ctx.redactor), patience.throughout) {
+            (Ok(()), None) => return Ok(Ok(())),
+            (Err(why), Some(_)) => return Ok(Err(format!("after {:.1} s, {why}", after.as_secs_f64()))),
+            (ending, _) => last = Ok(ending.map_err(|why| format!("after {}, {why}", HumanDuration(time)))),
+        }
+    }
+    if began.is_some() && last.is_err() {
+        // A watch that has resumed without a further event does not say so.
+        let now = selection.list().await?.iter().map(entry).collect();
+        return Ok(judge(&selection.object, &now, is_wanted, &ctx.redactor));
+    }
+    last.map_err(|why| Error::harness(format!("cannot watch {}: {why}", description(&selection.object))))
+}
+
+/// Returns whether the objects are complete, which they are not while they are listed.
+fn update(objects: &mut Objects, event: Event<DynamicObject>) -> bool {
+    match &event {
+        Event::Init => objects.clear(),
+        Event::InitApply(object) | Event::Apply(object) => objects.extend([entry(object)]),
+        Event::Delete(object) => drop(objects.remove(&object.name_any())),
+        Event::InitDone => {}
+    }
+    !matches!(event, Event::Init | Event::InitApply(_))
+}
+
+fn entry(object: &DynamicObject) -> (String, Value) {
+    (object.name_any(), json!(object))
+}
+
+/// Whether an object matches, or none does if none `is_wanted`. A failure shows the object that comes closest.
+fn judge(expected: &Value, objects: &Objects, is_wanted: bool, redactor: &Redactor) -> Ending {
+    let kind = expected["kind"].as_str().unwrap_or_default();
+    let mut fields = expected.clone();
+    // The items of a list have neither.
+    fields.as_object_mut().into_iter().for_each(|keys| keys.retain(|key, _| key != "kind" && key != "apiVersion"));
+    let compared = objects.iter().map(|(name, object)| (name, matching::differences(&fields, object)));
+    match compared.min_by_key(|(_, differences)| differences.len()) {
+        None if is_wanted => Err(format!("there is no {}", description(expected))),
+        Some((name, differences)) if differences.is_empty() && !is_wanted => {
+            Err(format!("{kind} {name} matches, and no object may"))
+        }
+        Some((name, differences)) if !differences.is_empty() && is_wanted => {
+            let diff = diff(kind, &differences, redactor);
+            Err(match objects.len() {
+                1 => format!("{kind} {name} does not match\n{diff}"),
+                count => format!("none of {} matches; {kind} {name} comes closest\n{diff}", plural(count, "object")),
+            })
+        }
+        _ => Ok(()),
+    }
+}
+
+fn diff(kind: &str, differences: &[Difference], redactor: &Redactor) -> String {
+    matching::diff(differences, |path, value| match kind {
+        "Secret" if path.starts_with("data") || path.starts_with("stringData") => REDACTED.to_owned(),
+        _ => redactor.text(&value.to_string()),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn assert_needs_one_object_that_matches_and_error_needs_none() {
+        let pod = |phase: &str| (phase.to_lowercase(), json!({"status": {"phase": phase}}));
+        let expected = json!({"apiVersion": "v1", "kind": "Pod", "status": {"phase": "Running"}});
+        for (phases, of_assert, of_error) in [
+            (&[][..], "there is no Pod", ""),
+            (&["Pending"], "Pod pending does not match", ""),
+            (&["Pending", "Failed"], "none of 2 objects matches", ""),
+            (&["Pending", "Running"], "", "Pod running matches"),
+        ] {
+            let objects: Objects = phases.iter().map(|phase| pod(phase)).collect();
+            for (is_wanted, says) in [(true, of_assert), (false, of_error)] {
+                let why = judge(&expected, &objects, is_wanted, &Redactor::default()).err().unwrap_or_default();
+                assert!(why.contains(says) && why.is_empty() == says.is_empty(), "{phases:?}: {why}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_diff_of_a_secret_has_no_value() {
+        let objects = Objects::from([("db".to_owned(), json!({"data": {"a": "YWN0dWFs"}}))]);
+        let expected = json!({"kind": "Secret", "data": {"a": "d2FudGVk"}});
+        let why = judge(&expected, &objects, true, &Redactor::default()).unwrap_err();
+        assert!(why.contains("data.a") && !why.contains("YWN0") && !why.contains("d2Fu"), "{why}");
+    }
+}

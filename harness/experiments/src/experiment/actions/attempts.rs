@@ -1,0 +1,76 @@
+//! Tries a command or a request once, until it passes, or throughout a time.
+
+use crate::matching;
+use crate::schedule::Patience;
+use futures::future::BoxFuture;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::words::plural;
+use gauntlet_core::{Error, Redactor};
+use serde_json::Value;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// Why an action has failed, if it has.
+pub(super) type Ending = Result<(), String>;
+
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// An attempt gets the whole `timeout`, so that the last one shows what is wrong and not only that time ran out.
+pub(super) async fn repeat<'a>(
+    patience: Patience,
+    attempt: impl Fn() -> BoxFuture<'a, Result<Ending, Error>>,
+) -> Result<Ending, Error> {
+    let began = Instant::now();
+    let mut count = 0;
+    loop {
+        let ending = attempt().await?;
+        count += 1;
+        let after = HumanDuration(Duration::from_secs(began.elapsed().as_secs()));
+        match (ending, patience.throughout) {
+            (Ok(()), Some(time)) if began.elapsed() < time => {}
+            (Err(why), Some(_)) => return Ok(Err(format!("attempt {count} failed after {after}: {why}"))),
+            (Err(_), None) if patience.retries && began.elapsed() + PAUSE < patience.timeout => {}
+            (Err(why), None) if patience.retries => {
+                return Ok(Err(format!("{} failed within {after}; the last: {why}", plural(count, "attempt"))));
+            }
+            (ending, _) => return Ok(ending),
+        }
+        sleep(PAUSE).await;
+    }
+}
+
+/// The diff, unless `actual` matches. Keys of `expected` without a value are those that the file leaves out.
+pub(super) fn compare(mut expected: Value, actual: &Value, redactor: &Redactor) -> Ending {
+    expected.as_object_mut().into_iter().for_each(|keys| keys.retain(|_, value| !value.is_null()));
+    let differences = matching::differences(&expected, actual);
+    let diff = || matching::diff(&differences, |_, value| redactor.text(&value.to_string()));
+    if differences.is_empty() { Ok(()) } else { Err(diff()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use futures::FutureExt;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    #[tokio::test(start_paused = true)]
+    async fn only_retry_forgives_a_failed_attempt() {
+        let five = Duration::from_secs(5);
+        for (retries, throughout, results, passes, attempts) in [
+            (false, None, "-+", false, 1),
+            (false, None, "+-", true, 1),
+            (true, None, "--+", true, 3),
+            (true, None, "------+", false, 5),
+            (false, Some(five), "+++-++", false, 4),
+            (false, Some(five), "++++++-", true, 6),
+        ] {
+            let count = AtomicUsize::new(0);
+            let attempt = || {
+                let has_passed = results.as_bytes()[count.fetch_add(1, Ordering::Relaxed)] == b'+';
+                async move { Ok(has_passed.then_some(()).ok_or_else(String::new)) }.boxed()
+            };
+            let ending = repeat(Patience { timeout: five, retries, throughout }, attempt).await.unwrap();
+            assert_eq!((ending.is_ok(), count.into_inner()), (passes, attempts), "{results}");
+        }
+    }
+}

@@ -1,0 +1,154 @@
+//! `apply`, `patch`, `scale` and `delete`. Each notes how it is reverted.
+
+use super::attempts::{Ending, compare};
+use super::objects::{Selection, description};
+use crate::experiment::reversals::{Reversal, await_seen};
+use crate::experiment::stage::Stage;
+use crate::fault::victims;
+use crate::schedule::{Action, Change, PatchType};
+use base64::prelude::{BASE64_STANDARD, Engine};
+use gauntlet_cluster::access::error_message;
+use gauntlet_cluster::apply::{self, NotApplied};
+use gauntlet_cluster::ownership;
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use kube::ResourceExt;
+use kube::api::{DeleteParams, DynamicObject, Patch, PatchParams};
+use serde_json::{Value, json};
+use std::time::Duration;
+
+/// The message with which the API has refused a change, if it has.
+type Refusal = Option<String>;
+
+/// Changes each object in turn.
+pub(super) async fn change(stage: &Stage<'_>, action: &Action, change: &Change) -> Result<Ending, Error> {
+    for written in action.objects() {
+        let selection = Selection::new(stage.ctx, written).await?;
+        let what = description(&selection.object);
+        let found = changeable(stage, &selection).await?;
+        let refusal = match action {
+            Action::Apply(_) if found.is_empty() => create(stage, &selection).await?,
+            _ if found.is_empty() => return Ok(Err(format!("there is no {what}"))),
+            Action::Delete(_) => delete(stage, &selection, &found).await?,
+            _ => patch(stage, &selection, &found, change.patch_type).await?,
+        };
+        let ending = match (refusal, &change.refused) {
+            (None, None) if matches!(action, Action::Delete(_)) => {
+                await_gone(stage, &selection, &found, action.patience().timeout).await
+            }
+            (None, None) => Ok(()),
+            (None, Some(_)) => Err(format!("the API has accepted the change of {what}")),
+            (Some(message), None) => Err(format!("the API has refused the change: {message}")),
+            (Some(message), Some(expected)) => {
+                compare(json!({"refused": expected}), &json!({"refused": message}), &stage.ctx.redactor)
+                    .map_err(|diff| format!("the API has refused the change for another reason\n{diff}"))
+            }
+        };
+        if ending.is_err() {
+            return Ok(ending);
+        }
+    }
+    Ok(Ok(()))
+}
+
+pub(super) async fn scale(stage: &Stage<'_>, workload: &str, replicas: u16) -> Result<Ending, Error> {
+    let workload = victims::workload(stage.ctx, workload)?;
+    if !["Deployment", "StatefulSet", "ReplicaSet", "ReplicationController"].contains(&workload.kind.as_str()) {
+        return Err(Error::input(format!("cannot scale {}, which is a {}", workload.name, workload.kind)));
+    }
+    let metadata = json!({"name": workload.name, "namespace": workload.namespace});
+    let resource = json!({"kind": workload.kind, "metadata": metadata, "spec": {"replicas": replicas}});
+    let settings = Change { resource, file: None, patch_type: None, refused: None, timeout: None };
+    change(stage, &Action::Patch(settings.clone()), &settings).await
+}
+
+/// The selected objects. On a cluster that has other users, they must be the run's.
+async fn changeable(stage: &Stage<'_>, selection: &Selection) -> Result<Vec<DynamicObject>, Error> {
+    let ctx = stage.ctx;
+    let found = selection.list().await?;
+    for object in &found {
+        let what = format!("{} {}", selection.kind(), object.name_any());
+        if !ownership::may_change(ctx.access(), &ctx.run, object)
+            .await
+            .with_context(|| format!("cannot read {what}"))?
+        {
+            return Err(Error::input(format!("{what} is not changed, since it does not belong to this run")));
+        }
+    }
+    Ok(found)
+}
+
+async fn create(stage: &Stage<'_>, selection: &Selection) -> Result<Refusal, Error> {
+    let ctx = stage.ctx;
+    match apply::apply_or_refusals(ctx.access(), &ctx.run, vec![selection.object.clone()]).await {
+        Ok(_) => stage.reversals.add(&selection.api, selection.name().unwrap_or_default(), Reversal::Delete),
+        Err(NotApplied::Refused { refusals, .. }) => return Ok(refusals.into_iter().next().map(|first| first.message)),
+        Err(NotApplied::Error(error)) => return Err(error),
+    }
+    Ok(None)
+}
+
+async fn patch(
+    stage: &Stage<'_>,
+    selection: &Selection,
+    found: &[DynamicObject],
+    patch_type: Option<PatchType>,
+) -> Result<Refusal, Error> {
+    let fields = with_encoded_data(selection.object.clone());
+    let patch =
+        if patch_type == Some(PatchType::Strategic) { Patch::Strategic(&fields) } else { Patch::Merge(&fields) };
+    let parameters = PatchParams::default().validation_strict();
+    for before in found {
+        match selection.api.patch(&before.name_any(), &parameters, &patch).await {
+            Ok(changed) => await_seen(stage.ctx, &changed).await,
+            Err(error) => return refusal(&error),
+        }
+        stage.reversals.add(&selection.api, &before.name_any(), Reversal::of_patch(&fields, before));
+    }
+    Ok(None)
+}
+
+/// The API never returns the `stringData` of a Secret, so only a change of its `data` can be reverted.
+fn with_encoded_data(mut object: Value) -> Value {
+    if object["kind"] == "Secret"
+        && (object["data"].is_object() || object["data"].is_null())
+        && let Some(Value::Object(texts)) = object.as_object_mut().and_then(|keys| keys.remove("stringData"))
+    {
+        for (key, text) in texts {
+            object["data"][key] = text.as_str().map_or(text.clone(), |text| BASE64_STANDARD.encode(text).into());
+        }
+    }
+    object
+}
+
+async fn delete(stage: &Stage<'_>, selection: &Selection, found: &[DynamicObject]) -> Result<Refusal, Error> {
+    for before in found {
+        match selection.api.delete(&before.name_any(), &DeleteParams::background()).await {
+            Err(kube::Error::Api(status)) if status.code == 404 => {}
+            Err(error) => return refusal(&error),
+            Ok(_) => {}
+        }
+        if let Some(reversal) = Reversal::of_deletion(selection.kind(), before) {
+            stage.reversals.add(&selection.api, &before.name_any(), reversal);
+        }
+    }
+    Ok(None)
+}
+
+/// A replacement with the same name is another object.
+async fn await_gone(stage: &Stage<'_>, selection: &Selection, deleted: &[DynamicObject], within: Duration) -> Ending {
+    let are_gone = async || {
+        let now = selection.list().await.map_err(|error| error.message)?;
+        let left = now.iter().find(|object| deleted.iter().any(|before| before.uid() == object.uid()));
+        left.map_or(Ok(()), |left| Err(format!("{} still exists", left.name_any())))
+    };
+    let what = format!("{} to be deleted", description(&selection.object));
+    stage.ctx.poll_until(&what, within, are_gone).await.map_err(|late| late.to_string())
+}
+
+fn refusal(error: &kube::Error) -> Result<Refusal, Error> {
+    match error {
+        kube::Error::Api(_) => Ok(Some(error_message(error))),
+        _ => Err(Error::harness(format!("the API does not answer: {}", error_message(error)))),
+    }
+}

@@ -1,0 +1,167 @@
+//! `exec` in a pod, and `run` on this machine.
+
+use super::attempts::{Ending, compare, repeat};
+use super::objects::default_namespace;
+use crate::experiment::roles::Search;
+use crate::experiment::stage::Stage;
+use crate::fault::victims::{Victim, is_named};
+use crate::fault::{Target, main_container};
+use crate::schedule::{Exec, ExpectedOutput, Patience};
+use futures::FutureExt;
+use gauntlet_cluster::exec::{self, ContainerRef, Output};
+use gauntlet_cluster::host_command::{Ended, HostCommand};
+use gauntlet_cluster::ownership;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::{Error, Redactor};
+use kube::ResourceExt;
+use serde_json::json;
+use std::io::Write;
+use std::path::Path;
+use std::time::Duration;
+
+/// The file in the scenario's folder that has the whole output of all commands.
+const LOG: &str = "commands.log";
+
+/// How much of the end of an output is in the result.
+const SHOWN_LINES: usize = 20;
+const SHOWN_LETTERS: usize = 400;
+
+pub(super) async fn exec(stage: &Stage<'_>, exec: &Exec, patience: Patience) -> Result<Ending, Error> {
+    let attempt = async || {
+        for target in &exec.pods.0 {
+            let look = || pods(stage, target);
+            let found = match stage.ctx.poll_until("a pod for the command", patience.timeout, look).await {
+                Ok(found) => found,
+                Err(late) => return Ok(Err(format!("no pod of {} runs: {}", target.name(), late.last_seen))),
+            };
+            for victim in &found {
+                if let Err(why) = exec_in(stage, exec, victim, patience.timeout).await? {
+                    return Ok(Err(format!("in {}, {why}", victim.pod.name_any())));
+                }
+            }
+        }
+        Ok(Ok(()))
+    };
+    repeat(patience, || attempt().boxed()).await
+}
+
+/// A pod that is named may be one that the test has created.
+async fn pods(stage: &Stage<'_>, target: &Target) -> Result<Vec<Victim>, String> {
+    let ctx = stage.ctx;
+    let Target::Pod(name) = target else {
+        // `all` must not pass over a pod in which the command cannot run.
+        let is_free = |victim: &Victim| victim.is_running() || matches!(target, Target::All(_));
+        let seed = ctx.seed.derive(target.name());
+        return Search { stage, seed, earlier: vec![], is_free: &is_free }.find(target).await;
+    };
+    let namespaces = ownership::namespaces(ctx.deployed_objects());
+    let is_reachable = |namespace: &str| !ctx.access().is_shared || namespaces.contains(namespace);
+    let named = ctx.view().snapshot().pods.into_iter().filter_map(|pod| {
+        let namespace = pod.namespace().filter(|namespace| is_reachable(namespace))?;
+        let workload = WorkloadRef::new("Pod", namespace.as_str(), pod.name_any().as_str());
+        is_named(name, &namespace, &pod.name_any()).then_some(Victim { workload, pod, container: None })
+    });
+    let running: Vec<Victim> = named.filter(Victim::is_running).collect();
+    if running.is_empty() { Err("it does not exist, or no container of it runs".to_owned()) } else { Ok(running) }
+}
+
+async fn exec_in(stage: &Stage<'_>, exec: &Exec, victim: &Victim, within: Duration) -> Result<Ending, Error> {
+    let container = exec.container.clone().unwrap_or_else(|| main_container(stage.ctx, victim));
+    let place =
+        ContainerRef { namespace: &victim.workload.namespace, pod: &victim.pod.name_any(), container: &container };
+    let words: Vec<&str> = exec.command.iter().map(String::as_str).collect();
+    match exec::exec(stage.ctx.access(), place, &words, within).await {
+        // Without an exit code, an expectation such as `{$not: 0}` would pass for a program that the image lacks.
+        Ok(output) if output.code == -1 => Ok(Err(format!("the command did not start{}", tail(&output)))),
+        Ok(output) => {
+            let output = log(stage, &exec.command, &output).map(|()| output)?;
+            Ok(judge(exec.expect.as_ref(), &output, &stage.ctx.redactor))
+        }
+        Err(error) => Ok(Err(error.message)),
+    }
+}
+
+pub(super) async fn run(
+    stage: &Stage<'_>,
+    words: &[String],
+    expected: Option<&ExpectedOutput>,
+    patience: Patience,
+) -> Result<Ending, Error> {
+    let ctx = stage.ctx;
+    let (program, arguments) = words.split_first().ok_or_else(|| Error::input("the command is empty"))?;
+    let file = std::path::absolute(&stage.file).with_context(|| "cannot find the directory of the test")?;
+    let mut namespaces = ownership::namespaces(ctx.deployed_objects());
+    namespaces.insert(default_namespace(ctx).to_owned());
+    let folder = file.parent().unwrap_or(Path::new("/"));
+    let command =
+        HostCommand { access: ctx.access(), run: &ctx.run, namespaces, namespace: default_namespace(ctx), folder };
+    let attempt = async || {
+        let Ended { output, is_late } = command.run(program, arguments, patience.timeout).await?;
+        log(stage, words, &output)?;
+        if is_late {
+            return Ok(Err(format!(
+                "the command did not end within {}{}",
+                HumanDuration(patience.timeout),
+                tail(&output)
+            )));
+        }
+        Ok(judge(expected, &output, &ctx.redactor))
+    };
+    repeat(patience, || attempt().boxed()).await
+}
+
+fn judge(expected: Option<&ExpectedOutput>, output: &Output, redactor: &Redactor) -> Ending {
+    let mut expected = expected.cloned().unwrap_or_default();
+    expected.exit_code.get_or_insert(json!(0));
+    // A block scalar of YAML ends with a line break.
+    for text in [&mut expected.stdout, &mut expected.stderr].into_iter().flatten() {
+        *text = text.as_str().map_or(text.clone(), |text| text.trim_end().into());
+    }
+    let actual =
+        json!({"exitCode": output.code, "stdout": output.stdout.trim_end(), "stderr": output.stderr.trim_end()});
+    compare(json!(expected), &actual, redactor)
+        .map_err(|diff| format!("the command did not end as expected\n{diff}{}", tail(output)))
+}
+
+/// The last lines of each output that has any. Very long lines are only in the log.
+fn tail(output: &Output) -> String {
+    let section = |(name, text): (&str, &String)| {
+        let lines: Vec<&str> = text.trim_end().lines().collect();
+        let shown = lines[lines.len().saturating_sub(SHOWN_LINES)..].iter();
+        let shown: Vec<&str> = shown.map(|line| if line.len() > SHOWN_LETTERS { "…" } else { line }).collect();
+        let part = if shown.len() < lines.len() { format!(" (the rest is in {LOG})") } else { String::new() };
+        (!lines.is_empty()).then(|| format!("\n{name}{part}:\n  {}", shown.join("\n  ")))
+    };
+    [("stdout", &output.stdout), ("stderr", &output.stderr)].into_iter().filter_map(section).collect()
+}
+
+fn log(stage: &Stage<'_>, command: &[String], output: &Output) -> Result<(), Error> {
+    let text = format!("$ {}\n{}{}(exit code {})\n", command.join(" "), output.stdout, output.stderr, output.code);
+    let file = std::fs::File::options().create(true).append(true).open(stage.ctx.folder.join(LOG));
+    let written = file.and_then(|mut file| file.write_all(stage.ctx.redactor.lines(&text).as_bytes()));
+    written.with_context(|| format!("cannot write {LOG}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_command_has_to_succeed_unless_another_exit_code_is_expected() {
+        for (expected, code, says) in [
+            ("{}", 0, ""),
+            ("{}", 1, "- exitCode: 0\n+ exitCode: 1\nstdout:\n  3"),
+            ("{stdout: 3}", 0, ""),
+            ("{stdout: 3}", 1, "+ exitCode: 1"),
+            ("{stdout: ''}", 0, "+ stdout: \"3\""),
+            ("{exitCode: {$not: 0}}", 2, ""),
+        ] {
+            let output = Output { stdout: "3\n".to_owned(), stderr: String::new(), code };
+            let expected = gauntlet_core::yaml::parse("expect", expected).unwrap();
+            let why = judge(Some(&expected), &output, &Redactor::default()).err().unwrap_or_default();
+            assert!(why.contains(says) && why.is_empty() == says.is_empty(), "{expected:?}: {why}");
+        }
+    }
+}

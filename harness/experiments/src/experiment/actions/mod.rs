@@ -1,0 +1,114 @@
+//! Takes one action of a test, and records its result with the file and the line.
+//!
+//! - `objects`: from a written object to those on the cluster; `changes`, `assertions`: what is done with them
+//! - `commands`: `exec` and `run`; `requests`: `http`; `attempts`: how often these are tried
+
+mod assertions;
+mod attempts;
+mod changes;
+mod commands;
+mod objects;
+mod requests;
+
+use super::stage::Stage;
+use crate::fault::victims;
+use crate::schedule::Action;
+use attempts::Ending;
+use futures::FutureExt;
+use gauntlet_clients::SERVED;
+use gauntlet_cluster::ready::is_ready;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::yaml::Located;
+use gauntlet_core::{Check, Error, Subject, check_kinds, findings};
+use std::time::Duration;
+
+check_kinds! {
+    PODS_READY = "pods-ready", "enough pods of {subject} are ready in time{during}",
+        "too few pods of {subject} became ready{during}: {finding}";
+    STEP_PASSES = "step-passes", "the step `{subject}` passes", "the step `{subject}` fails";
+}
+
+findings! {
+    ActionFailed { file: String, line: u64, why: String } = "action-failed" => format!("{file}:{line}: {why}");
+}
+
+/// The longest description of an action.
+const DESCRIBED_LETTERS: usize = 80;
+
+/// `steady` is the check of the steady state in this situation. Returns whether the action has passed.
+///
+/// # Errors
+/// It could not be tried, for example since the API does not answer.
+pub(super) async fn take(
+    stage: &Stage<'_>,
+    action: &Located<Action>,
+    steady: &Check,
+    steady_within: Duration,
+) -> Result<bool, Error> {
+    let ctx = stage.ctx;
+    let patience = action.patience();
+    let description = description(action);
+    let attempt = match &action.value {
+        Action::Wait(time) => return Ok(tokio::time::sleep(time.0).map(|()| true).await),
+        Action::AwaitReady { workload: name, within } => {
+            let workload = victims::workload(ctx, name)?;
+            let unmet = |snapshot: &Snapshot| Vec::from_iter(lacking(&workload, snapshot));
+            let check = steady.named(PODS_READY).about(Subject::workload(name.as_str()));
+            return Ok(ctx.check_until(check, &format!("pods of {} to be ready", name.value), within.0, unmet).await);
+        }
+        Action::AwaitSteady => {
+            let is_steady = ctx.check_rollout(steady, steady_within).await;
+            if is_steady {
+                stage.fleet.await_services(SERVED).await?;
+            }
+            return Ok(is_steady);
+        }
+        Action::Apply(change) | Action::Patch(change) | Action::Delete(change) => {
+            changes::change(stage, action, change).boxed()
+        }
+        Action::Scale { workload, replicas } => changes::scale(stage, workload, *replicas).boxed(),
+        Action::Assert(_) | Action::Error(_) => assertions::check(ctx, action).boxed(),
+        Action::Exec(exec) => commands::exec(stage, exec, patience).boxed(),
+        Action::Run(run) => commands::run(stage, &run.command, run.expect.as_ref(), patience).boxed(),
+        Action::Http(http) => requests::send(ctx, http, patience).boxed(),
+    };
+    ctx.note(format!("line {}: {description}", action.line));
+    let ending: Ending = attempt.await.map_err(|error| error.doing(format!("{}:{}", stage.file, action.line)))?;
+    let failure = |why| ActionFailed { file: stage.file.clone(), line: action.line, why }.into();
+    let check = steady.named(STEP_PASSES).about(Subject::entry(&description));
+    Ok(ctx.check_step(&check, ending.map_err(failure)))
+}
+
+/// As in `assert Deployment web`.
+fn description(action: &Action) -> String {
+    let objects = || action.objects().iter().map(objects::description).collect::<Vec<_>>().join(", ");
+    let whole = match action {
+        Action::Apply(_) => format!("apply {}", objects()),
+        Action::Patch(_) => format!("patch {}", objects()),
+        Action::Delete(_) => format!("delete {}", objects()),
+        Action::Assert(_) => format!("assert {}", objects()),
+        Action::Error(_) => format!("error {}", objects()),
+        Action::Scale { workload, replicas } => format!("scale {} to {replicas}", workload.value),
+        Action::Exec(exec) => format!("exec {}", exec.command.join(" ")),
+        Action::Run(run) => format!("run {}", run.command.join(" ")),
+        Action::Http(http) => format!("{} {}", http.method(), http.url),
+        Action::Wait(_) | Action::AwaitReady { .. } | Action::AwaitSteady => "wait".to_owned(),
+    };
+    // Only whole words are kept: the redactor would not recognise a part of a secret.
+    let mut letters = 0;
+    let has_room = |word: &&str| {
+        letters += word.len() + 1;
+        letters <= DESCRIBED_LETTERS
+    };
+    let words: Vec<&str> = whole.split_whitespace().take_while(has_room).collect();
+    words.join(" ") + if letters > DESCRIBED_LETTERS { " …" } else { "" }
+}
+
+/// Says so unless all pods of the workload's current template are ready.
+pub(super) fn lacking(workload: &WorkloadRef, snapshot: &Snapshot) -> Option<String> {
+    let unknown = (usize::from(workload.kind == "Pod"), 1);
+    let (current, all) = workload.counts(snapshot).map_or(unknown, |(ready, all)| (ready as usize, all as usize));
+    let ready = workload.pods(snapshot).filter(|pod| is_ready(pod)).count().min(current);
+    (ready < all).then(|| format!("{ready} of {all} are ready"))
+}

@@ -1,0 +1,121 @@
+//! `http`. The request leaves from the pod of Gauntlet's clients, so it takes the way through the Service.
+
+use super::attempts::{Ending, compare, repeat};
+use super::objects::default_namespace;
+use crate::schedule::{Http, Patience};
+use futures::FutureExt;
+use gauntlet_clients::Client;
+use gauntlet_clients::tool::ToolPod;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::exchange::{Outcome, Request};
+use gauntlet_core::{Error, Redactor};
+use gauntlet_engine::ScenarioContext;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// The time for starting the agent, on top of that for the response.
+const OVERHEAD: Duration = Duration::from_secs(20);
+
+/// An attempt that is repeated waits at most this long, so that one lost packet does not use up the `timeout`.
+const ONE_OF_SEVERAL_WITHIN: Duration = Duration::from_secs(10);
+
+pub(super) async fn send(ctx: &ScenarioContext, http: &Http, patience: Patience) -> Result<Ending, Error> {
+    let within = if patience.retries { patience.timeout.min(ONE_OF_SEVERAL_WITHIN) } else { patience.timeout };
+    let namespace_of = |name: &str| {
+        let is_it = |object: &&Value| object["kind"] == "Service" && object["metadata"]["name"] == name;
+        let service = ctx.deployed_objects().iter().find(is_it);
+        service.and_then(|service| service["metadata"]["namespace"].as_str()).unwrap_or(default_namespace(ctx))
+    };
+    let line = json!(request(http, namespace_of, within)).to_string();
+    let attempt = async || {
+        let pod = ToolPod::find_or_start(ctx, &Client::Services).await?;
+        let printed = pod.exec_with_line(&["exchange"], &line, within + OVERHEAD).await;
+        let printed = printed.with_context(|| "cannot send the request")?;
+        let outcome = serde_json::from_str(&printed).with_context(|| "cannot read the response")?;
+        Ok(judge(http, &outcome, &ctx.redactor))
+    };
+    repeat(patience, || attempt().boxed()).await
+}
+
+/// The pod that sends it is in another namespace, so a short name gets that of its Service.
+fn request<'a>(http: &Http, namespace_of: impl Fn(&str) -> &'a str, within: Duration) -> Request {
+    let written = http.headers.iter().flatten();
+    let mut headers: BTreeMap<_, _> = written.map(|(name, value)| (name.to_lowercase(), value.clone())).collect();
+    let mut url = http.url.clone();
+    if let Ok(parsed) = http.url.parse::<http::Uri>()
+        && let Some(authority) = parsed.authority().filter(|authority| !authority.as_str().contains(['.', '[', '@']))
+    {
+        let host = authority.host();
+        url = url.replacen(&format!("//{host}"), &format!("//{host}.{}.svc", namespace_of(host)), 1);
+        headers.entry("host".to_owned()).or_insert_with(|| authority.to_string());
+    }
+    let body = http.body.as_ref().map(|body| match body {
+        Value::String(text) => text.clone(),
+        value => {
+            headers.entry("content-type".to_owned()).or_insert_with(|| "application/json".to_owned());
+            value.to_string()
+        }
+    });
+    Request { method: http.method(), url, headers, body, timeout_ms: within.as_millis() as u64 }
+}
+
+fn judge(http: &Http, outcome: &Outcome, redactor: &Redactor) -> Ending {
+    let mut expected = http.expect.clone().unwrap_or_default();
+    let mut actual = json!(outcome);
+    match outcome {
+        Outcome::Failure { error } if expected.error.is_none() => return Err(format!("no response arrived: {error}")),
+        Outcome::Response { status, .. } if expected.error.is_some() => {
+            return Err(format!("a response with status {status} arrived, and none was expected"));
+        }
+        Outcome::Response { body, .. } => {
+            actual["body"] = body.trim_end().into();
+            expected.status.get_or_insert(json!({"$atLeast": 200, "$atMost": 299}));
+        }
+        Outcome::Failure { .. } => {}
+    }
+    expected.body = expected.body.map(|body| body.as_str().map_or(body.clone(), |text| text.trim_end().into()));
+    let lower_case = |(name, value): (String, Value)| (name.to_lowercase(), value);
+    expected.headers = expected.headers.map(|headers| headers.into_iter().map(lower_case).collect());
+    compare(json!(expected), &actual, redactor).map_err(|diff| format!("the response is not as expected\n{diff}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn http(keys: &str) -> Http {
+        gauntlet_core::yaml::parse("http", &format!("{{{keys}}}")).unwrap()
+    }
+
+    #[test]
+    fn only_a_short_name_gets_the_namespace_of_its_service() {
+        for (url, sent, host) in [
+            ("http://web:8080/web", "http://web.shop.svc:8080/web", Some("web:8080")),
+            ("https://web.bank/", "https://web.bank/", None),
+        ] {
+            let request = request(&http(&format!("url: '{url}'")), |_| "shop", Duration::ZERO);
+            assert_eq!((request.url.as_str(), request.headers.get("host").map(String::as_str)), (sent, host));
+        }
+    }
+
+    #[test]
+    fn a_request_needs_a_successful_response_unless_something_else_is_expected() {
+        let response = |status| json!({"status": status, "headers": {"etag": "a"}, "body": "{\"ok\": true}\n"});
+        let refused = json!({"error": "connection refused"});
+        for (expect, outcome, passes) in [
+            ("{}", response(204), true),
+            ("{}", response(302), false),
+            ("{}", refused.clone(), false),
+            ("{body: {ok: true}, headers: {ETag: a}}", response(200), true),
+            ("{body: {ok: true}}", response(500), false),
+            ("{status: {$not: 500}}", refused.clone(), false),
+            ("{error: {$contains: refused}}", refused, true),
+            ("{error: {$not: a}}", response(200), false),
+        ] {
+            let step = http(&format!("url: 'http://web', expect: {expect}"));
+            let ending = judge(&step, &serde_json::from_value(outcome).unwrap(), &Redactor::default());
+            assert_eq!(ending.is_ok(), passes, "{expect}: {ending:?}");
+        }
+    }
+}

@@ -1,0 +1,134 @@
+//! Reverts what the actions of a test have done to objects, the last change first.
+
+use futures::FutureExt;
+use gauntlet_cluster::access::{error_message, unless_missing};
+use gauntlet_core::Error;
+use gauntlet_engine::ScenarioContext;
+use kube::ResourceExt;
+use kube::api::{Api, DeleteParams, DynamicObject, ObjectMeta, Patch, PatchParams, PostParams};
+use parking_lot::Mutex;
+use serde_json::{Value, json};
+use std::time::Duration;
+
+/// An object that a test has created gets this long to disappear, with all that it owns.
+const GONE_WITHIN: Duration = Duration::from_secs(120);
+
+/// Objects of these kinds cannot be created again as they were.
+const UNIQUE_KINDS: [&str; 3] = ["Job", "Namespace", "PersistentVolumeClaim"];
+
+/// What reverts one change.
+pub(super) enum Reversal {
+    Delete,
+    /// A JSON merge patch.
+    Patch(Value),
+    Create(Box<DynamicObject>),
+}
+
+impl Reversal {
+    /// Restores the fields that `patch` sets in this object.
+    pub fn of_patch(patch: &Value, before: &DynamicObject) -> Self {
+        Self::Patch(earlier_values(patch, &json!(before)))
+    }
+
+    /// `None` if a controller replaces the object, or nothing can.
+    pub fn of_deletion(kind: &str, before: &DynamicObject) -> Option<Self> {
+        let ObjectMeta { name, namespace, labels, annotations, .. } = before.metadata.clone();
+        let metadata = ObjectMeta { name, namespace, labels, annotations, ..ObjectMeta::default() };
+        let is_replaceable = before.owner_references().is_empty() && !UNIQUE_KINDS.contains(&kind);
+        is_replaceable.then(|| Self::Create(Box::new(DynamicObject { metadata, ..before.clone() })))
+    }
+}
+
+/// The object's values at the keys of the patch. A list is taken whole.
+fn earlier_values(patch: &Value, object: &Value) -> Value {
+    match (patch, object) {
+        (Value::Object(keys), Value::Object(_)) => {
+            let fields = keys.iter().filter(|(key, _)| !key.starts_with('$'));
+            fields.map(|(key, value)| (key.clone(), earlier_values(value, &object[key]))).collect()
+        }
+        _ => object.clone(),
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Reversals(Mutex<Vec<(Api<DynamicObject>, String, Reversal)>>);
+
+impl Reversals {
+    /// Notes how to revert a change of the object with this name.
+    pub fn add(&self, api: &Api<DynamicObject>, name: &str, reversal: Reversal) {
+        self.0.lock().push((api.clone(), name.to_owned(), reversal));
+    }
+
+    /// # Errors
+    /// The API refuses one, or an object does not disappear.
+    pub async fn apply(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+        let all = std::mem::take(&mut *self.0.lock());
+        for (api, name, reversal) in all.into_iter().rev() {
+            let reverted = revert(ctx, &api, &name, reversal).boxed().await;
+            reverted.map_err(|why| Error::harness(format!("cannot revert what the test has done to {name}: {why}")))?;
+        }
+        Ok(())
+    }
+}
+
+async fn revert(ctx: &ScenarioContext, api: &Api<DynamicObject>, name: &str, reversal: Reversal) -> Result<(), String> {
+    let message = |error: kube::Error| error_message(&error);
+    match reversal {
+        Reversal::Patch(patch) => match api.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await {
+            Ok(changed) => await_seen(ctx, &changed).await,
+            failed => unless_missing(failed).map_err(message)?,
+        },
+        Reversal::Create(object) => match api.create(&PostParams::default(), &object).await {
+            Ok(created) => await_seen(ctx, &created).await,
+            Err(kube::Error::Api(status)) if status.code == 409 => {}
+            Err(error) => return Err(message(error)),
+        },
+        Reversal::Delete => {
+            unless_missing(api.delete(name, &DeleteParams::foreground()).await).map_err(message)?;
+            let is_gone = async || match api.get_opt(name).await.map_err(message)? {
+                Some(_) => Err("it still exists".to_owned()),
+                None => Ok(()),
+            };
+            let gone = ctx.poll_until(&format!("{name} to be deleted"), GONE_WITHIN, is_gone).await;
+            gone.map_err(|late| late.last_seen)?;
+        }
+    }
+    Ok(())
+}
+
+/// Waits until the view has this version of a workload. A wait for its pods would otherwise judge the one before.
+pub(super) async fn await_seen(ctx: &ScenarioContext, changed: &DynamicObject) {
+    let kind = changed.types.as_ref().map_or("", |types| &types.kind);
+    if !["Deployment", "StatefulSet", "DaemonSet"].contains(&kind) {
+        return;
+    }
+    let is_seen = |snapshot: &gauntlet_cluster::view::Snapshot| {
+        let deployments = snapshot.deployments.iter().map(|workload| &workload.metadata);
+        let stateful_sets = snapshot.stateful_sets.iter().map(|workload| &workload.metadata);
+        let daemon_sets = snapshot.daemon_sets.iter().map(|workload| &workload.metadata);
+        let mut all = deployments.chain(stateful_sets).chain(daemon_sets);
+        let is_current =
+            |seen: &ObjectMeta| seen.uid == changed.metadata.uid && seen.generation >= changed.metadata.generation;
+        all.any(is_current).then_some(()).ok_or_else(|| "the watch has not delivered it".to_owned())
+    };
+    // Something else may have deleted it, which the next step then sees.
+    ctx.view().wait_for("the change to be seen", Duration::from_secs(10), ctx.progress(), is_seen).await.ok();
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reversal_sets_only_what_the_patch_has_set() {
+        let object = json!({"spec": {"replicas": 2, "ports": [1, 2], "paused": false}, "data": {"a": "1"}});
+        for (patch, expected) in [
+            (json!({"spec": {"replicas": 5}}), json!({"spec": {"replicas": 2}})),
+            (json!({"spec": {"ports": [3], "$retainKeys": []}}), json!({"spec": {"ports": [1, 2]}})),
+            (json!({"data": {"a": null, "b": "2"}}), json!({"data": {"a": "1", "b": null}})),
+            (json!({"extra": {"b": 1}}), json!({"extra": null})),
+        ] {
+            assert_eq!(earlier_values(&patch, &object), expected, "{patch}");
+        }
+    }
+}

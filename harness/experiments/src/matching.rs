@@ -1,0 +1,210 @@
+//! Compares what a step has observed with what it expects. Pure.
+//!
+//! As in Chainsaw and kuttl, a map matches if each of its keys does, and a list if it has the same length and each of
+//! its items does. `null` matches a missing key. A map whose keys begin with `$` holds [`Operators`].
+
+use regex::Regex;
+use serde::Deserialize;
+use serde_json::{Map, Value};
+
+/// The longest value that a difference shows.
+const SHOWN_LETTERS: usize = 300;
+
+/// Conditions on one value. All that are given must hold.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Operators {
+    /// A part of a text, or what one item of a list matches.
+    #[serde(rename = "$contains")]
+    contains: Option<Value>,
+    /// A regular expression, which may match anywhere in a text.
+    #[serde(rename = "$matches")]
+    matches: Option<String>,
+    #[serde(rename = "$atLeast")]
+    at_least: Option<f64>,
+    #[serde(rename = "$atMost")]
+    at_most: Option<f64>,
+    /// What the value does not match. `{$not: null}` asks for any value.
+    #[serde(rename = "$not", default, deserialize_with = "given")]
+    not: Option<Value>,
+}
+
+fn given<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
+    Value::deserialize(deserializer).map(Some)
+}
+
+impl Operators {
+    fn are_in(keys: &Map<String, Value>) -> bool {
+        keys.keys().any(|key| key.starts_with('$'))
+    }
+
+    fn hold_for(&self, actual: &Value) -> bool {
+        let text = text_of(actual);
+        let number = text.as_deref().and_then(|text| text.trim().parse::<f64>().ok());
+        let is_part = |part: &Value| match actual {
+            Value::Array(items) => items.iter().any(|item| is_match(part, item)),
+            _ => text.as_ref().zip(text_of(part)).is_some_and(|(text, part)| text.contains(&part)),
+        };
+        let is_found = |pattern: &String| {
+            Regex::new(pattern).is_ok_and(|pattern| text.as_ref().is_some_and(|text| pattern.is_match(text)))
+        };
+        self.contains.as_ref().is_none_or(is_part)
+            && self.matches.as_ref().is_none_or(is_found)
+            && self.at_least.is_none_or(|least| number.is_some_and(|number| number >= least))
+            && self.at_most.is_none_or(|most| number.is_some_and(|number| number <= most))
+            && self.not.as_ref().is_none_or(|unwanted| !is_match(unwanted, actual))
+    }
+}
+
+/// A value that is not as expected.
+#[derive(Debug, PartialEq)]
+pub struct Difference {
+    /// As in `status.conditions[0].type`.
+    pub path: String,
+    pub expected: Value,
+    pub actual: Value,
+}
+
+/// Why a value cannot be an expectation, for example because of an unknown operator.
+pub fn mistake(expected: &Value) -> Option<String> {
+    match expected {
+        Value::Object(keys) if Operators::are_in(keys) => match Operators::deserialize(expected) {
+            Err(error) => Some(error.to_string()),
+            Ok(_) if keys.iter().any(|(key, value)| value.is_null() && key != "$not") => {
+                Some(format!("an operator of {expected} has no value"))
+            }
+            Ok(Operators { matches: Some(pattern), .. }) if Regex::new(&pattern).is_err() => {
+                Some(format!("`{pattern}` is no regular expression"))
+            }
+            Ok(_) => keys.values().find_map(mistake),
+        },
+        Value::Object(keys) => keys.values().find_map(mistake),
+        Value::Array(items) => items.iter().find_map(mistake),
+        _ => None,
+    }
+}
+
+pub fn is_match(expected: &Value, actual: &Value) -> bool {
+    differences(expected, actual).is_empty()
+}
+
+pub fn differences(expected: &Value, actual: &Value) -> Vec<Difference> {
+    differences_at("", expected, actual)
+}
+
+fn differences_at(path: &str, expected: &Value, actual: &Value) -> Vec<Difference> {
+    let is_same = match (expected, actual) {
+        (Value::Object(keys), _) if Operators::are_in(keys) => {
+            Operators::deserialize(expected).is_ok_and(|operators| operators.hold_for(actual))
+        }
+        (Value::Object(keys), Value::Null) if keys.is_empty() => false,
+        (Value::Object(keys), Value::Object(_) | Value::Null) => {
+            let dot = if path.is_empty() { "" } else { "." };
+            let at_key = |(key, value): (&String, _)| differences_at(&format!("{path}{dot}{key}"), value, &actual[key]);
+            return keys.iter().flat_map(at_key).collect();
+        }
+        (Value::Array(items), Value::Array(others)) if items.len() == others.len() => {
+            let pairs = items.iter().zip(others).enumerate();
+            return pairs
+                .flat_map(|(at, (item, other))| differences_at(&format!("{path}[{at}]"), item, other))
+                .collect();
+        }
+        // A body or an output that is JSON.
+        (Value::Object(_) | Value::Array(_), Value::String(text)) => match serde_json::from_str(text) {
+            Ok(parsed @ (Value::Object(_) | Value::Array(_))) => return differences_at(path, expected, &parsed),
+            _ => false,
+        },
+        (Value::Null, _) => actual.is_null(),
+        (Value::Number(number), Value::Number(other)) => number == other || is_same_fraction(expected, actual),
+        // In YAML, `stdout: 3` is a number.
+        _ => text_of(expected).is_some_and(|text| text_of(actual) == Some(text)),
+    };
+    let difference = || Difference { path: path.to_owned(), expected: expected.clone(), actual: actual.clone() };
+    (!is_same).then(difference).into_iter().collect()
+}
+
+fn is_same_fraction(one: &Value, other: &Value) -> bool {
+    (one.is_f64() || other.is_f64()) && one.as_f64() == other.as_f64()
+}
+
+fn text_of(value: &Value) -> Option<String> {
+    match value {
+        Value::String(text) => Some(text.clone()),
+        Value::Number(_) | Value::Bool(_) => Some(value.to_string()),
+        _ => None,
+    }
+}
+
+/// Two lines for each difference: what was expected, and what was found. `show` may redact a value.
+pub fn diff(differences: &[Difference], show: impl Fn(&str, &Value) -> String) -> String {
+    let line = |sign: char, path: &str, value: &Value| {
+        let text = if value.is_null() { "(missing)".to_owned() } else { show(path, value) };
+        let more = if text.chars().count() > SHOWN_LETTERS { " …" } else { "" };
+        format!("\n{sign} {path}: {}{more}", text.chars().take(SHOWN_LETTERS).collect::<String>())
+    };
+    let lines = differences
+        .iter()
+        .map(|Difference { path, expected, actual }| line('-', path, expected) + &line('+', path, actual));
+    format!("--- expected\n+++ actual{}", lines.collect::<String>())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn value(text: &str) -> Value {
+        gauntlet_core::yaml::parse("value", text).unwrap()
+    }
+
+    #[test]
+    fn a_partial_value_differs_only_in_what_it_names() {
+        for (expected, actual, paths) in [
+            ("{a: {b: 1}}", "{a: {b: 1, c: 2}, d: 3}", ""),
+            ("{a: {b: 1, c: 3}}", "{a: {b: 2}}", "a.b a.c"),
+            ("{a: {b: 1}}", "{}", "a.b"),
+            ("{a: {}}", "{}", "a"),
+            ("{a: null}", "{b: 1}", ""),
+            ("{a: null}", "{a: 0}", "a"),
+            ("{a: 0}", "{}", "a"),
+            ("{a: [{b: 1}]}", "{a: [{b: 1, c: 2}]}", ""),
+            ("{a: [1]}", "{a: [1, 2]}", "a"),
+            ("{a: [2, 1]}", "{a: [1, 2]}", "a[0] a[1]"),
+            ("{a: 3, b: true, c: 1.0}", "{a: '3', b: 'true', c: 1}", ""),
+            ("{a: 9007199254740993}", "{a: 9007199254740992}", "a"),
+            ("{body: {ok: true}}", r#"{body: '{"ok": false}'}"#, "body.ok"),
+            ("{body: {error: null}}", "{body: broken}", "body"),
+            ("{a: {$contains: {b: 2}}}", "{a: [{b: 1}, {b: 2}]}", ""),
+            ("{a: {$contains: {b: 3}}}", "{a: [{b: 1}, {b: 2}]}", "a"),
+            ("{a: {$contains: ell, $not: {$matches: '^x'}}}", "{a: hello}", ""),
+            ("{a: {$matches: ''}}", "{}", "a"),
+            ("{a: {$atLeast: 2, $atMost: 3}, b: {$atLeast: 2}}", "{a: '3', b: 1}", "b"),
+            ("{a: {$atMost: 3}}", "{}", "a"),
+            ("{a: {$not: null}, b: {$not: null}}", "{a: 0}", "b"),
+        ] {
+            let found = differences(&value(expected), &value(actual));
+            let found: Vec<&str> = found.iter().map(|difference| difference.path.as_str()).collect();
+            assert_eq!(found.join(" "), paths, "{expected} {actual}");
+        }
+    }
+
+    #[test]
+    fn an_operator_that_could_never_be_judged_is_a_mistake() {
+        for (expected, says) in [
+            ("{a: [{$not: {$contains: b}}]}", ""),
+            ("{a: [{$not: {$contain: b}}]}", "`$contain`"),
+            ("{$atLeast: 1, b: 2}", "`b`"),
+            ("{$atLeast: many}", "many"),
+            ("{$contains: null}", "has no value"),
+            ("{$matches: '('}", "no regular expression"),
+        ] {
+            let found = mistake(&value(expected)).unwrap_or_default();
+            assert!(found.contains(says) && found.is_empty() == says.is_empty(), "{expected}: {found}");
+        }
+    }
+
+    #[test]
+    fn a_diff_has_the_expected_and_the_actual_value_of_each_path() {
+        let found = differences(&value("{a: {b: 5}}"), &value("{}"));
+        assert_eq!(diff(&found, |_, value| value.to_string()), "--- expected\n+++ actual\n- a.b: 5\n+ a.b: (missing)");
+    }
+}

@@ -1,0 +1,267 @@
+//! What a test does and checks, as a step of its own or while faults are in effect. The names and meanings of `apply`,
+//! `patch`, `delete`, `assert`, `error`, `resource`, `file` and `timeout` are those of Chainsaw and kuttl.
+
+use crate::fault::Targets;
+use gauntlet_core::contract::reference::Ref;
+use gauntlet_core::duration::HumanDuration;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// The default of `timeout`.
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// One thing that a test does or checks. The test ends at the first that fails.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case", rename_all_fields = "camelCase")]
+#[schemars(rename = "ExperimentAction")]
+pub enum Action {
+    /// Creates objects, and patches those that exist.
+    Apply(Change),
+    /// Patches objects, which must exist.
+    Patch(Change),
+    /// Sets the replicas of a workload. It does not wait for the pods.
+    Scale {
+        /// The workload.
+        workload: Ref,
+        /// The new number of pods.
+        replicas: u16,
+    },
+    /// Deletes objects, which must exist, and waits until they are gone.
+    Delete(Change),
+    /// Waits until an object matches.
+    Assert(Assertion),
+    /// Waits until no object matches.
+    Error(Assertion),
+    /// Runs a command in a container.
+    Exec(Exec),
+    /// Sends an HTTP request from a pod in the cluster.
+    Http(Http),
+    /// Runs a command on this machine, with a kubeconfig and addresses for the Services. It needs `--allow-run`.
+    Run(Run),
+    /// Lets this time pass.
+    Wait(HumanDuration),
+    /// Checks that all pods of a workload, of its current template, are ready in time.
+    AwaitReady {
+        /// The workload.
+        workload: Ref,
+        /// The time limit.
+        within: HumanDuration,
+    },
+    /// Checks that the steady state returns before anything is healed. As the last entry of `meanwhile`, it also checks
+    /// that every client is served again.
+    AwaitSteady,
+}
+
+/// A change of objects. Each has a `kind`, and a `metadata.name` or else `metadata.labels` that select several.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "ObjectChange")]
+pub struct Change {
+    /// An object or a list of them. `apiVersion` and `metadata.namespace` are optional.
+    #[serde(default)]
+    pub resource: Value,
+    /// A file of objects in place of `resource`, relative to the test.
+    pub file: Option<String>,
+    /// How an existing object is patched. Defaults to `merge`.
+    #[serde(rename = "type")]
+    pub patch_type: Option<PatchType>,
+    /// The API has to refuse the change, with a message that matches this.
+    pub refused: Option<Value>,
+    /// How long a deletion may take. Defaults to 30s.
+    pub timeout: Option<HumanDuration>,
+}
+
+/// As in `kubectl patch --type`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum PatchType {
+    /// A JSON merge patch: a list replaces the whole list.
+    Merge,
+    /// A strategic merge patch: lists such as `containers` are merged by name. Custom resources do not support it.
+    Strategic,
+}
+
+/// Partial objects. Each has a `kind`; without a `metadata.name`, all objects of that kind in the namespace count.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "ObjectAssertion")]
+pub struct Assertion {
+    /// A partial object or a list of them. `apiVersion` and `metadata.namespace` are optional.
+    #[serde(default)]
+    pub resource: Value,
+    /// A file of partial objects in place of `resource`, relative to the test.
+    pub file: Option<String>,
+    /// How long it waits. Defaults to 30s.
+    pub timeout: Option<HumanDuration>,
+    /// It has to hold at once, and after every change for this time.
+    pub throughout: Option<HumanDuration>,
+}
+
+/// A command in a container.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "ExecStep")]
+pub struct Exec {
+    /// The pods, written like the target of a fault. It has to pass in each of them.
+    #[serde(rename = "in")]
+    pub pods: Targets,
+    /// Defaults to the main container.
+    pub container: Option<String>,
+    /// The program and its arguments, without a shell.
+    pub command: Vec<String>,
+    /// By default it has to exit with 0.
+    pub expect: Option<ExpectedOutput>,
+    /// The time limit, also for all attempts together. Defaults to 30s.
+    pub timeout: Option<HumanDuration>,
+    /// It is repeated until it passes.
+    pub retry: Option<bool>,
+    /// It is repeated every second for this time, and has to pass each time.
+    pub throughout: Option<HumanDuration>,
+}
+
+/// A command on this machine.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "RunStep")]
+pub struct Run {
+    /// The program and its arguments, without a shell. It starts in the directory of the test.
+    pub command: Vec<String>,
+    /// By default it has to exit with 0.
+    pub expect: Option<ExpectedOutput>,
+    /// The time limit, also for all attempts together. Defaults to 30s.
+    pub timeout: Option<HumanDuration>,
+    /// It is repeated until it passes.
+    pub retry: Option<bool>,
+    /// It is repeated every second for this time, and has to pass each time.
+    pub throughout: Option<HumanDuration>,
+}
+
+/// What the end of a command has to match. White space at the end of an output does not count.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct ExpectedOutput {
+    /// Defaults to 0.
+    pub exit_code: Option<Value>,
+    /// A text, operators, or a partial value of an output in JSON.
+    pub stdout: Option<Value>,
+    /// As `stdout`.
+    pub stderr: Option<Value>,
+}
+
+/// An HTTP request. Redirects are not followed, and certificates are not verified.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "HttpStep")]
+pub struct Http {
+    /// As a pod of the deployment would write it, such as `http://web:8080/cart`.
+    pub url: String,
+    /// Defaults to `GET`.
+    pub method: Option<String>,
+    /// The headers of the request.
+    pub headers: Option<BTreeMap<String, String>>,
+    /// A text, or a value that is sent as JSON.
+    pub body: Option<Value>,
+    /// By default the status has to be from 200 to 299.
+    pub expect: Option<ExpectedResponse>,
+    /// The time limit, also for all attempts together. Defaults to 30s.
+    pub timeout: Option<HumanDuration>,
+    /// It is repeated until it passes.
+    pub retry: Option<bool>,
+    /// It is repeated every second for this time, and has to pass each time.
+    pub throughout: Option<HumanDuration>,
+}
+
+/// What a response has to match.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ExpectedResponse {
+    /// Defaults to a status from 200 to 299.
+    pub status: Option<Value>,
+    /// By their names, in any case.
+    pub headers: Option<BTreeMap<String, Value>>,
+    /// A text, operators, or a partial value of a body in JSON.
+    pub body: Option<Value>,
+    /// No response arrives, and the reason matches this. It excludes the other keys.
+    pub error: Option<Value>,
+}
+
+/// For how long and how often something is tried.
+#[derive(Debug, Clone, Copy)]
+pub struct Patience {
+    pub timeout: Duration,
+    pub retries: bool,
+    pub throughout: Option<Duration>,
+}
+
+impl Action {
+    pub(super) fn workload(&self) -> Option<&Ref> {
+        match self {
+            Self::AwaitReady { workload, .. } | Self::Scale { workload, .. } => Some(workload),
+            _ => None,
+        }
+    }
+
+    /// Whether the deployment or its data may be different afterwards.
+    pub fn may_change(&self) -> bool {
+        match self {
+            Self::Apply(_) | Self::Patch(_) | Self::Scale { .. } | Self::Delete(_) | Self::Exec(_) | Self::Run(_) => {
+                true
+            }
+            Self::Http(http) => !["GET", "HEAD", "OPTIONS"].contains(&http.method().as_str()),
+            Self::Assert(_) | Self::Error(_) | Self::Wait(_) | Self::AwaitReady { .. } | Self::AwaitSteady => false,
+        }
+    }
+
+    /// Its `resource` and its `file`, if it is about objects.
+    pub fn source_mut(&mut self) -> Option<(&mut Value, &mut Option<String>)> {
+        match self {
+            Self::Apply(change) | Self::Patch(change) | Self::Delete(change) => {
+                Some((&mut change.resource, &mut change.file))
+            }
+            Self::Assert(assertion) | Self::Error(assertion) => Some((&mut assertion.resource, &mut assertion.file)),
+            _ => None,
+        }
+    }
+
+    /// The objects of its `resource`.
+    pub fn objects(&self) -> &[Value] {
+        match self {
+            Self::Apply(Change { resource, .. })
+            | Self::Patch(Change { resource, .. })
+            | Self::Delete(Change { resource, .. })
+            | Self::Assert(Assertion { resource, .. })
+            | Self::Error(Assertion { resource, .. }) => match resource {
+                Value::Array(objects) => objects,
+                Value::Null => &[],
+                object => std::slice::from_ref(object),
+            },
+            _ => &[],
+        }
+    }
+
+    pub fn patience(&self) -> Patience {
+        let (timeout, retry, throughout) = match self {
+            Self::Apply(change) | Self::Patch(change) | Self::Delete(change) => (change.timeout, None, None),
+            Self::Assert(assertion) | Self::Error(assertion) => (assertion.timeout, None, assertion.throughout),
+            Self::Exec(exec) => (exec.timeout, exec.retry, exec.throughout),
+            Self::Http(http) => (http.timeout, http.retry, http.throughout),
+            Self::Run(run) => (run.timeout, run.retry, run.throughout),
+            Self::Wait(time) | Self::AwaitReady { within: time, .. } => (Some(*time), None, None),
+            Self::Scale { .. } | Self::AwaitSteady => (None, None, None),
+        };
+        Patience {
+            timeout: timeout.map_or(TIMEOUT, |time| time.0),
+            retries: retry.unwrap_or_default(),
+            throughout: throughout.map(|time| time.0),
+        }
+    }
+}
+
+impl Http {
+    pub fn method(&self) -> String {
+        self.method.as_deref().unwrap_or("GET").to_uppercase()
+    }
+}

@@ -1,0 +1,144 @@
+//! Finds the mistakes in one action, before a cluster starts.
+
+use super::action::{Action, Assertion, Change, Exec, Http, Run};
+use super::placeholder::is_placeholder;
+use crate::fault::Target;
+use crate::matching;
+use serde_json::{Value, json};
+use std::time::Duration;
+
+/// Half of the time limit of an experiment.
+pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(1800);
+
+/// Why the action cannot be taken, whatever the deployment is.
+pub(super) fn problem(action: &Action) -> Option<String> {
+    let own = match action {
+        Action::Apply(change) | Action::Patch(change) | Action::Delete(change) => in_change(action, change),
+        Action::Assert(assertion) | Action::Error(assertion) => in_assertion(action, assertion),
+        Action::Exec(exec) => in_exec(exec),
+        Action::Run(Run { command, expect, .. }) => in_command(command, &json!(expect)),
+        Action::Http(http) => in_request(http),
+        Action::AwaitReady { workload, .. } | Action::Scale { workload, .. } => is_placeholder(workload)
+            .then(|| "this step needs the name of a workload; `await-steady` waits for all".to_owned()),
+        Action::Wait(_) | Action::AwaitSteady => None,
+    };
+    own.or_else(|| in_times(action).map(str::to_owned))
+}
+
+fn in_times(action: &Action) -> Option<&'static str> {
+    let patience = action.patience();
+    let mut times = patience.throughout.into_iter().chain([patience.timeout]);
+    if times.any(|time| time.is_zero() || time > LONGEST_WAIT) {
+        Some("a time is above 0 and at most 30m")
+    } else if patience.retries && patience.throughout.is_some() {
+        Some("a step has `retry` or `throughout`: write two steps to wait for something and then to watch it")
+    } else {
+        None
+    }
+}
+
+fn in_change(action: &Action, change: &Change) -> Option<String> {
+    let is_unnamed = |object: &Value| !object["metadata"]["name"].is_string();
+    let selects_all = |object: &Value| {
+        is_unnamed(object) && object["metadata"]["labels"].as_object().is_none_or(serde_json::Map::is_empty)
+    };
+    in_objects(action, change.file.is_some()).or_else(|| match action {
+        Action::Apply(_) if action.objects().iter().any(is_unnamed) => Some("`apply` needs `metadata.name`".to_owned()),
+        _ if action.objects().iter().any(selects_all) => {
+            Some("an object needs `metadata.name`, or `metadata.labels` that select several".to_owned())
+        }
+        _ => change.refused.as_ref().and_then(matching::mistake),
+    })
+}
+
+fn in_assertion(action: &Action, assertion: &Assertion) -> Option<String> {
+    if assertion.timeout.is_some() && assertion.throughout.is_some() {
+        return Some("an assertion has `timeout` or `throughout`: write two steps to have both".to_owned());
+    }
+    in_objects(action, assertion.file.is_some()).or_else(|| matching::mistake(&assertion.resource))
+}
+
+fn in_objects(action: &Action, has_file: bool) -> Option<String> {
+    if action.objects().is_empty() != has_file {
+        return Some("this step needs either `resource` or `file`".to_owned());
+    }
+    action.objects().iter().find_map(|object| {
+        let is_text = |value: &Value| value.is_string() || value.is_null();
+        if !object["kind"].is_string() {
+            return Some("an object needs a `kind`".to_owned());
+        }
+        if let Some(key) = ["name", "namespace", "labels"].into_iter().find(|key| object.get(key).is_some()) {
+            return Some(format!("`{key}` belongs under `metadata`"));
+        }
+        let metadata = &object["metadata"];
+        let is_usable = (metadata.is_object() || metadata.is_null())
+            && is_text(&object["apiVersion"])
+            && is_text(&metadata["namespace"]);
+        (!is_usable).then(|| "`metadata` has keys, and `apiVersion` and `namespace` are texts".to_owned())
+    })
+}
+
+fn in_exec(exec: &Exec) -> Option<String> {
+    let is_role = |target: &Target| {
+        matches!(target, Target::One(_) | Target::All(_) | Target::Primary(_) | Target::Replica(_) | Target::Pod(_))
+    };
+    if !exec.pods.0.iter().all(|target| is_role(target) && !is_placeholder(target.name())) {
+        return Some("`in` is the name of a workload, or has `all`, `primary`, `replica` or `pod`".to_owned());
+    }
+    in_command(&exec.command, &json!(exec.expect))
+}
+
+fn in_command(command: &[String], expected: &Value) -> Option<String> {
+    if command.first().is_none_or(|program| program.is_empty() || program.contains(' ')) {
+        return Some("`command` lists a program and its arguments; for a script write [sh, -c, SCRIPT]".to_owned());
+    }
+    matching::mistake(expected)
+}
+
+fn in_request(http: &Http) -> Option<String> {
+    let expect = http.expect.clone().unwrap_or_default();
+    let has_host = |url: http::Uri| matches!(url.scheme_str(), Some("http" | "https")) && url.host().is_some();
+    if !http.url.parse().is_ok_and(has_host) {
+        return Some(format!("`{}` is no URL such as http://web:8080/cart", http.url));
+    }
+    if http.method().parse::<http::Method>().is_err() {
+        return Some(format!("`{}` is no HTTP method", http.method()));
+    }
+    if expect.error.is_some() && (expect.status.is_some() || expect.headers.is_some() || expect.body.is_some()) {
+        return Some("a request that ends with an `error` has no status, headers or body".to_owned());
+    }
+    matching::mistake(&json!(expect))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_action_that_could_not_be_taken_or_could_not_fail_is_refused() {
+        for (action, says) in [
+            ("assert: {resource: {kind: Pod, status: {phase: Running}}, throughout: 5s}", ""),
+            ("delete: {resource: {kind: Pod, metadata: {labels: {app: web}}}}", ""),
+            ("exec: {in: {primary: db}, command: [ls], expect: {stdout: {$contains: a}}, retry: true}", ""),
+            ("assert: {}", "either `resource` or `file`"),
+            ("assert: {resource: []}", "either `resource` or `file`"),
+            ("error: {resource: {kind: Pod, name: web}}", "belongs under `metadata`"),
+            ("error: {resource: {kind: Pod, metadata: web}}", "`metadata` has keys"),
+            ("error: {resource: {metadata: {name: web}}}", "needs a `kind`"),
+            ("error: {resource: {kind: Pod, status: {$has: a}}}", "`$has`"),
+            ("error: {resource: {kind: Pod}, timeout: 1s, throughout: 1s}", "`timeout` or `throughout`"),
+            ("error: {resource: {kind: Pod}, throughout: 0s}", "above 0"),
+            ("delete: {resource: {kind: Pod}}", "select several"),
+            ("apply: {resource: {kind: Pod, metadata: {labels: {a: b}}}}", "needs `metadata.name`"),
+            ("exec: {in: {each: db}, command: [ls]}", "`in` is the name"),
+            ("run: {command: [ls -l]}", "lists a program"),
+            ("run: {command: [ls], retry: true, throughout: 1s}", "`retry` or `throughout`"),
+            ("http: {url: web/cart}", "no URL"),
+            ("http: {url: 'http://web', expect: {status: 200, error: a}}", "has no status"),
+            ("wait: 5h", "at most 30m"),
+        ] {
+            let found = problem(&gauntlet_core::yaml::parse("step", action).unwrap()).unwrap_or_default();
+            assert!(found.contains(says) && found.is_empty() == says.is_empty(), "{action}: {found}");
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! The user's tests of a deployment: those beside it and in its contract, or the one of `--schedule`.
+
+use super::manifests::STANDARD_INPUT;
+use super::overlay;
+use crate::cli::RunArgs;
+use gauntlet_core::contract::reference::exists;
+use gauntlet_core::{Contract, Error};
+use gauntlet_engine::Scenario;
+use gauntlet_engine::system::System;
+use gauntlet_experiments::custom::{Test, files};
+use gauntlet_scenarios::registry;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// Reads the tests, and checks them against the model of the system.
+///
+/// # Errors
+/// A test cannot be read, has a mistake, or has the name of another scenario.
+pub async fn load(system: &System, arguments: &RunArgs) -> Result<Vec<&'static Test>, Error> {
+    let tests = match &arguments.schedule {
+        Some(file) => vec![files::read(file).map_err(|error| error.doing("--schedule"))?],
+        None => files::find(&system.contract, &folders(system, arguments))?,
+    };
+    let built_in = registry::all().into_iter().map(|scenario| scenario.info().name);
+    let mut names: BTreeSet<&str> = built_in.filter(|_| arguments.schedule.is_none()).collect();
+    for test in &tests {
+        let file = &test.entries[0].file;
+        let name = test.info().name;
+        if !names.insert(name) {
+            return Err(Error::input(format!("{file}: another scenario is called {name}")).hint("rename the test"));
+        }
+        let unusable = |problems| Error::input(format!("the test cannot be used:\n{problems}"));
+        let contract = Contract::clone(&system.contract).with_entries(file, test.entries.clone()).map_err(unusable)?;
+        let deployment = overlay(&contract, Some(&system.overlay))?;
+        gauntlet_proposal::check_names(deployment, &system.all_objects().await?).map_err(unusable)?;
+        if arguments.schedule.is_some() && !test.entries.iter().any(|entry| exists(&entry.overlays, &system.overlay)) {
+            return Err(Error::input(format!("{file} has no experiment for the overlay {}", system.overlay)));
+        }
+    }
+    Ok(tests)
+}
+
+/// The directory of the contract; or each directory that the command line names, and the one that has it or its file.
+fn folders(system: &System, arguments: &RunArgs) -> Vec<PathBuf> {
+    if system.contract.origin.file.is_some() {
+        return vec![system.folder.clone()];
+    }
+    let inputs = arguments.deployments.iter().filter(|input| *input != STANDARD_INPUT).map(Path::new);
+    let around = |input: &Path| [Some(input.to_owned()), input.parent().map(Path::to_owned)];
+    let mut seen = BTreeSet::new();
+    let is_new = |folder: &PathBuf| folder.join(files::FOLDER).canonicalize().is_ok_and(|found| seen.insert(found));
+    inputs.filter(|input| input.exists()).flat_map(around).flatten().filter(is_new).collect()
+}
