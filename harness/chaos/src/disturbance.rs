@@ -45,6 +45,11 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
         None
     }
 
+    /// Whether it takes at least the memory limit of a container of the pod, so that an OOM kill is its purpose.
+    fn exceeds_memory_limit(&self, _pod: &Pod) -> bool {
+        false
+    }
+
     /// Whether it takes more than one node or zone at once.
     fn spans_failure_domains(&self, _snapshot: &Snapshot) -> bool {
         false

@@ -6,7 +6,7 @@
 //! - [`hold`], [`cordon`], [`outage`], [`api_outage`], [`traffic`], [`volumes`], [`deny`], [`cut`],
 //!   [`replace`], [`release`], [`mistake`], [`upgrade`], [`load`], [`database_migration`],
 //!   [`full_volume`], [`renewal`], [`pause`], [`member_files`],
-//!   [`cron_job`]: the faults
+//!   [`cron_job`], [`stress`], [`skew`]: the faults; [`followed`]: the target of the last two
 //! - [`commands`], [`small_volume`], [`wipe`]: the disturbances of faults that scenarios implement
 //! - [`rollout_history`]: the revisions that Deployments can roll back to
 //! - `paths`, `dialling`, `successors`: the connections used to prove network faults
@@ -22,6 +22,7 @@ pub mod deny;
 mod dialling;
 pub mod disturbance;
 pub mod fault;
+pub mod followed;
 pub mod full_volume;
 pub mod hold;
 pub mod journal;
@@ -36,7 +37,9 @@ pub mod release;
 pub mod renewal;
 pub mod replace;
 pub mod rollout_history;
+pub mod skew;
 pub mod small_volume;
+pub mod stress;
 mod successors;
 pub mod test_changes;
 pub mod traffic;

@@ -53,7 +53,7 @@ impl PauseProcess {
         let state = self.target.request(fault_context.cluster.as_ref(), ProcessAction::Pause).await;
         match state.map_err(|error| error.message)? {
             ProcessState::Paused => Ok(ProcessStopped { process: self.target.subject() }.into()),
-            ProcessState::Running => Err("it runs".to_owned()),
+            ProcessState::Running | ProcessState::ReadClock { .. } => Err("it runs".to_owned()),
             ProcessState::Missing => Err("there is no such process".to_owned()),
         }
     }
@@ -68,7 +68,7 @@ impl PauseProcess {
         let process = self.target.subject();
         let state = self.target.request(fault_context.cluster.as_ref(), ProcessAction::Look).await;
         match state.map_err(|error| error.message)? {
-            ProcessState::Running => Ok(ProcessRuns { process }.into()),
+            ProcessState::Running | ProcessState::ReadClock { .. } => Ok(ProcessRuns { process }.into()),
             ProcessState::Missing if self.target.process.is_some() => Ok(ProcessEnded { process }.into()),
             ProcessState::Missing => Err("its container has just ended".to_owned()),
             ProcessState::Paused => Err("it is still stopped".to_owned()),

@@ -10,6 +10,8 @@ use serde::{Deserialize, Serialize};
 pub enum Capability {
     /// Kill the process of a container and keep it from starting again until released.
     HoldContainer,
+    /// Use CPU time or memory in the cgroup of a container.
+    StressContainer,
     /// Freeze or stop a node, or take it off its network, and bring it back.
     StopNode,
     /// Lose unsynced writes when a node is stopped, as in a power cut.

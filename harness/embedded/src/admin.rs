@@ -16,6 +16,7 @@ use embedded_images::Image;
 use embedded_node::agent::load::Load;
 use embedded_node::image::{Catalogue, LateImages};
 use embedded_node::runtime::written::WrittenFile;
+use embedded_processes::stress::{StressRequest, StressState};
 use embedded_processes::{ProcessRequest, ProcessState};
 use embedded_traffic::activity::Activity;
 use embedded_traffic::diversion::Diversion;
@@ -62,8 +63,10 @@ pub enum Request {
     ReleaseContainer(ContainerId),
     /// Kills all containers of a pod; the reply is how many have died.
     KillPod(Kill),
-    /// Pauses, resumes or looks at a process; the reply is the [`ProcessState`] that it had.
+    /// Acts on a process, or on the clocks of a container; the reply is the [`ProcessState`] that it had.
     Process(ProcessRequest<ContainerId>),
+    /// Starts, renews or ends stress in a container; the reply is the [`StressState`] that it had.
+    Stress(StressRequest<ContainerId>),
     /// What is in the places to which a container may write; the reply is a list of [`WrittenFile`]s.
     WrittenFiles(ContainerId),
     /// Powers off a node: its containers die at once, and its kubelet and its pods' traffic stop.
@@ -167,6 +170,10 @@ impl Client {
 
     pub async fn process(&self, request: ProcessRequest<ContainerId>) -> Result<ProcessState> {
         self.request(&Request::Process(request)).await
+    }
+
+    pub async fn stress(&self, request: StressRequest<ContainerId>) -> Result<StressState> {
+        self.request(&Request::Stress(request)).await
     }
 
     pub async fn fill_volume(&self, volume: &str, is_full: bool) -> Result<()> {
@@ -318,8 +325,11 @@ pub trait NodeFaults: Send + Sync {
     /// Kills all containers of a pod (SIGKILL), and returns their number when they are dead.
     async fn kill(&self, kill: &Kill) -> Result<usize, String>;
 
-    /// Acts on a process, and returns the state that it had before.
+    /// Acts on a process, and returns the state that it had before. May block.
     fn process(&self, request: &ProcessRequest<ContainerId>) -> Result<ProcessState, String>;
+
+    /// Starts, renews or ends stress, and returns the state that it had before.
+    async fn stress(&self, request: &StressRequest<ContainerId>) -> Result<StressState, String>;
 
     /// Powers off a node: on return its containers are dead, and it and its pods are unreachable. Idempotent.
     async fn stop_node(&self, node: &str) -> Result<(), String>;
@@ -422,7 +432,12 @@ impl Server {
                 Ok(Value::Null)
             }
             Request::KillPod(kill) => self.nodes.kill(&kill).await.and_then(value),
-            Request::Process(request) => self.nodes.process(&request).and_then(value),
+            Request::Process(request) => {
+                let nodes = self.nodes.clone();
+                let state = tokio::task::spawn_blocking(move || nodes.process(&request)).await;
+                state.map_err(|error| error.to_string())?.and_then(value)
+            }
+            Request::Stress(request) => self.nodes.stress(&request).await.and_then(value),
             Request::WrittenFiles(container) => self.nodes.written(&container).await.and_then(value),
             Request::StopNode { node } => self.nodes.stop_node(&node).await.and_then(value),
             Request::FreezeNode { node } => self.nodes.freeze_node(&node).await.and_then(value),
@@ -583,6 +598,10 @@ mod tests {
 
         fn process(&self, _: &ProcessRequest<ContainerId>) -> Result<ProcessState, String> {
             Ok(ProcessState::Missing)
+        }
+
+        async fn stress(&self, _: &StressRequest<ContainerId>) -> Result<StressState, String> {
+            Ok(StressState::Absent)
         }
 
         async fn stop_node(&self, node: &str) -> Result<(), String> {

@@ -14,6 +14,7 @@ use embedded_node::agent::NodeAgent;
 use embedded_node::agent::load::Load;
 use embedded_node::agent::power::Phase;
 use embedded_node::runtime::written::WrittenFile;
+use embedded_processes::stress::{StressRequest, StressState};
 use embedded_processes::{ProcessRequest, ProcessState};
 use embedded_traffic::{Effect, Party, TrafficFault};
 
@@ -46,6 +47,11 @@ impl NodeFaults for Faults {
     fn process(&self, request: &ProcessRequest<ContainerId>) -> Result<ProcessState, String> {
         let ContainerId { namespace, pod, container } = &request.container;
         self.agent.process(namespace, pod, container, request.process.as_deref(), request.action)
+    }
+
+    async fn stress(&self, request: &StressRequest<ContainerId>) -> Result<StressState, String> {
+        let ContainerId { namespace, pod, container } = &request.container;
+        self.agent.stress(namespace, pod, container, request.stress, request.is_on).await
     }
 
     async fn stop_node(&self, node: &str) -> Result<(), String> {

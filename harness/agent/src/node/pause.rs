@@ -1,4 +1,4 @@
-//! Pauses single processes of containers, and remembers them so that none stays paused after the agent.
+//! Pauses processes of containers and skews their clocks, and remembers that so that neither outlasts the agent.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -10,8 +10,8 @@ use gauntlet_core::node_agent::{Container, Response};
 use super::hold::container_processes;
 
 pub struct Pauses {
-    /// By container and name.
-    paused: BTreeSet<(Container, Option<String>)>,
+    /// By container and name, with the action that heals each.
+    paused: BTreeSet<(Container, Option<String>, ProcessAction)>,
     /// The file that persists them.
     file: PathBuf,
 }
@@ -29,29 +29,33 @@ impl Pauses {
     /// The signal cannot be sent, or the pause cannot be persisted.
     pub fn handle(&mut self, proc: &Path, is_held: bool, request: ProcessRequest<Container>) -> Result<Response> {
         let ProcessRequest { container, process, action } = request;
-        let key = (container.clone(), process.clone());
-        if action == ProcessAction::Resume && !self.paused.contains(&key) {
+        let key = (container.clone(), process.clone(), action.undo());
+        let heals = matches!(action, ProcessAction::Resume | ProcessAction::RestoreClock);
+        if heals && !self.paused.contains(&key) {
             return Ok(Response::NotInEffect);
         }
-        if action == ProcessAction::Pause && self.paused.insert(key.clone()) {
+        if action != action.undo() && self.paused.insert(key.clone()) {
             self.persist()?;
         }
         let found = if is_held { vec![] } else { container_processes(proc, &container) };
         let state = action.apply(proc, found.iter().map(|one| one.pid), process.as_deref()).map_err(Error::msg)?;
-        if action == ProcessAction::Resume && self.paused.remove(&key) {
+        if heals && self.paused.remove(&key) {
             self.persist()?;
+        }
+        if matches!(state, ProcessState::ReadClock { .. }) {
+            return Ok(Response::Text(serde_json::to_string(&state)?));
         }
         let count = |wanted| usize::from(state == wanted);
         Ok(Response::Processes { running: count(ProcessState::Running), still: count(ProcessState::Paused) })
     }
 
-    /// Resumes all processes and returns how many were paused.
+    /// Heals all pauses and skews, and returns their number.
     pub fn resume_all(&mut self, proc: &Path) -> usize {
         let count = self.paused.len();
-        for (container, process) in self.paused.clone() {
-            let request = ProcessRequest { container, process, action: ProcessAction::Resume };
+        for (container, process, action) in self.paused.clone() {
+            let request = ProcessRequest { container, process, action };
             if let Err(error) = self.handle(proc, false, request) {
-                tracing::error!(error = format!("{error:#}"), "a process may still be paused");
+                tracing::error!(error = format!("{error:#}"), "a process may still be paused, or have a skewed clock");
             }
         }
         count

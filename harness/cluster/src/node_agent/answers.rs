@@ -36,6 +36,7 @@ pub fn process_state(node: &str, answer: &Response) -> Result<ProcessState, Erro
         Response::NotInEffect | Response::Processes { running: 0, still: 0 } => Ok(ProcessState::Missing),
         Response::Processes { running: 0, .. } => Ok(ProcessState::Paused),
         Response::Processes { .. } => Ok(ProcessState::Running),
+        Response::Text(state) => serde_json::from_str(state).map_err(|_| unexpected(node, answer)),
         other => Err(unexpected(node, other)),
     }
 }

@@ -5,13 +5,14 @@
 use crate::exec::ContainerRef;
 use crate::traffic::{Counters, DialOutcome, TrafficFault};
 use async_trait::async_trait;
+pub use embedded_processes::stress::{Stress, StressRequest, StressState};
 pub use embedded_processes::{ProcessAction, ProcessRequest, ProcessState};
-use gauntlet_core::Error;
+use gauntlet_core::{Capability, Error};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// Containers can be killed and kept down, and their processes paused.
+/// Containers can be killed and kept down, their processes paused, and their clocks skewed.
 #[async_trait]
 pub trait Containers: Send + Sync {
     /// Kills the container's process and keeps it from starting again.
@@ -27,11 +28,19 @@ pub trait Containers: Send + Sync {
     /// There is no such pod, or its node does not answer.
     async fn kill(&self, namespace: &str, pod: &str, uid: &str, down_for: Duration) -> Result<usize, Error>;
 
-    /// Pauses, resumes or looks at a process, and returns the state that it had before.
+    /// Acts on a process, or on the clocks of all, and returns the state that it had before.
     ///
     /// # Errors
     /// Its node refuses, or the process was resumed prematurely.
     async fn process(&self, request: ProcessRequest<ContainerRef<'_>>) -> Result<ProcessState, Error>;
+
+    /// Starts, renews or ends stress, and returns the state that it had before.
+    ///
+    /// # Errors
+    /// Without [`Capability::StressContainer`], or the stress has ended prematurely.
+    async fn stress(&self, _request: StressRequest<ContainerRef<'_>>) -> Result<StressState, Error> {
+        Err(super::unsupported(Capability::StressContainer))
+    }
 
     /// Lets a held container start again. A hold ends with its pod, and never affects a new pod of that name.
     ///

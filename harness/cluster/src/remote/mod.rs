@@ -115,6 +115,7 @@ impl Cluster for RemoteCluster {
             Capability::StopNode => Some("this provider cannot stop nodes".to_owned()),
             Capability::LoseUnsynced => Some("its nodes keep unsynced writes when they are stopped".to_owned()),
             Capability::DelayTraffic => Some("node agents cannot delay traffic".to_owned()),
+            Capability::StressContainer => Some("node agents cannot join the cgroups of containers".to_owned()),
             Capability::FillVolumes => Some("its volumes may share a disk with their node".to_owned()),
             Capability::DivertHosts => Some("its pods reach real hosts".to_owned()),
             Capability::StopApi => Some("this provider cannot stop and restart the API server".to_owned()),

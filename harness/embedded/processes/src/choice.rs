@@ -6,11 +6,12 @@ const WRAPPERS: [&str; 9] = ["ash", "bash", "catatonit", "dash", "docker-init", 
 /// A process that has not ended.
 pub struct Process {
     pub pid: i32,
+    parent: i32,
     pub is_stopped: bool,
     /// Clock ticks since the boot.
     started: u64,
     /// The kernel's name for it, of at most 15 bytes.
-    name: String,
+    pub name: String,
     arguments: Vec<String>,
 }
 
@@ -31,10 +32,15 @@ impl Process {
         Some(Self {
             pid: pid.parse().ok()?,
             is_stopped: state == "T",
-            started: fields.nth(18)?.parse().ok()?,
+            parent: fields.next()?.parse().ok()?,
+            started: fields.nth(17)?.parse().ok()?,
             name: name.to_owned(),
             arguments: cmdline.split('\0').map(str::to_owned).collect(),
         })
+    }
+
+    pub fn is_wrapper(&self) -> bool {
+        WRAPPERS.contains(&self.name.as_str())
     }
 
     fn fit(&self, name: &str) -> Option<Fit> {
@@ -56,11 +62,24 @@ pub fn candidates(mut processes: Vec<Process>, name: Option<&str>) -> Vec<Proces
     match name {
         Some(name) => processes.retain(|process| process.fit(name).is_some()),
         None => {
-            processes.sort_by_key(|process| WRAPPERS.contains(&process.name.as_str()));
+            processes.sort_by_key(Process::is_wrapper);
             processes.truncate(1);
         }
     }
     processes
+}
+
+/// The oldest process and its descendants, parents first. Probes and other commands that enter the container are not
+/// among them.
+pub fn application(mut processes: Vec<Process>) -> Vec<Process> {
+    processes.sort_by_key(|process| (process.started, process.pid));
+    let mut family: Vec<Process> = Vec::new();
+    for process in processes {
+        if family.is_empty() || family.iter().any(|member| member.pid == process.parent) {
+            family.push(process);
+        }
+    }
+    family
 }
 
 #[cfg(test)]
@@ -96,5 +115,13 @@ mod tests {
             let chosen = candidates(container(), name).first().map(|process| (process.pid, process.is_stopped));
             assert_eq!(chosen, expected, "{name:?}");
         }
+    }
+
+    #[test]
+    fn a_probe_is_not_part_of_the_application() {
+        let all = ["10 (tini) S 1", "11 (nginx) S 10", "12 (sh) S 1", "13 (date) R 12", "14 (nginx) S 11"];
+        let all = all.iter().filter_map(|start| Process::from_files(&format!("{start}{}", " 0".repeat(19)), ""));
+        let pids: Vec<i32> = application(all.collect()).iter().map(|process| process.pid).collect();
+        assert_eq!(pids, [10, 11, 14]);
     }
 }

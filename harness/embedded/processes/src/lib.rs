@@ -1,30 +1,49 @@
-//! Pauses and resumes one process of a container, for embedded nodes and for the node agents of other clusters.
+//! Pauses the processes of a container and skews their clocks, for embedded nodes and for the node agents of other
+//! clusters.
 //!
 //! The signals come from the node: within its PID namespace, a container's first process cannot be stopped.
 
 mod choice;
+mod clock;
+pub mod stress;
 
-use choice::{Process, candidates};
+use choice::{Process, application, candidates};
 use nix::errno::Errno;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
+use std::sync::{Mutex, PoisonError};
+
+/// A skew stops and resumes processes, which would end a pause that begins meanwhile.
+static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
 
 /// What to do with a process. Each action is idempotent.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ProcessAction {
     Pause,
     Resume,
     Look,
+    /// Shifts the wall clock of the container's first process and of its descendants.
+    SkewClock {
+        offset_ms: i64,
+    },
+    /// Removes all traces of a skew.
+    RestoreClock,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ProcessState {
     Running,
     Paused,
+    /// A process with a skewed clock has read this time since the last request. Both are in milliseconds since 1970.
+    ReadClock {
+        process: String,
+        read_ms: i64,
+        true_ms: i64,
+    },
     /// There is no such process, container or pod.
     Missing,
 }
@@ -39,23 +58,42 @@ pub struct ProcessRequest<C> {
 }
 
 impl ProcessAction {
+    /// The action that undoes this one. It is the same if there is nothing to undo.
+    pub fn undo(self) -> Self {
+        match self {
+            Self::Pause => Self::Resume,
+            Self::SkewClock { .. } => Self::RestoreClock,
+            other => other,
+        }
+    }
+
     /// Acts on the process of that name among the `pids` of a container, and returns the state that it had before.
     ///
     /// # Errors
-    /// The signal cannot be sent.
+    /// The signal cannot be sent, or the clock of a process is out of reach.
     pub fn apply(
         self,
         proc: &Path,
         pids: impl IntoIterator<Item = i32>,
         name: Option<&str>,
     ) -> Result<ProcessState, String> {
-        let found = candidates(pids.into_iter().filter_map(|pid| read(proc, pid)).collect(), name);
+        let _alone = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+        let all: Vec<Process> = pids.into_iter().filter_map(|pid| read(proc, pid)).collect();
+        let state = match self {
+            Self::SkewClock { offset_ms } => clock::skew(proc, &application(all), offset_ms),
+            Self::RestoreClock => clock::restore(proc, &all),
+            Self::Pause | Self::Resume | Self::Look => return self.apply_to_one(&candidates(all, name)),
+        };
+        state.map_err(|error| error.to_string())
+    }
+
+    fn apply_to_one(self, found: &[Process]) -> Result<ProcessState, String> {
         let Some(chosen) = found.first() else { return Ok(ProcessState::Missing) };
         match self {
             Self::Pause => signal(chosen, Signal::SIGSTOP)?,
             // A better match may have started since the pause.
             Self::Resume => found.iter().try_for_each(|process| signal(process, Signal::SIGCONT))?,
-            Self::Look => {}
+            _ => {}
         }
         Ok(if chosen.is_stopped { ProcessState::Paused } else { ProcessState::Running })
     }

@@ -169,7 +169,7 @@ impl<'a> LiveInjector<'a> {
         let is_taken = state.aims.iter().filter(|(other, _)| !state.healed.contains(other)).any(|(other, aim)| {
             let fault = &self.step.faults[*other].fault;
             let is_hit = aim.victims.iter().any(|it| it.pod.uid() == victim.pod.uid());
-            (fault.is_node_outage() && is_on(&aim.nodes)) || (fault.suspends() && own.suspends() && is_hit)
+            (fault.is_node_outage() && is_on(&aim.nodes)) || (fault.excludes(own) && is_hit)
         });
         let has_process = victim.is_running() || !own.suspends();
         !is_taken && has_process && (own.nodes().is_none() || is_on(self.stage.ctx.cluster().workers()))

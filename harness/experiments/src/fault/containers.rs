@@ -2,8 +2,12 @@
 
 use super::victims::Victim;
 use super::{Pause, Site};
+use gauntlet_chaos::followed::Followed;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::pause::PauseProcess;
+use gauntlet_chaos::skew::SkewClock;
+use gauntlet_chaos::stress::StressContainer;
+use gauntlet_cluster::provider::beyond_api::Stress;
 use gauntlet_engine::ScenarioContext;
 use kube::ResourceExt;
 
@@ -22,6 +26,18 @@ pub(super) fn paused(site: Site<'_>, settings: &Pause) -> Vec<PauseProcess> {
         PauseProcess::new(victim.workload.namespace.clone(), victim.pod.name_any(), container, settings.process.clone())
     };
     site.aim.victims.iter().map(pause).collect()
+}
+
+pub(super) fn stressed(site: Site<'_>, stress: Stress) -> Vec<StressContainer> {
+    site.aim.victims.iter().map(|victim| StressContainer::new(followed(site.ctx, victim), stress)).collect()
+}
+
+pub(super) fn skewed(site: Site<'_>, offset_ms: i64) -> Vec<SkewClock> {
+    site.aim.victims.iter().map(|victim| SkewClock::new(followed(site.ctx, victim), offset_ms)).collect()
+}
+
+fn followed(ctx: &ScenarioContext, victim: &Victim) -> Followed {
+    Followed::new(&victim.workload.namespace, victim.pod.name_any(), main_container(ctx, victim))
 }
 
 /// The one that the target or the model names, or else the first.

@@ -24,7 +24,9 @@ pub mod volumes;
 pub use aim::{Aim, Site};
 pub use containers::main_container;
 pub use injection::{Injection, Work};
-pub use settings::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Pause, Sidecar};
+pub use settings::{
+    BadRelease, Calls, CallsAre, ClockSkew, CpuStress, Cut, DamagedFiles, MemoryStress, Pause, Sidecar,
+};
 pub use target::{Target, Targets};
 
 use crate::autoscaler::{load, measured, scale_down, thresholds};
@@ -40,6 +42,8 @@ use gauntlet_chaos::member_files::MemberFilesDamaged;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_chaos::pause::PauseProcess;
 use gauntlet_chaos::replace::{KillPods, RollingRestart, StopPods};
+use gauntlet_chaos::skew::SkewClock;
+use gauntlet_chaos::stress::StressContainer;
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_core::contract::cause::Cause;
 use gauntlet_core::{Capability, Error};
@@ -66,6 +70,15 @@ faults! {
     /// Pauses one process with SIGSTOP.
     Pause(pause: Pause): ON_PODS.needs(PauseProcess::NEEDS)
         => Injection::of(containers::paused(site, pause));
+    /// Keeps threads busy in the cgroup of a container, so that its CPU limit throttles it.
+    StressCpu(cpu: CpuStress): ON_PODS.needs(StressContainer::NEEDS)
+        => Injection::of(containers::stressed(site, cpu.stress().map_err(Error::harness)?));
+    /// Takes memory in the cgroup of a container, which is OOM-killed if that exceeds its limit.
+    StressMemory(memory: MemoryStress): ON_PODS.needs(StressContainer::NEEDS)
+        => Injection::of(containers::stressed(site, memory.stress().map_err(Error::harness)?));
+    /// Shifts the wall clock of the processes of a container.
+    SkewClock(skew: ClockSkew): ON_PODS.needs(SkewClock::NEEDS)
+        => Injection::of(containers::skewed(site, skew.offset_ms().map_err(Error::harness)?));
     /// Flips bits in the files of a minority of a StatefulSet's members. Healing repairs those that do not get ready.
     DamageFiles(damage: DamagedFiles): ON_PODS.needs(MemberFilesDamaged::NEEDS)
         => Injection::of(files::damaged(ctx, damage, &aim.victims)?);
@@ -238,6 +251,11 @@ impl Fault {
 
     pub fn is_damage(&self) -> bool {
         matches!(self, Self::DamageFiles(_))
+    }
+
+    /// Whether one pod cannot have both faults at once.
+    pub fn excludes(&self, other: &Self) -> bool {
+        (self.suspends() && other.suspends()) || matches!((self, other), (Self::SkewClock(_), Self::SkewClock(_)))
     }
 
     /// Whether it keeps the main process of its pods from running.

@@ -3,10 +3,12 @@
 use super::target::{Target, Targets};
 use gauntlet_chaos::release::Defect;
 use gauntlet_chaos::traffic::DisturbTraffic;
+use gauntlet_cluster::provider::beyond_api::Stress;
 use gauntlet_core::Capability;
 use gauntlet_core::contract::cause::Cause;
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::manifests::quantity;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -50,7 +52,7 @@ macro_rules! with_targets_in_of {
     };
 }
 
-with_targets_in_of!(Sidecar, Pause, DamagedFiles, Cut, BadRelease);
+with_targets_in_of!(Sidecar, Pause, CpuStress, MemoryStress, ClockSkew, DamagedFiles, Cut, BadRelease);
 
 /// One container in each of some pods.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -72,6 +74,60 @@ pub struct Pause {
     pub of: Targets,
     /// The name of the program or script. Defaults to the container's first process that is no shell or init.
     pub process: Option<String>,
+}
+
+/// Busy threads in the main container of each of some pods.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CpuStress {
+    /// The pods.
+    pub of: Targets,
+    /// The number of threads, from 1 to 64.
+    pub workers: u32,
+}
+
+impl CpuStress {
+    pub fn stress(&self) -> Result<Stress, &'static str> {
+        let workers = self.workers;
+        (1..=64).contains(&workers).then_some(Stress::Cpu { workers }).ok_or("`workers` is from 1 to 64")
+    }
+}
+
+/// Memory that is taken in the main container of each of some pods.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MemoryStress {
+    /// The pods.
+    pub of: Targets,
+    /// A quantity of at least `1Mi`. With the container's limit or more, an OOM kill is expected.
+    pub size: String,
+}
+
+impl MemoryStress {
+    pub fn stress(&self) -> Result<Stress, &'static str> {
+        let bytes = quantity::parse(&self.size).map(|bytes| bytes as u64).filter(|bytes| *bytes >= 1 << 20);
+        bytes.map(|bytes| Stress::Memory { bytes }).ok_or("`size` is a quantity of at least 1Mi, such as 200Mi")
+    }
+}
+
+/// The wall clock in the main container of each of some pods.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ClockSkew {
+    /// The pods.
+    pub of: Targets,
+    /// A duration of at most `87600h`, which is ten years. With a minus sign, the clock is set back.
+    pub offset: String,
+}
+
+impl ClockSkew {
+    pub fn offset_ms(&self) -> Result<i64, &'static str> {
+        const LARGEST_MS: i64 = 87_600 * 3_600_000;
+        let sign = if self.offset.starts_with('-') { -1 } else { 1 };
+        let length = HumanDuration::parse(self.offset.strip_prefix(['-', '+']).unwrap_or(&self.offset));
+        let ms = length.map(|length| length.0.as_millis() as i64).filter(|ms| (1..=LARGEST_MS).contains(ms));
+        ms.map(|ms| sign * ms).ok_or("`offset` is a duration from 1ms to 87600h, such as 10m or -1h")
+    }
 }
 
 /// Files on the claims of some members.

@@ -91,6 +91,9 @@ fn in_settings(fault: &Fault) -> Option<&'static str> {
             Some("this fault hits whole workloads, so give only their names")
         }
         _ if has_node && fault.nodes().is_none() => Some("`node` is a target only for faults on nodes"),
+        Fault::StressCpu(cpu) => cpu.stress().err(),
+        Fault::StressMemory(memory) => memory.stress().err(),
+        Fault::SkewClock(skew) => skew.offset_ms().err(),
         _ => None,
     }
 }
@@ -273,6 +276,10 @@ mod tests {
             ("faults: [{restart: {primary: web}}]", "whole workloads"),
             ("faults: [{damage-files: {of: {majority: web}, named: db}}]", "only on a minority"),
             ("faults: [{damage-files: {of: web, named: ../db}}]", "within the volume"),
+            ("faults: [{stress-cpu: {of: web, workers: 0}}]", "from 1 to 64"),
+            ("faults: [{stress-memory: {of: web, size: 200m}}]", "at least 1Mi"),
+            ("faults: [{skew-clock: {of: web, offset: -1d}}]", "such as 10m or -1h"),
+            ("faults: [{skew-clock: {of: web, offset: -500ms}}, {stress-memory: {of: web, size: 1G}}]", ""),
             ("faults: [{kill: {node: a}}]", "faults on nodes"),
             ("faults: [{pause: {of: web}}, {freeze-node-of: web}]", ""),
             ("faults: [{pause: {of: web}, id: a, for: 1s}, {freeze-node-of: web, after: {ended: a}}]", ""),

@@ -7,7 +7,8 @@ use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::host::programs;
 use gauntlet_cluster::provider::Diagnostics;
 use gauntlet_cluster::provider::beyond_api::{
-    ApiLifecycle, Containers, NodeLifecycle, PodLoad, ProcessRequest, ProcessState, Traffic, Volumes,
+    ApiLifecycle, Containers, NodeLifecycle, PodLoad, ProcessRequest, ProcessState, StressRequest, StressState,
+    Traffic, Volumes,
 };
 use gauntlet_cluster::traffic::{Activity, Counters, DialOutcome, Diversion, OutsideHost, TrafficFault};
 use gauntlet_cluster::{Access, Cluster, Progress};
@@ -103,6 +104,12 @@ impl Containers for Running {
         let request = ProcessRequest { container: container_id(namespace, pod, container), process, action };
         let doing = format!("cannot reach a process of {namespace}/{pod} {container}");
         with_timeout(doing, self.admin().process(request)).await
+    }
+
+    async fn stress(&self, request: StressRequest<ContainerRef<'_>>) -> Result<StressState, Error> {
+        let StressRequest { container: ContainerRef { namespace, pod, container }, stress, is_on } = request;
+        let request = StressRequest { container: container_id(namespace, pod, container), stress, is_on };
+        with_timeout(format!("cannot stress {namespace}/{pod} {container}"), self.admin().stress(request)).await
     }
 
     async fn release(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error> {
@@ -219,7 +226,12 @@ impl Cluster for Running {
         let of_nodes = [HoldContainer, StopNode, LoseUnsynced, DrainNodes, ShapeNetwork, DelayTraffic, EnforcePolicies];
         let others =
             [StopApi, EnterPods, LoadPods, RestoreData, MeasureProcessors, ReviewAccess, MakeVolumes, FillVolumes];
-        of_nodes.into_iter().chain(others).chain([Capability::DivertHosts]).collect()
+        let with_cgroups = self.info.enforces_limits.then_some(Capability::StressContainer);
+        of_nodes.into_iter().chain(others).chain([Capability::DivertHosts]).chain(with_cgroups).collect()
+    }
+
+    fn missing_reason(&self, capability: Capability) -> Option<String> {
+        (capability == Capability::StressContainer).then(|| "it has no writable cgroup; run as root".to_owned())
     }
 
     fn found(&self) -> BTreeMap<String, String> {

@@ -161,6 +161,8 @@ experiments:
       - faults: [{cpu-load: web}, {renew-certificate: web-tls}]
       - faults: [{damage-files: {of: {replica: db}, named: '*.wal'}, id: a}, {stop: {same-pod: a}}]
       - faults: [{hold-sidecar: {of: web, container: proxy}}]
+      - faults: [{stress-cpu: {of: web, workers: 2}}, {stress-memory: {of: web, size: 200Mi}}]
+      - faults: [{skew-clock: {of: {primary: db}, offset: -1h}}]
       - faults: [{mistake: {kind: ConfigMap, name: settings, namespace: shop, data: {DATABASE_URL: null}, restarts: web}}]
       - faults: [{bad-release: {of: web, defect: image}}]
       - faults: [{fail-migrations, for: 30s}]

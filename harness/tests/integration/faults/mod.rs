@@ -1,5 +1,6 @@
 //! Faults on an embedded cluster, with their proofs: needs root, `runc`, `nft` and `redis-server`.
 
+mod containers;
 mod cut_file;
 mod kill;
 mod kind;
@@ -18,5 +19,6 @@ pub fn tests() -> Vec<live_test::Test> {
         cut_file::tests(),
         kill::tests(),
         overlap::tests(),
+        containers::tests(),
     ])
 }

@@ -1,7 +1,7 @@
 //! Faults injected by node agents, on a cluster that is accessed through the kubeconfig provider.
 
 use super::support::{Outcome, check, cluster_test, reaches, run_pods, shown, text};
-use super::{overlap, traffic};
+use super::{containers, overlap, traffic};
 use gauntlet_chaos::fault::{Fault, FaultContext};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::inject;
@@ -31,6 +31,7 @@ async fn all(fault_context: &FaultContext) -> Outcome {
     traffic::a_cut_is_proven_and_healed(&fault_context).await?;
     traffic::loss_is_proven_by_what_it_dropped(&fault_context).await?;
     a_container_is_killed_and_kept_down(&fault_context).await?;
+    containers::a_skew_outlasts_a_restart_and_is_healed(&fault_context).await?;
     fault_that_ended_early_is_an_error(&fault_context, &provider).await?;
     traffic::another_process_heals_what_is_left(&fault_context).await?;
     overlap::a_pause_is_proven_and_healed(&fault_context).await?;

@@ -1,16 +1,18 @@
-//! Requests to kill, hold and pause containers, which are passed on to the workers of their pods.
+//! Requests to kill, hold, pause and stress containers, which are passed on to their workers or the runtime.
 
 use std::path::Path;
 use std::time::Duration;
 
 use embedded_apimachinery::object::{self, ObjectKey};
 use embedded_apimachinery::resource::PODS;
+use embedded_processes::stress::{Stress, StressState};
 use embedded_processes::{ProcessAction, ProcessState};
 use tokio::sync::oneshot;
 
 use super::NodeAgent;
 use super::message::Message;
 use super::power::Phase;
+use super::slot::Running;
 use crate::runtime::standstill::Container;
 
 impl NodeAgent {
@@ -55,10 +57,26 @@ impl NodeAgent {
         Ok(state)
     }
 
+    /// Starts, renews or ends stress in a container, and returns the state that it had before.
+    pub async fn stress(
+        &self,
+        namespace: &str,
+        pod: &str,
+        container: &str,
+        stress: Stress,
+        is_on: bool,
+    ) -> Result<StressState, String> {
+        let Some(running) = self.current_run(namespace, pod, container) else { return Ok(StressState::Absent) };
+        self.machine.runtime.stress(&running.id, stress, is_on).await.map_err(|error| error.to_string())
+    }
+
     fn processes_of(&self, namespace: &str, pod: &str, container: &str) -> Option<Container> {
+        Container::from_pid(self.current_run(namespace, pod, container)?.pid).ok()
+    }
+
+    fn current_run(&self, namespace: &str, pod: &str, container: &str) -> Option<Running> {
         let directory = self.pods.lock().get(&ObjectKey::new(namespace, pod))?.directory.clone();
-        let pid = directory.lock().get(container)?.running().filter(|run| run.exit.borrow().is_none())?.pid;
-        Container::from_pid(pid).ok()
+        directory.lock().get(container)?.running().filter(|run| run.exit.borrow().is_none()).cloned()
     }
 
     /// Sends a message to the pod's worker, if it has one.

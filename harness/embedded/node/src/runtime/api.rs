@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use crate::runtime::session::{ExecOptions, ExecSession, LogOptions, LogStream};
 use async_trait::async_trait;
+use embedded_processes::stress::{Stress, StressState};
 use tokio::sync::watch;
 
 use super::config::{ContainerConfig, Exit};
@@ -60,6 +61,11 @@ pub trait ContainerRuntime: Send + Sync {
     /// The resource usage of each running container, by id. Containers without data are omitted.
     async fn usage(&self) -> HashMap<String, Usage> {
         HashMap::new()
+    }
+
+    /// Starts, renews or ends stress in the container's cgroup, and returns the state that it had before.
+    async fn stress(&self, id: &str, _stress: Stress, _is_on: bool) -> Result<StressState, RuntimeError> {
+        Err(RuntimeError::NotRunning(id.to_owned()))
     }
 
     /// Freezes every process of the container. It can still be killed. A missing container is not an error.

@@ -8,7 +8,7 @@
 //! - `locked_flags`: options of the machine's mounts that containers keep
 //! - `exec`: commands inside a container; `attach`: attaching to the container itself; `console`: terminals of commands
 //! - `log`: container logs, in files with timestamps
-//! - `cgroup`: limits, where the host lets us set them
+//! - `cgroup`: limits, where the host lets us set them; `stress`: CPU and memory stress within them
 //! - [`usage`]: resource usage of containers; [`written`]: their files
 //! - `standstill`: freezing containers with signals, where cgroups are not writable
 //! - `syncs`: observing container syncs, to simulate power loss; `renames`: files that replace others
@@ -33,13 +33,13 @@ pub mod session;
 mod socket;
 mod spec;
 pub(crate) mod standstill;
+mod stress;
 mod syncs;
 pub mod usage;
 mod write_through;
 pub mod written;
 
 pub use api::{ContainerRuntime, RuntimeError, Started};
-pub use exec::dispatch;
 
 pub use config::{
     Capabilities, ContainerConfig, Exit, Interaction, Limits, Mount, MountKind, Processes, Root, SyncObserver, User,
@@ -48,3 +48,9 @@ pub use overlay::try_layers;
 pub use rootfs::is_everywhere;
 pub use runc::Runc;
 pub use usage::Usage;
+
+/// Runs this process as a launcher or a stressor if it was started as one; returns otherwise.
+pub fn dispatch() {
+    exec::dispatch();
+    stress::stressor::dispatch();
+}

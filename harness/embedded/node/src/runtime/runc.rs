@@ -13,6 +13,7 @@ use std::time::{Duration, SystemTime};
 
 use crate::runtime::session::{ExecOptions, ExecOutput, ExecSession, LogOptions, LogStream};
 use async_trait::async_trait;
+use embedded_processes::stress::{Stress, StressState};
 use parking_lot::Mutex;
 use tokio::fs::File;
 use tokio::io::AsyncReadExt;
@@ -29,6 +30,7 @@ use super::config::{ContainerConfig, Exit, Interaction, Root, SyncObserver};
 use super::image_volumes;
 use super::log::{self, Logs};
 use super::socket::RuntimeSocket;
+use super::stress::Stressors;
 use super::usage::{self, Usage};
 use super::written::{self, WrittenFile};
 use super::{exec, locked_flags, overlay, rootfs, spec, standstill, syncs};
@@ -61,6 +63,7 @@ struct Container {
     exit: watch::Receiver<Option<Exit>>,
     /// Set for containers with stdin or a TTY.
     streams: Option<Arc<Streams>>,
+    stressors: Arc<tokio::sync::Mutex<Stressors>>,
 }
 
 /// This process's ends of a container's streams.
@@ -347,7 +350,15 @@ impl ContainerRuntime for Runc {
         let exit = self.wait(config, pid, output);
         let config = Arc::new(config.clone());
         let handle = Arc::new(handle);
-        let container = Container { handle, pid, processes, config: config.clone(), exit: exit.clone(), streams };
+        let container = Container {
+            handle,
+            pid,
+            processes,
+            config: config.clone(),
+            exit: exit.clone(),
+            streams,
+            stressors: Arc::default(),
+        };
         self.containers.lock().insert(config.id.clone(), container);
         Ok(Started { pid, exit })
     }
@@ -403,6 +414,24 @@ impl ContainerRuntime for Runc {
         tokio::task::spawn_blocking(work).await.unwrap_or_default()
     }
 
+    async fn stress(&self, id: &str, stress: Stress, is_on: bool) -> Result<StressState, RuntimeError> {
+        let parts = |found: &Container| (found.config.clone(), found.stressors.clone(), found.exit.clone());
+        let Some((config, stressors, exit)) = self.containers.lock().get(id).map(parts) else {
+            return Ok(StressState::Absent);
+        };
+        let mut stressors = stressors.lock().await;
+        let Some(cgroups) = self.cgroups.as_ref().filter(|_| exit.borrow().is_none()) else {
+            return Ok(StressState::Absent);
+        };
+        let state =
+            stressors.set(cgroups, &config, stress, is_on).await.map_err(RuntimeError::io("the stress failed"))?;
+        if state == StressState::OomKilled {
+            // With cgroup v2, the kubelet has the kernel kill all processes of the container (`memory.oom.group`).
+            self.signal(id, nix::libc::SIGKILL).await?;
+        }
+        Ok(state)
+    }
+
     async fn freeze(&self, id: &str) -> Result<(), RuntimeError> {
         self.with_processes(id, "freezing", Cgroups::freeze, standstill::Container::stop).await
     }
@@ -425,6 +454,7 @@ impl ContainerRuntime for Runc {
         if let Some(cgroups) = &self.cgroups
             && let Some(container) = container
         {
+            container.stressors.lock().await.end().await;
             cgroups.remove(&container.config.cgroup);
         }
         Ok(())

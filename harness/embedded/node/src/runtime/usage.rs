@@ -43,20 +43,24 @@ fn entry(file: &Path, key: &str) -> Option<u64> {
 /// Sums the usage of all host processes by mount namespace. Exited processes count only through their parents' child
 /// CPU time.
 pub fn by_mount_namespace() -> HashMap<PathBuf, Usage> {
-    let unit = |variable| sysconf(variable).ok().flatten().and_then(|value| u64::try_from(value).ok()).unwrap_or(1);
-    let ticks = unit(SysconfVar::CLK_TCK);
-    let page = unit(SysconfVar::PAGE_SIZE);
     let mut usage: HashMap<PathBuf, Usage> = HashMap::new();
     for entry in fs::read_dir("/proc").into_iter().flatten().flatten() {
         let process = entry.path();
         let Ok(namespace) = fs::read_link(process.join("ns/mnt")) else { continue };
-        let read = |file: &str| fs::read_to_string(process.join(file)).unwrap_or_default();
-        let Some((time, pages)) = time(&read("stat")).zip(pages(&read("statm"))) else { continue };
+        let Some(own) = of_process(&process) else { continue };
         let sum = usage.entry(namespace).or_default();
-        sum.cpu += Duration::from_millis(time * 1000 / ticks);
-        sum.memory += pages * page;
+        sum.cpu += own.cpu;
+        sum.memory += own.memory;
     }
     usage
+}
+
+/// The usage of the process with this folder in `/proc`. `None` if it no longer exists.
+pub fn of_process(folder: &Path) -> Option<Usage> {
+    let unit = |variable| sysconf(variable).ok().flatten().and_then(|value| u64::try_from(value).ok()).unwrap_or(1);
+    let read = |file: &str| fs::read_to_string(folder.join(file)).ok();
+    let cpu = Duration::from_millis(time(&read("stat")?)? * 1000 / unit(SysconfVar::CLK_TCK));
+    Some(Usage { cpu, memory: pages(&read("statm")?)? * unit(SysconfVar::PAGE_SIZE) })
 }
 
 /// Parses `/proc/PID/stat`, see proc(5): the CPU time of a process and its exited children, in ticks.

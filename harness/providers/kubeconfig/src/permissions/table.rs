@@ -98,6 +98,7 @@ pub fn for_capability(capability: Capability) -> BTreeSet<Need> {
         Capability::StopNode
         | Capability::LoseUnsynced
         | Capability::DelayTraffic
+        | Capability::StressContainer
         | Capability::FillVolumes
         | Capability::DivertHosts
         | Capability::StopApi

@@ -75,11 +75,16 @@ impl InspectionContext {
         self.noticed.ready_pods = self.workloads.iter().map(ready_pods).collect();
     }
 
-    /// Records each workload with a container that was OOM-killed since the scenario began. No fault causes that.
+    /// Records each workload with a container that was OOM-killed since the scenario began, unless that was the
+    /// purpose of a fault.
     pub(crate) fn check_memory(&self) {
         let snapshot = self.view().snapshot();
+        let disturbances = self.faults.injected.lock().clone();
+        let is_unintended = |pod: &Pod, end: &ContainerStateTerminated| {
+            is_oom_killed(pod, end) && !disturbances.iter().any(|disturbance| disturbance.exceeds_memory_limit(pod))
+        };
         for workload in self.workloads.iter() {
-            let Some(ended) = first_end(workload, &snapshot, self.noticed.begun, is_oom_killed) else { continue };
+            let Some(ended) = first_end(workload, &snapshot, self.noticed.begun, is_unintended) else { continue };
             let check = self.check(ENOUGH_MEMORY, expectation::HAS_MEMORY.id);
             let result = check.about(Subject::workload(&workload.name)).broken(ended.finding(Some(OUT_OF_MEMORY)));
             let pod = workload.pods(&snapshot).find(|pod| pod.name_any() == ended.pod);

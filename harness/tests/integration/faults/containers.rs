@@ -1,0 +1,115 @@
+//! Stress and clock skew in a container with limits, also across its restarts.
+
+use super::support::{DEADLINE, Outcome, check, cluster_test, shown, text};
+use gauntlet_chaos::fault::FaultContext;
+use gauntlet_chaos::followed::Followed;
+use gauntlet_chaos::hold::{HoldContainer, status_of};
+use gauntlet_chaos::inject;
+use gauntlet_chaos::skew::{SkewClock, TimeRead};
+use gauntlet_chaos::stress::{LimitExceeded, StressContainer};
+use gauntlet_cluster::exec::{ContainerRef, exec};
+use gauntlet_cluster::poll::poll_until;
+use gauntlet_cluster::progress::Quiet;
+use gauntlet_cluster::provider::beyond_api::{Stress, StressRequest, StressState};
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::Proof;
+use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::jiff::Timestamp;
+use kube::api::{Api, PostParams};
+use serde_json::{Value, json};
+use std::time::Instant;
+
+const REDIS: ContainerRef<'static> = ContainerRef { namespace: "default", pod: "a", container: "c" };
+
+async fn all(fault_context: &FaultContext) -> Outcome {
+    a_program_that_exits_at_the_shifted_time_proves_the_skew(fault_context).await?;
+    let container =
+        json!({"name": "c", "image": "redis:7", "resources": {"limits": {"cpu": "400m", "memory": "64Mi"}}});
+    run_pod(fault_context, "a", container).await?;
+    a_skew_outlasts_a_restart_and_is_healed(fault_context).await?;
+    if fault_context.cluster.enforces_limits() {
+        cpu_stress_is_throttled(fault_context).await?;
+        only_memory_beyond_the_limit_is_an_oom_kill(fault_context).await?;
+    }
+    Ok(())
+}
+
+async fn run_pod(fault_context: &FaultContext, name: &str, container: Value) -> Outcome {
+    let pod = serde_json::from_value(json!({"metadata": {"name": name}, "spec": {"containers": [container]}}))?;
+    let pods: Api<Pod> = Api::namespaced(fault_context.cluster.access().client.clone(), "default");
+    Ok(pods.create(&PostParams::default(), &pod).await.map(drop)?)
+}
+
+async fn a_program_that_exits_at_the_shifted_time_proves_the_skew(fault_context: &FaultContext) -> Outcome {
+    let command = ["perl", "-e", "select undef, undef, undef, 0.01 while time > $^T - 60"];
+    run_pod(fault_context, "b", json!({"name": "c", "image": "redis:7", "command": command})).await?;
+    let skew = SkewClock::new(Followed::new("default", "b", "c"), -3_600_000);
+    let skewed = inject(fault_context, skew).await.map_err(text)?;
+    shown(skewed.effect())?;
+    shown(&skewed.heal().await.map_err(text)?)
+}
+
+/// Needs Redis in the pod `a`.
+pub async fn a_skew_outlasts_a_restart_and_is_healed(fault_context: &FaultContext) -> Outcome {
+    let skew = SkewClock::new(Followed::new("default", "a", "c"), -3_600_000);
+    let skewed = inject(fault_context, skew).await.map_err(text)?;
+    shown(skewed.effect())?;
+    redis_is_behind_by(fault_context, 3600).await?;
+    let held = inject(fault_context, HoldContainer::new("default", "a", "c")).await.map_err(text)?;
+    shown(held.effect())?;
+    shown(&held.heal().await.map_err(text)?)?;
+    redis_is_behind_by(fault_context, 3600).await?;
+    let healed = skewed.heal().await.map_err(text)?;
+    check(matches!(&healed, Proof::Shown(how) if how.is::<TimeRead>()), format!("{healed:?}"))?;
+    redis_is_behind_by(fault_context, 0).await
+}
+
+async fn redis_is_behind_by(fault_context: &FaultContext, seconds: i64) -> Outcome {
+    let look = async || {
+        let earliest = Timestamp::now().as_second() - seconds;
+        let answer = exec(fault_context.cluster.access(), REDIS, &["redis-cli", "time"], DEADLINE).await;
+        let answer = answer.map_err(|error| error.message)?.stdout;
+        let time = answer.lines().next().and_then(|line| line.parse().ok());
+        time.filter(|time| (earliest..=Timestamp::now().as_second() - seconds).contains(time)).ok_or(answer)
+    };
+    Ok(poll_until(&Quiet, &format!("Redis to be {seconds} s behind"), DEADLINE, look).await.map(drop)?)
+}
+
+fn stressor(stress: Stress) -> StressContainer {
+    StressContainer::new(Followed::new("default", "a", "c"), stress)
+}
+
+async fn cpu_stress_is_throttled(fault_context: &FaultContext) -> Outcome {
+    let stress = Stress::Cpu { workers: 2 };
+    let begun = Instant::now();
+    let stressed = inject(fault_context, stressor(stress)).await.map_err(text)?;
+    shown(stressed.effect())?;
+    let containers = fault_context.cluster.containers().map_err(text)?;
+    let look = async || match containers.stress(StressRequest { container: REDIS, stress, is_on: true }).await {
+        Ok(StressState::Charged { cpu_ms: 1000.., .. }) => Ok(()),
+        other => Err(format!("{other:?}")),
+    };
+    poll_until(&Quiet, "a second of CPU time", DEADLINE, look).await?;
+    check(begun.elapsed().as_secs() >= 2, format!("400m gave a second of CPU time in {:?}", begun.elapsed()))?;
+    shown(&stressed.heal().await.map_err(text)?)
+}
+
+async fn only_memory_beyond_the_limit_is_an_oom_kill(fault_context: &FaultContext) -> Outcome {
+    for (bytes, is_fatal) in [(16 << 20, false), (128 << 20, true)] {
+        let stressed = inject(fault_context, stressor(Stress::Memory { bytes })).await.map_err(text)?;
+        let is_expected = matches!(stressed.effect(), Proof::Shown(how) if how.is::<LimitExceeded>() == is_fatal);
+        check(is_expected, format!("{bytes} bytes: {:?}", stressed.effect()))?;
+        shown(&stressed.heal().await.map_err(text)?)?;
+    }
+    let is_oom_killed = |snapshot: &Snapshot| {
+        let status = snapshot.pod("default", "a").and_then(|pod| status_of(pod, "c"));
+        let status = json!(status);
+        let is_shown = ["state", "lastState"].iter().any(|state| status[state]["terminated"]["reason"] == "OOMKilled");
+        is_shown.then_some(()).ok_or_else(|| status.to_string())
+    };
+    fault_context.view.until("the OOM kill", DEADLINE, &Quiet, is_oom_killed).await.map_err(text)
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    vec![cluster_test(module_path!(), "stress_and_clock_skew_take_effect_and_are_healed", all)]
+}
