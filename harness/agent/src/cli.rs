@@ -8,8 +8,8 @@ use anyhow::Result;
 use clap::{Parser, Subcommand};
 
 use crate::{
-    attempts, burst, client, confinement, dataset, exchange, handshake, idle, lifecycle, listener, nats_cli, node,
-    output, probe, request, s3_gateway, self_test, stores, unsynced,
+    attempts, burst, client, confinement, dataset, exchange, handshake, idle, install, lifecycle, listener, nats_cli,
+    node, output, probe, request, s3_gateway, self_test, stores, unsynced,
 };
 
 /// The agent's arguments, if this program was started as `PROGRAM agent …` or under the name of a tool that the agent
@@ -42,6 +42,8 @@ enum Command {
     Client(client::ClientArgs),
     /// Send a command to a running client.
     Control(client::ControlArgs),
+    /// Copy this program to a folder, from which it runs in any image.
+    Install(install::InstallArgs),
     /// Run a command against a store.
     #[command(subcommand)]
     Store(stores::Command),
@@ -111,6 +113,7 @@ async fn run(command: Command) -> Result<ExitCode> {
         Command::Listener(args) => listener::run(args).await,
         Command::Client(args) => client::run(args, stores::client).await.map(|()| ExitCode::SUCCESS),
         Command::Control(args) => client::send_command(args).await,
+        Command::Install(args) => install::run(&args).map(|()| ExitCode::SUCCESS),
         Command::Store(command) => stores::run(command).await.map(|()| ExitCode::SUCCESS),
         Command::Nats(args) => nats_cli::run(*args).await.map(|()| ExitCode::SUCCESS),
         Command::Idle(args) => idle::run(args).await.map(|()| ExitCode::SUCCESS),

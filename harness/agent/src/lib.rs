@@ -5,6 +5,7 @@
 //! - [`nats_cli`]: a subset of the `nats` command.
 //! - [`probe`]: network probes; [`request`], [`burst`]: HTTP requests; [`idle`]:
 //!   keeps a container running to execute them in.
+//! - `install`: brings the agent into the image of a user's own client.
 //! - [`self_test`]: whether a cluster gives a pod what it may expect.
 //! - [`handshake`]: the TLS versions and the certificate of a server.
 //! - [`confinement`]: how the processes of another container are confined; [`attempts`]: what it is refused.
@@ -32,6 +33,7 @@ pub mod handshake;
 pub mod http_client;
 pub mod http_server;
 pub mod idle;
+mod install;
 pub mod jobs;
 pub mod lifecycle;
 pub mod listener;

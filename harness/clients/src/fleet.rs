@@ -3,7 +3,7 @@
 use super::client::{Client, Load, SERVICES, Session};
 use super::period::{Period, StatedLimits};
 use super::tool::ToolPod;
-use super::{admission, environment, pods, record_hosts};
+use super::{admission, environment, own, pods, record_hosts};
 use futures::future::try_join_all;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::forward::{self, Port};
@@ -15,7 +15,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::status::Status;
-use gauntlet_core::{CheckResult, Error, Situation};
+use gauntlet_core::{CheckResult, Error, Finding, Situation, Subject, check_kinds, expectation};
 use gauntlet_engine::InspectionContext;
 use gauntlet_engine::bus::now_us;
 use gauntlet_engine::histories::{self, ClientHistories};
@@ -27,6 +27,10 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
+
+check_kinds! {
+    CLIENT_WORKS = "client-works", "the client {subject} responds to every request";
+}
 
 /// Timeout of a control command, such as `start`, which waits for the system.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(200);
@@ -178,6 +182,7 @@ impl<'a> Fleet<'a> {
                     self.session.addresses.extend(addresses);
                     asked.extend(hosts);
                 }
+                Client::Own(client) => asked.extend(own::targets(ctx, client)),
                 Client::Store(_) | Client::Pinned(..) | Client::Jobs(_) => {}
             }
         }
@@ -200,7 +205,7 @@ impl<'a> Fleet<'a> {
         self.started.iter().filter(|client| !state.dismissed.contains(client.name())).copied().collect()
     }
 
-    fn client(&self, name: &str) -> Option<Client<'a>> {
+    pub(super) fn client(&self, name: &str) -> Option<Client<'a>> {
         self.clients().into_iter().find(|client| client.name() == name)
     }
 
@@ -218,8 +223,8 @@ impl<'a> Fleet<'a> {
         let place = self.place(client.name()).map_err(Error::harness)?;
         let timeout = if word == "verify" { VERIFIED_WITHIN } else { ANSWERS_WITHIN };
         let seconds = timeout.as_secs().to_string();
-        let command =
-            |word| ["/gauntlet", "agent", "control", word, "--session", &self.session.fleet, "--timeout", &seconds];
+        let options = ["--session", &self.session.fleet, "--timeout", &seconds];
+        let command = |word| [pods::agent(client), &["control", word], &options].concat();
         // Longer than the agent's own timeout, whose error is more specific.
         let within = timeout + Duration::from_secs(10);
         let access = self.ctx.access();
@@ -448,9 +453,17 @@ impl<'a> Fleet<'a> {
         let _ = self.ctx.poll_until(&format!("publishes of the client of {name} to complete"), deadline, look).await;
     }
 
+    /// Dismisses a user's own client that has a defect: what it has seen says nothing about the system.
     pub(super) async fn status(&self, name: &str) -> Result<Value, String> {
         let output = self.query_client(name, "status").await?;
-        serde_json::from_str(&output).map_err(|error| format!("the client of {name} gave no status: {error}"))
+        let status: Value =
+            serde_json::from_str(&output).map_err(|error| format!("the client of {name} gave no status: {error}"))?;
+        if let Some(defect) = status["defect"].as_str() {
+            let check = self.ctx.check(CLIENT_WORKS, expectation::KEEPS_DATA.id).about(Subject::client(name));
+            let why = check.unknown(Finding::quote(defect.to_owned()));
+            self.dismiss(name, why).await.map_err(|error| error.message)?;
+        }
+        Ok(status)
     }
 
     /// Stops the load, lets every client read its data back, and saves the histories in the scenario's folder.
@@ -460,6 +473,9 @@ impl<'a> Fleet<'a> {
     pub(super) async fn collect(&self) -> Result<Histories, Error> {
         self.stop().await?;
         try_join_all(self.clients().iter().map(async |client| self.send_command(client, "verify").await)).await?;
+        for client in self.clients().iter().filter(|client| matches!(client, Client::Own(_))) {
+            self.status(client.name()).await.map_err(Error::harness)?;
+        }
         let mut by_client = BTreeMap::new();
         for client in &self.clients() {
             let (file, history) = self.history(client, &self.session.name(client)).await?;

@@ -22,7 +22,9 @@ mod start;
 
 pub use fleet::{Fleet, Histories, SERVED, SERVED_WITHIN};
 pub use gauntlet_engine::bus::now_us;
-pub use gauntlet_stores::clients::{Client, Load, admission, client, environment, inferred, pods, record_hosts, tool};
+pub use gauntlet_stores::clients::{
+    Client, Load, admission, client, environment, inferred, own, pods, record_hosts, tool,
+};
 pub use period::{BETWEEN_FAULTS, StatedLimits};
 pub use start::{ClientsStalled, Started, probe_endpoints, start_all};
 

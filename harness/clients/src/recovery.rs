@@ -94,7 +94,8 @@ impl<'a> Fleet<'a> {
         let clients = self.clients().into_iter().filter(|client| client.store().is_none());
         let waits: Vec<_> =
             clients.map(|client| self.await_recovery(client, FOLLOWS_STORE_WITHIN + BEYOND_EXCUSE, &ignored)).collect();
-        if !join_all(waits).await.iter().all(|recovery| is_served(recovery, &ignored)) {
+        let is_behind = |recovery: &Recovery| self.client(&recovery.client).is_some() && !is_served(recovery, &ignored);
+        if join_all(waits).await.iter().any(is_behind) {
             self.ctx.suspect("the application is not served, although its store is".to_owned());
         }
     }
@@ -107,12 +108,13 @@ impl<'a> Fleet<'a> {
         let within = |client| time_to_recover(self.ctx.deployment(), client);
         let waits: Vec<_> =
             self.clients().iter().map(|client| self.await_recovery(*client, within(*client), &[])).collect();
-        let recoveries = join_all(waits).await;
+        let mut recoveries = join_all(waits).await;
+        recoveries.retain(|recovery| self.client(&recovery.client).is_some());
         let is_any_behind = recoveries.iter().any(|recovery| recovery.behind().is_ok_and(|groups| !groups.is_empty()));
         let so_far = if is_any_behind { Some(self.so_far("recovery").await?) } else { None };
         let mut recovered = Vec::new();
-        for (client, recovery) in self.clients().iter().zip(recoveries) {
-            recovered.extend(is_served(&recovery, &[]).then(|| client.name().to_owned()));
+        for recovery in recoveries {
+            recovered.extend(is_served(&recovery, &[]).then(|| recovery.client.clone()));
             match &so_far {
                 Some(histories) => histories.check(self.ctx, recovery),
                 None => self.ctx.check_input(recovery),
@@ -137,6 +139,9 @@ impl<'a> Fleet<'a> {
         let began = Instant::now();
         let look = async || {
             let tallies = self.status(name).await.map(|status| tallies(&status));
+            if self.client(name).is_none() {
+                return Ok(());
+            }
             let mut recovery = recovery.lock().unwrap_or_else(PoisonError::into_inner);
             recovery.readings.push(Reading { after_us: micros(began.elapsed()), tallies });
             let behind: Vec<String> = recovery.behind()?.iter().map(ToString::to_string).collect();

@@ -5,6 +5,7 @@ use crate::context::{DeploymentContext, ResultContext};
 use gauntlet_cluster::images;
 use gauntlet_core::checks::kinds::CLAIM_USED;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::own_client::OwnClient;
 use gauntlet_core::coverage::{Coverage, Data, Gap, Program, Requests};
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::endpoint::Endpoint;
@@ -134,10 +135,12 @@ impl<'a> Scene<'a> {
         let pipelines = deployment.pipelines().filter(|it| is_it(&it.workload.value));
         let records =
             deployment.records().filter(|it| it.requests().any(|request| self.serves(workload, request.host())));
+        let own = deployment.entries::<OwnClient>().filter(|client| is_it(&client.workload.value));
         stores
             .map(|it| (it.name.as_str(), Requests::Writes))
             .chain(pipelines.map(|it| (it.name.as_str(), Requests::Jobs)))
             .chain(records.map(|it| (it.name.as_str(), Requests::Records)))
+            .chain(own.map(|client| (client.name.as_str(), Requests::Records)))
             .collect()
     }
 

@@ -18,6 +18,7 @@ use crate::worker;
 use gauntlet_chaos::Journal;
 use gauntlet_cluster::tokens;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::own_client::OwnClient;
 use gauntlet_core::digest::{self, Digest, Expected};
 use gauntlet_core::event::{Consumer, Event, Stage};
 use gauntlet_core::manifests::placement::place_anywhere;
@@ -206,8 +207,10 @@ async fn execute(
     }
     let release = Release::new(options.system.clone(), objects);
     let release = Arc::new(if options.is_smoke_test { release.without_end_of_jobs() } else { release });
-    let writers =
-        options.system.deployment().map(|it| it.stores().count() + it.records().count() + it.pipelines().count());
+    let writers = options.system.deployment().map(|deployment| {
+        let own = deployment.entries::<OwnClient>().count();
+        deployment.stores().count() + deployment.records().count() + deployment.pipelines().count() + own
+    });
     let shared = Arc::new(Shared {
         capacity: Capacity::new(&options.schedule, writers.is_some_and(|count| count > 0)),
         reuse: Reuse::from_options(&options, emitter),

@@ -3,6 +3,7 @@
 use crate::network;
 use gauntlet_backups::{BackupFaulty, BackupJobs, OF_STORES};
 use gauntlet_core::checks::saved::Reader;
+use gauntlet_core::contract::own_client::OwnClient;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::problem::Problems;
 use gauntlet_core::{Contract, Error};
@@ -64,7 +65,12 @@ pub fn of_system(contract: &Contract, folder: &Path) -> Result<Vec<&'static dyn 
 
 /// The sections of the contract beside its kernel.
 pub fn sections() -> Vec<Section> {
-    let mut sections = vec![stores::SECTION, Section::new::<StoreLogin>(), Section::new::<DataDeclaration>()];
+    let mut sections = vec![
+        stores::SECTION,
+        Section::new::<StoreLogin>(),
+        Section::new::<DataDeclaration>(),
+        Section::new::<OwnClient>(),
+    ];
     for section in all().into_iter().filter_map(Scenario::section) {
         if sections.iter().all(|known| known.key != section.key) {
             sections.push(section);

@@ -318,6 +318,10 @@ pub struct AuditArgs {
     #[arg(long, value_parser = |text: &str| whole::<u16>(text, 1, 16), value_name = "N")]
     pub parallel: Option<u16>,
 
+    /// Let the `run` steps of the system's tests execute commands on this machine
+    #[arg(long)]
+    pub allow_run: bool,
+
     /// Directory in which the runs create the folders of their reports
     #[arg(long, default_value = "reports", value_name = "DIR")]
     pub report: PathBuf,

@@ -188,6 +188,7 @@ fn command(arguments: &AuditArgs, found: &Found, one: &Try) -> Result<Command, E
     command.arg("--allow-empty");
     // Several scenarios share one cluster.
     command.args(["--parallel", "1", "--events", "-", "--report"]).arg(&arguments.report);
+    command.args(arguments.allow_run.then_some("--allow-run"));
     if let Target::Mutant { mutant, .. } = &one.target {
         command.args(["--mutant", &mutant.id()]);
     }

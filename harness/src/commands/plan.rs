@@ -14,6 +14,7 @@ use gauntlet_experiments::custom::Test;
 use gauntlet_experiments::search::{Search, Settings};
 use gauntlet_scenarios::registry;
 use std::collections::BTreeSet;
+use std::path::Path;
 
 findings! {
     LongScenarios { scenarios: Vec<String> } = "long-scenarios"
@@ -76,10 +77,11 @@ impl RunPlan {
     }
 
     /// # Errors
-    /// A test would run a command on this machine, and the command line does not allow that.
+    /// A test would run a command on this machine, and is neither bundled nor allowed by the command line.
     pub fn check_host_commands(&self, arguments: &RunArgs) -> Result<(), Error> {
         let Some(deployment) = self.system.deployment().filter(|_| !arguments.allow_run) else { return Ok(()) };
-        let Some(place) = self.planned_tests().flat_map(|test| test.host_commands(deployment)).next() else {
+        let foreign = self.planned_tests().filter(|test| !gauntlet_systems::is_bundled(Path::new(test.file())));
+        let Some(place) = foreign.flat_map(|test| test.host_commands(deployment)).next() else {
             return Ok(());
         };
         Err(Error::input(format!("{place}: this step runs a command on this machine, with your permissions"))

@@ -24,7 +24,7 @@ pub async fn load(system: &System, arguments: &RunArgs) -> Result<Vec<&'static T
     let built_in = registry::all().into_iter().map(|scenario| scenario.info().name);
     let mut names: BTreeSet<&str> = built_in.filter(|_| arguments.schedule.is_none()).collect();
     for test in &tests {
-        let file = &test.entries[0].file;
+        let file = test.file();
         let name = test.info().name;
         if !names.insert(name) {
             return Err(Error::input(format!("{file}: another scenario is called {name}")).hint("rename the test"));

@@ -103,6 +103,13 @@ pub fn load_only(system: &str, sections: &[Section]) -> Result<Found, Error> {
     load(system, &keys.map(|key| Section { key, ..unread }).chain(sections.iter().copied()).collect::<Vec<_>>())
 }
 
+/// Whether this file belongs to a bundled system, and so is as trusted as the program.
+pub fn is_bundled(file: &Path) -> bool {
+    let real = |path: &Path| path.canonicalize().ok();
+    let bundled = folder().ok().and_then(|bundled| real(&bundled));
+    real(file).zip(bundled).is_some_and(|(file, bundled)| file.starts_with(bundled))
+}
+
 /// Whether there is a system of that name, or one whose contract lies in that folder.
 pub fn is_known(system: &str) -> bool {
     find(system, folder().as_deref().ok()).is_some()

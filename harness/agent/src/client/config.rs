@@ -97,7 +97,10 @@ pub struct ApiConfig {
 pub struct RecordsConfig {
     /// Names its operations in the history.
     pub name: String,
+    /// A user's own client has no requests.
+    #[serde(default)]
     pub write: Request,
+    #[serde(default)]
     pub read: Request,
     pub update: Option<Request>,
     #[serde(default)]

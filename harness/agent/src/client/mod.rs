@@ -63,6 +63,11 @@ pub(crate) trait Client: Send + Sync {
     /// Reads the final state back into the history. If that fails, the history holds a failed dump.
     async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()>;
 
+    /// What a user's own program has done wrong, so that the history must not be judged.
+    fn defect(&self) -> Option<String> {
+        None
+    }
+
     /// The store's view of its voting peers.
     async fn peers(&self) -> Result<Value> {
         bail!("this client uses no store with voting peers")
@@ -75,7 +80,11 @@ pub(crate) const OTHER_KINDS: &[&str] = &["pipeline", "records", "services"];
 #[derive(Args)]
 pub struct ClientArgs {
     /// `pipeline`, `records`, `services`, or the protocol of a store.
+    #[arg(index = 1)]
     kind: String,
+    /// For `records`: a program that writes and reads them, in place of an HTTP API.
+    #[arg(index = 2, last = true)]
+    program: Vec<String>,
 }
 
 /// Runs a client until TERM.
@@ -88,7 +97,7 @@ pub(crate) async fn run(args: ClientArgs, store_client: fn(&str, &Config) -> Res
     let earlier = records::EarlierRecords::default();
     let sessions = Arc::new(Sessions::new(Box::new(move |config| match args.kind.as_str() {
         "pipeline" => Ok(Arc::new(pipeline::PipelineClient::new(config)?)),
-        "records" => Ok(Arc::new(records::RecordsClient::new(config, earlier.clone())?)),
+        "records" => Ok(Arc::new(records::RecordsClient::new(config, earlier.clone(), &args.program)?)),
         "services" => Ok(Arc::new(services::ServicesClient::new(config)?)),
         store => store_client(store, config),
     })));

@@ -121,6 +121,7 @@ impl Runner {
         let state = self.state.lock();
         status["phase"] = json!(state.phase.to_string());
         status["error"] = json!(state.error);
+        status["defect"] = json!(self.client.defect());
         status
     }
 

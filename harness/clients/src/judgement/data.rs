@@ -49,6 +49,9 @@ pub(super) fn writers(
                 is_delayed: !records.visible_within.0.is_zero(),
                 is_linearizable: records.linearizable,
             },
+            Client::Own(own) => {
+                Data::Records { has_list: false, is_delayed: !own.visible_within.0.is_zero(), is_linearizable: false }
+            }
             Client::Services => return None,
         };
         let check = ctx.check("data", promise_to_keep(deployment, *client)).about(Subject::client(client.name()));
@@ -115,6 +118,7 @@ fn promise_to_keep<'a>(deployment: Deployment<'a>, client: Client<'a>) -> &'a st
             of_objective.or(pipeline.promise.as_ref()).map_or(expectation::REPLACES.id, |it| it.as_str())
         }
         Client::Records(records) => records.promise(),
+        Client::Own(_) => expectation::KEEPS_DATA.id,
         Client::Services => expectation::REPLACES.id,
     }
 }

@@ -56,7 +56,7 @@ impl Part<'_> {
                 Client::Store(_) | Client::Pinned(..) => {
                     demands.push(Demand { pods: ctx.pod_addresses(), ..self.for_store(ctx, client) })
                 }
-                Client::Jobs(_) | Client::Records(_) => {
+                Client::Jobs(_) | Client::Records(_) | Client::Own(_) => {
                     let demand = self.for_application(ctx, client);
                     demands.push(Demand { pods: ctx.pod_addresses(), depends_on: stores.clone(), ..demand });
                 }
@@ -117,7 +117,8 @@ impl Part<'_> {
 
     /// Real requests have the limits of their Service, also if that has one replica.
     fn for_application(&self, ctx: &InspectionContext, client: Client<'_>) -> Demand {
-        let excusable = Excusable::Downtime;
+        // A user's own client may connect to a store.
+        let excusable = if matches!(client, Client::Own(_)) { Excusable::Failover } else { Excusable::Downtime };
         let situation = self.situation();
         let endpoint = servers::hosts(client).first().and_then(|host| servers::endpoint_of(ctx, host));
         let promise = endpoint.map_or(expectation::SERVES.id, |it| allowance::promise(ctx, it, &situation));

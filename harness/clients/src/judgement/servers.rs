@@ -137,12 +137,15 @@ pub(super) fn hosts(client: Client<'_>) -> Vec<&str> {
         }
         Client::Jobs(pipeline) => vec![pipeline.submit.host()],
         Client::Records(records) => vec![records.write.host(), records.read.host()],
-        Client::Services => vec![],
+        Client::Own(_) | Client::Services => vec![],
     }
 }
 
 /// The workloads that answer a client of data. A pooler or Sentinels may stand in front of a store.
 pub(super) fn behind_client(ctx: &ResultContext, client: Client<'_>) -> BTreeSet<String> {
+    if let Client::Own(own) = client {
+        return [key_of(ctx.deployment(), &own.workload)].into();
+    }
     let behind_host = |host| match (endpoint_of(ctx, host), dns::service_of(host)) {
         (Some(endpoint), _) => behind_endpoint(ctx, endpoint),
         (None, Some((name, namespace))) => behind_service(ctx, name, namespace),

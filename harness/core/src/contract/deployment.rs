@@ -44,19 +44,6 @@ impl Contract {
         self.promise(promise).is_some_and(|promise| promise.unconfirmed) || limits.any(|(id, _)| id.value == promise)
     }
 
-    /// The store under a name that no other store, records or pipeline has, since their clients are named after them.
-    pub fn with_free_name(&self, mut store: Store) -> Store {
-        let is_taken = |name: &str| {
-            self.stores.iter().any(|store| store.name.value == name)
-                || self.records.iter().any(|records| records.name.value == name)
-                || self.pipelines.iter().any(|pipeline| pipeline.name.value == name)
-        };
-        while is_taken(&store.name) {
-            store.name.value.push_str("-store");
-        }
-        store
-    }
-
     /// Ids of the unconfirmed promises.
     pub fn unconfirmed_promises(&self) -> impl Iterator<Item = &str> {
         self.promises.iter().map(|promise| promise.id.value.as_str()).filter(|id| self.is_unconfirmed(id))

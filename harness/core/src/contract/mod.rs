@@ -14,6 +14,7 @@
 //! - [`cause`]: a mistake in one object; [`command`]: commands as they are printed
 //! - [`objective`]: steady state, pipeline, budgets of time and loss
 //! - [`records`]: what clients write through an HTTP API; [`request`]: the templates for that
+//! - [`own_client`]: programs that write and read records in any protocol
 //! - [`check`]: validation: dangling references and contradictions
 //! - `defaults`: what a contract may leave out because it follows from the rest
 //! - [`deployment`]: the contract as one overlay deploys it
@@ -34,6 +35,7 @@ pub mod model;
 pub mod network;
 pub mod object;
 pub mod objective;
+pub mod own_client;
 pub mod policy;
 pub mod prerequisites;
 pub mod records;
@@ -53,7 +55,9 @@ use crate::problem::{Problem, Problems};
 use crate::suggest;
 use crate::yaml::{self, Document};
 use model::Origin;
+use own_client::OwnClient;
 use section::Section;
+use store::Store;
 
 impl Contract {
     /// Parses and checks the kernel of a contract: other top-level keys and the kinds of stores are not read.
@@ -117,6 +121,20 @@ impl Contract {
     /// Whether it is from a file, and not [empty](Self::empty).
     pub fn is_written(&self) -> bool {
         self.origin.file.is_some()
+    }
+
+    /// The store under a name that no other client has, since its client is named after it.
+    pub fn with_free_name(&self, mut store: Store) -> Store {
+        let is_taken = |name: &str| {
+            self.stores.iter().any(|store| store.name.value == name)
+                || self.records.iter().any(|records| records.name.value == name)
+                || self.entries::<OwnClient>().iter().any(|client| client.name.value == name)
+                || self.pipelines.iter().any(|pipeline| pipeline.name.value == name)
+        };
+        while is_taken(&store.name) {
+            store.name.value.push_str("-store");
+        }
+        store
     }
 
     fn kernel(file: &str, document: &Document<'_>) -> Result<Self, Problems> {

@@ -1,9 +1,12 @@
 //! Credentials that are written out in the requests of a contract: in `basicAuth`, headers, URLs and bodies.
+//! Also those in the containers of its clients.
 
 use super::learned::Candidate;
 use super::{names, shape};
 use crate::contract::Contract;
+use crate::contract::own_client::OwnClient;
 use crate::contract::request::{Request, placeholders};
+use crate::manifests::list;
 use serde_json::Value;
 
 pub fn credentials(contract: &Contract) -> Vec<Candidate> {
@@ -16,6 +19,12 @@ pub fn credentials(contract: &Contract) -> Vec<Candidate> {
     for pipeline in &contract.pipelines {
         found.request(&pipeline.submit.value);
         found.request(&pipeline.status.value);
+    }
+    for client in contract.entries::<OwnClient>() {
+        client.command().filter_map(Value::as_str).for_each(|word| found.text(word));
+        for variable in list(&client.container, "env") {
+            found.json(variable["name"].as_str().unwrap_or_default(), &variable["value"]);
+        }
     }
     contract.endpoints.iter().filter_map(|endpoint| endpoint.url.as_ref()).for_each(|url| found.text(&url.value));
     found.0

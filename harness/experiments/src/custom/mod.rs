@@ -44,6 +44,11 @@ impl Test {
         Box::leak(Box::new(Self { name: files::scenario_name(name).leak(), summary, entries }))
     }
 
+    /// The file in which it is written.
+    pub fn file(&self) -> &str {
+        self.entries.first().map_or("", |entry| &entry.file)
+    }
+
     fn entries_for<'a>(&'a self, deployment: Deployment<'a>) -> impl Iterator<Item = &'a Schedule> {
         self.entries.iter().filter(move |entry| exists(&entry.overlays, deployment.overlay_name))
     }

@@ -74,6 +74,7 @@ impl Run<'_, '_> {
         if !self.entry.may_change() {
             return self.take_in_order(steps).await;
         }
+        let earlier_results = ctx.results().len();
         fleet.enter(BETWEEN_FAULTS, vec![]);
         let mut changes = ctx.inject(TestChanges {}, control.clone()).await?;
         self.take_in_order(steps).await?;
@@ -90,8 +91,11 @@ impl Run<'_, '_> {
         reversals.apply(ctx).await?;
         ctx.prove_healing(changes).await;
         ctx.phase(Phase::Recovery);
-        let has_failed_to_recover =
-            ctx.results().iter().any(|result| result.is_broken() && result.check.is(STEADY_STATE));
+        let has_failed_to_recover = ctx
+            .results()
+            .iter()
+            .skip(earlier_results)
+            .any(|result| result.is_broken() && result.check.is(STEADY_STATE));
         Ok(!has_failed_to_recover && ctx.check_steady_state(&self.steady_state(), self.steady_within()).await)
     }
 

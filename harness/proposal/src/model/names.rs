@@ -6,11 +6,12 @@
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::ManifestName;
 use gauntlet_core::contract::objective::{Pipeline, Serving, with_request_settings};
+use gauntlet_core::contract::own_client::OwnClient;
 use gauntlet_core::contract::records::Records;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::request::Request;
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
-use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::workload::{Workload, references};
 use gauntlet_core::manifests::{Manifest, Manifests, entrance, list};
 use gauntlet_core::problem::{Problem, Problems};
 use gauntlet_core::yaml::Located;
@@ -29,6 +30,7 @@ pub fn check_names(deployment: Deployment<'_>, objects: &[Value]) -> Result<(), 
     let names = Names { file, deployment, manifests: Manifests::new(&all), endpoints };
     let mut problems: Vec<Problem> = deployment.records().flat_map(|records| names.check_records(records)).collect();
     problems.extend(deployment.pipelines().flat_map(|pipeline| names.check_pipeline(pipeline)));
+    problems.extend(deployment.entries::<OwnClient>().flat_map(|client| names.check_client(client)));
     problems.extend(deployment.endpoints().filter_map(|entry| names.check_endpoint(entry)));
     problems.extend(deployment.manifest_names().filter_map(|name| names.check_name(name)));
     problems.sort_by_key(|problem| (problem.line, problem.column));
@@ -90,6 +92,17 @@ impl<'a> Names<'a> {
         }
         let message = format!("the Service `{}` has no port {port}", service.name());
         Some(self.problem(request, message, Some(format!("it has {}", ports.join(", ")))))
+    }
+
+    fn check_client(&self, client: &OwnClient) -> Vec<Problem> {
+        let Some(workload) = self.deployment.workload(&client.workload) else {
+            return Vec::from_iter(self.check_name(&ManifestName::Workload(client.workload.clone())));
+        };
+        let namespace = Some(workload.namespace.as_str());
+        let spec = client.pod_spec();
+        let secrets =
+            references(&spec).into_iter().filter(|(object, is_optional)| object.kind == "Secret" && !is_optional);
+        secrets.filter_map(|(secret, _)| self.check_secret(&client.name, namespace, secret.name, secret.key)).collect()
     }
 
     fn check_endpoint(&self, entry: &Serving) -> Option<Problem> {

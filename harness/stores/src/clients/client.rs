@@ -6,6 +6,7 @@ use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::DurableConsumer;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
+use gauntlet_core::contract::own_client::OwnClient;
 use gauntlet_core::contract::records::Records;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::HumanDuration;
@@ -21,6 +22,8 @@ pub enum Client<'a> {
     Pinned(&'a Store, &'a str),
     Jobs(&'a Pipeline),
     Records(&'a Records),
+    /// The user's program, which writes records too.
+    Own(&'a OwnClient),
     /// One client that sends requests to every Service.
     Services,
 }
@@ -37,7 +40,12 @@ impl<'a> Client<'a> {
 
     /// The clients that use the application's own API.
     pub fn for_application(deployment: Deployment<'a>) -> Vec<Self> {
-        deployment.pipelines().map(Self::Jobs).chain(deployment.records().map(Self::Records)).collect()
+        deployment.pipelines().map(Self::Jobs).chain(Self::for_records(deployment)).collect()
+    }
+
+    /// The clients that write records.
+    pub fn for_records(deployment: Deployment<'a>) -> Vec<Self> {
+        deployment.records().map(Self::Records).chain(deployment.entries().map(Self::Own)).collect()
     }
 
     /// A client for each endpoint of each store of messages.
@@ -53,6 +61,7 @@ impl<'a> Client<'a> {
             Self::Pinned(_, endpoint) => endpoint.split(['.', ':']).next().unwrap_or(endpoint),
             Self::Jobs(pipeline) => &pipeline.name.value,
             Self::Records(records) => &records.name.value,
+            Self::Own(own) => &own.name.value,
             Self::Services => SERVICES,
         }
     }
@@ -61,7 +70,7 @@ impl<'a> Client<'a> {
     pub fn store(&self) -> Option<&'a Store> {
         match self {
             Self::Store(store) | Self::Pinned(store, _) => Some(store),
-            Self::Jobs(_) | Self::Records(_) | Self::Services => None,
+            Self::Jobs(_) | Self::Records(_) | Self::Own(_) | Self::Services => None,
         }
     }
 
@@ -76,7 +85,7 @@ impl<'a> Client<'a> {
         match self {
             Self::Store(store) | Self::Pinned(store, _) => driver::for_store(store).model(),
             Self::Jobs(_) => Model::Jobs,
-            Self::Records(_) => Model::Records,
+            Self::Records(_) | Self::Own(_) => Model::Records,
             Self::Services => Model::Requests,
         }
     }
@@ -86,7 +95,7 @@ impl<'a> Client<'a> {
         match self {
             Self::Store(store) | Self::Pinned(store, _) => driver::for_store(store).protocol(),
             Self::Jobs(_) => "pipeline",
-            Self::Records(_) => "records",
+            Self::Records(_) | Self::Own(_) => "records",
             Self::Services => "services",
         }
     }
@@ -96,6 +105,7 @@ impl<'a> Client<'a> {
         match self {
             Self::Store(store) | Self::Pinned(store, _) => Some(&store.workload.value),
             Self::Jobs(pipeline) => Some(&pipeline.workload.value),
+            Self::Own(own) => Some(&own.workload.value),
             Self::Records(_) | Self::Services => None,
         }
     }
@@ -197,7 +207,7 @@ impl<'a> Client<'a> {
         let (tls, key) = match self {
             Self::Store(store) | Self::Pinned(store, _) => (store.client_tls.as_ref(), store.password.as_ref()),
             Self::Jobs(pipeline) => (None, pipeline.key.as_ref()),
-            Self::Records(_) | Self::Services => (None, None),
+            Self::Records(_) | Self::Own(_) | Self::Services => (None, None),
         };
         let names = tls.map(|tls| &tls.value).into_iter().chain(key.map(|key| &key.secret.value));
         names.map(|name| self.secret(deployment, name)).collect()

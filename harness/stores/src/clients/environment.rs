@@ -23,6 +23,12 @@ pub const RECORDS_WAIT: Duration = Duration::from_secs(10);
 /// How long the last reads of records go on without an answer. The application has had its time to recover by then.
 const RECORDS_VERIFIED_WITHIN: Duration = Duration::from_secs(30);
 
+/// A user's own client writes more slowly if its processes cannot keep up.
+const OWN_WRITES_PER_SECOND: u32 = 10;
+
+/// Shorter than the wait for a recovery, so that a client that hangs is not taken for a system that does not recover.
+const OWN_CLIENT_HANGS_AFTER: Duration = Duration::from_secs(30);
+
 /// The variable that has the value of a placeholder under `secrets`.
 pub fn variable_of(placeholder: &str) -> String {
     format!("SECRET_{placeholder}")
@@ -51,7 +57,7 @@ pub fn environment(deployment: Deployment<'_>, client: &Client<'_>) -> Vec<Value
                 variables.push(from_secret("API_KEY", &key.secret.value, &key.key.value));
             }
         }
-        Client::Records(_) | Client::Services => {}
+        Client::Records(_) | Client::Own(_) | Client::Services => {}
     }
     variables
 }
@@ -106,6 +112,14 @@ pub fn settings(deployment: Deployment<'_>, client: &Client<'_>, session: &Sessi
             (settings["api"], settings["records"]) = records_settings(records, session);
             settings["op_timeout_ms"] = waits_ms(RECORDS_WAIT);
             settings["verify_timeout_ms"] = json!(RECORDS_VERIFIED_WITHIN.as_millis() as u64);
+        }
+        Client::Own(own) => {
+            settings["records"] = json!({
+                "name": own.name,
+                "visible_within_ms": own.visible_within.0.as_millis() as u64,
+                "writes_per_second": OWN_WRITES_PER_SECOND,
+            });
+            settings["op_timeout_ms"] = json!(OWN_CLIENT_HANGS_AFTER.as_millis() as u64);
         }
         Client::Services => {
             let service = |endpoint: &Endpoint| {

@@ -4,6 +4,7 @@
 //! - [`environment`]: a client's configuration
 //! - [`inferred`]: the login and the pods of a store that no contract names
 //! - [`record_hosts`]: the Services and secrets of clients of records
+//! - [`own`]: the pod of a user's own client
 //! - [`pods`]: the Kubernetes objects of a client; [`admission`]: applies its policies
 //! - [`tool`]: the pod of a client, which also runs one-off commands
 
@@ -11,6 +12,7 @@ pub mod admission;
 pub mod client;
 pub mod environment;
 pub mod inferred;
+pub mod own;
 pub mod pods;
 pub mod record_hosts;
 pub mod tool;

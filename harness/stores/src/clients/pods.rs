@@ -2,6 +2,7 @@
 
 use super::client::Client;
 use super::environment::{TLS, environment};
+use super::own;
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
 use gauntlet_cluster::ownership;
 use gauntlet_core::contract::Deployment;
@@ -41,8 +42,36 @@ pub fn name(client: &Client<'_>) -> String {
     format!("gauntlet-{}", client.name())
 }
 
+/// The command that starts the agent in the pod of a client.
+pub fn agent(client: &Client<'_>) -> &'static [&'static str] {
+    if matches!(client, Client::Own(_)) { own::AGENT } else { &["/gauntlet", "agent"] }
+}
+
 /// The pod of one client, with the agent's `image`, on the reserved `node`.
 pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, image: &str, node: Option<&str>) -> Value {
+    let mut spec = match client {
+        Client::Own(client) => own::spec(deployment, client, image),
+        _ => spec(deployment, client, image),
+    };
+    spec["automountServiceAccountToken"] = false.into();
+    spec["terminationGracePeriodSeconds"] = 1.into();
+    let container = &mut spec["containers"][0];
+    container["ports"] = json!([{"name": "control", "containerPort": CONTROL_PORT}]);
+    container["startupProbe"] =
+        json!({"tcpSocket": {"port": CONTROL_PORT}, "periodSeconds": 1, "failureThreshold": 90});
+    if let Some(node) = node {
+        spec["affinity"] = agent_pod::on_node(node);
+        spec["tolerations"] = json!([{"operator": "Exists", "effect": "NoSchedule"}]);
+    }
+    json!({
+        "apiVersion": "v1", "kind": "Pod",
+        "metadata": {"name": name(client), "labels": {AGENT_LABEL: CLIENT}},
+        "spec": spec,
+    })
+}
+
+/// The spec of a client that the agent itself implements.
+fn spec(deployment: Deployment<'_>, client: &Client<'_>, image: &str) -> Value {
     let mut volumes = vec![json!({"name": "history", "emptyDir": {}}), json!({"name": "tmp", "emptyDir": {}})];
     let mut mounts =
         vec![json!({"name": "history", "mountPath": "/history"}), json!({"name": "tmp", "mountPath": "/tmp"})];
@@ -63,26 +92,8 @@ pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, image: &str, node: O
         // No CPU limit: this client sends at a steady rate, and throttling would distort its measurements.
         container["resources"] = json!({"requests": {"cpu": "100m", "memory": "32Mi"}, "limits": {"memory": "256Mi"}});
     }
-    container["ports"] = json!([{"name": "control", "containerPort": CONTROL_PORT}]);
-    container["startupProbe"] =
-        json!({"tcpSocket": {"port": CONTROL_PORT}, "periodSeconds": 1, "failureThreshold": 90});
     container["volumeMounts"] = mounts.into();
-    let mut spec = json!({
-        "automountServiceAccountToken": false,
-        "terminationGracePeriodSeconds": 1,
-        "securityContext": agent_pod::security(),
-        "containers": [container],
-        "volumes": volumes,
-    });
-    if let Some(node) = node {
-        spec["affinity"] = agent_pod::on_node(node);
-        spec["tolerations"] = json!([{"operator": "Exists", "effect": "NoSchedule"}]);
-    }
-    json!({
-        "apiVersion": "v1", "kind": "Pod",
-        "metadata": {"name": name(client), "labels": {AGENT_LABEL: CLIENT}},
-        "spec": spec,
-    })
+    json!({"securityContext": agent_pod::security(), "containers": [container], "volumes": volumes})
 }
 
 /// NetworkPolicies that let the clients reach their targets. Only for workloads whose ingress the contract restricts:

@@ -1,7 +1,7 @@
 //! A pod of the agent. That of a client stays on its cluster, for the sessions of fleets and for one-off commands.
 
 use super::client::Client;
-use super::{admission, pods, record_hosts};
+use super::{admission, own, pods, record_hosts};
 use gauntlet_cluster::access::unless_missing;
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
@@ -145,6 +145,7 @@ async fn secrets(ctx: &InspectionContext, client: &Client<'_>) -> Result<Vec<Val
             let namespace = hosts.first().map_or("default", |it| &it.namespace);
             vec![pods::login(json!(record_hosts::login(ctx, records, namespace).await?))]
         }
+        Client::Own(client) => own::settings(ctx, client).await?,
         _ => vec![],
     };
     for secret in BTreeSet::from_iter(client.secrets(ctx.deployment())) {

@@ -127,6 +127,13 @@ objectives:
 accepted:
   - {promise: availability, reason: a second replica comes with the next release}
 
+clients:
+  - name: baskets
+    workload: web
+    container: {image: "shop-client:1", command: [python, /client.py]}
+    visibleWithin: 2s
+    overlays: [production]
+
 records:
   - name: orders
     secrets: {password: {secret: web, key: password}}

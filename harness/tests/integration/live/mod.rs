@@ -15,6 +15,7 @@ mod manifests;
 mod operators;
 mod ordinary_user;
 mod outside;
+mod own_client;
 mod platform;
 mod policies;
 mod procedures;
@@ -42,6 +43,7 @@ pub fn tests() -> Vec<live_test::Test> {
         logins::tests(),
         manifests::tests(),
         outside::tests(),
+        own_client::tests(),
         platform::tests(),
         policies::tests(),
         diagnostics_secrets::tests(),

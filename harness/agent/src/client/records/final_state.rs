@@ -12,6 +12,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 
 use super::earlier::Inherited;
+use super::program::Program;
 use super::record::{Record, values_in};
 use super::shared::Shared;
 use super::{CONCURRENCY, READER, RecordsClient};
@@ -47,11 +48,11 @@ struct Pending {
 
 impl Pending {
     /// An acknowledged write, or a refused one whose id the client chose.
-    fn from_attempt(attempt: &Attempt, write: &Request) -> Option<Self> {
+    fn from_attempt(attempt: &Attempt, server_chooses_ids: bool) -> Option<Self> {
         let Operation::WriteRecord { id, value } = &attempt.op else { return None };
         let id = match (&attempt.reply, attempt.outcome) {
             (Some(Reply::WriteRecord { id }), _) => id,
-            (_, Outcome::Failed) if write.id.is_none() => id,
+            (_, Outcome::Failed) if !server_chooses_ids => id,
             _ => return None,
         };
         Some(Self::new(Record { id: id.clone(), value: value.clone() }, attempt.is_ok()))
@@ -73,8 +74,10 @@ impl RecordsClient {
         let mut history = recorder.history().context("the history cannot be read")?;
         // To a client whose session has ended, records may look as if they did not exist.
         self.api.log_in().await;
+        let server_chooses_ids =
+            self.config.write.id.is_some() || self.program.as_ref().is_some_and(Program::chooses_keys);
         let mut all: Vec<Pending> =
-            history.attempts.iter().filter_map(|it| Pending::from_attempt(it, &self.config.write)).collect();
+            history.attempts.iter().filter_map(|it| Pending::from_attempt(it, server_chooses_ids)).collect();
         let count = all.len();
         let Inherited { records, seen_us } = self.inherited.get().cloned().unwrap_or_default();
         all.extend(records.into_iter().map(|record| Pending::new(record, true)));

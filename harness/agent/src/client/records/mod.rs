@@ -2,6 +2,7 @@
 //! connection, reads old ones meanwhile, and all of them again at the end.
 //!
 //! - `record`: values, ids, and what a response says of a record (pure)
+//! - `program`: a user's own client, which takes the place of the HTTP API
 //! - `shared`: records that several workers update and delete at once
 //! - `trial`: tries the templates before the first operation
 //! - `final_state`: the last reads, and the list
@@ -9,6 +10,7 @@
 
 mod earlier;
 mod final_state;
+mod program;
 mod record;
 mod shared;
 #[cfg(test)]
@@ -32,6 +34,7 @@ use super::recorder::{Completion, Recorder};
 use super::{Client, Workers};
 pub use earlier::EarlierRecords;
 use earlier::Inherited;
+use program::Program;
 use record::{Record, any_of};
 
 /// So many records are read back at a time.
@@ -50,6 +53,8 @@ const TURNS_PER_OLD_READ: usize = 3;
 
 pub struct RecordsClient {
     api: Api,
+    /// If there is one, it gets the writes and reads in place of the API.
+    program: Option<Program>,
     config: RecordsConfig,
     visible_within: Duration,
     verify_timeout: Duration,
@@ -65,12 +70,15 @@ pub struct RecordsClient {
 }
 
 impl RecordsClient {
+    /// `command` is that of a user's own client, or empty.
+    ///
     /// # Errors
     /// The configuration has no `records`, or a secret is missing.
-    pub fn new(config: &Config, earlier: EarlierRecords) -> Result<Self> {
+    pub fn new(config: &Config, earlier: EarlierRecords, command: &[String]) -> Result<Self> {
         let records = config.records.clone().context("the configuration has no `records`")?;
         Ok(Self {
             api: Api::new(&config.api, config.op_timeout(), config.op_timeout())?,
+            program: (!command.is_empty()).then(|| Program::new(command.to_vec(), config.op_timeout())),
             visible_within: Duration::from_millis(records.visible_within_ms),
             config: records,
             verify_timeout: config.verify_timeout(),
@@ -85,11 +93,18 @@ impl RecordsClient {
 
     /// The record with the id under which it is read.
     async fn write(&self, record: &Record) -> Result<Record, Failure> {
-        Ok(Record { id: self.api.write(&self.config.write, &record.values()).await?, value: record.value.clone() })
+        let id = match &self.program {
+            Some(program) => program.write(record).await?,
+            None => self.api.write(&self.config.write, &record.values()).await?,
+        };
+        Ok(Record { id, value: record.value.clone() })
     }
 
     /// The record's value or what is in its place; `None` if it is missing.
     async fn read(&self, record: &Record, over: ConnectionMode) -> Result<Option<String>, Failure> {
+        if let Some(program) = &self.program {
+            return program.read(record).await;
+        }
         let response = self.api.send(&self.config.read, &record.values(), over).await?;
         Ok(record.found_in(&self.config.read, &response).map(|found| self.api.quoted(&found)))
     }
@@ -106,7 +121,7 @@ impl RecordsClient {
             while let Some(ended) = under_way.try_join_next() {
                 ended??;
             }
-            if under_way.len() < MAX_IN_FLIGHT + waiting {
+            if under_way.len() < MAX_IN_FLIGHT + waiting && !self.program.as_ref().is_some_and(Program::is_busy) {
                 under_way.spawn(self.clone().take_turn(recorder.clone(), turn));
                 turn += 1;
             }
@@ -164,7 +179,10 @@ impl Client for RecordsClient {
         timeout: Duration,
     ) -> Result<Workers> {
         self.api.prepare(timeout, &running).await?;
-        self.try_templates(timeout, &running).await?;
+        match &self.program {
+            Some(program) => trial::try_program(program, timeout, &running).await?,
+            None => self.try_templates(timeout, &running).await?,
+        }
         let records = self.intact_earlier_records().await;
         self.inherited.get_or_init(|| Inherited { records, seen_us: recorder.now().wall_us });
         recorder.expect(OperationGroup::writes(&self.config.name));
@@ -173,6 +191,11 @@ impl Client for RecordsClient {
     }
 
     async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
+        self.program.iter().for_each(Program::restart_readers);
         self.read_final_state(recorder).await
+    }
+
+    fn defect(&self) -> Option<String> {
+        self.program.as_ref()?.defect()
     }
 }

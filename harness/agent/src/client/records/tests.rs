@@ -125,7 +125,7 @@ async fn session(
     let text = json!({"op_timeout_ms": 30_000, "api": api, "records": templates}).to_string().replace("SITE", &site);
     let config: Config = serde_json::from_str(&text)?;
     let folder = tempfile::tempdir()?;
-    let client = Arc::new(RecordsClient::new(&config, earlier)?);
+    let client = Arc::new(RecordsClient::new(&config, earlier, &[])?);
     let running = CancellationToken::new();
     let recorder = Arc::new(Recorder::create(folder.path(), "c")?);
     let workers = client.clone().start(recorder.clone(), running.clone(), Duration::from_secs(30)).await?;

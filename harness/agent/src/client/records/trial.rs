@@ -9,9 +9,26 @@ use tokio_util::sync::CancellationToken;
 
 use super::RecordsClient;
 use super::final_state::{LAGS_AT_MOST, PAUSE};
+use super::program::Program;
 use super::record::Record;
 use super::shared::Shared;
 use crate::client::api::{ConnectionMode, Failure, retry_during_startup};
+use crate::lifecycle::retry_until_reached;
+
+/// Waits until a user's own client has written a record and answered a read. Whether it finds the record is not asked:
+/// a write that is acknowledged and not stored has to fail the run.
+///
+/// # Errors
+/// The program has a defect, or no operation has succeeded `within` that time.
+pub(super) async fn try_program(program: &Program, within: Duration, running: &CancellationToken) -> Result<()> {
+    let attempt = || async {
+        let record = Record::new();
+        let tried = async { program.read(&Record { id: program.write(&record).await?, ..Record::new() }).await }.await;
+        if program.defect().is_some() { Ok(()) } else { tried.map(drop).map_err(|failure| failure.message()) }
+    };
+    retry_until_reached("its server", within, running, attempt).await?;
+    program.defect().map_or(Ok(()), |defect| bail!(defect))
+}
 
 impl RecordsClient {
     /// # Errors

@@ -1,0 +1,38 @@
+//! Copies this program to a volume with its libraries and their loader, so that it runs in an image with another C
+//! library, or with none.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+use clap::Args;
+
+#[derive(Args)]
+pub struct InstallArgs {
+    /// It gets `gauntlet`, the libraries, and `loader`, which starts the program.
+    folder: PathBuf,
+}
+
+/// # Errors
+/// The program is linked statically, or a file cannot be copied.
+pub fn run(InstallArgs { folder }: &InstallArgs) -> Result<()> {
+    let program = std::env::current_exe().context("the path of this program is not known")?;
+    // With this variable the loader lists the libraries in place of running the program, as for `ldd`.
+    let listed = Command::new(&program).env("LD_TRACE_LOADED_OBJECTS", "1").output();
+    let listed = String::from_utf8(listed.context("the libraries cannot be listed")?.stdout)?;
+    let libraries: Vec<(&str, &Path)> = listed.lines().filter_map(library).collect();
+    ensure!(!libraries.is_empty(), "your own clients need a build of Gauntlet that is linked with glibc dynamically");
+    for (name, path) in libraries.into_iter().chain([("gauntlet", program.as_path())]) {
+        std::fs::copy(path, folder.join(name)).with_context(|| format!("{} cannot be copied", path.display()))?;
+    }
+    Ok(())
+}
+
+/// The name of the copy and the path of the file in a line of the loader's list.
+fn library(line: &str) -> Option<(&str, &Path)> {
+    match line.split_whitespace().collect::<Vec<_>>()[..] {
+        [name, "=>", path, _] if !name.starts_with('/') => Some((name, Path::new(path))),
+        [path, ..] if path.starts_with('/') => Some(("loader", Path::new(path))),
+        _ => None,
+    }
+}

@@ -1,0 +1,83 @@
+//! The pod of a user's own client. An init container copies the agent into the user's container, where it is the parent
+//! of the user's program.
+
+use gauntlet_cluster::{agent_pod, apply};
+use gauntlet_core::Error;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::own_client::OwnClient;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::manifests::workload::{RequiredObject, references};
+use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_engine::InspectionContext;
+use serde_json::{Value, json};
+
+/// Where the volume with the agent is mounted.
+const FOLDER: &str = "/.gauntlet";
+
+/// The command that starts the agent in the user's image.
+pub const AGENT: &[&str] = &["/.gauntlet/loader", "--library-path", FOLDER, "/.gauntlet/gauntlet", "agent"];
+
+fn namespace<'a>(deployment: Deployment<'a>, client: &OwnClient) -> &'a str {
+    deployment.workload(&client.workload).map_or("default", |workload| &workload.namespace.value)
+}
+
+/// The spec of its pod. It runs as the user that its container or its image names.
+pub fn spec(deployment: Deployment<'_>, client: &OwnClient, agent_image: &str) -> Value {
+    let mount = json!({"name": "agent", "mountPath": FOLDER});
+    let mut install = agent_pod::guest_container("install", agent_image);
+    install["args"] = json!(["install", FOLDER]);
+    install["volumeMounts"] = json!([mount]);
+    let mut container = client.container.clone();
+    container["name"] = "agent".into();
+    container["command"] = json!([AGENT, &["client", "records", "--"]].concat());
+    container["args"] = client.command().cloned().collect();
+    container["volumeMounts"] = json!([mount, {"name": "history", "mountPath": "/history"}]);
+    json!({
+        "initContainers": [install],
+        "containers": [container],
+        "volumes": [{"name": "agent", "emptyDir": {}}, {"name": "history", "emptyDir": {}}],
+        // Servers may tell their clients short names, as the members of a replica set do.
+        "dnsConfig": {"searches": [format!("{}.svc.cluster.local", namespace(deployment, client))]},
+    })
+}
+
+/// Copies of the Secrets and ConfigMaps that its variables refer to.
+///
+/// # Errors
+/// One that is not optional does not exist, or cannot be read.
+pub async fn settings(ctx: &InspectionContext, client: &OwnClient) -> Result<Vec<Value>, Error> {
+    let namespace = namespace(ctx.deployment(), client);
+    let spec = client.pod_spec();
+    let mut copies = Vec::new();
+    for (RequiredObject { kind, name, .. }, is_optional) in references(&spec) {
+        let doing = || format!("cannot read {kind} {namespace}/{name} for the client {}", client.name.value);
+        let mut copy = json!({"apiVersion": "v1", "kind": kind, "metadata": {"name": name, "namespace": namespace}});
+        let api = apply::api_of(ctx.access(), &copy).await?.ok_or("its kind is not served").with_context(doing)?;
+        match api.get_opt(name).await.with_context(doing)? {
+            Some(found) => copy["data"] = found.data["data"].clone(),
+            None if is_optional => continue,
+            None => return Err(Error::harness(format!("{}: it does not exist", doing()))),
+        }
+        if !copies.contains(&copy) {
+            copies.push(copy);
+        }
+    }
+    Ok(copies)
+}
+
+/// The pods of its workload, to which policies have to admit it.
+pub fn targets(ctx: &InspectionContext, client: &OwnClient) -> Vec<Endpoint> {
+    let all = Manifest::rendered(ctx.deployed_objects());
+    let manifests = Manifests::new(&all);
+    let namespace = namespace(ctx.deployment(), client);
+    let named = manifests.workloads.iter().filter(|workload| workload.name == client.workload.value);
+    let targets = named.filter(|workload| workload.namespace == namespace).map(|workload| Endpoint {
+        namespace: namespace.to_owned(),
+        url: format!("tcp://store-{}", workload.name),
+        service: format!("store-{}", workload.name),
+        labels: manifests.lasting_labels(workload),
+        ..Endpoint::default()
+    });
+    targets.collect()
+}
