@@ -174,10 +174,13 @@ async fn run(
     };
     let status =
         status.ok_or_else(|| Interrupted::StreamBroke("the stream closed without an exit status".to_owned()))?;
+    let code = exit_code(&status);
+    // Only the status says why a command has no exit code, for example that the image lacks the program.
+    let reason = status.message.as_deref().filter(|_| code == -1).unwrap_or_default();
     Ok(Output {
         stdout: String::from_utf8_lossy(&stdout).into_owned(),
-        stderr: String::from_utf8_lossy(&stderr).into_owned(),
-        code: exit_code(&status),
+        stderr: String::from_utf8_lossy(&stderr).into_owned() + reason,
+        code,
     })
 }
 
