@@ -91,7 +91,7 @@ impl<'a> Broken<'a> {
         let results = std::iter::once(self.lead).chain(self.others.iter().copied());
         std::iter::once(format!("{} ({place})", self.sentence()))
             .chain(self.explained())
-            .chain(results.map(|result| format!("  {}", seen(result))))
+            .chain(results.map(|result| format!("  {}", seen(result).replace('\n', "\n    "))))
             .collect()
     }
 }

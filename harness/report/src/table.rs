@@ -24,9 +24,12 @@ const LONGEST: usize = 6;
 /// Number of metrics shown per scenario, closest to their limits first.
 const METRICS: usize = 3;
 
-/// Maximum lines of reasons per scenario, and per single reason.
+/// Maximum number of reasons per scenario, and of lines per reason. A reason may quote a diff or a log.
 const REASONS: usize = 10;
-const OF_ONE_REASON: usize = 3;
+const LINES_OF_REASON: usize = 12;
+
+/// Maximum lines to which one line of a reason is wrapped.
+const OF_ONE_LINE: usize = 3;
 
 /// Maximum lines per caveat: enough to name what ran in place of each image of a large system.
 const OF_ONE_CAVEAT: usize = 10;
@@ -132,12 +135,12 @@ fn spent(what: &str, ms: u64) -> String {
     format!("{what} {}", HumanDuration(Duration::from_secs(ms.div_ceil(1000))))
 }
 
-/// At most [`REASONS`] lines. If they quote a log, its end stays, since that has the cause.
-fn first_reasons(mut lines: Vec<String>) -> Vec<String> {
-    let Some(more) = lines.len().checked_sub(REASONS).filter(|more| *more > 0) else { return lines };
-    let log = lines.iter().take(REASONS / 2).position(|line| line.ends_with("its last log lines:"));
-    let (from, word) = log.map_or((REASONS, "and"), |at| (at + 1, "after"));
-    lines.splice(from..from + more, [format!("{word} {} on the page", plural(more, "more line"))]);
+/// At most [`LINES_OF_REASON`] lines. If they quote a log, its end stays, since that has the cause.
+fn first_lines(mut lines: Vec<String>) -> Vec<String> {
+    let Some(more) = lines.len().checked_sub(LINES_OF_REASON).filter(|more| *more > 1) else { return lines };
+    let log = lines.iter().take(LINES_OF_REASON / 2).position(|line| line.ends_with("its last log lines:"));
+    let (from, word) = log.map_or((LINES_OF_REASON, "and"), |at| (at + 1, "after"));
+    lines.splice(from..from + more, [format!("    {word} {} on the page", plural(more, "more line"))]);
     lines
 }
 
@@ -151,9 +154,14 @@ fn line(text: &mut String, run: &RunModel, outcome: &ScenarioOutcome, (width, co
     let word = if colour { format!("\x1b[{}m{word}\x1b[0m", paint(&outcome.verdict)) } else { word };
     let _ = writeln!(text, "{}", (start(&word) + &printable(&metrics)).trim_end());
     let reasons = outcome.reasons(run).into_iter().chain(outcome.acceptances(run)).chain(outcome.unconfirmed());
-    let reasons: Vec<String> = reasons.flat_map(|reason| lines(&reason)).flat_map(|line| wrapped(&line, 6)).collect();
-    for reason in first_reasons(reasons) {
-        let _ = writeln!(text, "      {reason}");
+    let mut reasons: Vec<String> = reasons.collect();
+    if reasons.len() > REASONS {
+        let more = reasons.split_off(REASONS).len();
+        reasons.push(format!("and {more} more on the page"));
+    }
+    let lines = |reason: &String| first_lines(reason.lines().flat_map(|line| wrapped(line, 6)).collect());
+    for line in reasons.iter().flat_map(lines) {
+        let _ = writeln!(text, "      {line}");
     }
     if matches!(outcome.verdict, Verdict::Failed | Verdict::Inconclusive { .. }) {
         if let Some(folder) = &outcome.diagnostics {
@@ -186,10 +194,6 @@ fn reasons_of_skips(run: &RunModel, skipped: &[&ScenarioOutcome]) -> String {
     reasons.iter().map(line).collect()
 }
 
-fn lines(text: &str) -> Vec<String> {
-    text.lines().map(str::to_owned).collect()
-}
-
 /// Truncates a text to one line at this indentation.
 pub(crate) fn fitting(text: &str, indentation: usize) -> String {
     shortened(&printable(text).replace('\n', " "), WIDTH - indentation - 1)
@@ -197,7 +201,7 @@ pub(crate) fn fitting(text: &str, indentation: usize) -> String {
 
 /// Wraps a text at this indentation, with a hanging indent. Text beyond the line limit is truncated.
 fn wrapped(text: &str, indentation: usize) -> Vec<String> {
-    wrapped_to(text, indentation, OF_ONE_REASON)
+    wrapped_to(text, indentation, OF_ONE_LINE)
 }
 
 fn wrapped_to(text: &str, indentation: usize, most_lines: usize) -> Vec<String> {
@@ -375,7 +379,7 @@ mod tests {
         assert!(lines.len() == 2 && lines[1].starts_with("    ") && lines[1].ends_with("the end"), "{lines:?}");
         assert_eq!(lines.join(" ").split_whitespace().collect::<String>(), text.split_whitespace().collect::<String>());
         let endless = wrapped(&"word ".repeat(500), 6);
-        assert!(endless.len() == OF_ONE_REASON && endless[2].ends_with('…'), "{endless:?}");
+        assert!(endless.len() == OF_ONE_LINE && endless[2].ends_with('…'), "{endless:?}");
         assert!(endless.iter().chain(&lines).all(|line| line.chars().count() + 6 <= WIDTH));
     }
 
@@ -430,9 +434,9 @@ mod tests {
     }
     #[test]
     fn long_reasons_keep_their_beginning_or_the_end_of_their_log() {
-        for (first, last) in [("failed", "and 3 more lines on the page"), ("etcd died; its last log lines:", "12")] {
-            let lines = first_reasons([first.to_owned()].into_iter().chain((1..=12).map(|n| n.to_string())).collect());
-            assert_eq!((lines.len(), &*lines[0], &*lines[REASONS]), (REASONS + 1, first, last));
+        for (first, last) in [("failed", "and 3 more lines on the page"), ("etcd died; its last log lines:", "14")] {
+            let lines = first_lines([first.to_owned()].into_iter().chain((1..=14).map(|n| n.to_string())).collect());
+            assert_eq!((lines.len(), &*lines[0], lines[LINES_OF_REASON].trim()), (LINES_OF_REASON + 1, first, last));
         }
     }
 }

@@ -39,7 +39,7 @@ pub fn find(contract: &Contract, beside: &[PathBuf]) -> Result<Vec<&'static Test
 /// # Errors
 /// As [`find`].
 pub fn read(path: &Path) -> Result<&'static Test, Error> {
-    let file = path.display().to_string();
+    let file = path.strip_prefix(".").unwrap_or(path).display().to_string();
     let text = gauntlet_confinement::text(&file, gauntlet_confinement::open(path)?)?;
     let entries = schedule::parse(&file, &text).map_err(|problem| unusable(&problem))?;
     if entries.is_empty() {
