@@ -20,6 +20,7 @@ use kube::Api;
 use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256, PublicKeyData, SigningKey};
 use serde_json::{Value, json};
 use sha2::Sha256;
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -121,6 +122,26 @@ impl<'a> Signer<'a> {
             (None, _) => own()?.signed(&claims),
             (Some(_), TokenFlaw::ForeignSignature) => signed_with(&rand::random::<[u8; 32]>(), &claims),
             (Some(secret), _) => signed_with(secret, &claims),
+        };
+        Ok(format!("Bearer {}", token?))
+    }
+
+    /// The value of the `Authorization` header. `changes` replace claims of a valid token, and a forged one is signed
+    /// with a new key.
+    ///
+    /// # Errors
+    /// The token cannot be signed.
+    pub fn header_value_with(&self, changes: BTreeMap<String, Value>, is_forged: bool) -> Result<String, Error> {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        let mut claims = claims(self.check, TokenFlaw::None, now);
+        for (claim, value) in changes {
+            claims[claim] = value;
+        }
+        let token = match (&self.secret, is_forged) {
+            (None, true) => Keys::new()?.signed(&claims),
+            (None, false) => own()?.signed(&claims),
+            (Some(_), true) => signed_with(&rand::random::<[u8; 32]>(), &claims),
+            (Some(secret), false) => signed_with(secret, &claims),
         };
         Ok(format!("Bearer {}", token?))
     }

@@ -162,6 +162,8 @@ pub struct Http {
     pub method: Option<String>,
     /// The headers of the request.
     pub headers: Option<BTreeMap<String, String>>,
+    /// A token (JWT) that is sent in the `Authorization` header.
+    pub token: Option<HttpToken>,
     /// A text, or a value that is sent as JSON.
     pub body: Option<Value>,
     /// By default the status has to be from 200 to 299.
@@ -172,6 +174,18 @@ pub struct Http {
     pub retry: Option<bool>,
     /// It is repeated every second for this time, and has to pass each time.
     pub throughout: Option<HumanDuration>,
+}
+
+/// A token of the contract's `tokens`. It is valid unless `claims` or `forged` change that.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct HttpToken {
+    /// The name of the entry.
+    pub name: String,
+    /// Claims that are added or replaced, such as `sub`, `aud` or `exp`.
+    pub claims: Option<BTreeMap<String, Value>>,
+    /// It is signed with a key that the deployment does not trust.
+    pub forged: Option<bool>,
 }
 
 /// What a response has to match.

@@ -26,7 +26,7 @@ mod timing;
 mod validation;
 
 pub use crate::fault::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Fault, Pause, Sidecar, Target, Targets};
-pub use action::{Action, Change, Exec, ExpectedOutput, Http, PatchType, Patience};
+pub use action::{Action, Change, Exec, ExpectedOutput, Http, HttpToken, PatchType, Patience};
 pub use check::{ExperimentCheck, Precondition, StepCheck, name as name_of_check};
 pub use loss::Loss;
 pub use placeholder::Placeholder;

@@ -2,10 +2,11 @@
 
 use super::attempts::{Ending, compare, repeat};
 use super::objects::default_namespace;
-use crate::schedule::{Http, Patience};
+use crate::schedule::{Http, HttpToken, Patience};
 use futures::FutureExt;
 use gauntlet_clients::Client;
 use gauntlet_clients::tool::ToolPod;
+use gauntlet_cluster::tokens::Signer;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::exchange::{Outcome, Request};
 use gauntlet_core::{Error, Redactor};
@@ -27,7 +28,11 @@ pub(super) async fn send(ctx: &ScenarioContext, http: &Http, patience: Patience)
         let service = ctx.deployed_objects().iter().find(is_it);
         service.and_then(|service| service["metadata"]["namespace"].as_str()).unwrap_or(default_namespace(ctx))
     };
-    let line = json!(request(http, namespace_of, within)).to_string();
+    let mut request = request(http, namespace_of, within);
+    if let Some(token) = &http.token {
+        request.headers.insert("authorization".to_owned(), authorization(ctx, token).await?);
+    }
+    let line = json!(request).to_string();
     let attempt = async || {
         let pod = ToolPod::find_or_start(ctx, &Client::Services).await?;
         let printed = pod.exec_with_line(&["exchange"], &line, within + OVERHEAD).await;
@@ -36,6 +41,14 @@ pub(super) async fn send(ctx: &ScenarioContext, http: &Http, patience: Patience)
         Ok(judge(http, &outcome, &ctx.redactor))
     };
     repeat(patience, || attempt().boxed()).await
+}
+
+/// The value of the header that carries the token.
+async fn authorization(ctx: &ScenarioContext, token: &HttpToken) -> Result<String, Error> {
+    let entry = ctx.deployment().tokens().find(|entry| entry.name.value == token.name);
+    let entry = entry.ok_or_else(|| Error::input(format!("the contract's `tokens` have no `{}`", token.name)))?;
+    let signer = Signer::load(ctx.access(), ctx.deployment(), entry).await?;
+    signer.header_value_with(token.claims.clone().unwrap_or_default(), token.forged.unwrap_or_default())
 }
 
 /// The pod that sends it is in another namespace, so a short name gets that of its Service.
