@@ -53,8 +53,6 @@ pub struct NodeOutage {
     /// At least one.
     nodes: Vec<String>,
     outage: Outage,
-    /// The nodes have no pods that could be seen to go silent: their leases are the only proof.
-    is_drained: bool,
     before: Option<Before>,
 }
 
@@ -68,6 +66,8 @@ struct Before {
     addresses: Vec<Option<IpAddr>>,
     /// Containers that ran in their pods: by pod, the uid of the pod and the containers' ids.
     containers: Containers,
+    /// The nodes are cordoned and have no pods that could be seen to go silent: their leases are the only proof.
+    is_drained: bool,
 }
 
 type Containers = BTreeMap<(String, String), (String, Vec<String>)>;
@@ -76,16 +76,11 @@ impl NodeOutage {
     pub const NEEDS: Capability = Capability::StopNode;
 
     pub fn new(nodes: Vec<String>, outage: Outage) -> Self {
-        Self { nodes, outage, is_drained: false, before: None }
+        Self { nodes, outage, before: None }
     }
 
     pub fn stop(node: impl Into<String>) -> Self {
         Self::new(vec![node.into()], Outage::Stop)
-    }
-
-    /// Stops a node that was drained.
-    pub fn stop_drained(node: impl Into<String>) -> Self {
-        Self { is_drained: true, ..Self::stop(node) }
     }
 
     pub fn freeze(node: impl Into<String>) -> Self {
@@ -101,7 +96,10 @@ impl NodeOutage {
         let snapshot = fault_context.view.snapshot();
         let fault = from_others(&snapshot, &self.nodes);
         let paths = dialling::answered(fault_context, paths(&snapshot, &fault)).await;
+        let mut stopped = snapshot.nodes.iter().filter(|node| self.nodes.contains(&node.name_any()));
+        let is_cordoned = stopped.all(|node| node.spec.as_ref().is_some_and(|spec| spec.unschedulable == Some(true)));
         Ok(Before {
+            is_drained: is_cordoned && paths.is_empty(),
             heartbeats: heartbeats(fault_context, &self.nodes).await?,
             addresses: paths.iter().map(|path| address(&snapshot, &path.to)).collect(),
             paths,
@@ -118,7 +116,7 @@ impl NodeOutage {
     }
 
     async fn is_out(&self, fault_context: &FaultContext, before: &Before) -> Result<Finding, Finding> {
-        let connections = if self.is_drained { None } else { Some(connections(&before.paths)?) };
+        let connections = if before.is_drained { None } else { Some(connections(&before.paths)?) };
         // A renewal that was in flight when the outage began does not count.
         let last = heartbeats(fault_context, &self.nodes).await?;
         dialling::silent(fault_context, &before.paths).await?;

@@ -25,7 +25,7 @@ pub use gauntlet_engine::bus::now_us;
 pub use gauntlet_stores::clients::{
     Client, Load, admission, client, environment, inferred, own, pods, record_hosts, tool,
 };
-pub use period::{BETWEEN_FAULTS, StatedLimits};
+pub use period::{BETWEEN_FAULTS, PLANNED_STEPS, StatedLimits};
 pub use start::{ClientsStalled, Started, probe_endpoints, start_all};
 
 gauntlet_core::check_inputs! {

@@ -17,6 +17,10 @@ pub struct Period {
 pub const BETWEEN_FAULTS: Situation =
     Situation::unplanned("test-steps", "during the steps of the test", "after the steps of the test");
 
+/// The same steps in a test that promises zero downtime.
+pub const PLANNED_STEPS: Situation =
+    Situation::planned("planned-test-steps", "during the steps of the test", "after the steps of the test");
+
 /// Limits that the contract states for one period. They replace the default ones, and no fault excuses them.
 #[derive(Debug, Clone, PartialEq)]
 pub struct StatedLimits {

@@ -37,6 +37,17 @@ pub struct Started<'a> {
     pub inventories: Inventories<'a>,
 }
 
+impl<'a> Started<'a> {
+    /// For steps that only inspect the deployment. Without a control, no fault may follow.
+    ///
+    /// # Errors
+    /// The cluster does not answer.
+    pub async fn without_clients(ctx: &'a InspectionContext, load: Load) -> Result<Self, Error> {
+        let fleet = Fleet::requesting(ctx, "inspection", load, vec![]).await?;
+        Ok(Self { control: Control::NotRun, fleet, inventories: Inventories::take(ctx, vec![]).await })
+    }
+}
+
 /// Starts the clients of Services, stores, records and pipelines, and the `further` ones. The time in which each of
 /// them succeeds often enough is the control of the faults that follow.
 /// Returns `None` if no Service answers without a fault, and nothing else has a client.

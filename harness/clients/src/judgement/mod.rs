@@ -14,7 +14,7 @@ pub(super) use data::{is_cache, may_lose_all, promise_to_recover};
 pub(super) use demands::AlwaysAPod;
 pub(super) use servers::is_of_store;
 
-use super::period::{BETWEEN_FAULTS, Period};
+use super::period::{BETWEEN_FAULTS, PLANNED_STEPS, Period};
 use super::{Fleet, Histories, now_us};
 use gauntlet_core::checks::judge::Judgement;
 use gauntlet_core::interval::FaultInterval;
@@ -75,6 +75,7 @@ impl Fleet<'_> {
         });
         let has_limits = |part: &demands::Part<'_>| match part.period {
             Some(period) if period.situation == BETWEEN_FAULTS => !period.limits.is_empty(),
+            Some(period) if period.situation == PLANNED_STEPS => true,
             _ => !part.faults.is_empty(),
         };
         parts.filter(has_limits).collect()

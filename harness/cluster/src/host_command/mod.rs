@@ -35,6 +35,8 @@ pub struct HostCommand<'a> {
     pub namespace: &'a str,
     /// The working directory.
     pub folder: &'a Path,
+    /// The absolute path of what the run has deployed.
+    pub manifests: PathBuf,
 }
 
 /// How a command has ended.
@@ -59,6 +61,7 @@ impl HostCommand<'_> {
         let mut command = Command::new(program);
         command.args(arguments).current_dir(self.folder).envs(ports.variables());
         command.env("KUBECONFIG", kubeconfig.path()).env("NAMESPACE", self.namespace).env("PATH", path()?);
+        command.env("MANIFESTS", &self.manifests);
         let ended = async { ended(command, within).await.with_context(|| format!("cannot run {program}")) };
         proxy.serving(ports.serving(ended)).await
     }

@@ -16,7 +16,7 @@ use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::{Contract, Error};
 use serde_json::Value;
 use std::fmt::Display;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::OnceCell;
@@ -173,6 +173,12 @@ impl DeploymentContext {
         let system = &self.release.system;
         let is_overlay = system.deployment().is_some_and(|it| it.overlay.path.value == path);
         system.mutant.as_deref().filter(|_| is_overlay)
+    }
+
+    /// The file or directory of the overlay, or of the mutant that is deployed in its place.
+    pub fn manifests_path(&self) -> PathBuf {
+        let system = &self.release.system;
+        system.mutant.clone().unwrap_or_else(|| system.folder.join(&self.deployment().overlay.path.value))
     }
 
     /// Ports of the deployment on which stand-ins answer and the real programs may not: nothing is judged of them.

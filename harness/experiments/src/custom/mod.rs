@@ -75,6 +75,7 @@ impl Scenario for Test {
             summary: self.summary,
             deadline: HumanDuration::from_secs(3600),
             needs_contract: false,
+            disturbs_nothing: !self.entries.is_empty() && self.entries.iter().all(|entry| entry.read_only),
             spends_deployment: self.entries.iter().any(Schedule::may_change)
                 || self.set_ups().any(|set_up| set_up == SetUp::Disposable),
             ..Info::USUAL
@@ -113,7 +114,8 @@ impl Scenario for Test {
     }
 
     fn further_needs(&self, deployment: Deployment<'_>) -> Vec<Capability> {
-        self.entries_for(deployment).flat_map(Schedule::faults).filter_map(Fault::needs).collect()
+        let stated = self.entries_for(deployment).flat_map(|entry| entry.needs.cluster.iter().copied());
+        self.entries_for(deployment).flat_map(Schedule::faults).filter_map(Fault::needs).chain(stated).collect()
     }
 }
 

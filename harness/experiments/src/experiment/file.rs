@@ -11,7 +11,8 @@ use crate::replacement::configuration::Configuration;
 use crate::schedule::{
     Condition, ExperimentCheck, Fault, Feature, Loss, Placeholder, Schedule, SetUp, Step, Target, without_namespace,
 };
-use gauntlet_clients::{Client, Load};
+use gauntlet_clients::{Client, Load, Started, start_all};
+use gauntlet_cluster::host::programs;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::verdict::MissingCapability;
@@ -28,9 +29,11 @@ findings! {
         => format!("not tested: {} of the experiment {experiment}, which --only adds", plural(*steps, "step"));
     RolesUnknown { workload: String } = "roles-unknown"
         => format!("no driver can ask {workload} for its primary: list it under `stores`, or name a `pod`");
+    ProgramMissing { program: String } = "program-missing" => format!("the test needs {program}, which is not installed");
+    ImageReplaced { image: String } = "image-replaced" => format!("the test needs {image}, and a stub runs in its place");
     FaultNotSupported { lack: MissingCapability } = "fault-not-supported" => {
         let why = lack.message.as_ref().map_or(String::new(), |why| format!(": {why}"));
-        format!("a fault needs `{}`, which this cluster lacks{why}", lack.capability)
+        format!("the experiment needs `{}`, which this cluster lacks{why}", lack.capability)
     };
 }
 
@@ -91,7 +94,7 @@ async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> 
     if entry.faults().next().is_none() {
         ctx.without_fault();
     }
-    if !entry.at_start {
+    if !entry.at_start && !entry.read_only {
         ctx.sync_set_up().await?;
     }
     let members = store.map(|store| Members::new(ctx, store)).transpose()?;
@@ -124,7 +127,11 @@ async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> 
 async fn start<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Result<Option<Stage<'a>>, Error> {
     let pause_ms = entry.clients.pause.map_or(Load::USUAL.pause_ms, |pause| pause.0.as_millis() as u64);
     let load = Load { pause_ms, timeout: entry.clients.timeout.map(|timeout| timeout.0) };
-    let Some(mut stage) = Stage::start(ctx, load, pinned_clients(ctx, entry)).await? else { return Ok(None) };
+    let started = match entry.read_only {
+        true => Some(Started::without_clients(ctx, load).await?),
+        false => Box::pin(start_all(ctx, load, pinned_clients(ctx, entry))).await?,
+    };
+    let Some(mut stage) = started.map(|started| Stage::new(ctx, load, started)) else { return Ok(None) };
     stage.file.clone_from(&entry.file);
     if is_about_quorums(entry) {
         stage.quorums = Watcher::new(floor::find(ctx, &stage.fleet).await?);
@@ -159,10 +166,20 @@ fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
     let capabilities = ctx.cluster().capabilities();
     let is_on_member = |step: &Step| store::has_checks(step) || step.placeholder() == Some(Placeholder::MemberAndNode);
     let essential = entry.steps.iter().enumerate().filter(|(index, step)| *index == 0 || !is_on_member(step));
-    let mut needs = essential.flat_map(|(_, step)| &step.faults).filter_map(|timed| timed.fault.needs());
+    let of_faults = essential.flat_map(|(_, step)| &step.faults).filter_map(|timed| timed.fault.needs());
+    let mut needs = of_faults.chain(entry.needs.cluster.iter().copied());
     if let Some(capability) = needs.find(|capability| !capabilities.contains(capability)) {
         let message = ctx.cluster().missing_reason(capability);
         ctx.inapplicable(FaultNotSupported { lack: MissingCapability { capability, message } });
+        return false;
+    }
+    if let Some(program) = entry.needs.programs.iter().find(|program| programs::find(program).is_none()) {
+        ctx.inapplicable(ProgramMissing { program: program.clone() });
+        return false;
+    }
+    let mut stubs = ctx.deployment().contract.images.iter().filter(|image| image.stand_in().is_some());
+    if let Some(image) = stubs.find(|image| entry.needs.images.contains(&image.name.value)) {
+        ctx.inapplicable(ImageReplaced { image: image.name.value.clone() });
         return false;
     }
     let lacks_release = entry.set_ups().any(|it| it == SetUp::PreviousRelease) && ctx.next_release().is_err();

@@ -13,7 +13,7 @@ use crate::replacement::migration;
 use crate::schedule::{self, Action, ExperimentCheck, Fault, Schedule, Step};
 use futures::FutureExt;
 use gauntlet_chaos::test_changes::TestChanges;
-use gauntlet_clients::{BETWEEN_FAULTS, SERVED, SERVED_WITHIN};
+use gauntlet_clients::{BETWEEN_FAULTS, PLANNED_STEPS, SERVED, SERVED_WITHIN};
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
@@ -78,9 +78,9 @@ impl Run<'_, '_> {
         fleet.enter(BETWEEN_FAULTS, vec![]);
         let mut changes = ctx.inject(TestChanges {}, control.clone()).await?;
         self.take_in_order(steps).await?;
-        if !self.entry.services.is_empty() {
+        if self.entry.zero_downtime || !self.entry.services.is_empty() {
             // The limits also cover what the last step has set in motion, such as a rollout.
-            fleet.enter(BETWEEN_FAULTS, terms::stated(&self.entry.services, self.promise));
+            self.enter_steps();
             ctx.wait_for_steady_state(self.steady_within()).await.ok();
             fleet.progress(SERVED, SERVED_WITHIN).await?;
         }
@@ -99,6 +99,12 @@ impl Run<'_, '_> {
         Ok(!has_failed_to_recover && ctx.check_steady_state(&self.steady_state(), self.steady_within()).await)
     }
 
+    /// From now on, clients have the limits of the steps without faults.
+    fn enter_steps(&self) {
+        let situation = if self.entry.zero_downtime { PLANNED_STEPS } else { BETWEEN_FAULTS };
+        self.stage.fleet.enter(situation, terms::stated(&self.entry.services, self.promise));
+    }
+
     fn steady_state(&self) -> Check {
         let situation = if self.entry.may_change() { BETWEEN_FAULTS } else { Situation::NoFault };
         self.stage.ctx.check(STEADY_STATE, self.promise).when(situation)
@@ -113,7 +119,7 @@ impl Run<'_, '_> {
         let stage = self.stage;
         save(stage.ctx, self.entry)?;
         stage.ctx.phase(Phase::Observe);
-        stage.fleet.enter(BETWEEN_FAULTS, terms::stated(&self.entry.services, self.promise));
+        self.enter_steps();
         actions::take(stage, action, &self.steady_state(), self.steady_within()).await
     }
 

@@ -4,7 +4,7 @@ use super::reversals::Reversals;
 use crate::drain::watch::Watcher;
 use crate::replacement::configuration::Configuration;
 use gauntlet_clients::inventories::{Course, Inventories};
-use gauntlet_clients::{Client, Fleet, Histories, Load, Started, start_all};
+use gauntlet_clients::{Fleet, Histories, Load, Started};
 use gauntlet_core::event::Phase;
 use gauntlet_core::{Control, Error};
 use gauntlet_engine::ScenarioContext;
@@ -35,15 +35,10 @@ pub struct Stage<'a> {
 }
 
 impl<'a> Stage<'a> {
-    /// Starts the clients and the `further` ones, and runs their control. `None` if nothing answers without a fault.
-    ///
-    /// # Errors
-    /// The clients could not be started.
-    pub async fn start(ctx: &'a ScenarioContext, load: Load, further: Vec<Client<'a>>) -> Result<Option<Self>, Error> {
-        let Some(started) = Box::pin(start_all(ctx, load, further)).await? else { return Ok(None) };
+    pub fn new(ctx: &'a ScenarioContext, load: Load, started: Started<'a>) -> Self {
         let Started { control, fleet, inventories } = started;
         let quorums = Watcher::new(vec![]);
-        Ok(Some(Self {
+        Self {
             ctx,
             fleet,
             load,
@@ -55,7 +50,7 @@ impl<'a> Stage<'a> {
             inventories,
             judgements: Mutex::default(),
             earlier_faults: ctx.fault_intervals().len(),
-        }))
+        }
     }
 
     /// When each fault of this experiment was in place.

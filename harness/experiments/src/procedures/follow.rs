@@ -278,7 +278,7 @@ impl Commands {
             return Ok(());
         }
         ctx.note(format!("{node} is stopped and started in place of `{command}`"));
-        match ctx.with_preparation(NodeOutage::stop_drained(&node), async { Ok(()) }).await? {
+        match ctx.with_preparation(NodeOutage::stop(&node), async { Ok(()) }).await? {
             Proof::Shown(_) => Ok(()),
             Proof::Missing(_) => Err(Error::harness(format!("cannot restart {node}: it was not seen to stop"))),
         }

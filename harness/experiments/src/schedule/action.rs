@@ -229,6 +229,11 @@ impl Action {
         }
     }
 
+    /// Whether it asks the API to change objects.
+    pub(super) fn changes_objects(&self) -> bool {
+        matches!(self, Self::Apply(_) | Self::Patch(_) | Self::Scale { .. } | Self::Delete(_))
+    }
+
     /// Its `resource` and its `file`, if it is about objects.
     pub fn source_mut(&mut self) -> Option<(&mut Value, &mut Option<String>)> {
         match self {

@@ -6,7 +6,7 @@
 //! - `subject`: the stores for which it runs; `check`: what is checked of them; `loss`: what a step takes from them
 //! - `order`: which moments of a step precede which
 //! - `validation`, `action_validation`, `fit`: what cannot be run or judged
-//! - `set_up`: what an experiment needs of its cluster
+//! - `set_up`: what an experiment needs of its cluster; `needs`: what it is skipped without
 //! - `printing`: a schedule as YAML
 //! - [`timeline`]: begins and ends the faults of a step, on any cluster
 
@@ -15,6 +15,7 @@ mod action_validation;
 mod check;
 mod fit;
 mod loss;
+mod needs;
 mod order;
 mod placeholder;
 mod printing;
@@ -29,6 +30,7 @@ pub use crate::fault::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Fault, Pa
 pub use action::{Action, Change, Exec, ExpectedOutput, Http, HttpToken, PatchType, Patience};
 pub use check::{ExperimentCheck, Precondition, StepCheck, name as name_of_check};
 pub use loss::Loss;
+pub use needs::Needs;
 pub use placeholder::Placeholder;
 pub use printing::print;
 pub use set_up::SetUp;
@@ -71,6 +73,15 @@ pub struct Schedule {
     /// It runs first, on a deployment that has just started and whose writes may not be on disk yet.
     #[serde(default)]
     pub at_start: bool,
+    /// It is skipped without these.
+    #[serde(default)]
+    pub needs: Needs,
+    /// Its commands and requests change nothing. No clients run, and the next scenario keeps the deployment.
+    #[serde(default)]
+    pub read_only: bool,
+    /// During its steps without faults, all clients have the limits of a rolling restart.
+    #[serde(default)]
+    pub zero_downtime: bool,
     /// The steps, in order. Each has `faults`, or is one action.
     #[schemars(schema_with = "step::schema")]
     pub steps: Vec<Step>,
@@ -119,6 +130,9 @@ impl Schedule {
             before: vec![],
             checks: vec![],
             at_start: false,
+            needs: Needs::default(),
+            read_only: false,
+            zero_downtime: false,
             steps,
             services: vec![],
             file: String::new(),
@@ -151,7 +165,22 @@ impl Schedule {
 
     /// Whether the deployment may be different afterwards, although all faults are healed.
     pub fn may_change(&self) -> bool {
-        self.actions().any(|action| action.may_change())
+        !self.read_only && self.actions().any(|action| action.may_change())
+    }
+
+    /// Why its keys do not fit its steps.
+    fn contradiction(&self) -> Option<&'static str> {
+        let changes_without_fault = self.may_change() && self.steps.iter().any(|step| step.faults.is_empty());
+        let changes_objects = self.actions().any(|action| action.changes_objects());
+        if self.read_only && (changes_objects || self.faults().next().is_some() || self.for_each.is_some()) {
+            Some("`readOnly` excludes faults, `forEach`, `apply`, `patch`, `scale` and `delete`")
+        } else if !self.services.is_empty() && !changes_without_fault {
+            Some("`services` needs a step that changes something; a step with faults has its own")
+        } else if self.zero_downtime && !changes_without_fault {
+            Some("`zeroDowntime` needs a step without faults that changes something")
+        } else {
+            None
+        }
     }
 
     /// Its own limits for Services, and those of its steps.
@@ -212,9 +241,10 @@ impl Entry for Schedule {
         if self.faults().next().is_none() && self.actions().all(|action| matches!(action.value, Action::Wait(_))) {
             validation.add(&self.name, "an experiment needs steps that do or check something");
         }
-        if !self.services.is_empty() && !(self.may_change() && self.steps.iter().any(|step| step.faults.is_empty())) {
-            validation
-                .add(&self.name, "`services` needs a step that changes something; a step with faults has its own");
+        self.contradiction().into_iter().for_each(|problem| validation.add(&self.name, problem));
+        let images = &validation.contract.images;
+        for name in self.needs.images.iter().filter(|name| images.iter().all(|image| image.name.value != **name)) {
+            validation.add(&self.name, format!("`needs` names the image {name}, which is not in `images`"));
         }
         for limits in self.limits().filter(|own| own.errors_at_most.is_none() && own.unavailable_at_most.is_none()) {
             validation.add(&limits.name, "the Service needs `errorsAtMost` or `unavailableAtMost`");

@@ -1,6 +1,6 @@
 //! Writes an experiment as a file, with one line for each fault and each action.
 
-use super::{Action, Clients, Schedule};
+use super::{Action, Clients, Needs, Schedule};
 use gauntlet_core::Redactor;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::PASSES_OWN_TESTS;
@@ -15,6 +15,9 @@ pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
         "forEach": entry.for_each,
         "promise": (entry.promise.value != PASSES_OWN_TESTS.id).then_some(&entry.promise),
         "atStart": entry.at_start.then_some(true),
+        "needs": (entry.needs != Needs::default()).then_some(&entry.needs),
+        "readOnly": entry.read_only.then_some(true),
+        "zeroDowntime": entry.zero_downtime.then_some(true),
         "clients": (entry.clients != Clients::default()).then_some(&entry.clients),
         "before": entry.before,
         "checks": entry.checks,

@@ -33,7 +33,7 @@ use crate::lasting_pods::has_lasting_pods;
 use crate::schedule::{Schedule, Step};
 use campaign::{Campaign, Task};
 use futures::future::BoxFuture;
-use gauntlet_clients::Load;
+use gauntlet_clients::{Load, start_all};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::search::Status;
@@ -97,7 +97,8 @@ impl Search {
             ctx.remark(EarlierWritesNotRead);
         }
         // Some calls exist only under load.
-        let Some(stage) = Stage::start(ctx, Load::USUAL, vec![]).await? else { return Ok(()) };
+        let Some(started) = Box::pin(start_all(ctx, Load::USUAL, vec![])).await? else { return Ok(()) };
+        let stage = Stage::new(ctx, Load::USUAL, started);
         let task = self.state().task.clone();
         let (steps, until) = match task {
             Some(Task::Replay(_, replay)) => (replay.steps, Duration::MAX),

@@ -95,8 +95,9 @@ pub(super) async fn run(
     let mut namespaces = ownership::namespaces(ctx.deployed_objects());
     namespaces.insert(default_namespace(ctx).to_owned());
     let folder = file.parent().unwrap_or(Path::new("/"));
-    let command =
-        HostCommand { access: ctx.access(), run: &ctx.run, namespaces, namespace: default_namespace(ctx), folder };
+    let namespace = default_namespace(ctx);
+    let manifests = std::path::absolute(ctx.manifests_path()).with_context(|| "cannot find the manifests")?;
+    let command = HostCommand { access: ctx.access(), run: &ctx.run, namespaces, namespace, folder, manifests };
     let attempt = async || {
         let Ended { output, is_late } = command.run(program, arguments, patience.timeout).await?;
         log(stage, words, &output)?;
