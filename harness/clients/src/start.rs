@@ -18,6 +18,7 @@ use std::time::Duration;
 findings! {
     CleanStretch { operations: u64 } = "clean-stretch"
         => format!("{} operations of the same clients succeeded before the first fault", count(*operations));
+    NoLoad = "no-load" => "the test runs no clients, and its own steps judge the deployment";
     pub ClientsStalled { operations: u64, is_after_backup: bool } = "clients-stalled" => {
         let when = if *is_after_backup { "after the backup" } else { "without the fault" };
         format!("not every client succeeded {} times {when}", count(*operations))
@@ -38,13 +39,14 @@ pub struct Started<'a> {
 }
 
 impl<'a> Started<'a> {
-    /// For steps that only inspect the deployment. Without a control, no fault may follow.
+    /// For an experiment whose steps are all that is judged. There is no load that could have problems.
     ///
     /// # Errors
     /// The cluster does not answer.
     pub async fn without_clients(ctx: &'a InspectionContext, load: Load) -> Result<Self, Error> {
         let fleet = Fleet::requesting(ctx, "inspection", load, vec![]).await?;
-        Ok(Self { control: Control::NotRun, fleet, inventories: Inventories::take(ctx, vec![]).await })
+        let control = Control::Clean { finding: NoLoad.into() };
+        Ok(Self { control, fleet, inventories: Inventories::take(ctx, vec![]).await })
     }
 }
 

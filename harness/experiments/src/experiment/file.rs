@@ -127,7 +127,7 @@ async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> 
 async fn start<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Result<Option<Stage<'a>>, Error> {
     let pause_ms = entry.clients.pause.map_or(Load::USUAL.pause_ms, |pause| pause.0.as_millis() as u64);
     let load = Load { pause_ms, timeout: entry.clients.timeout.map(|timeout| timeout.0) };
-    let started = match entry.read_only {
+    let started = match entry.read_only || entry.without_clients {
         true => Some(Started::without_clients(ctx, load).await?),
         false => Box::pin(start_all(ctx, load, pinned_clients(ctx, entry))).await?,
     };

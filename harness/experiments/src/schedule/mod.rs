@@ -79,6 +79,9 @@ pub struct Schedule {
     /// Its commands and requests change nothing. No clients run, and the next scenario keeps the deployment.
     #[serde(default)]
     pub read_only: bool,
+    /// No clients run, so its steps may delete or restore data. Only the steps and the recovery of pods are judged.
+    #[serde(default)]
+    pub without_clients: bool,
     /// During its steps without faults, all clients have the limits of a rolling restart.
     #[serde(default)]
     pub zero_downtime: bool,
@@ -132,6 +135,7 @@ impl Schedule {
             at_start: false,
             needs: Needs::default(),
             read_only: false,
+            without_clients: false,
             zero_downtime: false,
             steps,
             services: vec![],
@@ -172,7 +176,11 @@ impl Schedule {
     fn contradiction(&self) -> Option<&'static str> {
         let changes_without_fault = self.may_change() && self.steps.iter().any(|step| step.faults.is_empty());
         let changes_objects = self.actions().any(|action| action.changes_objects());
-        if self.read_only && (changes_objects || self.faults().next().is_some() || self.for_each.is_some()) {
+        let has_checks = !self.checks.is_empty() || self.steps.iter().any(|step| !step.checks.is_empty());
+        let judges_clients = self.zero_downtime || self.limits().next().is_some() || self.for_each.is_some();
+        if self.without_clients && (has_checks || judges_clients) {
+            Some("`withoutClients` excludes `checks`, `forEach`, `services` and `zeroDowntime`")
+        } else if self.read_only && (changes_objects || self.faults().next().is_some() || self.for_each.is_some()) {
             Some("`readOnly` excludes faults, `forEach`, `apply`, `patch`, `scale` and `delete`")
         } else if !self.services.is_empty() && !changes_without_fault {
             Some("`services` needs a step that changes something; a step with faults has its own")

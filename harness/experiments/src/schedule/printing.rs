@@ -17,6 +17,7 @@ pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
         "atStart": entry.at_start.then_some(true),
         "needs": (entry.needs != Needs::default()).then_some(&entry.needs),
         "readOnly": entry.read_only.then_some(true),
+        "withoutClients": entry.without_clients.then_some(true),
         "zeroDowntime": entry.zero_downtime.then_some(true),
         "clients": (entry.clients != Clients::default()).then_some(&entry.clients),
         "before": entry.before,
