@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 findings! {
-    StepsTaken = "steps-taken" => "each step that was taken has a result of its own";
+    StepsTaken = "steps-taken" => "the steps of the test have run";
     PatchesReverted = "patches-reverted" => "what `apply`, `patch`, `scale` and `delete` had changed is reverted";
 }
 
@@ -44,7 +44,7 @@ impl Disturbance for TestChanges {
     }
 
     fn description(&self) -> String {
-        "let the steps of the test change the deployment".to_owned()
+        "the changes of the test".to_owned()
     }
 
     /// The deployment is removed after such a test, also one that was cut short.

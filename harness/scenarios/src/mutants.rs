@@ -69,8 +69,9 @@ fn every_promise_has_a_mutant() {
 }
 
 /// Checks that never break: three controls, which hold or are unknown, those that only warn,
-/// and the one that names an untested subject.
-const NEVER_BROKEN: [&str; 11] = [
+/// and those about an untested subject and a faulty client.
+const NEVER_BROKEN: &[&str] = &[
+    "client-works",
     "needs-no-spare-node",
     "claim-used",
     "likely-calls",
@@ -106,7 +107,7 @@ fn every_check_has_a_mutant() {
     let crates = "backups clients conformance core engine experiments inspections scenarios stores".split(' ');
     let checks: Vec<String> = crates.flat_map(|name| declared_checks(&root.join(name).join("src"))).collect();
     let without: BTreeSet<&str> = checks.iter().map(String::as_str).filter(|name| !tried.contains(name)).collect();
-    let known: BTreeSet<&str> = NEVER_BROKEN.into();
+    let known: BTreeSet<&str> = NEVER_BROKEN.iter().copied().collect();
     let wrong: Vec<&&str> = without.symmetric_difference(&known).collect();
     assert!(wrong.is_empty(), "name them in `gauntlet.test/check` of a mutant, or take them off the list: {wrong:?}");
 }

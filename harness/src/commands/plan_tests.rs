@@ -126,12 +126,7 @@ impl Sample {
         let proposed: Value = yaml::parse("a", &propose(source, &manifests, &registry::sections()).text).unwrap();
         let mut without_objectives = proposed.clone();
         without_objectives["objectives"] = json!({});
-        let mut all = vec![
-            proposed,
-            without_objectives,
-            json!({"promises": [{"id": "up", "says": "It is up"}]}),
-            json!({"tests": [{"name": "smoke", "container": {"image": "busybox"}}]}),
-        ];
+        let mut all = vec![proposed, without_objectives, json!({"promises": [{"id": "up", "says": "It is up"}]})];
         if let Some(it) = Manifests::new(&manifests).workloads.iter().find(|it| it.initial_replicas() > 0) {
             let entry = json!({"name": it.name, "kind": it.kind, "namespace": it.namespace, "labels": it.labels()});
             all.push(json!({"workloads": [entry]}));

@@ -46,7 +46,7 @@ pub fn plans<'a>(deployment: Deployment<'a>, entry: &'a Schedule, is_meant: &dyn
             check_services(ctx, entry)?;
             // The cause of a symptom is meant to make something unavailable.
             let causes_symptom = entry.faults().any(|fault| matches!(fault, Fault::CauseOf(_)));
-            let lenient = causes_symptom.then(|| ctx.without_availability());
+            let lenient = (causes_symptom || entry.allows_outages).then(|| ctx.without_availability());
             Box::pin(run(lenient.as_ref().unwrap_or(ctx), entry, store)).await
         }),
     };

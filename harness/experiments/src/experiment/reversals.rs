@@ -19,15 +19,21 @@ const UNIQUE_KINDS: [&str; 3] = ["Job", "Namespace", "PersistentVolumeClaim"];
 /// What reverts one change.
 pub(super) enum Reversal {
     Delete,
-    /// A JSON merge patch.
-    Patch(Value),
+    /// Sets the fields that patches have changed to their values before the first.
+    Restore {
+        changed: Value,
+        before: Value,
+    },
     Create(Box<DynamicObject>),
 }
 
 impl Reversal {
-    /// Restores the fields that `patch` sets in this object.
-    pub fn of_patch(patch: &Value, before: &DynamicObject) -> Self {
-        Self::Patch(earlier_values(patch, &json!(before)))
+    /// `after` is the API's answer to a patch, so the fields that the API has filled in are restored too.
+    pub fn of_patch(before: &DynamicObject, after: &DynamicObject) -> Self {
+        let before = writable(before);
+        let mut changed = json!({});
+        note_changes(&mut changed, &before, &writable(after));
+        Self::Restore { changed, before }
     }
 
     /// `None` if a controller replaces the object, or nothing can.
@@ -39,12 +45,29 @@ impl Reversal {
     }
 }
 
+/// The object without what only the API and controllers write.
+fn writable(object: &DynamicObject) -> Value {
+    let ObjectMeta { labels, annotations, finalizers, owner_references, .. } = object.metadata.clone();
+    let mut fields = object.data.clone();
+    fields["metadata"] =
+        json!(ObjectMeta { labels, annotations, finalizers, owner_references, ..ObjectMeta::default() });
+    fields["status"] = Value::Null;
+    fields
+}
+
+/// Adds to `changed` the keys at which two values differ.
+fn note_changes(changed: &mut Value, one: &Value, other: &Value) {
+    let keys = [one, other].into_iter().filter_map(Value::as_object).flat_map(|fields| fields.keys());
+    for key in keys.filter(|key| one.get(key) != other.get(key)) {
+        note_changes(&mut changed[key], &one[key], &other[key]);
+    }
+}
+
 /// The object's values at the keys of the patch. A list is taken whole.
 fn earlier_values(patch: &Value, object: &Value) -> Value {
     match (patch, object) {
         (Value::Object(keys), Value::Object(_)) => {
-            let fields = keys.iter().filter(|(key, _)| !key.starts_with('$'));
-            fields.map(|(key, value)| (key.clone(), earlier_values(value, &object[key]))).collect()
+            keys.iter().map(|(key, value)| (key.clone(), earlier_values(value, &object[key]))).collect()
         }
         _ => object.clone(),
     }
@@ -54,9 +77,19 @@ fn earlier_values(patch: &Value, object: &Value) -> Value {
 pub(super) struct Reversals(Mutex<Vec<(Api<DynamicObject>, String, Reversal)>>);
 
 impl Reversals {
-    /// Notes how to revert a change of the object with this name.
+    /// Notes how to revert a change of the object with this name. Its patches are reverted at once, so that no
+    /// version between them is rolled out again.
     pub fn add(&self, api: &Api<DynamicObject>, name: &str, reversal: Reversal) {
-        self.0.lock().push((api.clone(), name.to_owned(), reversal));
+        let mut all = self.0.lock();
+        let mut latest_first = all.iter_mut().rev();
+        let last = latest_first.find(|(other, named, _)| other.resource_url() == api.resource_url() && named == name);
+        match (last, reversal) {
+            (Some((.., Reversal::Delete)), Reversal::Restore { .. }) => {}
+            (Some((.., Reversal::Restore { changed, .. })), Reversal::Restore { changed: further, .. }) => {
+                note_changes(changed, &Value::Null, &further);
+            }
+            (_, reversal) => all.push((api.clone(), name.to_owned(), reversal)),
+        }
     }
 
     /// # Errors
@@ -74,10 +107,13 @@ impl Reversals {
 async fn revert(ctx: &ScenarioContext, api: &Api<DynamicObject>, name: &str, reversal: Reversal) -> Result<(), String> {
     let message = |error: kube::Error| error_message(&error);
     match reversal {
-        Reversal::Patch(patch) => match api.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await {
-            Ok(changed) => await_seen(ctx, &changed).await,
-            failed => unless_missing(failed).map_err(message)?,
-        },
+        Reversal::Restore { changed, before } => {
+            let patch = Patch::Merge(earlier_values(&changed, &before));
+            match api.patch(name, &PatchParams::default(), &patch).await {
+                Ok(restored) => await_seen(ctx, &restored).await,
+                failed => unless_missing(failed).map_err(message)?,
+            }
+        }
         Reversal::Create(object) => match api.create(&PostParams::default(), &object).await {
             Ok(created) => await_seen(ctx, &created).await,
             Err(kube::Error::Api(status)) if status.code == 409 => {}
@@ -89,7 +125,9 @@ async fn revert(ctx: &ScenarioContext, api: &Api<DynamicObject>, name: &str, rev
                 Some(_) => Err("it still exists".to_owned()),
                 None => Ok(()),
             };
-            let gone = ctx.poll_until(&format!("{name} to be deleted"), GONE_WITHIN, is_gone).await;
+            let gone = ctx
+                .poll_until(&format!("{name}, which the test has created, to be deleted"), GONE_WITHIN, is_gone)
+                .await;
             gone.map_err(|late| late.last_seen)?;
         }
     }
@@ -120,15 +158,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_reversal_sets_only_what_the_patch_has_set() {
-        let object = json!({"spec": {"replicas": 2, "ports": [1, 2], "paused": false}, "data": {"a": "1"}});
-        for (patch, expected) in [
-            (json!({"spec": {"replicas": 5}}), json!({"spec": {"replicas": 2}})),
-            (json!({"spec": {"ports": [3], "$retainKeys": []}}), json!({"spec": {"ports": [1, 2]}})),
-            (json!({"data": {"a": null, "b": "2"}}), json!({"data": {"a": "1", "b": null}})),
-            (json!({"extra": {"b": 1}}), json!({"extra": null})),
+    fn a_reversal_sets_only_what_has_changed() {
+        let before = json!({"spec": {"replicas": 2, "ports": [1, 2]}, "data": {"a": "1"}});
+        for (key, after, expected) in [
+            ("spec", json!({"replicas": 5, "ports": [1, 2]}), json!({"replicas": 2})),
+            ("spec", json!({"replicas": 2, "ports": [3], "alias": "a"}), json!({"ports": [1, 2], "alias": null})),
+            ("data", json!({"b": "2"}), json!({"a": "1", "b": null})),
+            ("data", Value::Null, json!({"a": "1"})),
+            ("extra", json!({"b": 1}), Value::Null),
         ] {
-            assert_eq!(earlier_values(&patch, &object), expected, "{patch}");
+            let mut object = before.clone();
+            object[key] = after;
+            let mut changed = json!({});
+            note_changes(&mut changed, &before, &object);
+            assert_eq!(earlier_values(&changed, &before), json!({key: expected}), "{object}");
         }
     }
 }

@@ -85,6 +85,9 @@ pub struct Schedule {
     /// During its steps without faults, all clients have the limits of a rolling restart.
     #[serde(default)]
     pub zero_downtime: bool,
+    /// Its faults are meant to make something unavailable, so requests may fail. Data and recovery are still judged.
+    #[serde(default)]
+    pub allows_outages: bool,
     /// The steps, in order. Each has `faults`, or is one action.
     #[schemars(schema_with = "step::schema")]
     pub steps: Vec<Step>,
@@ -137,6 +140,7 @@ impl Schedule {
             read_only: false,
             without_clients: false,
             zero_downtime: false,
+            allows_outages: false,
             steps,
             services: vec![],
             file: String::new(),
@@ -184,6 +188,8 @@ impl Schedule {
             Some("`readOnly` excludes faults, `forEach`, `apply`, `patch`, `scale` and `delete`")
         } else if !self.services.is_empty() && !changes_without_fault {
             Some("`services` needs a step that changes something; a step with faults has its own")
+        } else if self.allows_outages && (self.zero_downtime || self.limits().next().is_some()) {
+            Some("`allowsOutages` excludes `services` and `zeroDowntime`")
         } else if self.zero_downtime && !changes_without_fault {
             Some("`zeroDowntime` needs a step without faults that changes something")
         } else {

@@ -18,6 +18,7 @@ pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
         "needs": (entry.needs != Needs::default()).then_some(&entry.needs),
         "readOnly": entry.read_only.then_some(true),
         "withoutClients": entry.without_clients.then_some(true),
+        "allowsOutages": entry.allows_outages.then_some(true),
         "zeroDowntime": entry.zero_downtime.then_some(true),
         "clients": (entry.clients != Clients::default()).then_some(&entry.clients),
         "before": entry.before,

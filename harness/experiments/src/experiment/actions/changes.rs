@@ -6,7 +6,6 @@ use crate::experiment::reversals::{Reversal, await_seen};
 use crate::experiment::stage::Stage;
 use crate::fault::victims;
 use crate::schedule::{Action, Change, PatchType};
-use base64::prelude::{BASE64_STANDARD, Engine};
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::apply::{self, NotApplied};
 use gauntlet_cluster::ownership;
@@ -94,31 +93,18 @@ async fn patch(
     found: &[DynamicObject],
     patch_type: Option<PatchType>,
 ) -> Result<Refusal, Error> {
-    let fields = with_encoded_data(selection.object.clone());
-    let patch =
-        if patch_type == Some(PatchType::Strategic) { Patch::Strategic(&fields) } else { Patch::Merge(&fields) };
+    let fields = &selection.object;
+    let patch = if patch_type == Some(PatchType::Strategic) { Patch::Strategic(fields) } else { Patch::Merge(fields) };
     let parameters = PatchParams::default().validation_strict();
     for before in found {
-        match selection.api.patch(&before.name_any(), &parameters, &patch).await {
-            Ok(changed) => await_seen(stage.ctx, &changed).await,
+        let after = match selection.api.patch(&before.name_any(), &parameters, &patch).await {
+            Ok(after) => after,
             Err(error) => return refusal(&error),
-        }
-        stage.reversals.add(&selection.api, &before.name_any(), Reversal::of_patch(&fields, before));
+        };
+        stage.reversals.add(&selection.api, &before.name_any(), Reversal::of_patch(before, &after));
+        await_seen(stage.ctx, &after).await;
     }
     Ok(None)
-}
-
-/// The API never returns the `stringData` of a Secret, so only a change of its `data` can be reverted.
-fn with_encoded_data(mut object: Value) -> Value {
-    if object["kind"] == "Secret"
-        && (object["data"].is_object() || object["data"].is_null())
-        && let Some(Value::Object(texts)) = object.as_object_mut().and_then(|keys| keys.remove("stringData"))
-    {
-        for (key, text) in texts {
-            object["data"][key] = text.as_str().map_or(text.clone(), |text| BASE64_STANDARD.encode(text).into());
-        }
-    }
-    object
 }
 
 async fn delete(stage: &Stage<'_>, selection: &Selection, found: &[DynamicObject]) -> Result<Refusal, Error> {
