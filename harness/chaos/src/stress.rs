@@ -28,7 +28,8 @@ findings! {
         => format!("the cgroup of {container} is charged {} MiB for the stressor", bytes >> 20);
     pub LimitExceeded { container: String } = "limit-exceeded"
         => format!("{container} has exceeded its memory limit, and was OOM-killed");
-    StressorExited { container: String } = "stressor-exited" => format!("no stressor runs in the cgroup of {container}");
+    StressorExited { container: String } = "stressor-exited"
+        => format!("no stressor runs in the cgroup of {container}");
 }
 
 /// More CPU time than a stressor needs to start.

@@ -193,7 +193,8 @@ pub fn is_contract(file: &Path) -> bool {
     file.ends_with(gauntlet_systems::CONTRACT) && gauntlet_confinement::text_of(file).is_ok_and(has_overlays)
 }
 
-/// Lists files recursively, without hidden ones and tests. Symlinks to folders are not followed, since they may form cycles.
+/// Lists files recursively, without hidden ones and tests. Symlinks to folders are not followed, since they may
+/// form cycles.
 pub(super) fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
     let is_hidden = |path: &Path| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'));
     let mut files = Vec::new();

@@ -1,6 +1,7 @@
 //! Ports on loopback that lead to Services. Each connection is forwarded to a pod that is ready at that moment.
 //!
-//! The variables are named as in a pod: kubernetes.io/docs/concepts/services-networking/service, "Environment variables".
+//! The variables are named as in a pod: see "Environment variables" in
+//! kubernetes.io/docs/concepts/services-networking/service.
 
 use crate::access::Access;
 use crate::forward::{self, Port};

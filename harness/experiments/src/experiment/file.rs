@@ -29,8 +29,10 @@ findings! {
         => format!("not tested: {} of the experiment {experiment}, which --only adds", plural(*steps, "step"));
     RolesUnknown { workload: String } = "roles-unknown"
         => format!("no driver can ask {workload} for its primary: list it under `stores`, or name a `pod`");
-    ProgramMissing { program: String } = "program-missing" => format!("the test needs {program}, which is not installed");
-    ImageReplaced { image: String } = "image-replaced" => format!("the test needs {image}, and a stub runs in its place");
+    ProgramMissing { program: String } = "program-missing"
+        => format!("the test needs {program}, which is not installed");
+    ImageReplaced { image: String } = "image-replaced"
+        => format!("the test needs {image}, and a stub runs in its place");
     FaultNotSupported { lack: MissingCapability } = "fault-not-supported" => {
         let why = lack.message.as_ref().map_or(String::new(), |why| format!(": {why}"));
         format!("the experiment needs `{}`, which this cluster lacks{why}", lack.capability)

@@ -39,7 +39,7 @@ pub enum Action {
     Exec(Exec),
     /// Sends an HTTP request from a pod in the cluster.
     Http(Http),
-    /// Runs a command on this machine, with a kubeconfig and addresses for the Services. It needs `--allow-run`.
+    /// Runs a command on this machine, with access to the cluster and its Services. It needs `--allow-run`.
     Run(Run),
     /// Lets this time pass.
     Wait(HumanDuration),

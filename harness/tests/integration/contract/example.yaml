@@ -197,6 +197,15 @@ experiments:
           - run: {command: [pytest, e2e], expect: {stdout: {$contains: passed}}, timeout: 5m, retry: true}
           - run: {command: [./probe], throughout: 30s}
           - wait: 10s
+      - scale: {workload: web, replicas: 2}
+  - name: admin-only
+    readOnly: true
+    needs: {cluster: [drain-nodes], programs: [openssl], images: []}
+    steps:
+      - http: {url: 'http://web/admin', token: {name: user, claims: {role: guest}, forged: false}, expect: {status: 403}}
+  - {name: scale-in, zeroDowntime: true, steps: [{scale: {workload: web, replicas: 1}}]}
+  - {name: no-database, allowsOutages: true, steps: [{faults: [{hold: db}]}]}
+  - {name: restore, withoutClients: true, steps: [{run: {command: [./restore]}}]}
   - name: sentinels-then-every-server
     description: Most Sentinels are down. Then each server is replaced in turn.
     forEach: {store: {name: carts, has: [failover, sentinels], lacks: [streams]}}

@@ -13,7 +13,7 @@ use gauntlet_core::words::plural;
 use gauntlet_core::{Error, Redactor};
 use gauntlet_engine::ScenarioContext;
 use kube::ResourceExt;
-use kube::api::DynamicObject;
+use kube::api::{DynamicObject, ListParams};
 use kube::runtime::WatchStreamExt;
 use kube::runtime::watcher::{self, Event};
 use serde_json::{Value, json};
@@ -45,8 +45,7 @@ async fn watch(
     is_wanted: bool,
     patience: Patience,
 ) -> Result<Ending, Error> {
-    let parameters = selection.parameters();
-    let (label_selector, field_selector) = (parameters.label_selector, parameters.field_selector);
+    let ListParams { label_selector, field_selector, .. } = selection.parameters();
     let config = watcher::Config { label_selector, field_selector, ..watches() };
     let mut events = watcher::watcher(selection.api.clone(), config).default_backoff().boxed();
     let time = patience.throughout.unwrap_or(patience.timeout);

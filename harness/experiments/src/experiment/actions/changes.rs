@@ -13,7 +13,7 @@ use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use kube::ResourceExt;
 use kube::api::{DeleteParams, DynamicObject, Patch, PatchParams};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::time::Duration;
 
 /// The message with which the API has refused a change, if it has.
