@@ -82,5 +82,6 @@ mod warnings;
 pub use access::Access;
 pub use gauntlet_programs::{Kubernetes, notice};
 pub use progress::Progress;
+pub use provider::beyond_api::Stress;
 pub use provider::{Cluster, Provider};
 pub use render::chart;

@@ -3,7 +3,7 @@
 use super::target::{Target, Targets};
 use gauntlet_chaos::release::Defect;
 use gauntlet_chaos::traffic::DisturbTraffic;
-use gauntlet_cluster::provider::beyond_api::Stress;
+use gauntlet_cluster::Stress;
 use gauntlet_core::Capability;
 use gauntlet_core::contract::cause::Cause;
 use gauntlet_core::contract::objective::Percent;

@@ -194,6 +194,7 @@ experiments:
           - http: {url: 'http://web/cart', method: POST, headers: {X-User: ada}, body: {item: 7}, timeout: 1m, retry: true}
           - http: {url: 'http://web/', expect: {status: 200, headers: {X-Mode: fast}, body: {$contains: Shop}}, throughout: 5s}
           - http: {url: 'http://web:9000/', expect: {error: {$contains: refused}}}
+          - http: {url: 'http://web/admin', token: {name: user, claims: {role: guest}, forged: false}, expect: {status: 403}}
           - run: {command: [pytest, e2e], expect: {stdout: {$contains: passed}}, timeout: 5m, retry: true}
           - run: {command: [./probe], throughout: 30s}
           - wait: 10s
@@ -202,7 +203,7 @@ experiments:
     readOnly: true
     needs: {cluster: [drain-nodes], programs: [openssl], images: []}
     steps:
-      - http: {url: 'http://web/admin', token: {name: user, claims: {role: guest}, forged: false}, expect: {status: 403}}
+      - await-steady
   - {name: scale-in, zeroDowntime: true, steps: [{scale: {workload: web, replicas: 1}}]}
   - {name: no-database, allowsOutages: true, steps: [{faults: [{hold: db}]}]}
   - {name: restore, withoutClients: true, steps: [{run: {command: [./restore]}}]}
