@@ -16,6 +16,7 @@ mod operators;
 mod ordinary_user;
 mod outside;
 mod own_client;
+mod own_tests;
 mod platform;
 mod policies;
 mod procedures;
@@ -44,6 +45,7 @@ pub fn tests() -> Vec<live_test::Test> {
         manifests::tests(),
         outside::tests(),
         own_client::tests(),
+        own_tests::tests(),
         platform::tests(),
         policies::tests(),
         diagnostics_secrets::tests(),

@@ -1,0 +1,50 @@
+//! A user's own tests: the examples of `docs/own-tests`, and each kind of step on their deployment.
+
+use crate::support::{Place, assert_says, in_harness};
+
+const EXAMPLES: [&str; 5] = ["cpu-stress", "network-partition", "new-page", "redis-restart", "scale"];
+
+fn deployment() -> String {
+    in_harness("../docs/own-tests").display().to_string()
+}
+
+/// The JUnit file of the one run in a place.
+fn junit(place: &Place) -> String {
+    let report = place.path("reports").read_dir().unwrap().next().unwrap().unwrap().path();
+    std::fs::read_to_string(report.join("junit.xml")).unwrap()
+}
+
+fn each_example_passes_as_a_junit_case_of_its_own() {
+    live_test::require_root();
+    let place = Place::new();
+    let ended = place.gauntlet(&["run", &deployment(), "--only", "experiment.custom", "--allow-run"]);
+    assert_says(&ended, 0, &["PASSED: 5 passed"]);
+    let junit = junit(&place);
+    assert!(junit.contains(r#"tests="5" skipped="0" errors="0" failures="0""#), "{junit}");
+    for name in EXAMPLES {
+        assert!(junit.contains(&format!(r#"<testcase name="{name}" "#)), "{name}: {junit}");
+    }
+}
+
+fn steps_pass_and_are_reverted_and_a_failed_one_shows_its_line_and_a_diff() {
+    live_test::require_root();
+    let place = Place::with_files(&[("steps.yaml", include_str!("own_tests.yaml"))]);
+    let ended = place.gauntlet(&["run", &deployment(), "--schedule", "steps.yaml", "--allow-run"]);
+    // An experiment ends at its first failed step, so the last step of each stands for all.
+    let texts = [
+        "held: the step `run kubectl get configmap",
+        "held: the step `error ConfigMap extra` passes",
+        "steps.yaml:25: after 1s, Deployment web does not match",
+        "--- expected +++ actual - spec.replicas: 5 + spec.replicas: 2",
+    ];
+    assert_says(&ended, 1, &texts);
+    assert_eq!(ended.words().matches("BROKEN:").count(), 1, "{}", ended.words());
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        #[slow]
+        each_example_passes_as_a_junit_case_of_its_own,
+        steps_pass_and_are_reverted_and_a_failed_one_shows_its_line_and_a_diff,
+    ]
+}
