@@ -11,6 +11,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::exchange::{Outcome, Request};
 use gauntlet_core::{Error, Redactor};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_stores::clients::admission;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -33,6 +34,8 @@ pub(super) async fn send(ctx: &ScenarioContext, http: &Http, patience: Patience)
         request.headers.insert("authorization".to_owned(), authorization(ctx, token).await?);
     }
     let line = json!(request).to_string();
+    // In a test without clients, nothing else has let their pod through the NetworkPolicies.
+    admission::admit(ctx, &[], ctx.endpoints.to_vec()).await?;
     let attempt = async || {
         let pod = ToolPod::find_or_start(ctx, &Client::Services).await?;
         let printed = pod.exec_with_line(&["exchange"], &line, within + OVERHEAD).await;
