@@ -46,8 +46,6 @@ pub enum Capability {
     RestoreData,
     /// Measure the CPU load of the nodes, which run on this machine.
     MeasureProcessors,
-    /// Query other users' permissions with SubjectAccessReviews.
-    ReviewAccess,
     /// Create claims, and inspect and change their volumes.
     MakeVolumes,
     /// Leave no room on a volume, without affecting any other.

@@ -1,7 +1,7 @@
 //! The scenarios that only look at a deployment, and inject no fault.
 //!
 //! - [`deployment`]: the deployment itself
-//! - [`security`]: privileges of pods and their service accounts
+//! - [`security`]: privileges of pods
 //! - [`volumes`]: volume sharing, and retention after a claim is deleted
 //! - [`monitoring`]: Prometheus targets, metrics and alerts
 //! - [`ingress`]: routing of external traffic

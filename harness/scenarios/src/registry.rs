@@ -22,7 +22,6 @@ const INSPECTIONS: &[&dyn Scenario] = &[
     &deployment::Manifests,
     &deployment::Ready,
     &security::SecurityPods,
-    &security::SecurityAccess,
     &security::SecurityTls,
     &security::SecurityTokens,
     &volumes::VolumesPromises,
@@ -112,12 +111,12 @@ mod tests {
     #[test]
     fn a_run_needs_the_capabilities_of_its_applicable_scenarios() {
         use Capability::{
-            DrainNodes, EnterPods, HoldContainer, LoadPods, RestoreData, ReviewAccess, ShapeNetwork, StopApi, StopNode,
+            DrainNodes, EnterPods, HoldContainer, LoadPods, RestoreData, ShapeNetwork, StopApi, StopNode,
         };
         for (system, filter, needs) in [
             ("cordum", "backup", &[HoldContainer, RestoreData][..]),
             ("cordum", "drain", &[DrainNodes, HoldContainer]),
-            ("nexus", "", &[StopNode, StopApi, ShapeNetwork, DrainNodes, EnterPods, LoadPods, ReviewAccess]),
+            ("nexus", "", &[StopNode, StopApi, ShapeNetwork, DrainNodes, EnterPods, LoadPods]),
         ] {
             let contract = systems::load(system).unwrap().contract;
             let selection = Selection { filters: vec![filter.to_owned()], ..Selection::default() };

@@ -318,10 +318,6 @@ security:
     unlisted: true
     promise: security.token
 
-# Workloads that need the Kubernetes API must get their own account.
-access:
-  - {account: cordum, namespace: cordum, may: [], promise: security.token, overlays: [base, local, production]}
-
 workloads:
   - name: nats
     kind: Deployment

@@ -224,14 +224,6 @@ security:
     apiToken: true
     promise: pod-security
 
-# By the name that the overlay gives to the account.
-access:
-  - account: prod-gorax
-    namespace: gorax-prod
-    may: [{verbs: [get, list], resources: [configmaps, secrets]}]
-    promise: rbac
-    overlays: [production]
-
 # Ranges of memory and CPU are read as request and limit. The guide names one port of the workers, so their health is probed
 # there.
 workloads:

@@ -190,15 +190,6 @@ security:
     apiToken: true
     promise: account
 
-# Whatever else is bound to the account or to a group that it is in.
-access:
-  - account: kosmos-agent
-    namespace: kosmos-core
-    may:
-      - {verbs: [get, list, watch], resources: [configmaps, secrets]}
-      - {verbs: [get, list], resources: [pods]}
-    promise: account.rights
-
 volumes:
   - {claims: [postgres-data, minio-data], namespace: kosmos-db, retained: true, promise: storage}
   - claims: [postgres-data, minio-data]

@@ -96,10 +96,6 @@ security:
     apiToken: true
     promise: security
 
-# "Minimal" permissions are read as none: the document lists no Role, and no use of the Kubernetes API.
-access:
-  - {account: nexus-runtime, namespace: nexus-runtime, may: [], promise: security}
-
 # The document names no protected path, no issuer and no audience. The path is the stand-in's.
 tokens:
   - name: user

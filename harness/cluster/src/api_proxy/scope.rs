@@ -40,7 +40,7 @@ impl Scope {
             // Discovery.
             [] => is_read,
             ["namespaces", namespace, ..] if self.namespaces.contains(*namespace) => true,
-            ["selfsubjectaccessreviews"] => true,
+            ["selfsubjectaccessreviews" | "selfsubjectrulesreviews"] => true,
             ["nodes", node] if self.nodes.iter().any(|chosen| chosen == node) => is_read || method == Method::PATCH,
             ["nodes"] | ["nodes", _] => is_read,
             // A drain lists the pods of its node, and evicts those of other users too.

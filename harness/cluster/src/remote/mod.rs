@@ -93,7 +93,6 @@ impl Cluster for RemoteCluster {
             (Capability::LoadPods, self.backend.pod_load().is_some()),
             (Capability::EnterPods, true),
             (Capability::RestoreData, true),
-            (Capability::ReviewAccess, true),
             (Capability::MakeVolumes, true),
             (Capability::MeasureProcessors, self.backend.is_on_this_machine()),
         ];
@@ -121,11 +120,9 @@ impl Cluster for RemoteCluster {
             Capability::StopApi => Some("this provider cannot stop and restart the API server".to_owned()),
             Capability::LoadPods => Some("this provider cannot simulate CPU load on pods".to_owned()),
             Capability::MeasureProcessors => Some("its nodes may run on other machines".to_owned()),
-            Capability::EnforcePolicies
-            | Capability::EnterPods
-            | Capability::RestoreData
-            | Capability::ReviewAccess
-            | Capability::MakeVolumes => None,
+            Capability::EnforcePolicies | Capability::EnterPods | Capability::RestoreData | Capability::MakeVolumes => {
+                None
+            }
         }
     }
 

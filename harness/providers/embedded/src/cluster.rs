@@ -221,11 +221,10 @@ impl Cluster for Running {
     fn capabilities(&self) -> BTreeSet<Capability> {
         use Capability::{
             DelayTraffic, DrainNodes, EnforcePolicies, EnterPods, FillVolumes, HoldContainer, LoadPods, LoseUnsynced,
-            MakeVolumes, MeasureProcessors, RestoreData, ReviewAccess, ShapeNetwork, StopApi, StopNode,
+            MakeVolumes, MeasureProcessors, RestoreData, ShapeNetwork, StopApi, StopNode,
         };
         let of_nodes = [HoldContainer, StopNode, LoseUnsynced, DrainNodes, ShapeNetwork, DelayTraffic, EnforcePolicies];
-        let others =
-            [StopApi, EnterPods, LoadPods, RestoreData, MeasureProcessors, ReviewAccess, MakeVolumes, FillVolumes];
+        let others = [StopApi, EnterPods, LoadPods, RestoreData, MeasureProcessors, MakeVolumes, FillVolumes];
         let with_cgroups = self.info.enforces_limits.then_some(Capability::StressContainer);
         of_nodes.into_iter().chain(others).chain([Capability::DivertHosts]).chain(with_cgroups).collect()
     }

@@ -38,13 +38,6 @@ stores:
 logins:
   - {workload: carts, user: shop, password: {secret: carts-users, key: shop}, clientTls: carts-client, overlays: [production]}
 
-access:
-  - account: web
-    namespace: shop
-    may:
-      - {verbs: [get], resources: [configmaps]}
-    promise: availability
-
 tokens:
   - name: user
     workload: web

@@ -75,9 +75,6 @@ const RESTORES: &[Row] = &[
     (&["patch"], "apps", "statefulsets", "scale"),
 ];
 
-/// Reviewing the permissions of the system's service accounts.
-const REVIEWS: &[Row] = &[(&["create"], "authorization.k8s.io", "subjectaccessreviews", "")];
-
 /// Gauntlet's claims and their cluster-scoped volumes.
 const VOLUMES: &[Row] = &[(&OWNED, "", "persistentvolumeclaims", ""), (&["get", "patch"], "", "persistentvolumes", "")];
 
@@ -93,7 +90,6 @@ pub fn for_capability(capability: Capability) -> BTreeSet<Need> {
         Capability::HoldContainer | Capability::ShapeNetwork => AGENTS,
         Capability::EnterPods => ENTERS,
         Capability::RestoreData => RESTORES,
-        Capability::ReviewAccess => REVIEWS,
         Capability::MakeVolumes => VOLUMES,
         Capability::StopNode
         | Capability::LoseUnsynced
@@ -118,12 +114,12 @@ fn each(rows: &[Row]) -> BTreeSet<Need> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Capability::{DrainNodes, EnterPods, HoldContainer, MakeVolumes, RestoreData, ReviewAccess, ShapeNetwork};
+    use Capability::{DrainNodes, EnterPods, HoldContainer, MakeVolumes, RestoreData, ShapeNetwork};
 
     #[test]
     fn verbs_are_those_of_the_api() {
         const VERBS: [&str; 6] = ["get", "list", "watch", "create", "patch", "delete"];
-        let capabilities = [DrainNodes, HoldContainer, ShapeNetwork, EnterPods, RestoreData, ReviewAccess, MakeVolumes];
+        let capabilities = [DrainNodes, HoldContainer, ShapeNetwork, EnterPods, RestoreData, MakeVolumes];
         for need in capabilities.into_iter().flat_map(for_capability).chain(always()) {
             assert!(VERBS.contains(&need.verb), "{need}");
         }
@@ -140,7 +136,6 @@ mod tests {
             (RestoreData, "create", "batch", "jobs", ""),
             (RestoreData, "patch", "apps", "statefulsets", "scale"),
             (RestoreData, "delete", "", "persistentvolumeclaims", ""),
-            (ReviewAccess, "create", "authorization.k8s.io", "subjectaccessreviews", ""),
             (MakeVolumes, "create", "", "persistentvolumeclaims", ""),
             (MakeVolumes, "patch", "", "persistentvolumes", ""),
         ] {

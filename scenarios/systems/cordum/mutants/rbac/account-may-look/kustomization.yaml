@@ -5,7 +5,7 @@ metadata:
   name: account-may-look
   annotations:
     gauntlet.test/breaks: security.token
-    gauntlet.test/check: security.access/permissions
+    gauntlet.test/check: rbac/step-passes
 resources:
   - ../../../deploy/k8s/production
   - binding.yaml

@@ -5,7 +5,7 @@ metadata:
   name: reads-next-to-the-databases
   annotations:
     gauntlet.test/breaks: account.rights
-    gauntlet.test/check: security.access/permissions
+    gauntlet.test/check: rbac/step-passes
 resources:
   - ../../../deploy/production
   - binding.yaml

@@ -5,7 +5,7 @@ metadata:
   name: role-bound-to-nobody
   annotations:
     gauntlet.test/breaks: rbac
-    gauntlet.test/check: security.access/permissions
+    gauntlet.test/check: rbac/step-passes
 resources:
   - ../../../deploy/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: account-may-edit
   annotations:
     gauntlet.test/breaks: security
-    gauntlet.test/check: security.access/permissions
+    gauntlet.test/check: rbac/step-passes
 resources:
   - ../../../deploy/base
   - rights.yaml
