@@ -5,9 +5,7 @@
 //! - [`volumes`]: volume sharing, and retention after a claim is deleted
 //! - [`monitoring`]: Prometheus targets, metrics and alerts
 //! - [`ingress`]: routing of external traffic
-//! - [`connections`]: whether PostgreSQL has enough connections for all pods
 
-pub mod connections;
 pub mod deployment;
 pub mod ingress;
 pub mod monitoring;

@@ -10,7 +10,7 @@ use gauntlet_core::{Contract, Error};
 use gauntlet_engine::Scenario;
 use gauntlet_experiments::built_in::{self, BuiltIn};
 use gauntlet_experiments::custom;
-use gauntlet_inspections::{connections, deployment, ingress, monitoring, security, volumes};
+use gauntlet_inspections::{deployment, ingress, monitoring, security, volumes};
 use gauntlet_stores::inventory::section::DataDeclaration;
 use gauntlet_stores::logins::section::StoreLogin;
 use gauntlet_stores::stores;
@@ -28,7 +28,6 @@ const INSPECTIONS: &[&dyn Scenario] = &[
     &ingress::IngressRoutes,
     &monitoring::MonitoringScrape,
     &network::NetworkMatrix,
-    &connections::PostgresConnections,
 ];
 
 /// All scenarios, in the order in which they can follow each other on one deployment.

@@ -404,21 +404,6 @@ stores:
     password: {secret: postgres, key: POSTGRES_PASSWORD, inManifests: true}
     overlays: [production, printed]
 
-# `db-max-open-conns` of the guide's ConfigMap: pods have it as a file, not as an environment variable.
-connections:
-  - store: postgres
-    pools:
-      - {workload: prod-gorax-api, size: {fixed: 25}}
-      - {workload: prod-gorax-worker, size: {fixed: 25}}
-    promise: scaling.production
-    overlays: [production]
-  - store: postgres
-    pools:
-      - {workload: staging-gorax-api, size: {fixed: 25}}
-      - {workload: staging-gorax-worker, size: {fixed: 25}}
-    promise: scaling.staging
-    overlays: [staging]
-
 # The guide has no paths of the API: these are the stand-in's. In staging, workflows are started by webhooks.
 pipelines:
   - name: workflows
@@ -994,12 +979,14 @@ troubleshooting:
 
 accepted:
   - promise: scaling.production
-    check: postgres.connections/connections-suffice
+    check: connection-pools/step-passes
+    subject: run sh -c sh connection-pools/open.sh $(sh connection-pools/needed.sh prod)
     overlays: [production]
     reason: pools of 50 pods have 1250 connections, and more during a rollout, where PostgreSQL takes 100 (finding 11)
     link: FINDINGS.md#finding-11
   - promise: scaling.staging
-    check: postgres.connections/connections-suffice
+    check: connection-pools/step-passes
+    subject: run sh -c sh connection-pools/open.sh $(sh connection-pools/needed.sh staging)
     overlays: [staging]
     reason: pools of 16 pods have 400 connections, and more during a rollout, where PostgreSQL takes 100 (finding 11)
     link: FINDINGS.md#finding-11

@@ -424,12 +424,6 @@ volumes:
     promise: claims.isolated
     overlays: [production, alternatives]
 
-connections:
-  - store: postgres
-    pools: [{workload: volundr, size: {variable: DATABASE_MAX_POOL_SIZE}}]
-    promise: database.connections
-    overlays: [production, alternatives, development]
-
 # Assertions that fit no other table. The spelling of settings was chosen here.
 objects:
   - kind: Deployment

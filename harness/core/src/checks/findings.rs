@@ -8,11 +8,6 @@ use gauntlet_histories::history::OperationGroup;
 use serde::{Deserialize, Serialize};
 
 findings! {
-    #[derive(Deserialize)]
-    pub OpenConnections { open: u32, needed: u32, refusal: Option<String> } = "open-connections" => {
-        let refusal = refusal.as_ref().map_or(String::new(), |refusal| format!(": {refusal}"));
-        format!("{open} connections were open at once, up to {needed} are needed{refusal}")
-    };
     pub NoLongerReady { pods: Vec<String> } = "no-longer-ready" => format!("{} no longer ready", list(pods));
 }
 

@@ -1,7 +1,6 @@
 //! The client of PostgreSQL, and its test dataset.
 
 mod client;
-mod connections;
 mod contents;
 mod dataset;
 mod dump;
@@ -45,11 +44,6 @@ pub enum Command {
         #[arg(long)]
         within_seconds: u64,
     },
-    /// Open connections until the needed number is reached or one is refused, and print the count.
-    Connections {
-        #[arg(long)]
-        needed: u32,
-    },
 }
 
 pub(super) async fn run(command: Command) -> Result<()> {
@@ -62,6 +56,5 @@ pub(super) async fn run(command: Command) -> Result<()> {
         Command::Wipe => dataset::wipe().await,
         Command::Probe => dataset::probe().await,
         Command::Moment { within_seconds } => dataset::moment(Duration::from_secs(within_seconds)).await,
-        Command::Connections { needed } => output::json(&connections::open(needed).await?),
     }
 }

@@ -9,5 +9,5 @@ data:
   SECRET_INJECTION: csi
   CORS_ORIGINS: https://volundr.example.com
   LOG_FORMAT: json
-  # Eight replicas and two more during a rollout need 80 connections; PostgreSQL has 97 for ordinary roles by default.
+  # Eight replicas and one more during a rollout need 72 connections; PostgreSQL has 97 for ordinary roles by default.
   DATABASE_MAX_POOL_SIZE: "8"

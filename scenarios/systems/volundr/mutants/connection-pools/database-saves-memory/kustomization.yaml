@@ -5,7 +5,7 @@ metadata:
   name: database-saves-memory
   annotations:
     gauntlet.test/breaks: database.connections
-    gauntlet.test/check: postgres.connections/connections-suffice
+    gauntlet.test/check: connection-pools/step-passes
 resources:
   - ../../../deploy/production
 patches:
