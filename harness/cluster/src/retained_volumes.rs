@@ -55,7 +55,7 @@ fn left(volume: &PersistentVolume, why: &str) -> Error {
 
 /// Whether a volume was provisioned for the claim with this UID. Provisioners name it `pvc-UID`. Any other volume that
 /// the claim is bound to existed before, and may have another user's data.
-pub fn is_provisioned_for(volume: &str, claim_uid: &str) -> bool {
+fn is_provisioned_for(volume: &str, claim_uid: &str) -> bool {
     !claim_uid.is_empty() && volume.contains(claim_uid)
 }
 

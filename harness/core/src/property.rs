@@ -39,11 +39,6 @@ impl PropertyDifference {
     pub fn new(property: impl Into<String>, expected: impl Into<String>, found: impl Into<String>) -> Self {
         Self { property: property.into(), expected: expected.into(), found: found.into() }
     }
-
-    /// An object that must exist and does not.
-    pub fn missing(object: impl Into<String>) -> Self {
-        Self::new(object, "to exist", ABSENT)
-    }
 }
 
 /// `replicas: 2, promised 3`

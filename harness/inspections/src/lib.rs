@@ -2,7 +2,6 @@
 //!
 //! - [`deployment`]: the deployment itself
 //! - [`security`]: privileges of pods
-//! - [`volumes`]: volume sharing, and retention after a claim is deleted
 //! - [`monitoring`]: Prometheus targets, metrics and alerts
 //! - [`ingress`]: routing of external traffic
 
@@ -11,7 +10,6 @@ pub mod ingress;
 pub mod monitoring;
 pub mod security;
 mod unimplemented;
-pub mod volumes;
 
 /// The bundled systems, with the sections that the tests of this crate read.
 #[cfg(test)]

@@ -10,10 +10,11 @@ use gauntlet_core::{Contract, Error};
 use gauntlet_engine::Scenario;
 use gauntlet_experiments::built_in::{self, BuiltIn};
 use gauntlet_experiments::custom;
-use gauntlet_inspections::{deployment, ingress, monitoring, security, volumes};
+use gauntlet_inspections::{deployment, ingress, monitoring, security};
 use gauntlet_stores::inventory::section::DataDeclaration;
 use gauntlet_stores::logins::section::StoreLogin;
 use gauntlet_stores::stores;
+use gauntlet_stores::volumes::section::VolumePromise;
 use std::path::Path;
 
 /// The scenarios that only look at the deployment.
@@ -24,7 +25,6 @@ const INSPECTIONS: &[&dyn Scenario] = &[
     &security::SecurityPods,
     &security::SecurityTls,
     &security::SecurityTokens,
-    &volumes::VolumesPromises,
     &ingress::IngressRoutes,
     &monitoring::MonitoringScrape,
     &network::NetworkMatrix,
@@ -68,6 +68,7 @@ pub fn sections() -> Vec<Section> {
         Section::new::<StoreLogin>(),
         Section::new::<DataDeclaration>(),
         Section::new::<OwnClient>(),
+        Section::new::<VolumePromise>(),
     ];
     for section in all().into_iter().filter_map(Scenario::section) {
         if sections.iter().all(|known| known.key != section.key) {

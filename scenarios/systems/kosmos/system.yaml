@@ -191,7 +191,6 @@ security:
     promise: account
 
 volumes:
-  - {claims: [postgres-data, minio-data], namespace: kosmos-db, retained: true, promise: storage}
   - claims: [postgres-data, minio-data]
     namespace: kosmos-db
     boundToNode: true

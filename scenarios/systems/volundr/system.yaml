@@ -403,27 +403,6 @@ pipelines:
     doneState: stored
     doneWithin: 30s
 
-# The only user in the manifests is Ada.
-volumes:
-  - {claims: [session-*, home-*], namespace: volundr, shared: true, promise: storage.shared}
-  # Closed even to another session of the same user.
-  - claims: [session-a]
-    namespace: volundr
-    closed:
-      to: {app: session, session: b, user: ada}
-      butNotTo: {app: session, session: a, user: ada}
-      by: {kind: ClusterPolicy, name: volundr-claims}
-    promise: claims.isolated
-    overlays: [production, alternatives]
-  - claims: [session-a, home-ada]
-    namespace: volundr
-    closed:
-      to: {app: session, session: b, user: bob}
-      butNotTo: {app: session, session: a, user: ada}
-      by: {kind: ClusterPolicy, name: volundr-claims}
-    promise: claims.isolated
-    overlays: [production, alternatives]
-
 # Assertions that fit no other table. The spelling of settings was chosen here.
 objects:
   - kind: Deployment

@@ -63,8 +63,6 @@ pub enum DatasetCommand {
         #[arg(long)]
         at_most: u64,
     },
-    /// Write a text to a file of a volume.
-    WriteNote { folder: PathBuf, name: String, text: String },
     /// Print the text of a file of a volume.
     ReadNote { folder: PathBuf, name: String },
     /// Wait for SIGTERM, then list a folder recursively, with sizes.
@@ -89,7 +87,6 @@ pub async fn run(command: DatasetCommand) -> Result<()> {
         DatasetCommand::Mend { root, path } => cut::restore(&root, &path),
         DatasetCommand::Digest { root, path } => cut::digest(&root, &path),
         DatasetCommand::Measure { folder, at_most } => room::measure(&folder, at_most),
-        DatasetCommand::WriteNote { folder, name, text } => notes::write(&folder, &name, &text),
         DatasetCommand::ReadNote { folder, name } => notes::print(&folder, &name),
         DatasetCommand::Watch { folder } => room::watch(&folder).await,
     }

@@ -1,5 +1,4 @@
-//! What inspections and experiments both know of volumes: the promises in [`section`], the run's [`own`] claims, and
-//! whether a volume keeps its pod on one node.
+//! Volumes: the promises in [`section`], the run's [`own`] claims, and whether a volume keeps its pod on one node.
 
 pub mod own;
 pub mod section;

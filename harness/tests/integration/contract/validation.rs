@@ -151,12 +151,13 @@ fn procedures_that_cannot_be_tested_are_refused() {
 
 fn stand_ins_and_volumes_that_cannot_be_tested_are_refused() {
     let volundr = include_str!("../../../../scenarios/systems/volundr/system.yaml");
-    for (from, to, expected) in [
-        ("{standin: volundr-skuld}", "{standin: volundr-skuld}\n    jobs: {do: URL}", "may only `migrate`"),
-        ("shared: true", "shared: true, boundToNode: true", "both `shared` by nodes and `boundToNode`"),
+    let kosmos = include_str!("../../../../scenarios/systems/kosmos/system.yaml");
+    for (text, from, to, expected) in [
+        (volundr, "{standin: volundr-skuld}", "{standin: volundr-skuld}\n    jobs: {do: URL}", "may only `migrate`"),
+        (kosmos, "boundToNode: true", "boundToNode: false", "promises nothing about its volumes"),
     ] {
         let problems =
-            gauntlet_scenarios::registry::parse("system.yaml", &volundr.replacen(from, to, 1)).unwrap_err().to_string();
+            gauntlet_scenarios::registry::parse("system.yaml", &text.replacen(from, to, 1)).unwrap_err().to_string();
         assert!(problems.contains(expected), "{problems}");
     }
 }

@@ -191,7 +191,7 @@ async fn watch_disk(own: &OwnVolumes<'_>, store: &StoreOnDisk<'_>) -> Result<(),
     let claims: Api<PersistentVolumeClaim> = Api::namespaced(own.ctx.access().client.clone(), namespace);
     let like = claims.get(name).await.with_context(|| format!("cannot get the claim {namespace}/{name}"))?;
     let node = store.nodes.first().ok_or_else(|| Error::harness("no member of the store has a node"))?;
-    own.claim(UNSYNCED, &like, None).await?;
+    own.claim(UNSYNCED, &like).await?;
     own.unsynced(UNSYNCED, UNSYNCED, node).await?;
     own.runs(UNSYNCED).await.map_err(|late| Error::harness(late.to_string()))
 }

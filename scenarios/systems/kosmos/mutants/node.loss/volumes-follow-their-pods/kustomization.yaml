@@ -7,4 +7,4 @@ metadata:
     gauntlet.test/breaks: storage.local
     gauntlet.test/check: node.loss/volumes-bound-to-node
 resources:
-  - ../../volumes.promises/class-of-another-provisioner
+  - ../../storage/class-of-another-provisioner

@@ -5,7 +5,7 @@ metadata:
   name: policy-is-gone
   annotations:
     gauntlet.test/breaks: claims.isolated
-    gauntlet.test/check: volumes.promises/volumes-closed
+    gauntlet.test/check: storage/step-passes
 resources:
   - ../../../deploy/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: class-of-another-provisioner
   annotations:
     gauntlet.test/breaks: storage.local
-    gauntlet.test/check: volumes.promises/volumes-bound-to-node
+    gauntlet.test/check: storage/step-passes
 resources:
   - ../../../deploy/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: class-deletes-volumes
   annotations:
     gauntlet.test/breaks: storage
-    gauntlet.test/check: volumes.promises/volumes-retained
+    gauntlet.test/check: storage/step-passes
 resources:
   - ../../../deploy/production
 patches:
