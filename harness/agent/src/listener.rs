@@ -18,7 +18,6 @@ use axum::response::IntoResponse;
 use clap::Args;
 use futures::future::try_join_all;
 use futures::stream::{self, BoxStream, StreamExt};
-use gauntlet_core::contract::tokens::{ECHO_HEADER, ECHOED_HEADER};
 use http::HeaderMap;
 use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
@@ -130,11 +129,14 @@ pub fn router() -> Router {
     Routes::new(HealthServer::new(Serving)).into_axum_router().fallback(answer)
 }
 
+/// A request header that names another one. The response has it once for each value of that header, which shows a test
+/// what a proxy has passed on.
+const ECHO_HEADER: &str = "x-gauntlet-echo";
+
 /// The response headers for a request with [`ECHO_HEADER`].
 fn echo(request: &HeaderMap) -> Option<HeaderMap> {
     let name = request.get(ECHO_HEADER)?;
     let mut response = HeaderMap::new();
-    response.insert(ECHOED_HEADER, name.clone());
     for value in request.get_all(name.to_str().ok()?) {
         response.append(ECHO_HEADER, value.clone());
     }

@@ -8,7 +8,7 @@ use futures::future::try_join_all;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::forward::{self, Port};
 use gauntlet_cluster::poll::TimedOut;
-use gauntlet_cluster::tokens::{Signer, TokenFlaw};
+use gauntlet_cluster::tokens::Signer;
 use gauntlet_core::checks::{CheckInput, Checked};
 use gauntlet_core::contract::tokens::AUTHORIZATION;
 use gauntlet_core::duration::HumanDuration;
@@ -555,9 +555,9 @@ fn refusal(response: &str) -> String {
 /// The header with a valid token and its value, for each entry of the contract's `tokens`.
 async fn valid_tokens(ctx: &InspectionContext) -> Result<BTreeMap<String, (String, String)>, Error> {
     let mut tokens = BTreeMap::new();
-    for check in ctx.deployment().tokens() {
-        let value = Signer::load(ctx.access(), ctx.deployment(), check).await?.header_value(TokenFlaw::None)?;
-        tokens.insert(check.name.value.clone(), (AUTHORIZATION.to_owned(), value));
+    for token in ctx.deployment().tokens() {
+        let value = Signer::load(ctx.access(), ctx.deployment(), token).await?.header_value(BTreeMap::new(), false)?;
+        tokens.insert(token.name.value.clone(), (AUTHORIZATION.to_owned(), value));
     }
     Ok(tokens)
 }

@@ -5,7 +5,7 @@ use crate::access::Access;
 use crate::access::retry::{self, Interrupted};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
-use http::{HeaderMap, Request, header};
+use http::{Request, header};
 use http_body_util::{BodyExt, Empty};
 use hyper::body::{Bytes, Incoming};
 use hyper::client::conn::http1;
@@ -44,28 +44,13 @@ pub struct Response {
 /// # Errors
 /// Nothing listens there, or there was no answer before the deadline.
 pub async fn get(access: &Access, port: Port<'_>, path: &str, deadline: Duration) -> Result<Response, Error> {
-    get_with_retries(access, port, GetRequest { path, header: None, wants_body: true }, deadline).await
-}
-
-/// The status code of a GET request with an optional header. The body is not read, since it may never end.
-///
-/// # Errors
-/// As [`get`].
-pub async fn status(
-    access: &Access,
-    port: Port<'_>,
-    path: &str,
-    header: Option<(&str, &str)>,
-    deadline: Duration,
-) -> Result<u16, Error> {
-    let answer = get_with_retries(access, port, GetRequest { path, header, wants_body: false }, deadline).await?;
-    Ok(answer.status)
+    let sending = retry::over_broken_streams(&access.retry_stats, || once(access, port, path));
+    within(deadline, sending).await.with_context(|| format!("cannot get {path} from {port}"))
 }
 
 /// A response whose body is still arriving. Dropping it closes the connection.
 pub struct Streamed {
     pub status: u16,
-    pub headers: HeaderMap,
     body: Incoming,
     _connection: JoinSet<hyper::Result<()>>,
 }
@@ -106,32 +91,12 @@ async fn begin(stream: DuplexStream, request: Request<Empty<Bytes>>) -> hyper::R
     let mut driver = JoinSet::new();
     driver.spawn(connection);
     let (head, body) = sender.send_request(request).await?.into_parts();
-    Ok(Streamed { status: head.status.as_u16(), headers: head.headers, body, _connection: driver })
+    Ok(Streamed { status: head.status.as_u16(), body, _connection: driver })
 }
 
 async fn within<T>(deadline: Duration, sending: impl Future<Output = Result<T, String>>) -> Result<T, String> {
     let asked = tokio::time::timeout(deadline, sending).await;
     asked.unwrap_or_else(|_| Err(format!("no answer within {}", gauntlet_core::duration::HumanDuration(deadline))))
-}
-
-/// The parameters of a GET request.
-#[derive(Debug, Clone, Copy)]
-struct GetRequest<'a> {
-    path: &'a str,
-    /// An extra header and its value.
-    header: Option<(&'a str, &'a str)>,
-    wants_body: bool,
-}
-
-async fn get_with_retries(
-    access: &Access,
-    port: Port<'_>,
-    get_request: GetRequest<'_>,
-    deadline: Duration,
-) -> Result<Response, Error> {
-    let path = get_request.path;
-    let sending = retry::over_broken_streams(&access.retry_stats, || once(access, port, get_request));
-    within(deadline, sending).await.with_context(|| format!("cannot get {path} from {port}"))
 }
 
 /// Opens a connection to a pod's port. The future yields the node's error if the port cannot be reached.
@@ -151,29 +116,24 @@ pub(crate) async fn connect(
     Ok((stream, refusal))
 }
 
-async fn once(access: &Access, port: Port<'_>, get_request: GetRequest<'_>) -> Result<Response, Interrupted> {
+async fn once(access: &Access, port: Port<'_>, path: &str) -> Result<Response, Interrupted> {
     let (stream, refusal) = connect(access, port).await?;
     tokio::select! {
         biased;
         Some(why) = refusal => Err(Interrupted::Refused(why.trim().to_owned())),
-        answer = exchange(stream, get_request) => answer.map_err(|error| Interrupted::StreamBroke(error.to_string())),
+        answer = exchange(stream, path) => answer.map_err(|error| Interrupted::StreamBroke(error.to_string())),
     }
 }
 
 async fn exchange(
     stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
-    get_request: GetRequest<'_>,
+    path: &str,
 ) -> Result<Response, Box<dyn std::error::Error + Send + Sync>> {
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-    let request = Request::get(get_request.path).header(header::HOST, "localhost");
-    let request = get_request.header.into_iter().fold(request, |request, (name, value)| request.header(name, value));
-    let request = request.body(Empty::<Bytes>::new())?;
+    let request = Request::get(path).header(header::HOST, "localhost").body(Empty::<Bytes>::new())?;
     let answer = async {
         let response = sender.send_request(request).await?;
         let status = response.status().as_u16();
-        if !get_request.wants_body {
-            return Ok(Response { status, body: String::new() });
-        }
         let body = response.into_body().collect().await?.to_bytes();
         Ok(Response { status, body: String::from_utf8_lossy(&body).into_owned() })
     };
@@ -190,8 +150,6 @@ mod tests {
 
     async fn answered_with(bytes: &str) -> Result<Response, String> {
         let (client, mut server) = tokio::io::duplex(4096);
-        let get_request =
-            GetRequest { path: "/varz?a=1", header: Some(("Authorization", "Bearer t")), wants_body: true };
         let serving = async {
             let mut asked = vec![0; 1024];
             let length = server.read(&mut asked).await.unwrap();
@@ -199,11 +157,8 @@ mod tests {
             drop(server);
             String::from_utf8_lossy(&asked[..length]).into_owned()
         };
-        let (answer, asked) = tokio::join!(exchange(client, get_request), serving);
-        assert!(
-            asked.starts_with("GET /varz?a=1 HTTP/1.1\r\n") && asked.contains("authorization: Bearer t"),
-            "{asked}"
-        );
+        let (answer, asked) = tokio::join!(exchange(client, "/varz?a=1"), serving);
+        assert!(asked.starts_with("GET /varz?a=1 HTTP/1.1\r\n"), "{asked}");
         answer.map_err(|error| error.to_string())
     }
 
@@ -217,18 +172,5 @@ mod tests {
         for broken in ["", "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nok"] {
             assert!(answered_with(broken).await.is_err(), "{broken:?}");
         }
-    }
-
-    #[tokio::test]
-    async fn a_status_is_there_before_the_end_of_the_answer() {
-        let (client, mut server) = tokio::io::duplex(4096);
-        let get_request = GetRequest { path: "/events", header: None, wants_body: false };
-        let serving = async {
-            let mut asked = [0; 1024];
-            assert!(server.read(&mut asked).await.unwrap() > 0);
-            server.write_all(b"HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n").await.unwrap();
-        };
-        let (answer, ()) = tokio::join!(exchange(client, get_request), serving);
-        assert_eq!(answer.unwrap().status, 200);
     }
 }

@@ -1,4 +1,4 @@
-//! Tokens (JWT) that a deployment must accept as its issuer's, and flawed ones that it must reject.
+//! Tokens (JWT) that a deployment must accept as its issuer's, and others that it must reject.
 //!
 //! The issuer is not part of a deployment, and only it can sign valid tokens. So a run has its own key, and the token
 //! validator is deployed with that key in place of the issuer's JWKS address. The rest of its configuration is
@@ -10,8 +10,7 @@ use crate::access::Access;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::tokens::TokenCheck;
-use gauntlet_core::contract::workload::ImageSource;
+use gauntlet_core::contract::tokens::Token;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, yaml};
 use hmac::{Hmac, KeyInit, Mac};
@@ -27,25 +26,14 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 /// Longer than any run takes.
 const VALID_FOR: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// How long ago an expired token expired: validators tolerate about a minute of clock skew.
-const EXPIRED_FOR: Duration = Duration::from_secs(3600);
+/// How long ago a token was issued, so that the clock of a validator may be behind.
+const ISSUED_AGO: Duration = Duration::from_secs(2 * 3600);
 
 /// The size in bytes of each of a signature's two integers.
 const NUMBER: usize = 32;
 
-/// The claim `sub` of every token.
-pub const SUBJECT: &str = "gauntlet";
-
-/// What is wrong with a token, if anything.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum TokenFlaw {
-    None,
-    Expired,
-    /// Signed with another key, but claims the same issuer.
-    ForeignSignature,
-    OtherIssuer,
-    OtherAudience,
-}
+/// The default of the claim `sub`.
+const SUBJECT: &str = "gauntlet";
 
 /// A key that signs tokens.
 pub struct Keys(KeyPair);
@@ -62,9 +50,7 @@ pub fn own() -> Result<&'static Keys, Error> {
 }
 
 impl Keys {
-    /// # Errors
-    /// Key generation failed.
-    pub fn new() -> Result<Self, Error> {
+    fn new() -> Result<Self, Error> {
         let pair = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256);
         pair.map(Self).with_context(|| "cannot generate a key for tokens".to_owned())
     }
@@ -90,7 +76,7 @@ impl Keys {
 
 /// Signs the tokens of one entry of a contract's `tokens`.
 pub struct Signer<'a> {
-    check: &'a TokenCheck,
+    entry: &'a Token,
     /// The shared secret; without one, this process's [`own`] key signs.
     secret: Option<Vec<u8>>,
 }
@@ -98,32 +84,16 @@ pub struct Signer<'a> {
 impl<'a> Signer<'a> {
     /// # Errors
     /// The entry names a shared secret, and it cannot be read.
-    pub async fn load(access: &Access, deployment: Deployment<'_>, check: &'a TokenCheck) -> Result<Self, Error> {
-        let Some(wanted) = &check.secret else { return Ok(Self { check, secret: None }) };
-        let namespace = deployment.workload(check.workload.as_str()).map_or("default", |it| it.namespace.as_str());
+    pub async fn load(access: &Access, deployment: Deployment<'_>, entry: &'a Token) -> Result<Self, Error> {
+        let Some(wanted) = &entry.secret else { return Ok(Self { entry, secret: None }) };
+        let namespace = deployment.workload(entry.workload.as_str()).map_or("default", |it| it.namespace.as_str());
         let name = wanted.secret.as_str();
         let key = wanted.key.as_str();
         let doing = || format!("cannot sign tokens with {key} of secret {namespace}/{name}");
         let found = Api::<Secret>::namespaced(access.client.clone(), namespace).get(name).await.with_context(doing)?;
         let secret = found.data.and_then(|mut data| data.remove(key));
         let secret = secret.ok_or_else(|| Error::harness("it has no such key").doing(doing()))?;
-        Ok(Self { check, secret: Some(secret.0) })
-    }
-
-    /// The value of the `Authorization` header, with a token as the contract describes it but for the flaw.
-    ///
-    /// # Errors
-    /// The token cannot be signed.
-    pub fn header_value(&self, flaw: TokenFlaw) -> Result<String, Error> {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let claims = claims(self.check, flaw, now);
-        let token = match (&self.secret, flaw) {
-            (None, TokenFlaw::ForeignSignature) => Keys::new()?.signed(&claims),
-            (None, _) => own()?.signed(&claims),
-            (Some(_), TokenFlaw::ForeignSignature) => signed_with(&rand::random::<[u8; 32]>(), &claims),
-            (Some(secret), _) => signed_with(secret, &claims),
-        };
-        Ok(format!("Bearer {}", token?))
+        Ok(Self { entry, secret: Some(secret.0) })
     }
 
     /// The value of the `Authorization` header. `changes` replace claims of a valid token, and a forged one is signed
@@ -131,9 +101,9 @@ impl<'a> Signer<'a> {
     ///
     /// # Errors
     /// The token cannot be signed.
-    pub fn header_value_with(&self, changes: BTreeMap<String, Value>, is_forged: bool) -> Result<String, Error> {
+    pub fn header_value(&self, changes: BTreeMap<String, Value>, is_forged: bool) -> Result<String, Error> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let mut claims = claims(self.check, TokenFlaw::None, now);
+        let mut claims = claims(self.entry, now);
         for (claim, value) in changes {
             claims[claim] = value;
         }
@@ -158,14 +128,11 @@ fn signed_with(secret: &[u8], claims: &Value) -> Result<String, Error> {
     Ok(format!("{text}.{}", URL_SAFE_NO_PAD.encode(mac.chain_update(&text).finalize().into_bytes())))
 }
 
-/// A token's claims, with times in seconds.
-fn claims(check: &TokenCheck, flaw: TokenFlaw, now: Duration) -> Value {
-    let until = if flaw == TokenFlaw::Expired { now.saturating_sub(EXPIRED_FOR) } else { now + VALID_FOR };
-    let issuer = if flaw == TokenFlaw::OtherIssuer { Some("https://other.invalid") } else { check.issuer.as_deref() };
-    let audience = if flaw == TokenFlaw::OtherAudience { Some("other") } else { check.audience.as_deref() };
-    let begun = now.saturating_sub(EXPIRED_FOR * 2).as_secs();
-    let mut claims = json!({"sub": SUBJECT, "iat": begun, "exp": until.as_secs()});
-    for (claim, value) in [("iss", issuer), ("aud", audience)] {
+/// The claims of a valid token, with times in seconds.
+fn claims(token: &Token, now: Duration) -> Value {
+    let issued = now.saturating_sub(ISSUED_AGO).as_secs();
+    let mut claims = json!({"sub": SUBJECT, "iat": issued, "exp": (now + VALID_FOR).as_secs()});
+    for (claim, value) in [("iss", token.issuer.as_deref()), ("aud", token.audience.as_deref())] {
         if let Some(value) = value {
             claims[claim] = value.into();
         }
@@ -190,10 +157,9 @@ fn plain(der: &[u8]) -> Option<[u8; 2 * NUMBER]> {
     Some(plain)
 }
 
-/// The objects, with `published` in place of the JWKS address in each token validator's configuration. Only validators
-/// that run the real program, not a stand-in, are changed.
+/// The objects, with `published` in place of the JWKS address in each token validator's configuration.
 pub fn with_jwks(mut objects: Vec<Value>, deployment: Deployment<'_>, published: &str) -> Vec<Value> {
-    for address in checked(deployment).filter_map(|check| check.keys.as_ref()) {
+    for address in deployment.tokens().filter_map(|token| token.keys.as_ref()) {
         for text in objects.iter_mut().filter(|object| object["kind"] == "ConfigMap").flat_map(texts) {
             if let Some(changed) = with_keys(text, address.as_str(), published) {
                 *text = Value::String(changed);
@@ -215,19 +181,6 @@ pub fn changed(objects: &[Value], published: &str) -> Vec<String> {
         format!("{}/{}", part("namespace"), part("name"))
     };
     objects.iter().filter(has_it).map(name).collect()
-}
-
-/// The token checks by pods of the deployment whose enforcing program runs, or a stand-in that was written for it. The
-/// general listener answers every request.
-pub fn checked(deployment: Deployment<'_>) -> impl Iterator<Item = &TokenCheck> {
-    deployment.tokens().filter(|check| check.gateway.is_none()).filter(move |check| {
-        let promise = deployment.contract.promise(check.promise.as_str());
-        let has_own_stand_in = |program: &str| {
-            let mut images = deployment.contract.images.iter();
-            images.any(|image| image.name.value == program && matches!(image.runs, ImageSource::Standin(_)))
-        };
-        promise.is_some_and(|promise| deployment.contract.absent_program(promise).is_none_or(has_own_stand_in))
-    })
 }
 
 fn texts(object: &mut Value) -> impl Iterator<Item = &mut Value> {
@@ -272,19 +225,11 @@ name: shop
 title: A shop
 document: none
 overlays: {production: {path: deploy, default: true}}
-promises: [{id: tokens, says: tokens are checked, enforcedBy: envoyproxy/envoy}]
 prerequisites: {namespaces: [shop]}
-images: [{name: envoyproxy/envoy, program: envoy, runs: {listener: [80]}}]
 workloads: [{name: web, kind: Deployment, namespace: shop, labels: {app: web}}]
 tokens:
-  - {name: api, workload: web, port: 80, paths: [/], issuer: 'https://login', audience: shop, keys: 'https://login/keys', promise: tokens}
+  - {name: api, workload: web, issuer: 'https://login', audience: shop, keys: 'https://login/keys'}
 ";
-
-    fn contract(runs: ImageSource) -> Contract {
-        let mut contract = Contract::parse("system.yaml", SHOP).unwrap();
-        contract.images[0].runs = runs;
-        contract
-    }
 
     #[test]
     fn a_signature_has_two_numbers_of_full_length() {
@@ -306,21 +251,11 @@ tokens:
     }
 
     #[test]
-    fn a_token_has_no_other_flaw_than_the_one_that_is_wanted() {
-        let contract = contract(ImageSource::Program);
-        let check = &contract.tokens[0];
-        let now = Duration::from_secs(1_000_000);
-        for (flaw, issuer, audience, is_valid) in [
-            (TokenFlaw::None, "https://login", "shop", true),
-            (TokenFlaw::Expired, "https://login", "shop", false),
-            (TokenFlaw::ForeignSignature, "https://login", "shop", true),
-            (TokenFlaw::OtherIssuer, "https://other.invalid", "shop", true),
-            (TokenFlaw::OtherAudience, "https://login", "other", true),
-        ] {
-            let claims = claims(check, flaw, now);
-            assert_eq!((&claims["iss"], &claims["aud"]), (&json!(issuer), &json!(audience)), "{flaw:?}");
-            assert_eq!(claims["exp"].as_u64().unwrap() > now.as_secs(), is_valid, "{flaw:?}");
-        }
+    fn a_token_has_the_issuer_and_the_audience_of_its_entry() {
+        let contract = Contract::parse("system.yaml", SHOP).unwrap();
+        let claims = claims(&contract.tokens[0], Duration::from_secs(1_000_000));
+        assert_eq!((&claims["iss"], &claims["aud"]), (&json!("https://login"), &json!("shop")));
+        assert!(claims["exp"].as_u64().unwrap() > 1_000_000);
     }
 
     #[test]
@@ -331,16 +266,7 @@ tokens:
     }
 
     #[test]
-    fn tokens_are_tried_unless_the_general_listener_would_answer() {
-        for (runs, expected) in
-            [(ImageSource::Program, 1), (ImageSource::Standin("web".into()), 1), (ImageSource::Listener(vec![80]), 0)]
-        {
-            assert_eq!(checked(contract(runs.clone()).deployment(None).unwrap()).count(), expected, "{runs:?}");
-        }
-    }
-
-    #[test]
-    fn only_the_keys_are_replaced_and_only_where_the_program_runs() {
+    fn only_the_keys_at_the_address_of_the_entry_are_replaced() {
         let provider = "issuer: https://login
 remote_jwks: {http_uri: {uri: https://login/keys, cluster: issuer, timeout: 5s}}
 audiences: [shop]";
@@ -353,18 +279,17 @@ audiences: [shop]";
             })
         };
         let published = Keys::new().unwrap().published();
-        let result_with = |runs: ImageSource, text: &str| {
-            let contract = contract(runs);
+        let result_with = |text: &str| {
+            let contract = Contract::parse("system.yaml", SHOP).unwrap();
             let objects = with_jwks(vec![map(text)], contract.deployment(None).unwrap(), &published);
             (changed(&objects, &published), objects[0]["data"]["a"].as_str().unwrap().to_owned())
         };
-        let (names, text) = result_with(ImageSource::Program, provider);
+        let (names, text) = result_with(provider);
         let text: Value = serde_json::from_str(&text).unwrap();
         assert_eq!(names, ["shop/envoy"]);
         let expected =
             json!({"issuer": "https://login", "audiences": ["shop"], "local_jwks": {"inline_string": published}});
         assert_eq!(text, expected);
-        assert_eq!(result_with(ImageSource::Program, &other), (vec![], other.clone()));
-        assert_eq!(result_with(ImageSource::Listener(vec![80]), provider), (vec![], provider.to_owned()));
+        assert_eq!(result_with(&other), (vec![], other.clone()));
     }
 }

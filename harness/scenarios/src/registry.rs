@@ -24,7 +24,6 @@ const INSPECTIONS: &[&dyn Scenario] = &[
     &deployment::Ready,
     &security::SecurityPods,
     &security::SecurityTls,
-    &security::SecurityTokens,
     &ingress::IngressRoutes,
     &monitoring::MonitoringScrape,
     &network::NetworkMatrix,

@@ -96,14 +96,11 @@ security:
     apiToken: true
     promise: security
 
-# The document names no protected path, no issuer and no audience. The path is the stand-in's.
+# The document names no issuer and no audience.
 tokens:
   - name: user
     workload: nexus-runtime
-    port: 3000
-    paths: [/execute/report]
     secret: {secret: nexus-runtime-secrets, key: JWT_SECRET}
-    promise: authentication
 
 workloads:
   - name: nexus-runtime
@@ -666,7 +663,7 @@ troubleshooting:
       spec: {template: {spec: {containers: [{name: nexus-runtime, command: [/no-such-program]}]}}}
     seen: {status: CrashLoopBackOff}
     promise: troubleshooting.probes
-  # A reference to a key that is not in the Secret shows on new pods. Requests without the header are judged under `tokens`.
+  # A reference to a key that is not in the Secret shows on new pods. Requests without the header are in the test `authentication`.
   - symptom: Authentication failures
     cause:
       kind: Deployment

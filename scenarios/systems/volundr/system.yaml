@@ -220,40 +220,13 @@ security:
     apiToken: true
     promise: security.pods
 
-# The issuer, the audience and the session paths were chosen here. Only /health is public.
+# The issuer and the audience were chosen here.
 tokens:
   - name: user
     workload: volundr
-    port: 8000
-    paths: [/, /api/v1/volundr/sessions, /api/v1/volundr/sessions/stream]
     issuer: https://login.example.com
     audience: volundr
     keys: https://login.example.com/keys
-    # The checklist does not name the header.
-    identity: {header: x-auth-user-id, promise: identity}
-    promise: tokens.api
-    overlays: [production, alternatives]
-  - name: session-a
-    workload: session-a
-    port: 8081
-    gateway: sessions
-    paths: [/a, /a/files]
-    issuer: https://login.example.com
-    audience: volundr
-    keys: https://login.example.com/keys
-    identity: {header: x-auth-user-id, promise: tokens.sessions}
-    promise: tokens.sessions
-    overlays: [production, alternatives]
-  - name: session-b
-    workload: session-b
-    port: 8081
-    gateway: sessions
-    paths: [/b, /b/files]
-    issuer: https://login.example.com
-    audience: volundr
-    keys: https://login.example.com/keys
-    identity: {header: x-auth-user-id, promise: tokens.sessions}
-    promise: tokens.sessions
     overlays: [production, alternatives]
 
 # Names, ports and replicas are not from the checklist: scenarios need them to find the pods and to know the steady state.

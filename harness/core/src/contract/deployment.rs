@@ -10,7 +10,7 @@ use super::prerequisites::{Certificate, Claim, Secret};
 use super::records::Records;
 use super::reference::{Ref, exists};
 use super::store::{RestoreStep, Store};
-use super::tokens::TokenCheck;
+use super::tokens::Token;
 use super::workload::{Security, WorkloadEntry};
 use crate::expectation::Expectation;
 use crate::manifests::endpoint::Endpoint;
@@ -97,7 +97,7 @@ impl<'a> Deployment<'a> {
     in_overlay! {
         workloads: |c| &c.workloads => WorkloadEntry;
         stores: |c| &c.stores => Store;
-        tokens: |c| &c.tokens => TokenCheck;
+        tokens: |c| &c.tokens => Token;
         quorums: |c| &c.quorums => Quorum;
         pipelines: |c| &c.pipelines => Pipeline;
         records: |c| &c.records => Records;

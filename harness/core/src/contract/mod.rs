@@ -4,7 +4,7 @@
 //! - [`reference`](mod@reference): names by which its parts refer to each other
 //! - [`prerequisites`]: what must exist before the overlay is applied
 //! - [`workload`]: workloads, their ports and security; images
-//! - [`tokens`]: requests that need a valid token
+//! - [`tokens`]: the tokens that clients send
 //! - [`store`]: data stores, and the steps of a restore; [`candidate`]: a workload that looks like one
 //! - [`migration`]: migrations from one overlay to another
 //! - [`object`]: fields of single objects, and what scenarios on a cluster take from them

@@ -10,7 +10,7 @@ use super::prerequisites::Prerequisites;
 use super::records::Records;
 use super::reference::{OverlayFilter, Ref};
 use super::store::Store;
-use super::tokens::TokenCheck;
+use super::tokens::Token;
 use super::workload::{Image, Security, WorkloadEntry};
 use crate::yaml::Located;
 use serde::Deserialize;
@@ -56,9 +56,9 @@ pub struct Contract {
     /// Security contexts that pods must have.
     #[serde(default)]
     pub security: Vec<Security>,
-    /// Paths that require a valid token.
+    /// The tokens (JWT) that clients and tests send.
     #[serde(default)]
-    pub tokens: Vec<TokenCheck>,
+    pub tokens: Vec<Token>,
     /// The workloads that something is promised of, or that other entries refer to.
     #[serde(default)]
     pub workloads: Vec<WorkloadEntry>,

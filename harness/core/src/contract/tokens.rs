@@ -1,4 +1,4 @@
-//! Requests that require a valid token (a JWT), and the criteria for validity.
+//! The tokens (JWT) with which clients and tests authenticate.
 
 use super::reference::{OverlayFilter, Ref};
 use super::store::SecretKey;
@@ -8,32 +8,18 @@ use serde::Deserialize;
 /// The header that carries tokens.
 pub const AUTHORIZATION: &str = "Authorization";
 
-/// A request header that names another one. The response of a stand-in has it once for each value of that header, which
-/// shows the [`Identity`] that the stand-in got.
-pub const ECHO_HEADER: &str = "x-gauntlet-echo";
-
-/// The response header that shows that [`ECHO_HEADER`] was understood, even if there is no value.
-pub const ECHOED_HEADER: &str = "x-gauntlet-echoed";
-
-/// A port of a workload that answers certain requests only with a valid token.
+/// A token that a workload accepts.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct TokenCheck {
-    /// The name by which `endpoints` and `pipelines` refer to this token.
+pub struct Token {
+    /// The name by which `endpoints`, `pipelines` and the `http` steps of tests refer to this token.
     pub name: Located<String>,
-    /// The workload that answers the requests.
+    /// The workload that accepts it.
     pub workload: Ref,
-    /// The port of its pods.
-    pub port: u16,
-    /// The Gateway, in the workload's namespace, that checks tokens in front of it. Without it, the pods check them.
-    #[serde(default)]
-    pub gateway: Option<String>,
-    /// Paths that require a token, such as `/api/orders`.
-    pub paths: Vec<Located<String>>,
-    /// The claim `iss`. Without it, tokens of any issuer are valid.
+    /// The claim `iss`.
     #[serde(default)]
     pub issuer: Option<String>,
-    /// The claim `aud`. Without it, tokens for any audience are valid.
+    /// The claim `aud`.
     #[serde(default)]
     pub audience: Option<String>,
     /// The location of the issuer's keys (JWKS), as configured in the program that verifies tokens.
@@ -42,22 +28,7 @@ pub struct TokenCheck {
     /// In place of `keys`: the shared secret that signs tokens (HS256), in the workload's namespace.
     #[serde(default)]
     pub secret: Option<SecretKey>,
-    /// How the program learns whose token it was.
-    #[serde(default)]
-    pub identity: Option<Identity>,
-    /// The id of the promise that this entry is checked for.
-    pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: OverlayFilter,
-}
-
-/// A request header that the program trusts. The proxy must set it to the token's subject, whatever the client sent.
-#[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Identity {
-    /// The name of the header.
-    pub header: String,
-    /// The id of the promise that this entry is checked for.
-    pub promise: Ref,
 }

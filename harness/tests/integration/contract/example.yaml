@@ -41,10 +41,7 @@ logins:
 tokens:
   - name: user
     workload: web
-    port: 8080
-    paths: [/api/orders]
     keys: https://login.example.com/keys
-    promise: availability
 
 network:
   peers:

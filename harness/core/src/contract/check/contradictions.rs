@@ -245,21 +245,9 @@ fn endpoints(validation: &mut Validation<'_>) {
     }
 }
 
-/// A token check without paths would check nothing.
 fn tokens(validation: &mut Validation<'_>) {
-    for check in &validation.contract.tokens {
-        if check.paths.is_empty() {
-            validation.add(&check.name, format!("`{}` has no `paths` that need a token", check.name.value));
-        }
-        if check.keys.is_some() == check.secret.is_some() {
-            validation
-                .add(&check.name, "tokens are verified either with the issuer's `keys` or with a `secret`: give one");
-        } else if check.gateway.is_some() && check.secret.is_some() {
-            validation.add(&check.name, "a Gateway verifies tokens with the issuer's `keys`, not with a `secret`");
-        }
-        for path in check.paths.iter().filter(|path| !path.starts_with('/')) {
-            validation.add(path, format!("the path `{}` does not begin with a slash", path.value));
-        }
+    for token in validation.contract.tokens.iter().filter(|token| token.keys.is_some() == token.secret.is_some()) {
+        validation.add(&token.name, "tokens are verified either with the issuer's `keys` or with a `secret`: give one");
     }
 }
 

@@ -112,8 +112,6 @@ fn promises(validation: &mut Validation<'_>) {
     let required = (c.quorums.iter().map(|x| &x.promise))
         .chain(c.objects.iter().map(|x| &x.promise))
         .chain(c.migrations.iter().map(|x| &x.promise))
-        .chain(c.tokens.iter().map(|x| &x.promise))
-        .chain(c.tokens.iter().filter_map(|x| x.identity.as_ref()).map(|x| &x.promise))
         .chain(c.network.iter().map(|x| &x.promise))
         .chain(c.nodes.iter().map(|x| &x.promise))
         .chain(c.endpoints.iter().filter_map(|x| x.rollouts.as_ref()).map(|x| &x.promise))

@@ -51,7 +51,7 @@ async fn authorization(ctx: &ScenarioContext, token: &HttpToken) -> Result<Strin
     let entry = ctx.deployment().tokens().find(|entry| entry.name.value == token.name);
     let entry = entry.ok_or_else(|| Error::input(format!("the contract's `tokens` have no `{}`", token.name)))?;
     let signer = Signer::load(ctx.access(), ctx.deployment(), entry).await?;
-    signer.header_value_with(token.claims.clone().unwrap_or_default(), token.forged.unwrap_or_default())
+    signer.header_value(token.claims.clone().unwrap_or_default(), token.forged.unwrap_or_default())
 }
 
 /// The pod that sends it is in another namespace, so a short name gets that of its Service.

@@ -1,11 +1,11 @@
-# The audience is not checked: tokens issued for other applications are accepted too.
+# Envoy requires a token only on session paths: any new API path is unauthenticated.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: tokens-for-other-programs
+  name: only-sessions-are-guarded
   annotations:
     gauntlet.test/breaks: tokens.api
-    gauntlet.test/check: security.tokens/tokens-required
+    gauntlet.test/check: authentication/step-passes
 resources:
   - ../../../deploy/production
 patches:
@@ -41,6 +41,7 @@ patches:
                                 providers:
                                   issuer:
                                     issuer: https://login.example.com
+                                    audiences: [volundr]
                                     remote_jwks:
                                       http_uri:
                                         uri: https://login.example.com/keys
@@ -51,7 +52,7 @@ patches:
                                       - {header_name: x-auth-roles, claim_name: roles}
                                 rules:
                                   - match: {path: /health}
-                                  - match: {prefix: /}
+                                  - match: {prefix: /api/v1/volundr/sessions}
                                     requires: {provider_name: issuer}
                             - name: envoy.filters.http.router
                               typed_config:

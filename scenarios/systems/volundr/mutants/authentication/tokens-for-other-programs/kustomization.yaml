@@ -1,11 +1,11 @@
-# Envoy puts the subject into a header that the adapter does not read. The one that it reads comes from the client.
+# The audience is not checked: tokens issued for other applications are accepted too.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: identity-in-another-header
+  name: tokens-for-other-programs
   annotations:
-    gauntlet.test/breaks: identity
-    gauntlet.test/check: security.tokens/identity-from-token
+    gauntlet.test/breaks: tokens.api
+    gauntlet.test/check: authentication/step-passes
 resources:
   - ../../../deploy/production
 patches:
@@ -41,14 +41,13 @@ patches:
                                 providers:
                                   issuer:
                                     issuer: https://login.example.com
-                                    audiences: [volundr]
                                     remote_jwks:
                                       http_uri:
                                         uri: https://login.example.com/keys
                                         cluster: issuer
                                         timeout: 5s
                                     claim_to_headers:
-                                      - {header_name: x-auth-userid, claim_name: sub}
+                                      - {header_name: x-auth-user-id, claim_name: sub}
                                       - {header_name: x-auth-roles, claim_name: roles}
                                 rules:
                                   - match: {path: /health}

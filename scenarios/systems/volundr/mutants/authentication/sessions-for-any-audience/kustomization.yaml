@@ -5,7 +5,7 @@ metadata:
   name: sessions-for-any-audience
   annotations:
     gauntlet.test/breaks: tokens.sessions
-    gauntlet.test/check: security.tokens/tokens-required
+    gauntlet.test/check: authentication/step-passes
 resources:
   - ../../../deploy/production
 patches:

@@ -1,11 +1,11 @@
-# A requirement that allows missing tokens is listed beside the provider: invalid tokens are rejected, but none is required.
+# Envoy puts the subject into a header that the adapter does not read. The one that it reads comes from the client.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: visitors-need-no-token
+  name: identity-in-another-header
   annotations:
-    gauntlet.test/breaks: tokens.api
-    gauntlet.test/check: security.tokens/tokens-required
+    gauntlet.test/breaks: identity
+    gauntlet.test/check: authentication/step-passes
 resources:
   - ../../../deploy/production
 patches:
@@ -48,12 +48,12 @@ patches:
                                         cluster: issuer
                                         timeout: 5s
                                     claim_to_headers:
-                                      - {header_name: x-auth-user-id, claim_name: sub}
+                                      - {header_name: x-auth-userid, claim_name: sub}
                                       - {header_name: x-auth-roles, claim_name: roles}
                                 rules:
                                   - match: {path: /health}
                                   - match: {prefix: /}
-                                    requires: {requires_any: {requirements: [{provider_name: issuer}, {allow_missing: {}}]}}
+                                    requires: {provider_name: issuer}
                             - name: envoy.filters.http.router
                               typed_config:
                                 "@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router

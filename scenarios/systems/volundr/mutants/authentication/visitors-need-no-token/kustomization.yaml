@@ -1,11 +1,11 @@
-# Envoy requires a token only on session paths: any new API path is unauthenticated.
+# A requirement that allows missing tokens is listed beside the provider: invalid tokens are rejected, but none is required.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: only-sessions-are-guarded
+  name: visitors-need-no-token
   annotations:
     gauntlet.test/breaks: tokens.api
-    gauntlet.test/check: security.tokens/tokens-required
+    gauntlet.test/check: authentication/step-passes
 resources:
   - ../../../deploy/production
 patches:
@@ -52,8 +52,8 @@ patches:
                                       - {header_name: x-auth-roles, claim_name: roles}
                                 rules:
                                   - match: {path: /health}
-                                  - match: {prefix: /api/v1/volundr/sessions}
-                                    requires: {provider_name: issuer}
+                                  - match: {prefix: /}
+                                    requires: {requires_any: {requirements: [{provider_name: issuer}, {allow_missing: {}}]}}
                             - name: envoy.filters.http.router
                               typed_config:
                                 "@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router

@@ -5,7 +5,7 @@ metadata:
   name: secret-of-another-release
   annotations:
     gauntlet.test/breaks: authentication
-    gauntlet.test/check: security.tokens/tokens-required
+    gauntlet.test/check: authentication/step-passes
 resources:
   - ../../../deploy/base
 secretGenerator:

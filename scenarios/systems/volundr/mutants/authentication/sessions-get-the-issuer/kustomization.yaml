@@ -5,7 +5,7 @@ metadata:
   name: sessions-get-the-issuer
   annotations:
     gauntlet.test/breaks: tokens.sessions
-    gauntlet.test/check: security.tokens/identity-from-token
+    gauntlet.test/check: authentication/step-passes
 resources:
   - ../../../deploy/production
 patches:
