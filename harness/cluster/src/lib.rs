@@ -17,7 +17,7 @@
 //! - [`namespaces`]: creating missing namespaces
 //! - [`kubectl`]: running documented `kubectl` commands; `api_proxy`: their way to the API, and that of Helm
 //! - [`exec`]: commands in pods, and their logs; [`forward`]: HTTP requests through port forwarding
-//! - [`mutual_tls`]: testing which client certificates a port accepts; [`presented`]: the certificates that it presents
+//! - [`presented`]: the certificates that a port presents
 //! - [`s3`]: reading the objects of an S3 server in a pod
 //! - [`tokens`]: tokens that a deployment should accept or reject
 //! - [`connections`]: the connections that pods open
@@ -46,7 +46,6 @@ pub mod images;
 pub mod jobs;
 pub mod kubectl;
 pub mod limit_range;
-pub mod mutual_tls;
 pub mod namespace_ownership;
 pub mod namespaces;
 pub mod node_agent;

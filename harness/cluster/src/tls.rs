@@ -7,7 +7,7 @@ use gauntlet_core::error::WithContext;
 use parking_lot::Mutex;
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair,
-    KeyUsagePurpose, date_time_ymd,
+    KeyUsagePurpose,
 };
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -38,32 +38,12 @@ impl Issuer {
     /// # Errors
     /// A name is invalid in a certificate, or key generation failed.
     pub fn issue(&self, certificate: &Certificate) -> Result<BTreeMap<String, String>, Error> {
-        self.issue_with(certificate, |_| {})
-    }
-
-    /// Like [`Issuer::issue`], but the certificate expired at the end of the year 2000.
-    ///
-    /// # Errors
-    /// As [`Issuer::issue`].
-    pub fn issue_expired(&self, certificate: &Certificate) -> Result<BTreeMap<String, String>, Error> {
-        self.issue_with(certificate, |params| {
-            params.not_before = date_time_ymd(2000, 1, 1);
-            params.not_after = date_time_ymd(2001, 1, 1);
-        })
-    }
-
-    fn issue_with(
-        &self,
-        certificate: &Certificate,
-        change: impl FnOnce(&mut CertificateParams),
-    ) -> Result<BTreeMap<String, String>, Error> {
         let doing = || format!("cannot issue the certificate of `{}`", certificate.secret.value);
         let mut params = CertificateParams::new(certificate.dns_names.clone()).with_context(doing)?;
         params.distinguished_name.push(DnType::CommonName, &certificate.common_name);
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature, KeyUsagePurpose::KeyEncipherment];
         params.extended_key_usages = certificate.usage.iter().copied().map(purpose).collect();
         params.use_authority_key_identifier_extension = true;
-        change(&mut params);
         let key = KeyPair::generate().with_context(doing)?;
         let signed = params.signed_by(&key, &self.issuer).with_context(doing)?;
         let value = |wanted: TlsKey| match wanted {
@@ -117,34 +97,6 @@ impl Signers {
         drop(issued);
         found.map(|(issuer, certificate)| self.issue(&issuer, &certificate)).transpose()
     }
-
-    /// The data of the same secret with an expired certificate; `None` if the certificate was not issued here.
-    ///
-    /// # Errors
-    /// As [`Issuer::issue`].
-    pub(crate) fn expired(&self, pem: &str) -> Result<Option<BTreeMap<String, String>>, Error> {
-        let issued = self.issued.lock();
-        issued.get(pem).map(|signed| signed.issuer.issue_expired(&signed.certificate)).transpose()
-    }
-}
-
-/// The certificate and the key of a client, in PEM, signed by an authority that no server knows.
-///
-/// # Errors
-/// Key generation failed.
-pub fn client_of_other_authority() -> Result<(String, String), Error> {
-    let make = || {
-        let authority = Issuer::named("Another authority")?;
-        let mut params = CertificateParams::default();
-        params.distinguished_name.push(DnType::CommonName, "gauntlet");
-        params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-        params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
-        params.use_authority_key_identifier_extension = true;
-        let key = KeyPair::generate()?;
-        let signed = params.signed_by(&key, &authority.issuer)?;
-        Ok::<_, rcgen::Error>((signed.pem(), key.serialize_pem()))
-    };
-    make().with_context(|| "cannot issue a certificate from another authority")
 }
 
 /// A self-signed certificate for one host name, followed by its key, in PEM.
@@ -171,7 +123,7 @@ mod tests {
     use x509_parser::pem::parse_x509_pem;
 
     #[test]
-    fn only_certificates_issued_here_can_be_reissued_as_expired() {
+    fn only_certificates_issued_here_can_be_renewed() {
         let authority: Authority = yaml::parse("a", "{name: a, commonName: Shop}").unwrap();
         let certificate = "{secret: c, namespace: shop, authority: a, commonName: client, usage: [client]}";
         let certificate: Certificate = yaml::parse("c", certificate).unwrap();
@@ -179,7 +131,7 @@ mod tests {
         let issuer = Arc::new(Issuer::new(&authority).unwrap());
         let issued = signers.issue(&issuer, &certificate).unwrap();
         let key = TlsKey::Certificate.name();
-        let expired = signers.clone().expired(&issued[key]).unwrap().expect("it was signed here");
+        let renewed = signers.clone().renewed(&issued[key]).unwrap().expect("it was signed here");
 
         let is_valid = |pem: &str| {
             let (_, pem) = parse_x509_pem(pem.as_bytes()).unwrap();
@@ -187,10 +139,11 @@ mod tests {
             (parsed.subject().to_string(), parsed.validity().is_valid())
         };
         assert_eq!(is_valid(&issued[key]), ("CN=client".to_owned(), true));
-        assert_eq!(is_valid(&expired[key]), ("CN=client".to_owned(), false));
-        assert_eq!(expired[TlsKey::Authority.name()], issued[TlsKey::Authority.name()]);
+        assert_eq!(is_valid(&renewed[key]), ("CN=client".to_owned(), true));
+        assert_ne!(renewed[key], issued[key]);
+        assert_eq!(renewed[TlsKey::Authority.name()], issued[TlsKey::Authority.name()]);
 
         let foreign = issuer.issue(&certificate).unwrap();
-        assert!(signers.expired(&foreign[key]).unwrap().is_none());
+        assert!(signers.renewed(&foreign[key]).unwrap().is_none());
     }
 }

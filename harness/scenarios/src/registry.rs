@@ -23,7 +23,6 @@ const INSPECTIONS: &[&dyn Scenario] = &[
     &deployment::Manifests,
     &deployment::Ready,
     &security::SecurityPods,
-    &security::SecurityTls,
     &ingress::IngressRoutes,
     &monitoring::MonitoringScrape,
     &network::NetworkMatrix,

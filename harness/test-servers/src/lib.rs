@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 
 use gauntlet_cluster::host::{self, programs, programs::Program};
 use nix::sys::signal::Signal;
-use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, date_time_ymd};
+use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use tempfile::TempDir;
 
 /// Ends the current test as ignored unless these programs are installed, after installing what a run would install.
@@ -162,7 +162,7 @@ pub fn wait_until<T>(what: &str, deadline: Duration, mut ask: impl FnMut() -> Re
     }
 }
 
-/// A CA and identities for servers, for clients and for clients whose certificate has expired, as PEM files.
+/// A CA and identities for servers and for clients, as PEM files.
 pub struct Pki {
     folder: TempDir,
 }
@@ -178,15 +178,10 @@ impl Pki {
         let issuer = Issuer::new(ca, ca_key);
         std::fs::write(folder.path().join("ca.crt"), pem).unwrap();
         // The address is there for redis-cli, which does not verify names, and for routes between NATS servers.
-        for (name, names) in
-            [("server", vec!["localhost".into(), "127.0.0.1".into()]), ("client", vec![]), ("expired", vec![])]
-        {
+        for (name, names) in [("server", vec!["localhost".into(), "127.0.0.1".into()]), ("client", vec![])] {
             let key = KeyPair::generate().unwrap();
             let mut certificate = CertificateParams::new(names).unwrap();
             certificate.distinguished_name.push(DnType::CommonName, name);
-            if name == "expired" {
-                certificate.not_after = date_time_ymd(2001, 1, 1);
-            }
             let certificate = certificate.signed_by(&key, &issuer).unwrap();
             std::fs::write(folder.path().join(format!("{name}.crt")), certificate.pem()).unwrap();
             std::fs::write(folder.path().join(format!("{name}.key")), key.serialize_pem()).unwrap();

@@ -8,8 +8,6 @@ use super::{Pki, Process, free_port, http_get, strings, wait_until};
 
 struct Node {
     client: u16,
-    /// The route port for peers, if it has any.
-    routes: Option<u16>,
     monitor: u16,
     process: Process,
     folder: TempDir,
@@ -32,7 +30,7 @@ impl Nats {
             folder.path().join("js").display()
         );
         let process = launch(0, &folder, &config);
-        let nats = Self { nodes: vec![Node { client, routes: None, monitor, folder, process }], pki: None };
+        let nats = Self { nodes: vec![Node { client, monitor, folder, process }], pki: None };
         nats.await_health();
         nats
     }
@@ -70,16 +68,6 @@ impl Nats {
         .filter_map(|(option, name)| Some([option.to_owned(), value(name)?]))
         .flatten()
         .collect()
-    }
-
-    /// The ports of a node of a cluster: for clients and for its peers.
-    pub fn ports(&self, node: usize) -> (u16, u16) {
-        (self.nodes[node].client, self.nodes[node].routes.expect("a cluster"))
-    }
-
-    /// The certificates of a cluster's servers and clients.
-    pub fn pki(&self) -> &Pki {
-        self.pki.as_ref().expect("a cluster")
     }
 
     pub fn kill(&mut self, node: usize) {
@@ -135,7 +123,7 @@ fn start_node(number: usize, routes: &[u16], pki: &Pki) -> Node {
         urls.join(", ")
     );
     let process = launch(number, &folder, &config);
-    Node { client, routes: Some(routes[number]), monitor, folder, process }
+    Node { client, monitor, folder, process }
 }
 
 fn launch(number: usize, folder: &TempDir, config: &str) -> Process {

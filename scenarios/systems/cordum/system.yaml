@@ -569,7 +569,6 @@ stores:
       - cordum-redis-4.cordum-redis.cordum.svc:6379
       - cordum-redis-5.cordum-redis.cordum.svc:6379
     clientTls: cordum-client-tls
-    certificateDays: 365
     password: {secret: cordum-redis-secret, key: REDIS_PASSWORD}
     # As under Useful Commands; the password comes from the container's own environment.
     cli:
@@ -592,7 +591,6 @@ stores:
       - cordum-nats-1.cordum-nats.cordum.svc:4222
       - cordum-nats-2.cordum-nats.cordum.svc:4222
     clientTls: cordum-client-tls
-    certificateDays: 365
     promise: nats.cluster
     durabilityPromise: nats.durability
     overlays: [production]

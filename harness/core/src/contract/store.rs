@@ -29,10 +29,6 @@ pub struct Store {
     /// The entry of `certificates` whose Secret clients use for TLS. It needs `tls.crt`, `tls.key` and `ca.crt`.
     #[serde(default)]
     pub client_tls: Option<Ref>,
-    /// The number of days for which the certificates that members serve are valid, counted from their start. Needs
-    /// `clientTls`.
-    #[serde(default)]
-    pub certificate_days: Option<u32>,
     /// The Secret key that holds the password: for etcd that of `root`, for NATS a token. `logins` names other users.
     #[serde(default)]
     pub password: Option<SecretKey>,

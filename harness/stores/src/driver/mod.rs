@@ -30,7 +30,6 @@ pub mod watch;
 pub use members::Members;
 
 use client::{ClientSpec, Connection};
-use gauntlet_cluster::mutual_tls::Protocol;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::{DurableConsumer, Tolerance};
 use gauntlet_core::contract::Deployment;
@@ -134,34 +133,10 @@ pub trait Driver: Any + Send + Sync {
         vec![]
     }
 
-    /// How its ports are probed for mutual TLS; `None` if they cannot be.
-    fn mutual_tls(&self, _store: &Store) -> Option<MutualTls> {
-        None
-    }
-
     /// `None` if no member has a copy of another's data.
     fn replicated(&self, _deployment: Deployment<'_>, _store: &Store) -> Option<&dyn Replicated> {
         None
     }
-}
-
-/// The protocols of a store that requires client certificates.
-#[derive(Debug, Clone, Copy)]
-pub struct MutualTls {
-    pub clients: Protocol,
-    pub peers: Option<PeerPort>,
-}
-
-/// The port on which members talk to each other.
-#[derive(Debug, Clone, Copy)]
-pub struct PeerPort {
-    pub protocol: Protocol,
-    /// A word of its name in the contract or the pod.
-    pub name: &'static str,
-    /// Its number if no port has that name.
-    pub usual: Option<u16>,
-    /// Whether members verify the names in each other's certificates.
-    pub verifies_names: bool,
 }
 
 /// The kind of a store that has this driver.

@@ -43,10 +43,6 @@ fn validate(validation: &mut Validation<'_>) {
         let name = &store.name.value;
         sizes(store, validation);
         driver.validate(store, validation);
-        if store.certificate_days.is_some() && (store.client_tls.is_none() || driver.mutual_tls(store).is_none()) {
-            validation
-                .add(&store.name, "`certificateDays` needs `clientTls`, and a kind of store whose clients use TLS");
-        }
         for objective in contract.objectives.consensus.iter().filter(|it| it.store.value == *name && !driver.votes()) {
             validation.add(&objective.store, format!("store `{name}` does not use consensus"));
         }

@@ -6,7 +6,6 @@ mod etcd;
 mod inventories;
 mod jobs;
 mod migrations;
-mod mutual_tls;
 mod nats;
 mod node;
 mod postgres;
@@ -39,7 +38,6 @@ pub fn tests() -> Vec<live_test::Test> {
         redis::tests(),
         tools::tests(),
         services::tests(),
-        mutual_tls::tests(),
         #[cfg(feature = "containers")]
         contained::tests(),
     ])

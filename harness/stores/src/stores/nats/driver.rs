@@ -1,6 +1,7 @@
 //! The driver of JetStream.
 
-use super::{DEFAULT_SYNC_INTERVAL, JetStream, tls};
+use super::{DEFAULT_SYNC_INTERVAL, JetStream};
+use crate::driver::Driver;
 use crate::driver::client::{CONSUMER, ClientSpec, Connection};
 use crate::driver::login::LoginRules;
 use crate::driver::replicated::{LOST_QUORUM, Replicated};
@@ -9,7 +10,6 @@ use crate::driver::setting::{SYNC_INTERVAL, Setting};
 use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
 use crate::driver::tolerance;
-use crate::driver::{Driver, MutualTls, PeerPort};
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::{DurableConsumer, Tolerance};
 use gauntlet_core::contract::Deployment;
@@ -18,9 +18,6 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::container::Container;
 use serde_json::json;
 use std::time::Duration;
-
-/// The usual port of routes between servers.
-const ROUTES: u16 = 6222;
 
 const STATUS: &[StatusQuery] = &[
     StatusQuery::Http("/varz"),
@@ -123,15 +120,5 @@ impl Driver for JetStream {
             ..Setting::new(SYNC_INTERVAL, "sync_interval", expected, DEFAULT_SYNC_INTERVAL, store.durability())
         };
         self.sync_interval.iter().map(setting).collect()
-    }
-
-    fn mutual_tls(&self, _: &Store) -> Option<MutualTls> {
-        let routes = PeerPort {
-            protocol: tls::ROUTES,
-            name: "cluster",
-            usual: (self.servers > 1).then_some(ROUTES),
-            verifies_names: true,
-        };
-        Some(MutualTls { clients: tls::CLIENTS, peers: Some(routes) })
     }
 }

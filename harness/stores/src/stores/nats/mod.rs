@@ -1,6 +1,6 @@
 //! NATS with JetStream.
 //!
-//! - `driver`, `test_data`, [`tls`]: the kind
+//! - `driver`, `test_data`: the kind
 //! - `peers`: replica state as reported by stream leaders
 //! - `status`: the same as the status of a store
 
@@ -13,7 +13,6 @@ mod restore;
 mod status;
 mod survey;
 mod test_data;
-pub mod tls;
 
 pub(super) use needs::needs;
 pub(super) use recognition::recognise;

@@ -1,7 +1,7 @@
 //! The drivers of a Redis Cluster, of Redis with Sentinel and of a single Redis.
 
 use super::survey::RedisSurvey;
-use super::{Cluster, Sentinel, Single, settings, tls};
+use super::{Cluster, Sentinel, Single, settings};
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::login::LoginRules;
 use crate::driver::replicated::Replicated;
@@ -9,7 +9,7 @@ use crate::driver::restore::Restores;
 use crate::driver::setting::Setting;
 use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
-use crate::driver::{Driver, MutualTls, PeerPort, tolerance};
+use crate::driver::{Driver, tolerance};
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::{Persistence, Share, Tolerance};
 use gauntlet_core::contract::Deployment;
@@ -18,9 +18,6 @@ use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
 use gauntlet_core::manifests::container::Container;
 use serde_json::json;
 use std::time::Duration;
-
-/// The bus of a cluster listens this far above the port for clients.
-const BUS_OFFSET: u16 = 10_000;
 
 /// That of `appendfsync everysec`, the default.
 const SYNC_INTERVAL: Duration = Duration::from_secs(1);
@@ -126,16 +123,6 @@ impl Driver for Cluster {
         all
     }
 
-    fn mutual_tls(&self, store: &Store) -> Option<MutualTls> {
-        let bus = PeerPort {
-            protocol: tls::BUS,
-            name: "bus",
-            usual: store.port.value.checked_add(BUS_OFFSET),
-            verifies_names: false,
-        };
-        Some(MutualTls { clients: tls::CLIENTS, peers: Some(bus) })
-    }
-
     fn replicated(&self, deployment: Deployment<'_>, store: &Store) -> Option<&dyn Replicated> {
         let is_promised = deployment.failover(&store.name).is_some_and(|objective| !objective.is_inferred);
         (self.replicas_per_primary > 0 || is_promised).then_some(self)
@@ -170,10 +157,6 @@ impl Driver for Single {
 
     fn settings<'a>(&self, _: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
         settings::append_only_settings(self.append_only, store)
-    }
-
-    fn mutual_tls(&self, _: &Store) -> Option<MutualTls> {
-        Some(MutualTls { clients: tls::CLIENTS, peers: None })
     }
 
     /// The replicas of a listed store are known only as its further members.

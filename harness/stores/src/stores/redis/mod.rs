@@ -1,6 +1,6 @@
 //! Redis and Valkey: as a cluster, with Sentinel, or as a single primary.
 //!
-//! - `driver`, `test_data`, [`tls`]: the three kinds
+//! - `driver`, `test_data`: the three kinds
 //! - `recognition`, `survey`: what manifests and servers show of an inferred one
 //! - [`topology`]: one node's view of its cluster, and what several views agree on
 //! - `live`, `sentinels`: querying the nodes and the Sentinels
@@ -19,7 +19,6 @@ mod settings;
 mod status;
 mod survey;
 mod test_data;
-pub mod tls;
 pub mod topology;
 
 pub(super) use needs::needs;
