@@ -269,14 +269,7 @@ afterBackups:
     judges: [kubernetes.upgrades]
     deadline: 25m
 
-  # These follow the documentation, as the contract has it.
-  - name: procedures.printed
-    summary: >-
-      documented commands are run as they are printed: each succeeds and does what it says, Services answer
-    files: [procedures]
-    needsContract: true
-    deadline: 30m
-
+  # This follows the documentation, as the contract has it.
   - name: troubleshooting.symptoms
     summary: >-
       documented causes produce their symptoms, which clear once the cause is corrected

@@ -26,7 +26,6 @@ macro_rules! disturbances {
 
 disturbances! {
     crate::api_outage::ApiServerStopped,
-    crate::commands::CommandsRun,
     crate::cordon::NodeCordoned,
     crate::cron_job::CronJobStarted,
     crate::cut::FileDamaged,

@@ -7,13 +7,12 @@
 //!   [`replace`], [`release`], [`mistake`], [`upgrade`], [`load`], [`database_migration`],
 //!   [`full_volume`], [`renewal`], [`pause`], [`member_files`],
 //!   [`cron_job`], [`stress`], [`skew`]: the faults; [`followed`]: the target of the last two
-//! - [`commands`], [`small_volume`], [`wipe`]: the disturbances of faults that scenarios implement
+//! - [`small_volume`], [`wipe`]: the disturbances of faults that scenarios implement
 //! - [`rollout_history`]: the revisions that Deployments can roll back to
 //! - `paths`, `dialling`, `successors`: the connections used to prove network faults
 
 pub mod api_outage;
 mod catalog;
-pub mod commands;
 pub mod cordon;
 pub mod cron_job;
 pub mod cut;

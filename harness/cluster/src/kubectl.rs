@@ -3,7 +3,6 @@
 
 use crate::access::Access;
 use crate::api_proxy::{Proxy, Scope};
-use crate::render::kustomize;
 use gauntlet_confinement::Confined;
 use gauntlet_core::Error;
 use gauntlet_core::contract::command::Command;
@@ -40,7 +39,7 @@ impl Kubectl<'_> {
     /// # Errors
     /// `kubectl` is not installed. Invalid input: the command reaches outside of the run.
     pub async fn run(&self, command: &Command, folder: &Path, within: Duration) -> Result<Ended, Error> {
-        let scope = Scope { namespaces: self.namespaces.clone(), nodes: command.nodes().to_vec() };
+        let scope = Scope { namespaces: self.namespaces.clone() };
         let proxy = Proxy::bind(self.access, self.run, self.access.is_shared.then_some(scope)).await?;
         let confined = Confined::new("kubectl").map_err(|error| error.hint("install it, or leave out --no-install"))?;
         let confined = proxy.admit(confined.with_repository())?;
@@ -52,21 +51,6 @@ impl Kubectl<'_> {
         Err(Error::input(format!("`kubectl {command}` reaches outside of the run: {request} was not sent"))
             .hint("on an existing cluster, commands keep to the namespaces and objects that the run has created"))
     }
-}
-
-/// Builds the kustomization in a folder, as `kubectl apply -k` does first, within the limits of a renderer.
-///
-/// # Errors
-/// No process could be started.
-pub async fn build(folder: &Path) -> Result<Ended, Error> {
-    let folder = std::path::absolute(folder).with_context(|| format!("cannot find {}", folder.display()))?;
-    let built = kustomize::confined("kubectl")?.output(["kustomize".as_ref(), folder.as_os_str()]).await?;
-    Ok(match built {
-        Ok(output) => {
-            Ended { exit_code: output.status.code(), output_tail: last_lines(&String::from_utf8_lossy(&output.stderr)) }
-        }
-        Err(exceeded) => Ended { exit_code: None, output_tail: exceeded.to_string() },
-    })
 }
 
 async fn ended(mut command: tokio::process::Command, within: Duration) -> Result<Ended, Error> {

@@ -11,7 +11,7 @@ pub mod chart;
 mod downloads;
 mod git;
 mod helm_charts;
-pub(crate) mod kustomize;
+mod kustomize;
 pub mod mirror;
 pub mod references;
 pub mod tools;

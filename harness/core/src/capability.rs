@@ -52,4 +52,6 @@ pub enum Capability {
     FillVolumes,
     /// Keep pods from reaching hosts outside of the cluster, and let a pod answer for such hosts.
     DivertHosts,
+    /// Run a stand-in under the name of the image that it replaces, with any tag.
+    MapImages,
 }

@@ -68,27 +68,6 @@ impl ScenarioContext {
         Ok(Some(seen))
     }
 
-    /// Runs `work` under a fault that only prepares it, such as the release that a rollback needs. The fault is
-    /// journalled and healed, but it is not under test: it has no control, no phases and no record in the results.
-    /// Returns the proof of its effect; where that is missing, `work` has not run.
-    ///
-    /// # Errors
-    /// As [`ScenarioContext::with_fault`].
-    pub async fn with_preparation<F: Fault>(
-        &self,
-        fault: F,
-        work: impl Future<Output = Result<(), Error>> + Send,
-    ) -> Result<Proof, Error> {
-        self.end_undisturbed().await;
-        let injected = gauntlet_chaos::inject(&self.fault_context, fault).await?;
-        let effect = injected.effect().clone();
-        if matches!(effect, Proof::Shown(_)) {
-            work.await?;
-        }
-        injected.heal().await?;
-        Ok(effect)
-    }
-
     /// Saves the logs that these faults may take with them.
     pub async fn save_endangered_logs(&self, faults: Vec<Arc<dyn Disturbance>>) {
         const AT_ONCE: usize = 8;

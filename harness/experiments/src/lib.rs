@@ -10,7 +10,7 @@
 //! What faults and checks share about one subject:
 //! - [`replacement`]: the differences between two releases
 //! - [`drain`]: quorums and PDBs; `placement`: the nodes whose loss costs most
-//! - [`procedures`], [`troubleshooting`]: the commands and the symptoms that a contract documents
+//! - [`troubleshooting`]: the symptoms that a contract documents
 //! - [`certificate`]: the certificates in Secrets, and the ports that present them
 //! - [`autoscaler`]: HorizontalPodAutoscalers under load
 
@@ -27,7 +27,6 @@ mod lasting_pods;
 mod matching;
 pub mod mistake;
 mod placement;
-pub mod procedures;
 pub mod replacement;
 pub mod schedule;
 pub mod search;
@@ -73,7 +72,6 @@ mod systems {
     const SECTIONS: &[Section] = &[
         gauntlet_stores::stores::SECTION,
         Section::new::<crate::schedule::Schedule>(),
-        Section::new::<crate::procedures::section::Procedure>(),
         Section::new::<crate::troubleshooting::section::Symptom>(),
     ];
 

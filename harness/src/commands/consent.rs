@@ -27,8 +27,6 @@ pub struct Plan<'a> {
     pub copies_keys: bool,
     /// Scenarios by name, and what each does.
     pub scenarios: Vec<(String, &'static str)>,
-    /// The commands of procedures, as printed.
-    pub commands: Vec<String>,
     pub keep: bool,
 }
 
@@ -67,12 +65,6 @@ impl fmt::Display for Plan<'_> {
         writeln!(f, "  run      these scenarios on what it has created, where the cluster supports them:")?;
         for (name, summary) in &self.scenarios {
             writeln!(f, "           {name}: {summary}")?;
-        }
-        if !self.commands.is_empty() {
-            writeln!(f, "  execute  these commands of the contract, confined to those namespaces:")?;
-        }
-        for command in &self.commands {
-            writeln!(f, "           {}", command.replace("\\\n", " ").trim().replace(char::is_control, " "))?;
         }
         let end = if self.keep { "nothing: --keep leaves everything" } else { "everything that it has created" };
         writeln!(f, "  remove   {end}; all of it carries the label {RUN_LABEL}")?;
@@ -151,7 +143,6 @@ mod tests {
             charts: BTreeSet::new(),
             copies_keys: true,
             scenarios: vec![("backup.redis".to_owned(), "every shard is backed up, lost, and restored")],
-            commands: vec!["kubectl delete job init -n shop".to_owned()],
             keep: false,
         }
     }
@@ -167,7 +158,6 @@ mod tests {
             "without a namespace: ClusterRole shop-reader, CustomResourceDefinition x",
             "2 objects: 1 ClusterRole, 1 Deployment",
             "no node (--allow-node-faults",
-            "confined to those namespaces:\n           kubectl delete job init -n shop",
             "also in the shared namespaces: monitoring",
             "private keys, in a Secret in the namespace ingress-nginx",
             "backup.redis: every shard is backed up, lost, and restored",

@@ -71,7 +71,7 @@ impl RunPlan {
     }
 
     /// The user's tests that this shard runs.
-    pub fn planned_tests(&self) -> impl Iterator<Item = &'static Test> {
+    fn planned_tests(&self) -> impl Iterator<Item = &'static Test> {
         let is_planned = |test: &&Test| self.applying().any(|planned| planned.scenario.info().name == test.info().name);
         self.tests.iter().copied().filter(is_planned)
     }

@@ -59,12 +59,11 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     let summary = arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)?;
     let plan = RunPlan::new(&arguments, search, provider.pulls_images()).await?;
     plan.check_host_commands(&arguments)?;
-    let planned_tests: Vec<_> = plan.planned_tests().collect();
     let RunPlan { mut system, scenarios: planned, of_all_shards, tests } = plan;
     let schedule = schedule::schedule(&arguments, provider.as_ref(), &planned, &system)?;
     let accepted = deployment::accepted(&system.contract, &arguments.accept)?;
     let interrupted = interrupt::token()?;
-    let prepared = PreparedRun { arguments: &arguments, system: &system, scenarios: &planned, tests: &planned_tests };
+    let prepared = PreparedRun { arguments: &arguments, system: &system, scenarios: &planned };
     let prepare = async {
         provider.prepare(prepared).await?;
         versions(&system, provider.as_ref()).await

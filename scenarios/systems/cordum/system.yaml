@@ -899,17 +899,16 @@ accepted:
     subject: CordumNATSDown
     reason: the alert always fires, since NATS has no /metrics (finding 17)
     link: FINDINGS.md#finding-17
-  - promise: updates
-    check: procedures.printed/overlay-builds
+  - &overlay-does-not-build
+    promise: updates
+    check: runbook/step-passes
+    subject: run kubectl apply -k ../deploy/k8s/production
     reason: kubectl does not build an overlay that refers to files above its own folder (finding 14)
     link: FINDINGS.md#finding-14
-  - promise: redis.init
-    check: procedures.printed/overlay-builds
-    reason: kubectl does not build an overlay that refers to files above its own folder (finding 14)
-    link: FINDINGS.md#finding-14
+  - {<<: *overlay-does-not-build, promise: redis.init}
   - promise: settings.reload
-    check: procedures.printed/command-works
-    subject: kubectl exec -n cordum deployment/cordum-api-gateway -- redis-cli -h redis -p 6379 DEL cfg:system:default
+    check: runbook/step-passes
+    subject: run sh -c kubectl exec -n cordum deployment/cordum-api-gateway -- redis-cli -h …
     reason: Redis serves neither without TLS nor without a password, and the gateway's real image has no redis-cli (finding 20)
     link: FINDINGS.md#finding-20
   - promise: troubleshooting.api-key
@@ -1415,85 +1414,6 @@ pipelines:
     doneWithin: 30s
     promise: scheduler.locking
     overlays: [base, local, production]
-
-# Rolling Updates begins with other image tags in the overlay: the run puts them there.
-procedures:
-  - says: Rolling Updates
-    commands:
-      - kubectl apply -k deploy/k8s/production
-      - kubectl rollout status deployment/cordum-api-gateway -n cordum
-    expect:
-      rolled-out:
-        - cordum-api-gateway
-        - cordum-scheduler
-        - cordum-safety-kernel
-        - cordum-workflow-engine
-        - cordum-context-engine
-        - cordum-dashboard
-    within: 3m
-    promise: updates
-    overlays: [production]
-  - says: Rollback
-    commands:
-      - kubectl rollout undo deployment/cordum-api-gateway -n cordum
-      - kubectl rollout undo deployment/cordum-scheduler -n cordum
-      - kubectl rollout undo deployment/cordum-safety-kernel -n cordum
-      - kubectl rollout undo deployment/cordum-workflow-engine -n cordum
-      - kubectl rollout undo deployment/cordum-context-engine -n cordum
-      - kubectl rollout undo deployment/cordum-dashboard -n cordum
-    expect:
-      rolled-back:
-        - cordum-api-gateway
-        - cordum-scheduler
-        - cordum-safety-kernel
-        - cordum-workflow-engine
-        - cordum-context-engine
-        - cordum-dashboard
-    within: 3m
-    promise: updates
-    overlays: [production]
-  - says: Re-running
-    commands:
-      - kubectl delete job cordum-redis-cluster-init -n cordum
-      - kubectl apply -k deploy/k8s/production
-    expect: {job-succeeded: cordum-redis-cluster-init}
-    within: 2m
-    promise: redis.init
-    overlays: [production]
-  # Only the last step: the guide prints no complete command to replace the Secret. It restarts no store (finding 48).
-  - says: Certificate Rotation
-    commands: [kubectl rollout restart deployment -n cordum]
-    expect:
-      rolled-out:
-        - cordum-api-gateway
-        - cordum-scheduler
-        - cordum-safety-kernel
-        - cordum-workflow-engine
-        - cordum-context-engine
-        - cordum-dashboard
-    within: 3m
-    promise: certificates.rotation
-    overlays: [production]
-  - says: Force config reload
-    commands: [kubectl exec -n cordum deployment/cordum-api-gateway -- redis-cli -h redis -p 6379 DEL cfg:system:default]
-    expect: {reloaded: cordum-api-gateway}
-    within: 1m
-    promise: settings.reload
-    overlays: [production]
-  # The corrected command (finding 20): in a pod that has redis-cli, with TLS and the password. `-e` fails on an error reply.
-  - says: Force config reload, corrected
-    commands:
-      - |-
-        kubectl exec -n cordum cordum-redis-0 -c redis -- sh -c '. /etc/redis/conf/cli.sh
-        cli -c -e DEL cfg:system:default'
-    # The document has no such command. The configuration must be cached again.
-    shownBy: |-
-      kubectl exec -n cordum cordum-redis-0 -c redis -- sh -c '. /etc/redis/conf/cli.sh
-      cli -c -e GET cfg:system:default'
-    expect: {reloaded: cordum-api-gateway}
-    within: 1m
-    promise: settings.reload
-    overlays: [production]
 
 renewals:
   - {commands: [kubectl rollout restart deployment -n cordum], promise: certificates.rotation, overlays: [production]}

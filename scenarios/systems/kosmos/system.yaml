@@ -459,22 +459,6 @@ endpoints:
     rollouts: {errorsAtMost: 0%, promise: rolling.update}
     overlays: [production, printed, staging]
 
-# Step 3 pipes the installation script of K3s into this shell on the node. That restarts K3s, so the node is restarted in its place.
-procedures:
-  - says: Upgrade Procedure
-    commands:
-      - kubectl cordon node-1
-      - kubectl drain node-1 --ignore-daemonsets --delete-emptydir-data
-      - &upgrade-k3s INSTALL_K3S_VERSION=v1.29.0+k3s1 sh -
-      - kubectl get nodes
-      - kubectl uncordon node-1
-    restartsNode: *upgrade-k3s
-    values: {node-1: each-node}
-    expect: drained
-    within: 2m
-    promise: upgrade
-    overlays: [production, printed, canary]
-
 # Assertions that fit no other table.
 objects:
   # What the ServiceMonitor needs of the Service of each agent.

@@ -52,7 +52,7 @@ impl HostCommand<'_> {
     /// # Errors
     /// The program cannot be started, or the cluster does not answer.
     pub async fn run(&self, program: &str, arguments: &[String], within: Duration) -> Result<Ended, Error> {
-        let scope = Scope { namespaces: self.namespaces.clone(), nodes: vec![] };
+        let scope = Scope { namespaces: self.namespaces.clone() };
         let proxy = Proxy::bind(self.access, self.run, self.access.is_shared.then_some(scope)).await?;
         let ports = ServicePorts::bind(self.access, &self.namespaces, self.namespace).await?;
         let doing = || "cannot write a kubeconfig for the command";

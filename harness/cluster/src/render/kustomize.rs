@@ -37,7 +37,7 @@ pub(super) async fn build(
 }
 
 /// Kustomize, or kubectl, which reads the repository and fetches remote bases.
-pub(crate) fn confined(program: &str) -> Result<Confined, Error> {
+fn confined(program: &str) -> Result<Confined, Error> {
     git::with_git(Confined::new(program)?.with_repository().with_downloads())
 }
 

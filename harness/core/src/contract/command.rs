@@ -1,7 +1,6 @@
 //! The `kubectl` commands that a contract may have. Subcommands and options are allowed by name, so that a command
 //! cannot choose a cluster or credentials, start a program, or use a file outside of the contract's folder.
 
-use std::collections::BTreeSet;
 use std::path::{Component, Path};
 
 /// Subcommands that only send requests to the API, and do so whatever follows them.
@@ -30,16 +29,11 @@ const VALUED: &str = "cluster-ip clusterrole container cpu cpu-percent current-r
                       timeout to-revision type types verb";
 
 /// Options whose value is a file or a folder.
-const FILES: &str = "cert filename from-env-file from-file key kustomize patch-file";
+const FILES: &str = "cert filename from-env-file from-file key patch-file";
 
 /// Options that choose a cluster or a user.
 const CONNECTION: &str = "as as-group as-uid certificate-authority client-certificate client-key cluster context \
     insecure-skip-tls-verify kubeconfig password server tls-server-name token user username";
-
-/// Kinds without a namespace that other users of a cluster depend on, by the names that `kubectl` has for them.
-const CLUSTER_WIDE: &str = "apiservice clusterrole clusterrolebinding crd customresourcedefinition ingressclass \
-    mutatingwebhookconfiguration namespace no node ns persistentvolume priorityclass pv sc storageclass \
-    validatingwebhookconfiguration";
 
 /// A command that is allowed in a contract.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -142,10 +136,6 @@ impl Command {
         if let Some(format) = self.values("output").find(reads_file) {
             return Err(format!("the output format `{format}` reads a file"));
         }
-        // `kubectl` would build it without limits, and start git for a remote base. For `apply`, a run builds it.
-        if self.values("kustomize").next().is_some() && self.verb() != "apply" {
-            return Err("only `kubectl apply` may have `-k`".to_owned());
-        }
         let is_below = |file: &&str| {
             let mut parts = Path::new(file).components();
             !file.contains([':', '"']) && parts.all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
@@ -163,52 +153,10 @@ impl Command {
     }
 
     /// The files and folders that it reads, relative to the folder in which it runs.
-    pub fn files(&self) -> impl Iterator<Item = &str> {
+    fn files(&self) -> impl Iterator<Item = &str> {
         let values = self.options.iter().filter(|(name, _)| has(FILES, name));
         // A value may be a list, and a file for a ConfigMap may follow its key.
         values.flat_map(|(_, value)| value.split([',', '=']))
-    }
-
-    /// The kustomization that `kubectl apply -k` applies.
-    pub fn applied_folder(&self) -> Option<&str> {
-        self.values("kustomize").last()
-    }
-
-    /// The nodes that it cordons, drains or uncordons.
-    pub fn nodes(&self) -> &[String] {
-        if ["cordon", "drain", "uncordon"].contains(&self.verb()) { &self.operands[1..] } else { &[] }
-    }
-
-    /// How it would reach beyond these namespaces and nodes, as far as its text shows that.
-    pub fn reach_beyond(&self, namespaces: &BTreeSet<String>, nodes: &[String]) -> Option<String> {
-        if let Some(other) = self.values("namespace").find(|name| !namespaces.contains(*name)) {
-            return Some(format!("the namespace {other} is not one of the run's"));
-        }
-        if self.values("all-namespaces").next().is_some() {
-            return Some("it is for all namespaces".to_owned());
-        }
-        let subject = match self.verb() {
-            "cordon" | "drain" | "uncordon" => {
-                let is_chosen = !self.nodes().is_empty() && self.nodes().iter().all(|node| nodes.contains(node));
-                return (!is_chosen).then(|| "it names a node that is not a placeholder under `values`".to_owned());
-            }
-            "api-resources" | "api-versions" | "explain" | "version" => return None,
-            "rollout" | "set" => self.operands.get(2),
-            _ => self.operands.get(1),
-        };
-        let kind = subject.and_then(|subject| subject.split(['/', '.', ',']).next()).unwrap_or_default().to_lowercase();
-        let kind = [&kind, kind.trim_end_matches('s'), kind.trim_end_matches("es")]
-            .into_iter()
-            .find(|it| has(CLUSTER_WIDE, it));
-        // A description of a node lists the pods of all namespaces.
-        let is_reading = ["get", "top", "wait"].contains(&self.verb());
-        let is_placed = self.values("namespace").next().is_some() || self.files().next().is_some();
-        match kind {
-            Some("no" | "node") if is_reading => None,
-            Some(kind) => Some(format!("a {kind} belongs to the whole cluster")),
-            None if is_placed => None,
-            None => Some("it names no namespace, and `default` is not one of the run's".to_owned()),
-        }
     }
 }
 
@@ -227,7 +175,6 @@ fn long_name(letter: char, verb: &str) -> Option<&'static str> {
         ('e', _) => "env",
         ('f', _) => "filename",
         ('i', _) => "stdin",
-        ('k', _) => "kustomize",
         ('l', _) => "selector",
         ('n', _) => "namespace",
         ('o', _) => "output",
@@ -286,47 +233,12 @@ mod tests {
             ("kubectl get pods -o go-template-file=/etc/shadow", "reads a file"),
             ("kubectl get secret a -o yaml | kubectl apply -f -", "needs a shell"),
             ("kubectl exec web -- psql $DATABASE_URL", "needs a shell"),
-            ("kubectl get -k deploy", "only `kubectl apply`"),
+            ("kubectl apply -k deploy", "`-k` is not allowed"),
             ("kubectl get 'pods", "unterminated quote"),
             ("rm -r /", "does not begin with `kubectl`"),
         ] {
             let found = Command::parse(text).unwrap_err();
             assert!(found.contains(why), "{text}: {found}");
-        }
-    }
-
-    #[test]
-    fn the_applied_folder_is_that_of_the_option() {
-        for (text, expected) in [
-            ("kubectl apply -k deploy/production", Some("deploy/production")),
-            ("kubectl -n shop apply --kustomize=deploy", Some("deploy")),
-            ("kubectl apply -f web.yaml", None),
-        ] {
-            assert_eq!(Command::parse(text).unwrap().applied_folder(), expected, "{text}");
-        }
-    }
-
-    #[test]
-    fn other_namespaces_and_nodes_are_beyond_a_run() {
-        let namespaces = ["shop".to_owned()].into();
-        let nodes = ["a".to_owned()];
-        for (text, is_beyond) in [
-            ("kubectl delete configmap cache -n shop", false),
-            ("kubectl apply -k deploy", false),
-            ("kubectl get nodes", false),
-            ("kubectl drain a --ignore-daemonsets", false),
-            ("kubectl delete configmap cache", true),
-            ("kubectl delete configmap cache -n shop -n market", true),
-            ("kubectl get pods -A", true),
-            ("kubectl delete ns/market -n shop", true),
-            ("kubectl delete storageclasses.storage.k8s.io fast -n shop", true),
-            ("kubectl label nodes a zone=b -n shop", true),
-            ("kubectl drain b", true),
-            ("kubectl describe nodes", true),
-            ("kubectl cordon -l zone=b", true),
-        ] {
-            let found = Command::parse(text).unwrap().reach_beyond(&namespaces, &nodes);
-            assert_eq!(found.is_some(), is_beyond, "{text}: {found:?}");
         }
     }
 }

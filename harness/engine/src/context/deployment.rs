@@ -168,13 +168,6 @@ impl DeploymentContext {
         &self.release.system.folder
     }
 
-    /// The mutant's folder, if one is deployed in place of the overlay at `path`, which is relative to the contract.
-    pub fn mutant_of(&self, path: &str) -> Option<&Path> {
-        let system = &self.release.system;
-        let is_overlay = system.deployment().is_some_and(|it| it.overlay.path.value == path);
-        system.mutant.as_deref().filter(|_| is_overlay)
-    }
-
     /// The file or directory of the overlay, or of the mutant that is deployed in its place.
     pub fn manifests_path(&self) -> PathBuf {
         let system = &self.release.system;

@@ -32,7 +32,6 @@ const FILES: &[(&str, &str)] = files![
     "power-loss",
     "primary-partition",
     "primary-replacement",
-    "procedures",
     "quorum-drain",
     "quorum-loss",
     "reapply",

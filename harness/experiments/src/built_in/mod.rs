@@ -7,7 +7,6 @@ mod promises;
 use crate::certificate::section::Renewal;
 use crate::drain::member_down::replicated_sets;
 use crate::experiment::file;
-use crate::procedures::section::Procedure;
 use crate::schedule::{Fault, Feature, Placeholder, Schedule, SetUp, Step, StepCheck, Target};
 use crate::troubleshooting::section::Symptom;
 use futures::future::BoxFuture;
@@ -77,10 +76,6 @@ impl BuiltIn {
         self.entries.iter().flat_map(Schedule::faults).any(is_wanted)
     }
 
-    fn runs_procedures(&self) -> bool {
-        self.has_fault(|fault| matches!(fault, Fault::RunProcedures))
-    }
-
     fn follows_renewals(&self) -> bool {
         self.steps().any(|step| step.has(StepCheck::NewCertificateServed))
     }
@@ -147,12 +142,11 @@ impl Scenario for BuiltIn {
 
     fn section(&self) -> Option<Section> {
         let renewals = self.follows_renewals().then(Section::new::<Renewal>);
-        let procedures = self.runs_procedures().then(Section::new::<Procedure>);
-        renewals.or(procedures).or(self.has(Placeholder::Symptoms).then(Section::new::<Symptom>))
+        renewals.or(self.has(Placeholder::Symptoms).then(Section::new::<Symptom>))
     }
 
     fn tools(&self) -> &'static [Tool] {
-        if self.follows_renewals() || self.runs_procedures() { &[Tool::Kubectl] } else { &[] }
+        if self.follows_renewals() { &[Tool::Kubectl] } else { &[] }
     }
 
     fn further_needs(&self, deployment: Deployment<'_>) -> Vec<Capability> {
@@ -161,10 +155,7 @@ impl Scenario for BuiltIn {
         taken.flat_map(|step| &step.faults).filter_map(|timed| timed.fault.needs()).collect()
     }
 
-    fn needs_second_node(&self, deployment: Deployment<'_>) -> bool {
-        if self.runs_procedures() {
-            return deployment.entries::<Procedure>().any(Procedure::needs_node);
-        }
+    fn needs_second_node(&self, _: Deployment<'_>) -> bool {
         let names_node = |target: &Target| matches!(target, Target::Node(_));
         self.moving_faults().any(|fault| matches!(fault, Fault::StopNodeOf(_)) || fault.targets().any(names_node))
     }

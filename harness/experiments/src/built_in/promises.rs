@@ -9,7 +9,6 @@ use crate::experiment::checks::drains;
 use crate::experiment::checks::helm::NoChart;
 use crate::experiment::placeholders::{NoWorkersPromised, NothingWrites};
 use crate::lasting_pods::has_lasting_pods;
-use crate::procedures::section::Procedure;
 use crate::schedule::{ExperimentCheck, Fault, Placeholder, Schedule};
 use crate::troubleshooting::section::Symptom;
 use gauntlet_core::contract::Deployment;
@@ -23,7 +22,6 @@ use gauntlet_stores::driver;
 findings! {
     NoQuorumToKeep = "no-quorum-to-keep" => "it has no quorum and no disruption budget";
     NoDurableStore = "no-durable-store" => "this overlay has no store that has to write to disk";
-    NoProceduresPromised = "no-procedures-promised" => "the contract lists no `procedures`";
     NoTroubleshootingPromised = "no-troubleshooting-promised" => "the contract lists no symptoms with their causes";
     NoMigrationsPromised = "no-migrations-promised" => "the contract has no `migrations` to this overlay";
     NoDeployment = "no-deployment" => "it has no Deployment";
@@ -51,9 +49,6 @@ pub fn of<'a>(deployment: Deployment<'a>, entry: &Schedule) -> Promises<'a> {
         (Fault::ModerateCpuLoad(_), _) => autoscaler::promises(deployment, expectation::SCALES_DOWN, "scaleDown"),
         (Fault::RenewCertificate(_), _) => Ok(ids(deployment.entries::<Renewal>().map(|entry| &entry.promise))),
         (Fault::FillVolumesOf(_), _) => has_writers(deployment).map(|()| of_records()),
-        (Fault::RunProcedures, _) => {
-            at_least_one(deployment.entries::<Procedure>().map(|entry| &entry.promise), NoProceduresPromised)
-        }
         (Fault::CauseOf(_), _) => {
             at_least_one(deployment.entries::<Symptom>().map(|entry| &entry.promise), NoTroubleshootingPromised)
         }

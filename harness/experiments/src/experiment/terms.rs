@@ -30,8 +30,6 @@ const RENEWED: Situation =
 const WORKERS_KILLED: Situation =
     Situation::unplanned("workers-killed", "while workers are killed", "after the loss of workers");
 const ROLLED_BACK: Situation = Situation::planned("rolled-back", "during `helm rollback`", "after `helm rollback`");
-const PROCEDURES_FOLLOWED: Situation =
-    Situation::planned("procedures-followed", "while documented commands are run", "after the documented commands");
 const POWER_CUT: Situation = Situation::unplanned("power-cut", "after a power cut", "after a power cut");
 
 pub struct Terms {
@@ -113,7 +111,6 @@ pub(super) fn situation(step: &Step, placeholder: Option<&Placeholder>) -> Optio
         (Fault::Reapply, _) => REAPPLIED,
         (Fault::Upgrade | Fault::Migrate, _) => Situation::Upgraded,
         (Fault::HelmRollback, _) => ROLLED_BACK,
-        (Fault::RunProcedures, _) => PROCEDURES_FOLLOWED,
         (Fault::CauseOf(symptom), _) => Situation::described(
             "symptom-caused",
             format!("while the cause of `{symptom}` is in place"),

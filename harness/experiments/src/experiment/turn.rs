@@ -155,7 +155,7 @@ impl Turn<'_> {
                 break;
             }
         }
-        // The healing may undo what keeps a client from being served, for example the commands of a procedure.
+        // The healing may undo what keeps a client from being served.
         let precedes_healing = self.awaits_steady() && !self.has_ended_steady();
         if precedes_healing && checks.may_recover() && !self.stage.fleet.has_recovered().await? {
             checks.fail();

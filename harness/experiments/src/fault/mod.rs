@@ -31,7 +31,6 @@ pub use target::{Target, Targets};
 
 use crate::autoscaler::{load, measured, scale_down, thresholds};
 use crate::certificate;
-use crate::procedures::Commands;
 use crate::replacement::migration::MigrationSteps;
 use gauntlet_chaos::api_outage::ApiOutage;
 use gauntlet_chaos::cron_job::StartCronJob;
@@ -160,9 +159,6 @@ faults! {
     /// Lets the database migrations of a new release fail halfway.
     FailMigrations: OTHER
         => Injection::of(releases::failing_migrations(ctx));
-    /// Runs the commands in `procedures` of the contract, and checks their effects. Healing reverts them.
-    RunProcedures: OTHER.needs(Capability::DrainNodes)
-        => Injection::of([Commands::new(ctx).await?]);
     /// Starts a Job from this CronJob, and waits for its end.
     StartCronJob(name: String): OTHER.at_once().needs(StartCronJob::NEEDS)
         => jobs::started(ctx, name)?;

@@ -8,7 +8,6 @@ use super::step::Step;
 use super::timing::{Condition, TimedFault};
 use crate::fault::Target;
 use crate::fault::{Calls, CallsAre, Fault};
-use crate::procedures::section::Procedure;
 use crate::troubleshooting::section::Symptom;
 use gauntlet_core::Contract;
 use gauntlet_core::contract::check::Validation;
@@ -37,7 +36,6 @@ pub fn check(step: &Step, validation: &mut Validation<'_>) {
 fn lacking_in_contract(contract: &Contract, fault: &Fault) -> Option<String> {
     let is_listed = |words: &str| contract.entries::<Symptom>().iter().any(|entry| entry.symptom.value == words);
     let lack = match fault {
-        Fault::RunProcedures if contract.entries::<Procedure>().is_empty() => "`procedures`".to_owned(),
         Fault::Migrate if contract.migrations.is_empty() => "`migrations`".to_owned(),
         Fault::CauseOf(_) if contract.entries::<Symptom>().is_empty() => "`troubleshooting`".to_owned(),
         Fault::CauseOf(words) if words != "$each" && !is_listed(words) => {

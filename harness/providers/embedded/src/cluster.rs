@@ -226,7 +226,12 @@ impl Cluster for Running {
         let of_nodes = [HoldContainer, StopNode, LoseUnsynced, DrainNodes, ShapeNetwork, DelayTraffic, EnforcePolicies];
         let others = [StopApi, EnterPods, LoadPods, RestoreData, MeasureProcessors, MakeVolumes, FillVolumes];
         let with_cgroups = self.info.enforces_limits.then_some(Capability::StressContainer);
-        of_nodes.into_iter().chain(others).chain([Capability::DivertHosts]).chain(with_cgroups).collect()
+        of_nodes
+            .into_iter()
+            .chain(others)
+            .chain([Capability::DivertHosts, Capability::MapImages])
+            .chain(with_cgroups)
+            .collect()
     }
 
     fn missing_reason(&self, capability: Capability) -> Option<String> {

@@ -9,15 +9,12 @@ use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::chart::Package;
 use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::ownership;
-use gauntlet_cluster::render;
 use gauntlet_core::Error;
 use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_engine::folder::RunRecord;
 use gauntlet_engine::plan::{self as engine_plan, Planned};
 use gauntlet_engine::retained;
 use gauntlet_engine::system::System;
-use gauntlet_experiments::procedures::section::Procedure;
-use gauntlet_experiments::schedule::{Fault, Schedule};
 use gauntlet_provider_embedded::default_state_dir;
 use gauntlet_provider_kubeconfig::{Kubeconfig, default_file};
 use serde_json::Value;
@@ -66,9 +63,7 @@ impl CommandLineProvider for Kubeconfig {
             return Err(Error::input(message)
                 .hint("name a new namespace: --namespace, or `namespace` in the contract's overlay"));
         }
-        let plan = plan(self, run, &objects);
-        procedures(run).try_for_each(|procedure| check_confined(procedure, &plan.namespaces, run.system))?;
-        consent::confirm(plan, run.arguments.cluster.yes)
+        consent::confirm(plan(self, run, &objects), run.arguments.cluster.yes)
     }
 
     /// Skips runs that are alive on this machine. Only the user can know whether runs on other machines are alive.
@@ -101,7 +96,7 @@ impl CommandLineProvider for Kubeconfig {
 
 /// What a run will do to a cluster that has other users.
 fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value]) -> consent::Plan<'a> {
-    let PreparedRun { arguments, system, scenarios, .. } = run;
+    let PreparedRun { arguments, system, scenarios } = run;
     let prerequisites = &system.contract.prerequisites;
     let deployment = system.deployment();
     let applies = |planned: &Planned| {
@@ -132,7 +127,6 @@ fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value])
             .iter()
             .map(|planned| (planned.scenario.info().name.to_owned(), planned.scenario.info().summary))
             .collect(),
-        commands: procedures(run).flat_map(Procedure::printed).map(|command| command.value.clone()).collect(),
         keep: arguments.keep.is_some(),
     }
 }
@@ -140,41 +134,6 @@ fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value])
 /// The charts of a system and of its previous release.
 fn charts(system: &System) -> impl Iterator<Item = &Package> {
     std::iter::once(system).chain(system.previous.as_deref()).flat_map(System::charts)
-}
-
-/// The procedures whose commands the run executes.
-fn procedures(run: PreparedRun<'_>) -> impl Iterator<Item = &Procedure> {
-    let has_scenario = |name: &str| run.scenarios.iter().any(|planned| planned.scenario.info().name == name);
-    let mut own_faults = run.tests.iter().flat_map(|test| &test.entries).flat_map(Schedule::faults);
-    let are_run = has_scenario("procedures.printed") || own_faults.any(|fault| matches!(fault, Fault::RunProcedures));
-    run.system.deployment().filter(|_| are_run).into_iter().flat_map(|deployment| deployment.entries::<Procedure>())
-}
-
-/// Refuses commands whose text shows that they reach outside of the run. The others are confined when they run.
-fn check_confined(procedure: &Procedure, namespaces: &BTreeSet<String>, system: &System) -> Result<(), Error> {
-    // No node can have this name.
-    const CHOSEN: &str = "CHOSEN";
-    for printed in procedure.printed() {
-        let command = procedure.command(printed, |_| CHOSEN.to_owned()).map_err(Error::input)?;
-        // The command itself reports a file that is not a manifest.
-        let objects =
-            command.files().flat_map(|file| render::read(&system.folder.join(file))).flat_map(|it| it.objects);
-        let foreign = objects
-            .filter_map(|it| Some(it["metadata"]["namespace"].as_str()?.to_owned()))
-            .find(|it| !namespaces.contains(it));
-        let foreign = foreign
-            .filter(|_| command.applied_folder().is_none())
-            .map(|it| format!("its file has an object in the namespace {it}"));
-        if let Some(why) = command.reach_beyond(namespaces, &[CHOSEN.to_owned()]).or(foreign) {
-            let line = printed.line;
-            let printed = printed.trim();
-            return Err(Error::input(format!(
-                "line {line} of the contract: `{printed}` reaches outside of the run: {why}"
-            ))
-            .hint("correct the command, use a cluster of the run's own, or add --skip procedures.printed"));
-        }
-    }
-    Ok(())
 }
 
 /// Every object that the run may apply, once: those of the overlay, of the release before it, and of migration steps.

@@ -40,8 +40,6 @@ pub struct PreparedRun<'a> {
     pub arguments: &'a RunArgs,
     pub system: &'a System,
     pub scenarios: &'a [Planned],
-    /// The user's tests among them.
-    pub tests: &'a [&'static gauntlet_experiments::custom::Test],
 }
 
 /// Provider-specific options.

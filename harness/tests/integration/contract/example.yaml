@@ -63,12 +63,6 @@ backups:
     restore:
       - run-job: {from: db-backup, env: {RESTORE: "db-{time}.snapshot"}}
 
-procedures:
-  - says: Restart the shop
-    commands: [kubectl rollout restart deployment/web -n shop]
-    expect: {rolled-out: [web]}
-    promise: availability
-
 troubleshooting:
   - {symptom: A node is not ready, seen: node-not-ready, promise: availability}
 
@@ -164,7 +158,6 @@ experiments:
       - faults: [{bad-release: {of: web, defect: image}}]
       - faults: [{fail-migrations, for: 30s}]
       - faults: [reapply, {helm-rollback}]
-      - faults: [{run-procedures}]
       - faults: [{api-outage, id: a, for: 30s}, {api-outage-after-kill: web, after: {ended: a}}]
     promise: availability
     overlays: [production]

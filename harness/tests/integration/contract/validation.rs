@@ -137,18 +137,6 @@ fn mistakes_are_located_and_explained() {
     }
 }
 
-fn procedures_that_cannot_be_tested_are_refused() {
-    let kosmos = include_str!("../../../../scenarios/systems/kosmos/system.yaml");
-    for (from, to, expected) in [
-        ("{node-1: each-node}", "{node-1: each-node, nodes: node}", "both `node` and `each-node`"),
-        ("expect: drained", "expect: {reloaded: hermes}", "`each-node` is for procedures with"),
-    ] {
-        let problems =
-            gauntlet_scenarios::registry::parse("system.yaml", &kosmos.replacen(from, to, 1)).unwrap_err().to_string();
-        assert!(problems.contains(expected), "{problems}");
-    }
-}
-
 fn stand_ins_and_volumes_that_cannot_be_tested_are_refused() {
     let volundr = include_str!("../../../../scenarios/systems/volundr/system.yaml");
     let kosmos = include_str!("../../../../scenarios/systems/kosmos/system.yaml");
@@ -204,7 +192,6 @@ pub fn tests() -> Vec<live_test::Test> {
         document_anchor_must_be_a_fragment_of_a_known_url,
         overlays_resolve_what_they_override_and_leave_out,
         mistakes_are_located_and_explained,
-        procedures_that_cannot_be_tested_are_refused,
         stand_ins_and_volumes_that_cannot_be_tested_are_refused,
         dangling_reference_is_reported_with_its_position,
         every_mistake_is_reported_at_once,

@@ -156,7 +156,7 @@ fn runs_leave_an_existing_cluster_as_they_found_it() {
     a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up(&cluster);
     without_an_image_for_the_agent_nothing_is_created(&cluster);
     orphans_of_a_killed_run_are_found_by_label(&cluster);
-    super::procedures::commands_are_shown_first_and_keep_to_the_namespaces_of_the_run(&cluster);
+    super::host_commands::commands_keep_to_the_namespaces_of_the_run(&cluster);
     other_users_do_not_list_running_clusters_as_dead(&cluster);
     kubectl_applies_lists_and_talks_to_containers_over_pipes_and_terminals(&cluster);
 }

@@ -3,7 +3,6 @@
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
 use crate::fault::Fault;
-use crate::procedures::NodesStay;
 use crate::troubleshooting::controller::Controller;
 use crate::troubleshooting::groups::groups;
 use crate::troubleshooting::probe::SymptomProbe;
@@ -24,6 +23,7 @@ check_kinds! {
 }
 
 findings! {
+    NodesStay = "nodes-stay" => "nodes of this cluster cannot be stopped";
     SymptomBefore { state: String } = "symptom-before" => format!("the symptom appears without its cause: {state}");
     NoCpuUsage { message: String } = "no-cpu-usage" => format!("CPU usage is not known: {message}");
 }

@@ -97,6 +97,7 @@ pub fn for_capability(capability: Capability) -> BTreeSet<Need> {
         | Capability::StressContainer
         | Capability::FillVolumes
         | Capability::DivertHosts
+        | Capability::MapImages
         | Capability::StopApi
         | Capability::EnforcePolicies
         | Capability::LoadPods

@@ -5,7 +5,7 @@ metadata:
   name: gateways-at-once
   annotations:
     gauntlet.test/breaks: kubernetes.keeps-serving
-    gauntlet.test/check: procedures.printed/always-a-pod
+    gauntlet.test/check: runbook/always-a-pod
 resources:
   - ../../../deploy/k8s/production
 patches:

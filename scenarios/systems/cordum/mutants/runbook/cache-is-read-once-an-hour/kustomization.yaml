@@ -5,7 +5,7 @@ metadata:
   name: cache-is-read-once-an-hour
   annotations:
     gauntlet.test/breaks: settings.reload
-    gauntlet.test/check: procedures.printed/procedure-works
+    gauntlet.test/check: runbook/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: more-memory-is-refused
   annotations:
     gauntlet.test/breaks: troubleshooting.memory
-    gauntlet.test/check: procedures.printed/procedure-works
+    gauntlet.test/check: runbook/step-passes
 resources:
   - ../../../deploy/production
   - limits.yaml

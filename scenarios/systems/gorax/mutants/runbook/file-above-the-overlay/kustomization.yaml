@@ -6,7 +6,7 @@ metadata:
   name: file-above-the-overlay
   annotations:
     gauntlet.test/breaks: updates
-    gauntlet.test/check: procedures.printed/overlay-builds
+    gauntlet.test/check: runbook/step-passes
     gauntlet.test/overlay: staging
     gauntlet.test/load-restrictor: LoadRestrictionsNone
 namespace: gorax-staging

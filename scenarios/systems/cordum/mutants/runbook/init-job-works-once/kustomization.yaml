@@ -5,7 +5,7 @@ metadata:
   name: init-job-works-once
   annotations:
     gauntlet.test/breaks: redis.init
-    gauntlet.test/check: procedures.printed/procedure-works
+    gauntlet.test/check: runbook/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

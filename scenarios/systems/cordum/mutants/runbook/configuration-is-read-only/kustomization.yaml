@@ -5,7 +5,7 @@ metadata:
   name: configuration-is-read-only
   annotations:
     gauntlet.test/breaks: settings.reload
-    gauntlet.test/check: procedures.printed/command-works
+    gauntlet.test/check: runbook/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

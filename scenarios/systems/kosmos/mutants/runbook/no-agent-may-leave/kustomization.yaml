@@ -5,7 +5,7 @@ metadata:
   name: no-agent-may-leave
   annotations:
     gauntlet.test/breaks: upgrade
-    gauntlet.test/check: procedures.printed/command-works
+    gauntlet.test/check: runbook/step-passes
 resources:
   - ../../../deploy/production
 patches:

@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: no-pod-may-leave
   annotations:
-    gauntlet.test/check: procedures.printed/command-works
+    gauntlet.test/check: runbook/step-passes
 resources:
   - ../../../deploy/production
 patches:

@@ -1,0 +1,34 @@
+//! The commands of a test stay inside of the run, on a cluster that has other users.
+
+use crate::support::elsewhere::Elsewhere;
+
+const SHOP: &str = "
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web, namespace: shop}
+spec:
+  selector: {matchLabels: {app: web}}
+  template:
+    metadata: {labels: {app: web}}
+    spec: {terminationGracePeriodSeconds: 1, containers: [{name: web, image: busybox, command: [sleep, 1d]}]}
+";
+
+const FOREIGN: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: precious, namespace: default}";
+
+const TEST: &str = "
+steps:
+  - run: {command: [kubectl, exec, deploy/web, --, 'true']}
+  - run:
+      command: [kubectl, delete, configmap, precious, -n, default]
+      expect: {exitCode: 1, stderr: {$contains: outside of the run}}
+";
+
+pub fn commands_keep_to_the_namespaces_of_the_run(cluster: &Elsewhere) {
+    cluster.kubectl_reading(FOREIGN, &["create", "--filename", "-"]);
+    for (file, text) in [("shop.yaml", SHOP), ("commands.yaml", TEST)] {
+        std::fs::write(cluster.place.path(file), text).unwrap();
+    }
+    let ended = cluster.run("run", &["shop.yaml", "--schedule", "commands.yaml", "--allow-run", "--yes"]);
+    assert!(ended.code == 0 && ended.stdout.contains("1 passed"), "{}\n{}{}", ended.code, ended.stdout, ended.stderr);
+    cluster.kubectl(&["--namespace", "default", "get", "configmap", "precious"]);
+}
