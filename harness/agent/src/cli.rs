@@ -117,7 +117,7 @@ async fn run(command: Command) -> Result<ExitCode> {
         Command::Store(command) => stores::run(command).await.map(|()| ExitCode::SUCCESS),
         Command::Nats(args) => nats_cli::run(*args).await.map(|()| ExitCode::SUCCESS),
         Command::Idle(args) => idle::run(args).await.map(|()| ExitCode::SUCCESS),
-        Command::Dataset(command) => dataset::run(command).await.map(|()| ExitCode::SUCCESS),
+        Command::Dataset(command) => dataset::run(command).map(|()| ExitCode::SUCCESS),
         Command::Unsynced(args) => unsynced::run(args).await.map(|()| ExitCode::SUCCESS),
         Command::Node(command) => node::run(command).await.map(|()| ExitCode::SUCCESS),
         Command::Probe(args) => output::json(&probe::probe(&args).await).map(|()| ExitCode::SUCCESS),

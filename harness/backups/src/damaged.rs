@@ -18,14 +18,14 @@ check_kinds! {
         "a restore of {subject} reported success from an empty file";
     pub INCOMPLETE_BACKUP_REPORTED = "incomplete-backup-reported", "no incomplete backup reports success{during}",
         "a backup of {subject} could not save everything{during}, and still {finding}";
-    pub INTACT_BACKUP_RESTORES = "intact-backup-restores", "the backup is restored once its file is complete again";
-    pub TRUNCATED_BACKUP_REFUSED = "truncated-backup-refused",
+    INTACT_BACKUP_RESTORES = "intact-backup-restores", "the backup is restored once its file is complete again";
+    TRUNCATED_BACKUP_REFUSED = "truncated-backup-refused",
         "a restore from a truncated file does not report success",
         "a restore of {subject} reported success without all of its backup: {finding}";
 }
 
 findings! {
-    pub RestoredDamaged { file: String, damage: Damage } = "restored-damaged"
+    RestoredDamaged { file: String, damage: Damage } = "restored-damaged"
         => format!("it reported success {}", despite(file, *damage));
     pub BackupsRestored = "backups-restored" => "everything was restored from the same backups without damage";
 }

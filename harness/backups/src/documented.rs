@@ -3,7 +3,7 @@
 
 use super::comparison::{DATA_RESTORED, Restored, is_restored};
 use super::dataset::TestDataset;
-use super::faulty::{checks as job_checks, trial::attempt};
+use super::incomplete::{attempt, incomplete, named_like_backups};
 use super::procedure::{Backups, Round};
 use super::records::RecordsBefore;
 use super::restore;
@@ -162,8 +162,8 @@ impl<'a> Backups<'a> for Documented<'a> {
 
     async fn take_without_servers(&self, _: &Store, check: &Check) -> Result<bool, Error> {
         let (ended, entries) = attempt(self.ctx, self.target, &format!("gauntlet-{}-outage", self.ctx.slug())).await?;
-        let left = job_checks::named_like_backups(&self.target.patterns(), &entries);
-        let result = job_checks::incomplete(check, ended.as_ref(), Ok(left), self.target.backup.within.0);
+        let left = named_like_backups(&self.target.patterns(), &entries);
+        let result = incomplete(check, ended.as_ref(), Ok(left), self.target.backup.within.0);
         let has_failed_openly = !result.is_broken();
         self.ctx.record(result);
         Ok(has_failed_openly)

@@ -10,7 +10,7 @@
 //! - [`take`]: runs its Job and lists its files; [`names`]: the timestamps in their names
 //! - [`dataset`]: its test dataset; [`wipe`]: deletes all data; [`settling`]: waits until restored data is final
 //! - `restore`: its documented restore; `damaged`: restores from damaged files, which must fail
-//! - [`faulty`]: the scenario `backup.faulty`
+//! - `incomplete`: a Job that cannot save everything, which must fail
 //! - [`steps`]: runs the steps of a documented restore or migration; [`job_end`]: waits for the end of a Job
 
 mod archive;
@@ -19,7 +19,7 @@ pub mod comparison;
 mod damaged;
 pub mod dataset;
 mod documented;
-pub mod faulty;
+mod incomplete;
 pub mod job_end;
 mod kinds;
 pub mod names;
@@ -35,7 +35,6 @@ mod survival;
 pub mod take;
 pub mod wipe;
 
-pub use faulty::BackupFaulty;
 pub use kinds::OF_STORES;
 pub use observed::{BackupJobs, active_backups, suspend_schedules};
 

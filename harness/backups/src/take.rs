@@ -32,7 +32,7 @@ check_kinds! {
 }
 
 findings! {
-    pub BackupFiles { time: Option<String>, expected: Vec<String>, found: Vec<String> } = "backup-files" => match time {
+    BackupFiles { time: Option<String>, expected: Vec<String>, found: Vec<String> } = "backup-files" => match time {
         Some(time) => format!("the files from {time}"),
         None => {
             let found = if found.is_empty() { "no files at all".to_owned() } else { words::list(found) };

@@ -44,7 +44,6 @@ disturbances! {
     crate::replace::PodsStopped,
     crate::replace::WorkloadsRestarted,
     crate::skew::ClockSkewed,
-    crate::small_volume::SmallVolumeMounted,
     crate::stress::ContainerStressed,
     crate::test_changes::TestChanges,
     crate::traffic::TrafficDisturbed,

@@ -54,10 +54,6 @@ pub struct CutFile {
 }
 
 impl CutFile {
-    pub fn new(claim: Claim, path: impl Into<String>) -> Self {
-        Self::damaged(claim, path, Damage::Half)
-    }
-
     pub fn damaged(claim: Claim, path: impl Into<String>, damage: Damage) -> Self {
         Self { claim, path: path.into(), damage, whole: None }
     }

@@ -7,7 +7,7 @@
 //!   [`replace`], [`release`], [`mistake`], [`upgrade`], [`load`], [`database_migration`],
 //!   [`full_volume`], [`renewal`], [`pause`], [`member_files`],
 //!   [`cron_job`], [`stress`], [`skew`]: the faults; [`followed`]: the target of the last two
-//! - [`small_volume`], [`wipe`]: the disturbances of faults that scenarios implement
+//! -], [`wipe`]: the disturbances of faults that scenarios implement
 //! - [`rollout_history`]: the revisions that Deployments can roll back to
 //! - `paths`, `dialling`, `successors`: the connections used to prove network faults
 
@@ -37,7 +37,6 @@ pub mod renewal;
 pub mod replace;
 pub mod rollout_history;
 pub mod skew;
-pub mod small_volume;
 pub mod stress;
 mod successors;
 pub mod test_changes;

@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::{LimitRange, LimitRangeItem};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::collections::BTreeMap;
 
 /// The resources that are fitted, each with the number of units in a quantity of 1: amounts are millicores or bytes.
@@ -32,17 +32,6 @@ pub async fn fit_pods(access: &Access, mut pods: Vec<Value>) -> Result<Vec<Value
         fit(pod, &items);
     }
     Ok(pods)
-}
-
-/// As [`fit_pods`], for a container that Gauntlet adds to a pod of the system under test.
-/// Bounds of type `Pod` are applied as if it were the only container.
-///
-/// # Errors
-/// The LimitRanges cannot be listed.
-pub async fn fit_container(access: &Access, namespace: &str, container: Value) -> Result<Value, Error> {
-    let pod = json!({"metadata": {"namespace": namespace}, "spec": {"containers": [container]}});
-    let mut pod = fit_pods(access, vec![pod]).await?.pop().unwrap_or_default();
-    Ok(pod.pointer_mut("/spec/containers/0").map(Value::take).unwrap_or_default())
 }
 
 /// What all LimitRanges of a namespace demand of one resource of one container.
@@ -129,6 +118,7 @@ fn written(resource: &str, amount: u128) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     /// The resources of the last of `containers` equal containers. Items without a type are of type `Container`.
     fn fitted(own: &Value, containers: usize, items: &Value) -> Value {

@@ -68,7 +68,7 @@ fn every_promise_has_a_mutant() {
     assert!(without.is_empty(), "name them in `gauntlet.test/breaks` of a mutant:\n{}", without.join("\n"));
 }
 
-/// Checks that never break: three controls, which hold or are unknown, those that only warn,
+/// Checks that never break: a control, which holds or is unknown, those that only warn,
 /// and those about an untested subject and a faulty client.
 const NEVER_BROKEN: &[&str] = &[
     "client-works",
@@ -79,8 +79,6 @@ const NEVER_BROKEN: &[&str] = &[
     "store-closed",
     "stops-in-time",
     "nothing-changes",
-    "backup-with-room",
-    "data-unreadable",
     "intact-backup-restores",
     "tested",
 ];

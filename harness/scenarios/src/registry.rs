@@ -1,7 +1,7 @@
 //! The list of all scenarios, and the only source of them and of their sections for the command line and the tests.
 
 use crate::network;
-use gauntlet_backups::{BackupFaulty, BackupJobs, OF_STORES};
+use gauntlet_backups::{BackupJobs, OF_STORES};
 use gauntlet_core::checks::saved::Reader;
 use gauntlet_core::contract::own_client::OwnClient;
 use gauntlet_core::contract::section::Section;
@@ -32,14 +32,7 @@ const INSPECTIONS: &[&dyn Scenario] = &[
 pub fn all() -> Vec<&'static dyn Scenario> {
     let files = |list: &'static [BuiltIn]| list.iter().map(|scenario| scenario as &dyn Scenario).collect::<Vec<_>>();
     let (before_backups, after_backups) = built_in::around_backups();
-    [
-        INSPECTIONS,
-        &files(before_backups),
-        OF_STORES,
-        &[&BackupFaulty, &BackupJobs, &custom::NO_TESTS],
-        &files(after_backups),
-    ]
-    .concat()
+    [INSPECTIONS, &files(before_backups), OF_STORES, &[&BackupJobs, &custom::NO_TESTS], &files(after_backups)].concat()
 }
 
 /// As [`all`], with the tests of a deployment in place of the scenario that stands for them.
@@ -112,7 +105,7 @@ mod tests {
             DrainNodes, EnterPods, HoldContainer, LoadPods, RestoreData, ShapeNetwork, StopApi, StopNode,
         };
         for (system, filter, needs) in [
-            ("cordum", "backup", &[HoldContainer, RestoreData][..]),
+            ("cordum", "backup", &[RestoreData][..]),
             ("cordum", "drain", &[DrainNodes, HoldContainer]),
             ("nexus", "", &[StopNode, StopApi, ShapeNetwork, DrainNodes, EnterPods, LoadPods]),
         ] {
@@ -240,15 +233,17 @@ stores:
     fn a_scenario_is_skipped_with_everything_that_is_missing() {
         let contract = systems::load("cordum").unwrap().contract;
         let deployment = contract.deployment(None).unwrap();
-        let lack = |of| (of == Capability::RestoreData).then(|| "not allowed".to_owned());
-        let reason = |has: BTreeSet<Capability>| plan::skip_reason(&BackupFaulty, deployment, &has, lack, "there");
+        let scenario = all().into_iter().find(|scenario| scenario.info().name == "store.power-loss").unwrap();
+        let lack = |of| (of == Capability::MakeVolumes).then(|| "not allowed".to_owned());
+        let reason = |has: BTreeSet<Capability>| plan::skip_reason(scenario, deployment, &has, lack, "there");
         let missing = |capability, message| MissingCapability { capability, message };
         let capabilities = vec![
-            missing(Capability::HoldContainer, None),
-            missing(Capability::RestoreData, Some("not allowed".to_owned())),
+            missing(Capability::StopNode, None),
+            missing(Capability::LoseUnsynced, None),
+            missing(Capability::MakeVolumes, Some("not allowed".to_owned())),
         ];
         let expected = SkipReason::MissingCapabilities { provider: "there".to_owned(), capabilities };
         assert_eq!(reason([].into()), Some(expected));
-        assert_eq!(reason(BackupFaulty.info().needs.iter().copied().collect()), None);
+        assert_eq!(reason(scenario.info().needs.iter().copied().collect()), None);
     }
 }

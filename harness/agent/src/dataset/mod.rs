@@ -1,7 +1,7 @@
 //! `agent dataset`: the files of backups and volumes, and the content of test datasets.
 //!
 //! - [`notes`]: marker files that pods write for each other
-//! - [`files`]: folder listings; [`cut`], [`bit_flips`]: damaging files; [`room`]: volume capacity
+//! - [`files`]: folder listings; [`cut`], [`bit_flips`]: damaging files
 //! - [`transfer`]: files on their way to and from the harness
 //! - [`bytes`]: deterministic content derived from names
 
@@ -10,7 +10,6 @@ pub(crate) mod bytes;
 mod cut;
 mod files;
 mod notes;
-mod room;
 mod transfer;
 
 use anyhow::{Context, Result};
@@ -56,24 +55,15 @@ pub enum DatasetCommand {
     Mend { root: PathBuf, path: PathBuf },
     /// Print the size and digest of the file that `cut` would damage.
     Digest { root: PathBuf, path: PathBuf },
-    /// Print how many bytes fit into a volume.
-    Measure {
-        folder: PathBuf,
-        /// Maximum number of bytes to write.
-        #[arg(long)]
-        at_most: u64,
-    },
     /// Print the text of a file of a volume.
     ReadNote { folder: PathBuf, name: String },
-    /// Wait for SIGTERM, then list a folder recursively, with sizes.
-    Watch { folder: PathBuf },
 }
 
 /// Runs one command.
 ///
 /// # Errors
 /// An operation on the folder failed.
-pub async fn run(command: DatasetCommand) -> Result<()> {
+pub fn run(command: DatasetCommand) -> Result<()> {
     match command {
         DatasetCommand::Files { folder } => files::list(&folder),
         DatasetCommand::Cut { root, path, damage } => cut::cut(&root, &path, damage),
@@ -86,8 +76,6 @@ pub async fn run(command: DatasetCommand) -> Result<()> {
         }
         DatasetCommand::Mend { root, path } => cut::restore(&root, &path),
         DatasetCommand::Digest { root, path } => cut::digest(&root, &path),
-        DatasetCommand::Measure { folder, at_most } => room::measure(&folder, at_most),
         DatasetCommand::ReadNote { folder, name } => notes::print(&folder, &name),
-        DatasetCommand::Watch { folder } => room::watch(&folder).await,
     }
 }

@@ -2,9 +2,9 @@
 
 use super::members::Members;
 use async_trait::async_trait;
+use gauntlet_core::Finding;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::Snapshot;
-use gauntlet_core::{Error, Finding, Situation};
 
 /// A pod from which a store is reached as its clients reach it.
 #[async_trait]
@@ -64,30 +64,4 @@ pub trait TestData: Sync {
     fn recovers_to_moment(&self) -> bool {
         false
     }
-
-    /// The ability to lose some of its members during a backup.
-    fn partial_outages(&self) -> Option<&dyn PartialOutages> {
-        None
-    }
-}
-
-#[async_trait]
-pub trait PartialOutages: Sync {
-    /// The members that go down, in order.
-    async fn choose(&self, members: Members<'_>) -> Result<Vec<Outage>, Error>;
-}
-
-/// Members that go down, on top of those that went down before.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Outage {
-    pub situation: Situation,
-    /// The form used in object names.
-    pub word: &'static str,
-    /// In the order in which they are stopped; they are restarted in reverse.
-    pub pods: Vec<String>,
-    /// Whether clients can read all data nevertheless.
-    pub readable: bool,
-    /// Whether the remaining members together hold a copy of all data. Then a backup may be complete even if clients
-    /// cannot read: a leader that has lost its quorum still serves snapshots until it notices.
-    pub copied: bool,
 }

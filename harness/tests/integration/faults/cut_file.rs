@@ -9,6 +9,7 @@ use gauntlet_cluster::claims::{Claim, MOUNT};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::{Access, agent_pod, ready};
+use gauntlet_core::dataset::damage::Damage;
 use k8s_openapi::api::core::v1::Node;
 use kube::Api;
 use serde_json::{Value, json};
@@ -36,7 +37,7 @@ async fn abandoned(fault_context: &FaultContext) -> Outcome {
     let digest = async || claim.run_dataset_command(access, &["digest", MOUNT, "dump"]).await.map_err(text);
     schedule_on(access, "node-1", "node-2").await?;
     let before = digest().await?;
-    shown(inject(fault_context, CutFile::new(claim.clone(), "dump")).await.map_err(text)?.effect())?;
+    shown(inject(fault_context, CutFile::damaged(claim.clone(), "dump", Damage::Half)).await.map_err(text)?.effect())?;
     schedule_on(access, "node-2", "node-1").await?;
     let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
     check(errors.is_empty(), format!("{errors:?}"))?;

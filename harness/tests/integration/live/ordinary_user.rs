@@ -23,7 +23,7 @@ const DEMANDING: [&str; 9] = [
     "nats.partition",
     "backup.redis",
     "backup.nats",
-    "backup.faulty",
+    "incomplete-backups",
 ];
 
 /// Runs Gauntlet as `user` and asserts that the run passes and leaves nothing but its report.

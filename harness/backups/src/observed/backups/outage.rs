@@ -1,7 +1,7 @@
 //! Runs the Jobs while their store is down, and lists the dumps that they must leave alone.
 
 use super::Observed;
-use crate::faulty::checks::incomplete;
+use crate::incomplete::incomplete;
 use crate::job_end::await_end;
 use crate::observed::trial::{self, Run, Trial};
 use crate::observed::{dates, files};

@@ -78,13 +78,8 @@ impl InspectionContext {
     pub fn choose<'a, T>(&self, label: &str, candidates: &'a [T], name: impl Fn(&T) -> String) -> Option<&'a T> {
         let chosen = self.seed.choose(label, candidates)?;
         let names: Vec<String> = candidates.iter().map(&name).collect();
-        self.report_choice(&name(chosen), &names);
+        self.note(format!("chosen by the seed: {} of {}", name(chosen), names.join(", ")));
         Some(chosen)
-    }
-
-    /// Reports a seeded choice and its candidates.
-    pub fn report_choice(&self, chosen: &str, candidates: &[String]) {
-        self.note(format!("chosen by the seed: {chosen} of {}", candidates.join(", ")));
     }
 
     pub(super) fn start<'a>(&'a self, release: &'a Release, namespaces: &'a BTreeSet<String>) -> Start<'a> {

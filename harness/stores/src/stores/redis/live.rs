@@ -1,9 +1,7 @@
 //! Queries each server of a Redis individually, since each has only its own view of the others.
 
-use super::topology::{Node, Topology, majority_view};
+use super::topology::{Node, Topology};
 use crate::driver::Members;
-use futures::future::join_all;
-use gauntlet_core::Error;
 use gauntlet_core::status::{Health, Member, Position, Role};
 use std::time::Duration;
 
@@ -38,28 +36,9 @@ impl Nodes<'_> {
         Topology::parse(&self.query(pod, &["CLUSTER", "NODES"]).await?)
     }
 
-    /// The view that most nodes share.
-    ///
-    /// # Errors
-    /// No node answers.
-    pub async fn topology(&self) -> Result<Topology, Error> {
-        let pods = self.0.names();
-        let views: Vec<Topology> =
-            join_all(pods.iter().map(|pod| self.view(pod))).await.into_iter().flatten().collect();
-        majority_view(&views).cloned().ok_or_else(|| Error::harness("no node of the Redis Cluster answers"))
-    }
-
     /// The pod of a node, found by its address.
     pub fn pod_of(&self, node: &Node) -> Option<String> {
         self.0.pod_at(&node.address)
-    }
-
-    /// As [`Nodes::pod_of`].
-    ///
-    /// # Errors
-    /// No pod has the node's address.
-    pub fn existing_pod_of(&self, node: &Node) -> Result<String, Error> {
-        self.pod_of(node).ok_or_else(|| Error::harness(format!("no pod has the address {}", node.address)))
     }
 
     /// The live value of a setting; `None` if the node does not return it, as where `CONFIG` is disabled.

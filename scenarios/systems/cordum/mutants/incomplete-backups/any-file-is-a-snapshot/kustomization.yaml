@@ -6,7 +6,7 @@ metadata:
   name: any-file-is-a-snapshot
   annotations:
     gauntlet.test/breaks: redis.backup
-    gauntlet.test/check: backup.faulty/incomplete-backup-reported
+    gauntlet.test/check: incomplete-backups/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: given-up-and-done
   annotations:
     gauntlet.test/breaks: nats.backup
-    gauntlet.test/check: backup.faulty/truncated-backup-refused
+    gauntlet.test/check: incomplete-backups/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -1,11 +1,12 @@
-//! Judges a job that could not take a complete backup, and the files that it left. Pure.
+//! Runs a Job that cannot take a complete backup, and judges its end and the files that it left.
 
 use crate::names;
-use crate::take::Entry;
-use gauntlet_cluster::jobs::Ended;
+use crate::take::{self, Entry, Target};
+use gauntlet_cluster::jobs::{self, Ended};
 use gauntlet_core::duration::micros;
 use gauntlet_core::words::{list, seconds};
-use gauntlet_core::{Check, CheckResult, Outcome, findings};
+use gauntlet_core::{Check, CheckResult, Error, Outcome, findings};
+use gauntlet_engine::ScenarioContext;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -16,8 +17,26 @@ findings! {
         => format!("{}{}", job_end(end), left_files(files));
 }
 
-/// The allocation unit of in-memory volumes, in bytes.
-const PAGE: u64 = 4096;
+/// Runs a backup that may fail, as a Job of this name with at most one retry. Returns how the Job ended, and the
+/// claim's entries without earlier backups. A Job that does not end in time is deleted.
+///
+/// # Errors
+/// The Job cannot be created or deleted, or the claim cannot be listed.
+pub async fn attempt(
+    ctx: &ScenarioContext,
+    target: Target<'_>,
+    name: &str,
+) -> Result<(Option<Ended>, Vec<Entry>), Error> {
+    let before = named_like_backups(&target.patterns(), &take::list(ctx, target).await?);
+    let job = at_most_one_retry(take::job(ctx, target, name).await?);
+    let ended = take::run(ctx, target, name, job).await?;
+    if ended.is_none() {
+        jobs::delete(ctx.access(), target.namespace(), name).await?;
+    }
+    let mut entries = take::list(ctx, target).await?;
+    entries.retain(|entry| !before.contains(&entry.path));
+    Ok((ended, entries))
+}
 
 /// The paths that match a backup's file name patterns, empty or not.
 pub fn named_like_backups(patterns: &[String], entries: &[Entry]) -> BTreeSet<String> {
@@ -52,21 +71,11 @@ pub fn incomplete(
     check.with_outcome(outcome, BackupJobEnded { end, files })
 }
 
-/// Bytes that files take in a volume in memory.
-pub fn used_bytes(entries: &[Entry]) -> u64 {
-    entries.iter().filter(|entry| !entry.folder).map(|entry| entry.size.div_ceil(PAGE) * PAGE).sum()
-}
-
-/// A volume size that holds about half of `need`.
-pub fn too_small(need: u64) -> u64 {
-    (need / 2 / PAGE).max(1) * PAGE
-}
-
 /// `backoffLimit` where it is not set.
 const RETRIES_BY_DEFAULT: i64 = 6;
 
 /// Limits a Job to one retry: the second attempt sees the leftovers of the first, and a third would show nothing new.
-pub fn at_most_one_retry(mut job: Value) -> Value {
+fn at_most_one_retry(mut job: Value) -> Value {
     let retries = job["spec"]["backoffLimit"].as_i64().unwrap_or(RETRIES_BY_DEFAULT);
     job["spec"]["backoffLimit"] = json!(retries.min(1));
     job
@@ -157,13 +166,5 @@ mod tests {
         let time = "20260213T120003Z";
         let entries = [entry(&format!("n-{time}/A.s"), 0), entry(&format!(".n-{time}/A.s"), 9), entry("other", 1)];
         assert_eq!(named_like_backups(&patterns, &entries), BTreeSet::from([format!("n-{time}/A.s")]));
-    }
-
-    #[test]
-    fn files_take_whole_pages_and_folders_none() {
-        let folder = Entry { folder: true, ..entry("f", 5000) };
-        assert_eq!(used_bytes(&[folder, entry("f/a", 1), entry("f/b", 4096), entry("f/c", 4097)]), 4 * 4096);
-        assert_eq!(too_small(8 * 4096), 4 * 4096);
-        assert_eq!(too_small(4096), 4096);
     }
 }

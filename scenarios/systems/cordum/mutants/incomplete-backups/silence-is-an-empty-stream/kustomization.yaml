@@ -1,11 +1,11 @@
-# Files are written under their final names and remain when the job fails: a partial backup looks complete.
+# An unresponsive stream is treated as empty, and backed up as such.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: written-under-its-name
+  name: silence-is-an-empty-stream
   annotations:
     gauntlet.test/breaks: nats.backup
-    gauntlet.test/check: backup.faulty/incomplete-backup-reported
+    gauntlet.test/check: incomplete-backups/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:
@@ -18,4 +18,4 @@ patches:
         value:
           - sh
           - -c
-          - sh -c "$(sed 's#^part=.*#part="/backup/nats-$stamp"#; /^trap/d; /^mv /d' /scripts/nats.sh)"
+          - sh -c "$(sed 's#stream backup .*#& || { mkdir -p "$part/$stream.snapshot"; echo {} >"$part/$stream.snapshot/backup.json"; }#' /scripts/nats.sh)"

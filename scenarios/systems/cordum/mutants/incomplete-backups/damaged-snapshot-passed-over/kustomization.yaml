@@ -5,7 +5,7 @@ metadata:
   name: damaged-snapshot-passed-over
   annotations:
     gauntlet.test/breaks: redis.backup
-    gauntlet.test/check: backup.faulty/truncated-backup-refused
+    gauntlet.test/check: incomplete-backups/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

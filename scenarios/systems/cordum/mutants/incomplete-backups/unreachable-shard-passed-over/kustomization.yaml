@@ -5,7 +5,7 @@ metadata:
   name: unreachable-shard-passed-over
   annotations:
     gauntlet.test/breaks: redis.backup
-    gauntlet.test/check: backup.faulty/incomplete-backup-reported
+    gauntlet.test/check: incomplete-backups/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:
