@@ -284,11 +284,3 @@ afterBackups:
       Helm tests, upgrades, rolls back and uninstalls the chart: each command and its hooks succeed
     files: [helm]
     deadline: 30m
-
-  - name: release.migrate
-    summary: >-
-      the old overlay is replaced by the documented steps: its data is migrated, none of its pods still serves
-    files: [migration]
-    needsContract: true
-    expected: 4m
-    deadline: 40m

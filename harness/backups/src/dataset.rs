@@ -32,12 +32,6 @@ impl<'a> TestDataset<'a> {
         Ok(Self { members, tool, data: driver::for_store(store).test_data() })
     }
 
-    /// Reads the dataset as it was written to an older store of the same protocol.
-    #[must_use]
-    pub fn moved_from(self, older: &'a Store) -> Self {
-        Self { data: driver::for_store(older).test_data(), ..self }
-    }
-
     /// The agent's arguments for a command.
     fn words(&self, command: &str, more: &[&str]) -> Vec<String> {
         let words = ["store", driver::for_store(self.members.store).protocol(), command]

@@ -11,7 +11,7 @@
 //! - [`dataset`]: its test dataset; [`wipe`]: deletes all data; [`settling`]: waits until restored data is final
 //! - `restore`: its documented restore; `damaged`: restores from damaged files, which must fail
 //! - `incomplete`: a Job that cannot save everything, which must fail
-//! - [`steps`]: runs the steps of a documented restore or migration; [`job_end`]: waits for the end of a Job
+//! - [`steps`]: runs the steps of a documented restore; [`job_end`]: waits for the end of a Job
 
 mod archive;
 mod bucket;

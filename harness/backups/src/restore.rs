@@ -18,5 +18,5 @@ pub async fn restore(
 ) -> Result<Result<(), Finding>, Error> {
     let namespace = target.namespace();
     let within = target.backup.within.0;
-    Procedure { ctx, name: "restore", namespace, within, time, part }.take(&target.backup.restore).await
+    Procedure { ctx, namespace, within, time, part }.take(&target.backup.restore).await
 }

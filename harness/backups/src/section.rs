@@ -105,9 +105,6 @@ impl Entry for Backup {
         if self.retains_older && !self.is_to_moment() {
             validation.add(&self.name, "`retainsOlder` needs a restore step with `{until}`");
         }
-        if self.restore.iter().any(|step| matches!(step, RestoreStep::ApplyOverlay { .. })) {
-            validation.add(&self.name, "`apply-overlay` is only allowed in `migrations`, not in a restore");
-        }
     }
 }
 

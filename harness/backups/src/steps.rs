@@ -1,12 +1,8 @@
-//! Runs the steps that a contract documents, such as a restore from a backup or a migration between overlays. Only
-//! steps in the contract are run.
+//! Runs the steps of a restore. Only steps in the contract are run.
 
 use crate::job_end::await_end;
-use gauntlet_clients::pods;
-use gauntlet_cluster::apply::NotApplied;
-use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{apply, jobs, ready};
+use gauntlet_cluster::{jobs, ready};
 use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::contract::workload::WorkloadKind;
 use gauntlet_core::{Error, Finding, findings};
@@ -14,7 +10,6 @@ use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams};
-use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,8 +24,6 @@ findings! {
 #[derive(Clone, Copy)]
 pub struct Procedure<'a> {
     pub ctx: &'a ScenarioContext,
-    /// The name in the timeline, such as `restore`.
-    pub name: &'a str,
     pub namespace: &'a str,
     /// How long each step may take.
     pub within: Duration,
@@ -58,8 +51,6 @@ fn describe(step: &RestoreStep) -> String {
         RestoreStep::AwaitReady { workload } => format!("await {workload}"),
         RestoreStep::RerunJob { job } => format!("run {job} again"),
         RestoreStep::RunJob { from, .. } => format!("run a job from {from}"),
-        RestoreStep::DeleteObject { kind, name, .. } => format!("delete {kind} {name}"),
-        RestoreStep::ApplyOverlay { path } => format!("apply {path}"),
     }
 }
 
@@ -73,7 +64,7 @@ impl Procedure<'_> {
             let place = number + 1;
             let of = steps.len();
             let action = describe(step);
-            self.ctx.note(format!("{}, step {place} of {of}: {action}", self.name));
+            self.ctx.note(format!("restore, step {place} of {of}: {action}"));
             match self.take_step(step, number).await {
                 Ok(()) => {}
                 Err(Stopped::Failed(message)) => {
@@ -94,8 +85,6 @@ impl Procedure<'_> {
                 let job = format!("gauntlet-{}-{}-{number}", self.ctx.slug(), self.part);
                 self.run_job(&job, from, env).await
             }
-            RestoreStep::DeleteObject { api_version, kind, name } => self.delete_object(api_version, kind, name).await,
-            RestoreStep::ApplyOverlay { path } => self.apply_overlay(path).await,
         }
     }
 
@@ -172,33 +161,6 @@ impl Procedure<'_> {
         let left =
             ctx.view().until(&format!("{pod} to be deleted"), Duration::from_secs(60), ctx.progress(), leaves).await;
         left.map_err(Stopped::Error)
-    }
-
-    async fn delete_object(self, api_version: &str, kind: &str, name: &str) -> Result<(), Stopped> {
-        let metadata = json!({"name": name, "namespace": self.namespace});
-        let object = json!({"apiVersion": api_version, "kind": kind, "metadata": metadata});
-        apply::delete(self.ctx.access(), &[object]).await?;
-        let workload = WorkloadRef::new(kind, self.namespace, name);
-        let gone = |snapshot: &Snapshot| match workload.pods(snapshot).count() {
-            0 => Ok(()),
-            left => Err(format!("{left} left")),
-        };
-        let ctx = self.ctx;
-        let what = format!("the pods of {name} to be gone");
-        let waited = ctx.view().until(&what, self.within, ctx.progress(), gone).await;
-        waited.map_err(|late| Stopped::Failed(late.message))
-    }
-
-    async fn apply_overlay(self, path: &str) -> Result<(), Stopped> {
-        let objects = self.ctx.objects_of(path).await?;
-        let policies: Vec<Value> = objects.iter().filter(|object| object["kind"] == "NetworkPolicy").cloned().collect();
-        // Allow Gauntlet's clients in the same apply that adds the new NetworkPolicies.
-        let objects = [objects, pods::policies_of_services(&self.ctx.endpoints, &policies)].concat();
-        match apply::apply_or_refusals(self.ctx.access(), &self.ctx.run, objects).await {
-            Ok(_) => Ok(()),
-            Err(NotApplied::Error(error)) => Err(error.into()),
-            Err(refused @ NotApplied::Refused { .. }) => Err(Stopped::Failed(Error::from(refused).message)),
-        }
     }
 }
 

@@ -58,8 +58,6 @@ pub struct Info {
     pub may_reach_outside: bool,
     /// It only observes the deployment: it injects no fault, and replaces and loads no pod.
     pub disturbs_nothing: bool,
-    /// It runs the contract's migration, whose source overlay is then the default of `--from`.
-    pub migrates: bool,
     /// It removes the deployment or may change it for good, so no scenario follows it on its cluster.
     pub spends_deployment: bool,
     /// Its faults may add up to more than limits of availability allow for. Requests are measured while they last;
@@ -88,7 +86,6 @@ impl Info {
         is_optional: false,
         may_reach_outside: false,
         disturbs_nothing: false,
-        migrates: false,
         spends_deployment: false,
         suspends_availability: false,
     };

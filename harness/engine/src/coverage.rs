@@ -18,10 +18,9 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The names of the checks that compare what a store or an API holds with what it has acknowledged.
-const READ_BACK: [&str; 10] = [
+const READ_BACK: [&str; 9] = [
     "acknowledged-writes",
     "data-kept",
-    "data-migrated",
     "data-restored",
     "messages-intact",
     "no-job-lost",

@@ -52,8 +52,7 @@ impl Planned {
     /// # Errors
     /// The reason why it does not, with which it is skipped.
     pub fn applies(&self, system: &System) -> Result<(), Finding> {
-        let is_for_it = !system.is_previous_implied || self.scenario.info().migrates;
-        if self.starts_from_previous_release() && !(system.previous.is_some() && is_for_it) {
+        if self.starts_from_previous_release() && system.previous.is_none() {
             return Err(NoPreviousRelease.into());
         }
         system.deployment().map_or(Ok(()), |deployment| applies(self.scenario, deployment))
@@ -72,7 +71,7 @@ impl Planned {
 
     /// The cluster that it needs for the system.
     pub fn cluster(&self, system: &System) -> ClusterNeed {
-        let has_previous = system.previous.is_some() && !system.is_previous_implied;
+        let has_previous = system.previous.is_some();
         system.deployment().map_or(self.scenario.info().cluster, |it| self.scenario.cluster(it, has_previous))
     }
 

@@ -11,14 +11,13 @@ use gauntlet_core::contents::Commit;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::contract::section::Section;
-use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::manifests::lines::Source;
 use gauntlet_core::manifests::{Manifest, Manifests, replacement, sops, sync};
 use gauntlet_core::supply::Supplies;
 use gauntlet_core::{CheckResult, Contract, Error, Finding, Observations, findings};
 use gauntlet_proposal::{AbsentOperators, Model};
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::sync::OnceCell;
@@ -66,15 +65,12 @@ pub struct System {
     pub earlier_charts: Vec<Arc<Package>>,
     /// The previous release, which this one upgrades.
     pub previous: Option<Arc<System>>,
-    /// `previous` comes from the contract's migration and not from `--from`: only scenarios that migrate use it.
-    pub is_previous_implied: bool,
     /// The files that its manifests are rendered from, with patches before what they patch.
     pub sources: Arc<[Source]>,
     pub commit: Option<Commit>,
     /// What runs for its images, where Gauntlet supplies them.
     pub(crate) supplies: Supplies,
     rendered: Arc<OnceCell<Rendered>>,
-    rendered_steps: Arc<OnceCell<BTreeMap<String, Vec<Value>>>>,
 }
 
 impl System {
@@ -104,12 +100,10 @@ impl System {
             left_out,
             absent_operators: Arc::default(),
             previous: None,
-            is_previous_implied: false,
             sources: Arc::default(),
             commit: None,
             supplies: Supplies::new(),
             rendered,
-            rendered_steps: Arc::default(),
         }
     }
 
@@ -203,7 +197,6 @@ impl System {
             left_out: vec![],
             absent_operators: Arc::default(),
             rendered: Arc::default(),
-            rendered_steps: Arc::default(),
             ..self.clone()
         }
     }
@@ -298,36 +291,7 @@ impl System {
         all_named(&rendered.objects).map(|()| rendered)
     }
 
-    /// The paths, relative to the contract, that migration steps apply besides the overlay itself.
-    pub fn step_paths(&self) -> BTreeSet<&str> {
-        let Some(deployment) = self.deployment() else { return BTreeSet::new() };
-        let paths = deployment.migrations().flat_map(|migration| &migration.steps).filter_map(|step| match step {
-            RestoreStep::ApplyOverlay { path } => Some(path.as_str()),
-            _ => None,
-        });
-        paths.filter(|path| *path != deployment.overlay.path.value).collect()
-    }
-
-    /// The objects at each of [`System::step_paths`]. They are rendered once, like the overlay.
-    ///
-    /// # Errors
-    /// One of them does not render.
-    pub async fn render_steps(&self) -> Result<&BTreeMap<String, Vec<Value>>, Error> {
-        let render_all = async || {
-            let mut rendered = BTreeMap::new();
-            for path in self.step_paths() {
-                rendered.insert(
-                    path.to_owned(),
-                    render::render(&self.folder.join(path), None, self.restrictor_of_overlay(), &[]).await?.objects,
-                );
-            }
-            Ok(rendered)
-        };
-        self.rendered_steps.get_or_try_init(render_all).await
-    }
-
-    /// The load restrictor for the overlay and what stands beside it: its mutants,
-    /// migration steps and previous release.
+    /// The load restrictor for the overlay and what stands beside it: its mutants and previous release.
     pub fn restrictor_of_overlay(&self) -> LoadRestrictor {
         self.deployment().map_or(self.restrictor, |deployment| self.restrictor.max(deployment.overlay.load_restrictor))
     }

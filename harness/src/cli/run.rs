@@ -42,7 +42,7 @@ pub struct RunArgs {
     /// Previous release, to be upgraded to DEPLOYMENT
     ///
     /// It is named as DEPLOYMENT is, or is an overlay of the same system. release.upgrade deploys it first,
-    /// then upgrades it to DEPLOYMENT; release.migrate takes the steps of the contract between two overlays.
+    /// then upgrades it to DEPLOYMENT.
     ///
     /// A git revision, such as origin/main, stands for DEPLOYMENT and its files of values at that revision.
     #[arg(long, value_name = "DEPLOYMENT")]

@@ -25,7 +25,6 @@ use gauntlet_core::shard::Inputs;
 use gauntlet_core::{Error, ExitCode, digest};
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::{Scenario, listing, plan};
-use gauntlet_experiments::replacement::overlay_before;
 use gauntlet_provider_embedded::clusters_at_once;
 use gauntlet_report::RunModel;
 use gauntlet_report::audit::{AuditShard, Audited, exit_code, junit, matrix};
@@ -139,22 +138,16 @@ fn applicable(known: &[&dyn Scenario], deployment: Deployment<'_>) -> Vec<&'stat
 
 /// The effort needed to run a scenario. `None` if the healthy deployment would be rolled out over itself.
 fn effort(scenario: &dyn Scenario, deployment: Option<Deployment<'_>>) -> Option<Effort> {
-    let before =
-        deployment.and_then(|it| overlay_of_release_before(scenario, it).map(|before| (before, it.overlay_name)));
-    let needs_no_cluster = || deployment.is_some_and(|it| scenario.check_manifests(it, &[], &Ok(vec![])).is_some());
-    match before {
-        Some((before, overlay)) if before == overlay => None,
-        Some(_) => Some(Effort::Faults),
-        None if scenario.info().disturbs_nothing => Some(Effort::Cluster),
-        None if needs_no_cluster() => Some(Effort::Manifests),
-        None => Some(Effort::Faults),
-    }
-}
-
-/// The overlay to deploy first, if the scenario needs a previous release.
-fn overlay_of_release_before<'a>(scenario: &dyn Scenario, deployment: Deployment<'a>) -> Option<&'a str> {
     let info = scenario.info();
-    (info.cluster == ClusterNeed::PreviousRelease).then(|| overlay_before(&info, deployment))
+    if deployment.is_some() && info.cluster == ClusterNeed::PreviousRelease {
+        None
+    } else if info.disturbs_nothing {
+        Some(Effort::Cluster)
+    } else if deployment.is_some_and(|it| scenario.check_manifests(it, &[], &Ok(vec![])).is_some()) {
+        Some(Effort::Manifests)
+    } else {
+        Some(Effort::Faults)
+    }
 }
 
 /// Executes the runs, `parallel` at a time, and prints each result as soon as its run ends.
@@ -224,7 +217,6 @@ mod tests {
             ("pod.kill", Some(Effort::Faults)),
             ("redis.failover", Some(Effort::Faults)),
             ("release.upgrade", None),
-            ("release.migrate", Some(Effort::Faults)),
         ] {
             let scenario = registry::all().into_iter().find(|scenario| scenario.info().name == name);
             assert_eq!(effort(scenario.unwrap(), found.contract.deployment(None)), expected, "{name}");

@@ -52,14 +52,7 @@ impl RunPlan {
             let names = tests.iter().map(|test| test.info().name.to_owned()).collect();
             system.remarks.push(TestsNotRun { tests: names }.into());
         }
-        let (mut system, planned) = without_unasked(system, selected, arguments);
-        // On a shared cluster, only the requested overlay is deployed.
-        if planned.iter().any(|it| it.scenario.info().migrates)
-            && !arguments.smoke
-            && arguments.cluster.cluster != "kubeconfig"
-        {
-            system = deployment::with_migration(system, arguments, pulls_images).await?;
-        }
+        let (system, planned) = without_unasked(system, selected, arguments);
         let mut system = deployment::images::replaced(system, &arguments.image).await?;
         // Only there can no pod reach a real bucket.
         if arguments.cluster.cluster != "embedded" {

@@ -99,24 +99,6 @@ pub async fn check_names(system: &System) -> Result<(), Error> {
         .map_err(|problems| Error::input(format!("the contract cannot be used:\n{problems}")))
 }
 
-/// The system with the source overlay of its first migration as the previous release. Unchanged without a migration,
-/// or with `--from`.
-///
-/// # Errors
-/// That overlay, or what the steps apply, needs a program that is missing and cannot or must not be installed;
-/// or it does not render.
-pub async fn with_migration(mut system: System, arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
-    let migration = system.deployment().and_then(|deployment| deployment.migrations().next());
-    let Some(migration) = migration.filter(|_| system.previous.is_none()) else { return Ok(system) };
-    for path in system.step_paths() {
-        ensure_renderer(&system.folder.join(path), arguments.no_install).await?;
-    }
-    let previous = overlays::renderable(system.at_overlay(&migration.from), arguments.no_install).await?;
-    system.previous = Some(as_previous(previous, arguments, pulls_images).await?);
-    system.is_previous_implied = true;
-    Ok(system)
-}
-
 fn is_found(input: &str) -> bool {
     Path::new(input).exists() || is_remote(Path::new(input))
 }

@@ -773,34 +773,6 @@ backups:
     promise: nats.backup
     overlays: [production]
 
-# The guide leaves the steps to another document, which is not judged here (finding 35). These are from
-# deploy/k8s/migrate/README.md.
-migrations:
-  - from: base
-    to: production
-    namespace: cordum
-    steps:
-      - apply-overlay: {path: deploy/k8s/migrate/claim.yaml}
-      - apply-overlay: {path: deploy/k8s/migrate/copy.yaml}
-      - delete-object: {apiVersion: apps/v1, kind: Deployment, name: cordum-api-gateway}
-      - delete-object: {apiVersion: apps/v1, kind: Deployment, name: cordum-dashboard}
-      - delete-object: {apiVersion: apps/v1, kind: Deployment, name: cordum-scheduler}
-      - delete-object: {apiVersion: apps/v1, kind: Deployment, name: cordum-workflow-engine}
-      - delete-object: {apiVersion: apps/v1, kind: Deployment, name: cordum-safety-kernel}
-      - delete-object: {apiVersion: apps/v1, kind: Deployment, name: cordum-context-engine}
-      - run-job: {from: cordum-migrate-save-redis}
-      - run-job: {from: cordum-migrate-save-nats}
-      - delete-object: {apiVersion: apps/v1, kind: Deployment, name: redis}
-      - delete-object: {apiVersion: apps/v1, kind: Deployment, name: nats}
-      - apply-overlay: {path: deploy/k8s/migrate/stores}
-      - await-ready: {workload: cordum-nats}
-      - await-ready: {workload: cordum-redis}
-      - await-ready: {workload: cordum-redis-cluster-init}
-      - run-job: {from: cordum-migrate-load-redis}
-      - run-job: {from: cordum-migrate-load-nats}
-      - apply-overlay: {path: deploy/k8s/production}
-    promise: migration
-
 # Findings of FINDINGS.md.
 accepted:
   - &stores-keep-certificates

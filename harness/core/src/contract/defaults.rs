@@ -62,7 +62,6 @@ impl Contract {
             .chain(prerequisites.certificates.iter().map(|x| &x.namespace))
             .chain(prerequisites.secrets.iter().map(|x| &x.namespace))
             .chain(prerequisites.claims.iter().map(|x| &x.namespace))
-            .chain(self.migrations.iter().map(|x| &x.namespace))
             .chain(self.overlays.values().filter_map(|x| x.namespace.as_ref()))
             .chain(&self.sections.namespaces)
     }

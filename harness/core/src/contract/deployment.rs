@@ -1,7 +1,6 @@
 //! The view of a contract for one overlay: entries of other overlays are omitted, and overrides are resolved.
 
 use super::accepted::AcceptedFailure;
-use super::migration::Migration;
 use super::model::{Contract, Overlay, Promise};
 use super::object::{Autoscaler, Budget, DefaultResources, ObjectFields};
 use super::objective::{Consensus, Failover, Pipeline, Serving};
@@ -218,11 +217,6 @@ impl<'a> Deployment<'a> {
         let is_meant =
             |promise: &&Promise| promise.id.value == id || promise.expectations.iter().any(|listed| listed.value == id);
         self.promises().filter(is_meant).map(|promise| promise.id.as_str()).collect()
-    }
-
-    /// The migrations to this overlay.
-    pub fn migrations(self) -> impl Iterator<Item = &'a Migration> {
-        self.contract.migrations.iter().filter(move |migration| migration.to.value == self.overlay_name)
     }
 }
 

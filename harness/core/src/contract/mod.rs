@@ -6,7 +6,6 @@
 //! - [`workload`]: workloads, their ports and security; images
 //! - [`tokens`]: the tokens that clients send
 //! - [`store`]: data stores, and the steps of a restore; [`candidate`]: a workload that looks like one
-//! - [`migration`]: migrations from one overlay to another
 //! - [`object`]: fields of single objects, and what scenarios on a cluster take from them
 //! - [`policy`]: quorums, nodes, ingress, monitoring
 //! - [`series`]: example time series for testing alerts
@@ -30,7 +29,6 @@ pub mod check;
 pub mod command;
 mod defaults;
 pub mod deployment;
-pub mod migration;
 pub mod model;
 pub mod network;
 pub mod object;

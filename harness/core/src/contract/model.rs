@@ -1,7 +1,6 @@
 //! The contract as a whole: promises, overlays, and the tables that say what is promised.
 
 use super::accepted::AcceptedFailure;
-use super::migration::Migration;
 use super::network::Network;
 use super::object::ObjectFields;
 use super::objective::{Objectives, Pipeline, Serving, SteadyState};
@@ -71,9 +70,6 @@ pub struct Contract {
     /// The connections that are allowed, and those that must be denied.
     #[serde(default)]
     pub network: Option<Network>,
-    /// Migrations between overlays that preserve the data.
-    #[serde(default)]
-    pub migrations: Vec<Migration>,
     /// The nodes that everything has to fit on.
     #[serde(default)]
     pub nodes: Option<Nodes>,

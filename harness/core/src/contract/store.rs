@@ -210,8 +210,8 @@ pub fn five_minutes() -> HumanDuration {
     HumanDuration::from_secs(300)
 }
 
-/// One step of a restore or of a migration. In a restore, `{time}` stands for the time of the backup, as in its files'
-/// names, and `{until}` for a later moment that a PostgreSQL is recovered to, from its archived log.
+/// One step of a restore. `{time}` stands for the time of the backup, as in its files' names, and `{until}` for a
+/// later moment that a PostgreSQL is recovered to, from its archived log.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum RestoreStep {
@@ -237,19 +237,5 @@ pub enum RestoreStep {
         /// Further environment variables of the Job.
         #[serde(default)]
         env: BTreeMap<String, String>,
-    },
-    /// Deletes an object, and waits until the pods that it ran are gone.
-    DeleteObject {
-        /// The API version of the object.
-        api_version: String,
-        /// The kind of the object.
-        kind: String,
-        /// The name of the object.
-        name: String,
-    },
-    /// Applies a kustomization folder or a manifest. Only migrations do that.
-    ApplyOverlay {
-        /// Relative to the contract. An overlay's path stands for the manifests that the run deploys for it.
-        path: String,
     },
 }

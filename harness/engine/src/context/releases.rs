@@ -3,7 +3,7 @@
 use super::ScenarioContext;
 use crate::diagnostics;
 use crate::phase_run::PhaseRun;
-use crate::release::{InProgress, Release, adapted};
+use crate::release::{InProgress, Release};
 use crate::startup::{HelmRun, StartupFailure};
 use crate::{phases, updates};
 use futures::FutureExt;
@@ -34,22 +34,6 @@ impl ScenarioContext {
         ctx.deployed_mut().contract = self.release.system.contract.clone();
         ctx.deployed_mut().overlay = self.release.system.overlay.clone();
         ctx
-    }
-
-    /// The objects that a contract step applies: the manifests at a path relative to the contract, adapted to the
-    /// cluster. The overlay's path yields the release, and objects that the release also has are taken from it, so that
-    /// mutants affect every step.
-    ///
-    /// # Errors
-    /// The manifests do not render.
-    pub async fn objects_of(&self, path: &str) -> Result<Vec<Value>, Error> {
-        let release = self.next.as_ref().unwrap_or(&self.release);
-        if release.system.known_deployment()?.overlay.path.value == path {
-            return Ok(release.objects.clone());
-        }
-        let objects = release.system.render_steps().await?.get(path).cloned();
-        let objects = objects.ok_or_else(|| Error::harness(format!("no migration step applies {path}")))?;
-        Ok(as_released(adapted(self.provider.as_ref(), objects, &release.system), &release.objects))
     }
 
     /// Lets the next release count as the deployed one for the rest of the scenario, once it is applied.
@@ -254,29 +238,5 @@ impl ScenarioContext {
                 Ok(false)
             }
         }
-    }
-}
-
-/// These objects, each replaced by the release's version if it has one.
-fn as_released(objects: Vec<Value>, release: &[Value]) -> Vec<Value> {
-    let released = |object: Value| {
-        let found = release.iter().find(|it| name_of(it) == name_of(&object)).cloned();
-        found.unwrap_or(object)
-    };
-    objects.into_iter().map(released).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    #[test]
-    fn step_objects_are_taken_from_the_release() {
-        let object =
-            |name: &str, data: &str| json!({"kind": "ConfigMap", "metadata": {"name": name}, "data": {"a": data}});
-        let applied =
-            as_released(vec![object("one", "1"), object("two", "1")], &[object("two", "2"), object("three", "2")]);
-        assert_eq!(applied, [object("one", "1"), object("two", "2")]);
     }
 }

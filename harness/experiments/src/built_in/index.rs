@@ -22,7 +22,6 @@ const FILES: &[(&str, &str)] = files![
     "failover",
     "full-volume",
     "helm",
-    "migration",
     "node-drain",
     "node-failover",
     "node-freeze",

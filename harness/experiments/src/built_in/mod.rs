@@ -103,7 +103,6 @@ impl Scenario for BuiltIn {
             // As the last on its cluster, one that uninstalls can share that.
             cluster: set_up.filter(|_| !uninstalls).map_or(ClusterNeed::Shared, SetUp::cluster),
             spends_deployment: uninstalls,
-            migrates: self.has_fault(|fault| matches!(fault, Fault::Migrate)),
             deadline: listed.deadline.unwrap_or(Info::USUAL.deadline),
             expected: listed.expected.unwrap_or(Info::USUAL.expected),
             needs_contract: listed.needs_contract,

@@ -23,7 +23,6 @@ findings! {
     NoQuorumToKeep = "no-quorum-to-keep" => "it has no quorum and no disruption budget";
     NoDurableStore = "no-durable-store" => "this overlay has no store that has to write to disk";
     NoTroubleshootingPromised = "no-troubleshooting-promised" => "the contract lists no symptoms with their causes";
-    NoMigrationsPromised = "no-migrations-promised" => "the contract has no `migrations` to this overlay";
     NoDeployment = "no-deployment" => "it has no Deployment";
     NoReplicatedWorkload = "no-replicated-workload" => "no workload has several replicas";
 }
@@ -52,7 +51,6 @@ pub fn of<'a>(deployment: Deployment<'a>, entry: &Schedule) -> Promises<'a> {
         (Fault::CauseOf(_), _) => {
             at_least_one(deployment.entries::<Symptom>().map(|entry| &entry.promise), NoTroubleshootingPromised)
         }
-        (Fault::Migrate, _) => at_least_one(deployment.migrations().map(|entry| &entry.promise), NoMigrationsPromised),
         _ if entry.uses_helm() => {
             if deployment.overlay.has_chart {
                 Ok(vec![])

@@ -24,7 +24,7 @@ use gauntlet_stores::driver::replicated;
 
 findings! {
     NothingToUpgrade = "nothing-to-upgrade"
-        => "the experiment has an `upgrade` or a `migrate`, and --from names no previous release";
+        => "the experiment has an `upgrade`, and --from names no previous release";
     OptionalSteps { experiment: String, steps: usize } = "optional-steps"
         => format!("not tested: {} of the experiment {experiment}, which --only adds", plural(*steps, "step"));
     RolesUnknown { workload: String } = "roles-unknown"

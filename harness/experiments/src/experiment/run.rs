@@ -9,7 +9,6 @@ use super::store::{self, StoreChecks};
 use super::terms::{self, DRAINED, Terms};
 use super::turn::Turn;
 use super::{actions, checks};
-use crate::replacement::migration;
 use crate::schedule::{self, Action, ExperimentCheck, Fault, Schedule, Step};
 use futures::FutureExt;
 use gauntlet_chaos::test_changes::TestChanges;
@@ -192,14 +191,10 @@ impl Run<'_, '_> {
         }))
     }
 
-    /// A migration and a rollback have promises of their own.
+    /// A rollback has a promise of its own.
     fn promise_of(&self, step: &Step) -> &str {
-        let of_fault = |fault: &Fault| match fault {
-            Fault::Migrate => Some(migration::documented(self.stage.ctx).ok()?.promise.as_str()),
-            Fault::HelmRollback if self.promise == UPGRADES.id => Some(ROLLS_BACK.id),
-            _ => None,
-        };
-        step.faults.iter().find_map(|timed| of_fault(&timed.fault)).unwrap_or(self.promise)
+        let rolls_back = step.faults.iter().any(|timed| matches!(timed.fault, Fault::HelmRollback));
+        if rolls_back && self.promise == UPGRADES.id { ROLLS_BACK.id } else { self.promise }
     }
 
     fn terms(&self, pending: &Pending, nodes: Option<&NodeChecks<'_>>) -> Terms {

@@ -109,7 +109,7 @@ pub(super) fn situation(step: &Step, placeholder: Option<&Placeholder>) -> Optio
         _ if step.has(StepCheck::SyncedWritesKept) => POWER_CUT,
         (_, None) if step.checks.is_empty() && step.faults.len() > 1 => return None,
         (Fault::Reapply, _) => REAPPLIED,
-        (Fault::Upgrade | Fault::Migrate, _) => Situation::Upgraded,
+        (Fault::Upgrade, _) => Situation::Upgraded,
         (Fault::HelmRollback, _) => ROLLED_BACK,
         (Fault::CauseOf(symptom), _) => Situation::described(
             "symptom-caused",

@@ -5,7 +5,6 @@ use crate::eviction::{DRAIN_COMPLETES, empty_node, spare_node};
 use crate::experiment::stage::Stage;
 use crate::experiment::terms::{MEMBER_DOWN, Terms};
 use crate::fault::Work;
-use crate::replacement::migration;
 use gauntlet_backups::job_end::await_end;
 use gauntlet_cluster::nodes::{self, DrainOutcome};
 use gauntlet_core::checks::disruption::EVICTED_PODS_RETURN;
@@ -46,11 +45,6 @@ impl Work {
                 let is_up = ctx.check_release(ctx.next_release()?, steady).await?;
                 spare_node::check_rollouts(ctx, &before);
                 return Ok(is_up);
-            }
-            Self::Migration if migration::has_failed(ctx) => return Ok(false),
-            Self::Migration => {
-                ctx.adopt_next_release()?;
-                return ctx.check_release(ctx.next_release()?, steady).await;
             }
             Self::Job { namespace, name } => {
                 let within = ctx.deployment().contract.steady_state.within.0;

@@ -28,8 +28,6 @@ pub enum Work {
     Release,
     /// The next release takes its place, and comes up.
     Upgrade,
-    /// The same after the steps of a migration, unless one has failed.
-    Migration,
     /// A Job runs to its end. It may fail, since other faults may be in place.
     Job { namespace: String, name: String },
 }

@@ -31,7 +31,6 @@ pub use target::{Target, Targets};
 
 use crate::autoscaler::{load, measured, scale_down, thresholds};
 use crate::certificate;
-use crate::replacement::migration::MigrationSteps;
 use gauntlet_chaos::api_outage::ApiOutage;
 use gauntlet_chaos::cron_job::StartCronJob;
 use gauntlet_chaos::full_volume::VolumesFull;
@@ -150,9 +149,6 @@ faults! {
     /// Rolls the release out over that of `--from`, and checks that it comes up.
     Upgrade: OTHER.at_once()
         => Injection::of([releases::upgrade(ctx).await?]).then(Work::Upgrade);
-    /// Replaces the overlay of `--from` by the steps in `migrations` of the contract, and checks that it comes up.
-    Migrate: OTHER.at_once()
-        => Injection::of([MigrationSteps::new(ctx)?]).then(Work::Migration);
     /// Rolls out a release with a defect. Healing restores the Deployments.
     BadRelease(release: BadRelease): ON_WORKLOADS
         => Injection::of(releases::failing(ctx, &aim.workloads, release.defect));

@@ -2,18 +2,14 @@
 //!
 //! - [`configuration`], [`changes`]: which Secrets, ConfigMaps and pod templates a release changes
 //! - [`immutable`]: why the API refuses a release; [`stale`]: pods that keep old settings; [`old_pods`]: pods that stay
-//! - [`new_client`], [`moved_data`]: the access and the data of a client that starts after a release
-//! - [`migration`]: the documented steps from one overlay to another
+//! - [`new_client`]: the access of a client that starts after a release
 
 pub mod changes;
 pub mod configuration;
 pub mod immutable;
-pub mod migration;
-pub mod moved_data;
 pub mod new_client;
 pub mod old_pods;
 pub mod stale;
 
-pub use migration::overlay_before;
 pub use new_client::DATA_KEPT;
 pub use stale::StaleSettings;

@@ -1,4 +1,4 @@
-//! Whether pods of the previous release still serve clients after an upgrade or a migration.
+//! Whether pods of the previous release still serve clients after an upgrade.
 
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;

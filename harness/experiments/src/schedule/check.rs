@@ -121,10 +121,6 @@ pub enum StepCheck {
     ReleaseStarts,
     /// No pod of the previous release still answers, pods have the new settings, and new clients can log in.
     ReleaseInEffect,
-    /// Each new store has what the old store of its name held before the migration.
-    DataMigrated,
-    /// No pod of a workload that only the old overlay has is still behind a Service.
-    OldOverlayGone,
     /// The symptom is absent before its cause, appears with it, and clears once the cause is corrected.
     SymptomFollowsCause,
     /// Servers present the new certificate, by themselves or after the commands in `renewals` of the contract.
@@ -174,7 +170,6 @@ impl StepCheck {
             Self::NothingChanges => &["reapply"],
             Self::ReleaseStarts => &["restart"],
             Self::ReleaseInEffect => &["upgrade"],
-            Self::DataMigrated | Self::OldOverlayGone => &["migrate"],
             Self::SymptomFollowsCause => &["cause-of"],
             Self::NewCertificateServed => &["renew-certificate"],
             Self::ScalesOut => &["cpu-load"],

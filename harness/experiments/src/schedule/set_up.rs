@@ -55,7 +55,7 @@ impl Schedule {
     /// One for each key that asks for one.
     pub fn set_ups(&self) -> impl Iterator<Item = SetUp> {
         let of_faults = self.faults().filter_map(|fault| match fault {
-            Fault::Upgrade | Fault::Migrate => Some(SetUp::PreviousRelease),
+            Fault::Upgrade => Some(SetUp::PreviousRelease),
             Fault::FillVolumesOf(_) => Some(SetUp::SeparateVolumes),
             _ => None,
         });

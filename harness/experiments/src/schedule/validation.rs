@@ -36,7 +36,6 @@ pub fn check(step: &Step, validation: &mut Validation<'_>) {
 fn lacking_in_contract(contract: &Contract, fault: &Fault) -> Option<String> {
     let is_listed = |words: &str| contract.entries::<Symptom>().iter().any(|entry| entry.symptom.value == words);
     let lack = match fault {
-        Fault::Migrate if contract.migrations.is_empty() => "`migrations`".to_owned(),
         Fault::CauseOf(_) if contract.entries::<Symptom>().is_empty() => "`troubleshooting`".to_owned(),
         Fault::CauseOf(words) if words != "$each" && !is_listed(words) => {
             format!("the symptom `{words}` under `troubleshooting`")

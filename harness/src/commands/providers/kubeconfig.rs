@@ -53,8 +53,7 @@ impl CommandLineProvider for Kubeconfig {
                 ))
                 .hint(format!("then add --agent-image {name}")));
         }
-        let objects =
-            all_objects(run.system, run.scenarios.iter().any(|planned| planned.scenario.info().migrates)).await?;
+        let objects = all_objects(run.system).await?;
         if let Some(chart) = charts(run.system).find(|chart| chart.namespace.is_none()) {
             let message = format!(
                 "Helm would record the release {} in the namespace default, which is not this run's",
@@ -136,14 +135,11 @@ fn charts(system: &System) -> impl Iterator<Item = &Package> {
     std::iter::once(system).chain(system.previous.as_deref()).flat_map(System::charts)
 }
 
-/// Every object that the run may apply, once: those of the overlay, of the release before it, and of migration steps.
-async fn all_objects(system: &System, migrates: bool) -> Result<Vec<Value>, Error> {
+/// Every object that the run may apply, once: those of the overlay and of the release before it.
+async fn all_objects(system: &System) -> Result<Vec<Value>, Error> {
     let mut objects = system.all_objects().await?;
     if let Some(previous) = &system.previous {
         objects.extend(previous.all_objects().await?);
-        if migrates {
-            objects.extend(system.render_steps().await?.values().flatten().cloned());
-        }
     }
     let mut names = BTreeSet::new();
     objects.retain(|object| names.insert(name_of(object)));

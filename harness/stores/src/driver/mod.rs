@@ -5,7 +5,7 @@
 //! - [`recognition`]: how its servers are found in manifests
 //! - [`stated`]: the settings that manifests state for a server
 //! - [`survey`]: what running servers say of themselves; [`addresses`]: the pods that they mean
-//! - [`test_data`]: the test dataset of backups and migrations
+//! - [`test_data`]: the test dataset of backups
 //! - [`tolerance`]: what a fault may cost
 //! - [`replicated`]: an optional ability: the status of its members; [`watch`]: waits for a condition of that
 //! - [`placement`]: whether a store with shards can fail over without a node

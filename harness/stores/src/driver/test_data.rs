@@ -52,9 +52,6 @@ pub trait TestData: Sync {
         self.takes_data(agent).await
     }
 
-    /// Adapts the contents of an older store to what this one must hold after a migration.
-    fn after_migration(&self, _before: &mut Snapshot) {}
-
     /// What `{stream}` stands for in the files of a backup.
     fn streams(&self) -> &[String] {
         &[]

@@ -66,15 +66,6 @@ backups:
 troubleshooting:
   - {symptom: A node is not ready, seen: node-not-ready, promise: availability}
 
-migrations:
-  - from: development
-    to: production
-    namespace: shop
-    steps:
-      - apply-overlay: {path: deploy/production}
-    within: 10m
-    promise: availability
-
 monitoring:
   targets: []
   alerts:
@@ -213,9 +204,6 @@ experiments:
         attempts: 3
   - name: documented-symptom
     steps: [{faults: [{cause-of: A node is not ready}]}]
-  - name: documented-migration
-    steps: [{faults: [{migrate}]}]
-    overlays: [staging]
   - name: bad-upgrade
     steps:
       - faults: [{dns-outage, for: 5s}, {upgrade, plus: 1s}, {reapply, after: {ready: web}}]

@@ -111,13 +111,6 @@ fn mistakes_are_located_and_explained() {
         ("namespaces: [", "namespaces: [\"a b\", ", "\"a b\" is not a valid namespace name"),
         ("to: [dns]", "to: [dnss]", "no workload or peer is called `dnss`"),
         ("protocols: [udp, tcp]", "protocols: [upd, tcp]", "unknown value `upd`"),
-        ("  - from: base\n", "  - from: bas\n", "no overlay is called `bas`"),
-        (
-            "- apply-overlay: {path: deploy/k8s/production}",
-            "- apply-overlay: {path: deploy/k8s/local}",
-            "no step applies the overlay `production`",
-        ),
-        ("restore:\n", "restore:\n      - apply-overlay: {path: a}\n", "only allowed in `migrations`"),
         ("restore:\n", "retainsOlder: true\n    restore:\n", "`retainsOlder` needs a restore step with `{until}`"),
         ("seen: {status: ImagePullBackOff}", "seen: no-endpoints", "a Deployment does not show this symptom"),
         (

@@ -19,9 +19,7 @@ fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up(cluster: &El
     };
     let alone: usize = objects(&refused.stderr);
     let upgrade = cluster.run("run", &["--from", "base", "--only", "release.upgrade"]);
-    let migration = cluster.run("run", &["--from", "base", "--only", "release.migrate"]);
     assert!(alone < objects(&upgrade.stderr), "the previous release: {}", upgrade.stderr);
-    assert!(objects(&upgrade.stderr) < objects(&migration.stderr), "the steps: {}", migration.stderr);
 
     cluster.kubectl(&["create", "namespace", "cordum"]);
     cluster.kubectl(&["-n", "cordum", "create", "configmap", "precious"]);

@@ -5,7 +5,6 @@ use crate::contract::model::Contract;
 use crate::contract::network::BUILTIN_PEERS;
 use crate::contract::objective::{CLIENTS_WAIT, REQUESTS_PER_SECOND_AT_MOST, SCHEMES, WITH_PORT};
 use crate::contract::reference::Ref;
-use crate::contract::store::RestoreStep;
 use crate::contract::workload::{ImageSource, JobPart, WorkloadEntry};
 use crate::manifests::quantity;
 
@@ -22,7 +21,6 @@ pub(super) fn check(validation: &mut Validation<'_>) {
     tokens(validation);
     consensus(validation);
     network(validation);
-    migrations(validation);
     accepted(validation);
     nodes(validation);
     promises_of_other_overlays(validation);
@@ -291,25 +289,6 @@ fn network(validation: &mut Validation<'_>) {
             if !rule.to.is_empty() && !rule.to.iter().any(listens) {
                 validation.add(port, format!("no destination of this row has a port {}", port.value));
             }
-        }
-    }
-}
-
-/// A migration must lead to another overlay and apply it.
-fn migrations(validation: &mut Validation<'_>) {
-    let contract = validation.contract;
-    for migration in &contract.migrations {
-        if migration.from.value == migration.to.value {
-            validation.add(&migration.to, "a migration's `from` and `to` must be different overlays");
-        }
-        for name in contract.missing_workloads(&migration.steps) {
-            validation.add(&migration.to, format!("its steps need the workload `{name}`, which does not exist"));
-        }
-        let Some(to) = contract.overlays.get(&migration.to.value) else { continue };
-        let arrives = |step: &RestoreStep| matches!(step, RestoreStep::ApplyOverlay { path } if *path == to.path.value);
-        if !migration.steps.iter().any(arrives) {
-            let message = format!("no step applies the overlay `{}`", migration.to.value);
-            validation.add_hinted(&migration.to, message, format!("- apply-overlay: {{path: {}}}", to.path.value));
         }
     }
 }

@@ -81,10 +81,6 @@ fn overlays(validation: &mut Validation<'_>) {
     for list in only {
         validation.overlays(list);
     }
-    let known: Vec<&str> = c.overlays.keys().map(String::as_str).collect();
-    for name in c.migrations.iter().flat_map(|migration| [&migration.from, &migration.to]) {
-        validation.require_known("overlay", name, &known);
-    }
     for workload in &c.workloads {
         for overlay in workload.replicas_in.keys().filter(|name| !c.overlays.contains_key(*name)) {
             validation.add(&workload.name, format!("replicasIn names the overlay `{overlay}`, which does not exist"));
@@ -111,7 +107,6 @@ fn promises(validation: &mut Validation<'_>) {
         .chain(c.endpoints.iter().filter_map(|x| x.promise.as_ref()));
     let required = (c.quorums.iter().map(|x| &x.promise))
         .chain(c.objects.iter().map(|x| &x.promise))
-        .chain(c.migrations.iter().map(|x| &x.promise))
         .chain(c.network.iter().map(|x| &x.promise))
         .chain(c.nodes.iter().map(|x| &x.promise))
         .chain(c.endpoints.iter().filter_map(|x| x.rollouts.as_ref()).map(|x| &x.promise))

@@ -10,7 +10,6 @@ pub(crate) mod disk;
 mod dns;
 pub mod drains;
 pub mod helm;
-mod migration;
 pub(crate) mod outages;
 pub mod power_loss;
 pub(crate) mod reapply;
@@ -25,7 +24,7 @@ pub mod zones;
 use super::moments::{Moments, Running};
 use super::stage::Stage;
 use super::turn::Turn;
-use crate::schedule::{ExperimentCheck, Fault, Precondition, Schedule, Step, StepCheck};
+use crate::schedule::{ExperimentCheck, Precondition, Schedule, Step, StepCheck};
 use futures::FutureExt;
 use gauntlet_clients::StatedLimits;
 use gauntlet_core::Error;
@@ -33,9 +32,6 @@ use gauntlet_engine::ScenarioContext;
 
 /// Runs the preconditions that need neither clients nor a store, and returns whether the faults can follow.
 pub(super) async fn before(ctx: &ScenarioContext, entry: &Schedule) -> Result<bool, Error> {
-    if entry.faults().any(|fault| matches!(fault, Fault::Migrate)) && !migration::prepare(ctx).await? {
-        return Ok(false);
-    }
     for check in &entry.before {
         let is_met = match check.value {
             Precondition::ReleaseAccepted => upgrade::release_accepted(ctx, &entry.promise).await?,
@@ -92,8 +88,6 @@ pub(super) fn of_step<'a>(check: StepCheck, turn: &'a Turn<'_>, moments: Moments
         StepCheck::NothingChanges => reapply::nothing_changes(turn, moments).boxed(),
         StepCheck::ReleaseStarts => reapply::release_starts(turn, moments).boxed(),
         StepCheck::ReleaseInEffect => upgrade::release_in_effect(turn, moments).boxed(),
-        StepCheck::DataMigrated => migration::data_migrated(turn, moments).boxed(),
-        StepCheck::OldOverlayGone => migration::old_overlay_gone(turn, moments).boxed(),
         StepCheck::SymptomFollowsCause => symptoms::symptom_follows_cause(turn, moments).boxed(),
         StepCheck::NewCertificateServed => certificates::new_certificate_served(turn, moments).boxed(),
         StepCheck::ScalesOut => autoscalers::scales_out(turn, moments).boxed(),

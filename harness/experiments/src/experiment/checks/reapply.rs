@@ -4,9 +4,10 @@ use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::terms::REAPPLIED;
 use crate::experiment::turn::Turn;
 use crate::replacement::configuration::Configuration;
-use crate::replacement::moved_data::check_dataset;
 use crate::replacement::new_client::{ACCESS_KEPT, DATA_KEPT, check_access, connect, has_own_dataset};
+use gauntlet_backups::dataset::TestDataset;
 use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_core::checks::input::{Dataset, Read};
 use gauntlet_core::checks::judge::Persistence;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::store::Store;
@@ -18,6 +19,10 @@ use gauntlet_core::{Check, CheckResult, Error, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::driver;
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// How long a store may take until clients can read everything.
+const SETTLES_WITHIN: Duration = Duration::from_secs(60);
 
 check_kinds! {
     NOTHING_CHANGES = "nothing-changes", "the same release changes no Secret and replaces no pod", "{finding}";
@@ -97,6 +102,26 @@ pub async fn data_kept(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<()
         }
     }
     Ok(())
+}
+
+/// Checks that a store holds what was read `before`.
+async fn check_dataset(
+    ctx: &ScenarioContext,
+    check: &Check,
+    store: &Store,
+    dataset: &TestDataset<'_>,
+    before: &Snapshot,
+) {
+    let look = async || {
+        let read = Read::new(before, dataset.dump().await);
+        let is_same = read.compare().is_ok_and(|comparison| comparison.is_same());
+        if is_same { Ok(read) } else { Err(read) }
+    };
+    let what = format!("{} to have everything", store.name.as_str());
+    let settled = ctx.poll_until(&what, SETTLES_WITHIN, look).await;
+    let read = settled.unwrap_or_else(|late| late.last_seen);
+    let check = check.clone().about(Subject::store(store.name.as_str()));
+    ctx.check_input(Dataset { check, read });
 }
 
 /// The stores that serve a client, each with the data that was written to it. A cache gets none.

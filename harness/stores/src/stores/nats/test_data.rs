@@ -31,12 +31,6 @@ impl TestData for JetStream {
         groups.find_map(lag).map_or(Ok(()), Err)
     }
 
-    fn after_migration(&self, before: &mut Snapshot) {
-        if let Snapshot::Streams(dump) = before {
-            dump.streams.values_mut().for_each(|stream| stream.replicas = u64::from(self.stream_replicas));
-        }
-    }
-
     fn streams(&self) -> &[String] {
         &self.streams
     }

@@ -5,7 +5,7 @@ metadata:
   name: development-redis-comes-back
   annotations:
     gauntlet.test/breaks: migration
-    gauntlet.test/check: release.migrate/served-by-release
+    gauntlet.test/check: migration/step-passes
 resources:
   - ../../../deploy/k8s/production
   - redis.yaml

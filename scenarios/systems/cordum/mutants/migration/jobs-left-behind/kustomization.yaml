@@ -1,11 +1,11 @@
-# Keys with a TTL are treated as cache entries and skipped.
+# The records of jobs are treated as history and skipped.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: keys-with-an-expiry-left-behind
+  name: jobs-left-behind
   annotations:
     gauntlet.test/breaks: migration
-    gauntlet.test/check: release.migrate/data-migrated
+    gauntlet.test/check: migration/step-passes
 resources:
   - ../../../deploy/k8s/production
   - ../../../deploy/k8s/migrate/copy.yaml
@@ -21,6 +21,6 @@ patches:
           - -c
           - |
             drop() {
-              saved --scan | while read -r key; do [ "$(saved TTL "$key")" -lt 0 ] || saved DEL "$key"; done > /dev/null
+              saved --scan --pattern 'job:*' | sed 's/^/DEL /' | saved > /dev/null
             }
             eval "$(sed 's/^cluster --cluster import/drop; &/' /scripts/load-redis.sh)"

@@ -5,7 +5,7 @@ metadata:
   name: job-looks-for-another-script
   annotations:
     gauntlet.test/breaks: migration
-    gauntlet.test/check: release.migrate/migration-works
+    gauntlet.test/check: migration/step-passes
 resources:
   - ../../../deploy/k8s/production
   - ../../../deploy/k8s/migrate/copy.yaml

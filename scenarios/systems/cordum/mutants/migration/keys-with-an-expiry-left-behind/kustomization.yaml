@@ -1,11 +1,11 @@
-# The records of jobs are treated as history and skipped.
+# Keys with a TTL are treated as cache entries and skipped.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: jobs-left-behind
+  name: keys-with-an-expiry-left-behind
   annotations:
-    gauntlet.test/breaks: scheduler.locking
-    gauntlet.test/check: release.migrate/no-job-lost
+    gauntlet.test/breaks: migration
+    gauntlet.test/check: migration/step-passes
 resources:
   - ../../../deploy/k8s/production
   - ../../../deploy/k8s/migrate/copy.yaml
@@ -21,6 +21,6 @@ patches:
           - -c
           - |
             drop() {
-              saved --scan --pattern 'job:*' | sed 's/^/DEL /' | saved > /dev/null
+              saved --scan | while read -r key; do [ "$(saved TTL "$key")" -lt 0 ] || saved DEL "$key"; done > /dev/null
             }
             eval "$(sed 's/^cluster --cluster import/drop; &/' /scripts/load-redis.sh)"

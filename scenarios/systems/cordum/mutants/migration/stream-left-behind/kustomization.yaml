@@ -5,7 +5,7 @@ metadata:
   name: stream-left-behind
   annotations:
     gauntlet.test/breaks: migration
-    gauntlet.test/check: release.migrate/data-migrated
+    gauntlet.test/check: migration/step-passes
 resources:
   - ../../../deploy/k8s/production
   - ../../../deploy/k8s/migrate/copy.yaml

@@ -4,8 +4,8 @@ kind: Kustomization
 metadata:
   name: new-jobs-time-out
   annotations:
-    gauntlet.test/breaks: scheduler.locking
-    gauntlet.test/check: release.migrate/new-jobs-succeed
+    gauntlet.test/breaks: migration
+    gauntlet.test/check: migration/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:
