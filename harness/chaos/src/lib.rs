@@ -7,7 +7,7 @@
 //!   [`replace`], [`release`], [`mistake`], [`upgrade`], [`load`], [`database_migration`],
 //!   [`full_volume`], [`renewal`], [`pause`], [`member_files`],
 //!   [`cron_job`], [`stress`], [`skew`]: the faults; [`followed`]: the target of the last two
-//! -], [`wipe`]: the disturbances of faults that scenarios implement
+//! - [`wipe`]: the disturbance of a fault that backups implement
 //! - [`rollout_history`]: the revisions that Deployments can roll back to
 //! - `paths`, `dialling`, `successors`: the connections used to prove network faults
 

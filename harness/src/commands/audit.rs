@@ -67,7 +67,7 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     for tries in tries.chunk_by(|one, next| one.effort == next.effort) {
         let has_faults = tries.first().is_some_and(|one| one.effort == Effort::Faults);
         let parallel = arguments.parallel.map_or_else(|| clusters_at_once(has_faults), usize::from);
-        all.extend(results(arguments, &found, tries, parallel, &interrupted).await?);
+        all.extend(results(arguments, tries, parallel, &interrupted).await?);
     }
     print_line(matrix(&all));
     let planned: usize = tries.iter().map(|one| one.scenarios.len()).sum();
@@ -153,7 +153,6 @@ fn effort(scenario: &dyn Scenario, deployment: Option<Deployment<'_>>) -> Option
 /// Executes the runs, `parallel` at a time, and prints each result as soon as its run ends.
 async fn results(
     arguments: &AuditArgs,
-    found: &Found,
     tries: &[Try],
     parallel: usize,
     interrupted: &CancellationToken,
@@ -164,7 +163,7 @@ async fn results(
     loop {
         while running.len() < parallel && !interrupted.is_cancelled() {
             let Some(next) = waiting.next() else { break };
-            running.spawn(audited(command(arguments, found, next)?, next.clone(), interrupted.clone()));
+            running.spawn(audited(command(arguments, next)?, next.clone(), interrupted.clone()));
         }
         let Some(ended) = running.join_next().await else { return Ok(all) };
         let audited = ended.map_err(|error| Error::harness(format!("an audit run ended unexpectedly: {error}")))??;
@@ -173,7 +172,7 @@ async fn results(
     }
 }
 
-fn command(arguments: &AuditArgs, found: &Found, one: &Try) -> Result<Command, Error> {
+fn command(arguments: &AuditArgs, one: &Try) -> Result<Command, Error> {
     let program = std::env::current_exe().with_context(|| "cannot find this program")?;
     let mut command = Command::new(program);
     command.args(["run", &arguments.system, "--overlay", &one.overlay, "--exact", "--only", &one.scenarios.join(",")]);
@@ -185,12 +184,10 @@ fn command(arguments: &AuditArgs, found: &Found, one: &Try) -> Result<Command, E
     if let Target::Mutant { mutant, .. } = &one.target {
         command.args(["--mutant", &mutant.id()]);
     }
-    let deployment = found.contract.deployment(Some(&one.overlay));
-    let run =
+    let mut run =
         registry::all().into_iter().filter(|scenario| one.scenarios.iter().any(|name| name == scenario.info().name));
-    let mut before = run.filter_map(|scenario| overlay_of_release_before(scenario, deployment?));
-    if let Some(overlay) = before.next() {
-        command.args(["--from", overlay]);
+    if run.any(|scenario| scenario.info().cluster == ClusterNeed::PreviousRelease) {
+        command.args(["--from", &one.overlay]);
     }
     Ok(command)
 }

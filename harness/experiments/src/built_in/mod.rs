@@ -72,10 +72,6 @@ impl BuiltIn {
         self.entries.iter().flat_map(Schedule::faults).filter(move |_| !is_total)
     }
 
-    fn has_fault(&self, is_wanted: impl Fn(&Fault) -> bool) -> bool {
-        self.entries.iter().flat_map(Schedule::faults).any(is_wanted)
-    }
-
     fn follows_renewals(&self) -> bool {
         self.steps().any(|step| step.has(StepCheck::NewCertificateServed))
     }

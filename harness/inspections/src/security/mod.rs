@@ -1,6 +1,4 @@
-//! Security scenarios: pod privileges, seen from inside (`security.pods`); mutual TLS of stores (`security.tls`); and
-//! requests without a valid token (`security.tokens`).
-//! (`security.access`).
+//! The privileges of pods, seen from inside (`security.pods`).
 
 mod pods;
 

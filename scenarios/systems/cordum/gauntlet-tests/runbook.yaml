@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=../../../experiments/test.schema.json
 # A test ends at its first failed step. So a command that is known to fail comes last, after its corrected form.
+# `kubectl apply` leaves out the StatefulSets: the run has added its label to their immutable `volumeClaimTemplates`.
 name: updates
 description: The commands of the guide update, roll back, restart and reload, while the services keep serving.
 promise: updates
@@ -18,7 +19,7 @@ steps:
         - -c
         - >-
           kubectl kustomize --load-restrictor LoadRestrictionsNone "$MANIFESTS"
-          | sed 's/:v0\.9\.7$/:v0.9.8/' | kubectl apply -f -
+          | sed 's/:v0\.9\.7$/:v0.9.8/' | kubectl apply -f - -l 'app notin (nats, redis)'
       timeout: 1m
   - run: {command: [kubectl, rollout, status, deployment/cordum-api-gateway, -n, cordum], timeout: 3m}
   - error: {resource: *old-pod, timeout: 3m}
@@ -50,7 +51,12 @@ steps:
   - run: {command: [kubectl, delete, job, cordum-redis-cluster-init, -n, cordum]}
   - error: {resource: {kind: Job, metadata: {name: cordum-redis-cluster-init}}}
   - run:
-      command: [sh, -c, 'kubectl kustomize --load-restrictor LoadRestrictionsNone "$MANIFESTS" | kubectl apply -f -']
+      command:
+        - sh
+        - -c
+        - >-
+          kubectl kustomize --load-restrictor LoadRestrictionsNone "$MANIFESTS"
+          | kubectl apply -f - -l 'app notin (nats, redis)'
       timeout: 1m
   - assert:
       resource: {kind: Job, metadata: {name: cordum-redis-cluster-init}, status: {succeeded: 1}}

@@ -101,7 +101,8 @@ steps:
   - run: {command: [kubectl, rollout, status, deployment/staging-gorax-worker], timeout: 2m}
 
   # Deploy to staging. The guide's folder is deployments/kubernetes/overlays/staging; the deployed one adds the database.
-  - run: {command: [sh, -c, 'kubectl apply -k "$MANIFESTS"']}
+  # That is left out, since the run has added its label to the immutable `volumeClaimTemplates`.
+  - run: {command: [sh, -c, 'kubectl apply -k "$MANIFESTS" -l "app!=postgres"']}
   - run: {command: [kubectl, get, pods, -n, gorax-staging, -o, wide]}
   - run: {command: [kubectl, get, hpa, -n, gorax-staging]}
   - error:
