@@ -7,7 +7,7 @@ use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::pause::PauseProcess;
 use gauntlet_chaos::skew::SkewClock;
 use gauntlet_chaos::stress::StressContainer;
-use gauntlet_cluster::provider::beyond_api::Stress;
+use gauntlet_cluster::Stress;
 use gauntlet_engine::ScenarioContext;
 use kube::ResourceExt;
 
