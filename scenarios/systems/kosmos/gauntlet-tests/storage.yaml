@@ -2,6 +2,7 @@
 name: retained
 description: The volumes of PostgreSQL and MinIO outlive their PVCs, and each is on one node.
 promise: storage
+withoutClients: true
 steps:
   # A PVC of the same StorageClass is deleted, and a new PVC gets its volume and its data.
   - apply: {file: storage/retained-writer.yaml}
@@ -13,9 +14,13 @@ steps:
         kind: PersistentVolume
         spec: {claimRef: {name: original}, persistentVolumeReclaimPolicy: Retain}
         status: {phase: Released}
-  - run: {command: [sh, storage/reserve.sh, original, successor]}
+  - run:
+      command: [sh, storage/patch-volume.sh, original, 'spec: {claimRef: {name: successor, uid: null, resourceVersion: null}}']
+  - assert: {resource: {kind: PersistentVolume, spec: {claimRef: {name: successor}}, status: {phase: Available}}}
   - apply: {file: storage/retained-reader.yaml}
   - exec: {in: {pod: reader}, command: [cat, /data/note], expect: {stdout: retained}, timeout: 90s}
+  # The test leaves no volume behind.
+  - run: {command: [sh, storage/patch-volume.sh, successor, 'spec: {persistentVolumeReclaimPolicy: Delete}']}
 
   # The volumes of PostgreSQL and MinIO are like that one.
   - assert:
@@ -31,6 +36,7 @@ name: local
 description: A volume of their StorageClass keeps a pod from all other nodes.
 promise: storage.local
 overlays: [production, printed, canary]
+withoutClients: true
 steps:
   - apply: {file: storage/local-first.yaml}
   - exec: {in: {pod: first}, command: [sh, -c, echo local > /data/note], timeout: 90s}
@@ -58,5 +64,7 @@ steps:
             claimRef: {name: postgres-data}
             nodeAffinity: &one-node
               required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname}]}]}
+          status: {phase: Bound}
         - kind: PersistentVolume
           spec: {claimRef: {name: minio-data}, nodeAffinity: *one-node}
+          status: {phase: Bound}

@@ -5,7 +5,7 @@ metadata:
   name: every-home-is-allowed
   annotations:
     gauntlet.test/breaks: claims.isolated
-    gauntlet.test/check: storage/step-passes
+    gauntlet.test/check: volume-isolation/step-passes
 resources:
   - ../../../deploy/production
 patches:

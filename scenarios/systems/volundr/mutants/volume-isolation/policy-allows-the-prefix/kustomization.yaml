@@ -5,7 +5,7 @@ metadata:
   name: policy-allows-the-prefix
   annotations:
     gauntlet.test/breaks: claims.isolated
-    gauntlet.test/check: storage/step-passes
+    gauntlet.test/check: volume-isolation/step-passes
 resources:
   - ../../../deploy/production
 patches:

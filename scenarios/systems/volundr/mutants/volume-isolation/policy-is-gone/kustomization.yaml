@@ -1,11 +1,11 @@
-# The policy that keeps sessions from the volumes of others was lost when the overlay was tidied up.
+# The policy that keeps sessions from the volumes of others was lost when the overlay was tidied up. Needs the Kyverno CLI.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
   name: policy-is-gone
   annotations:
     gauntlet.test/breaks: claims.isolated
-    gauntlet.test/check: storage/step-passes
+    gauntlet.test/check: volume-isolation/step-passes
 resources:
   - ../../../deploy/production
 patches:
