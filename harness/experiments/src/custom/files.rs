@@ -84,7 +84,7 @@ mod tests {
     #[test]
     fn any_name_of_a_file_becomes_one_of_a_scenario() {
         for (written, expected) in
-            [("scale-in", "scale-in"), ("security.tls", "security.tls"), ("-My Test#2,", "my-test-2"), ("..", "test")]
+            [("scale-in", "scale-in"), ("web.tls", "web.tls"), ("-My Test#2,", "my-test-2"), ("..", "test")]
         {
             assert_eq!(scenario_name(written), expected);
         }

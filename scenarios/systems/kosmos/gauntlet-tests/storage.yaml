@@ -2,6 +2,8 @@
 name: retained
 description: The volumes of PostgreSQL and MinIO outlive their PVCs, and each is on one node.
 promise: storage
+# Only an embedded cluster has `map-images`. On an existing cluster, a command may not change PersistentVolumes.
+needs: {cluster: [map-images]}
 withoutClients: true
 steps:
   # A PVC of the same StorageClass is deleted, and a new PVC gets its volume and its data.
