@@ -5,6 +5,7 @@ description: >-
   valid certificate themselves.
 promise: redis.cluster
 overlays: [production]
+needs: {programs: [openssl, perl]}
 readOnly: true
 steps:
   - run: {command: [sh, mutual-tls/no-plain-text.sh, redis], timeout: 3m}
@@ -14,6 +15,7 @@ steps:
 name: nats
 promise: nats.cluster
 overlays: [production]
+needs: {programs: [openssl, perl]}
 readOnly: true
 steps:
   - run: {command: [sh, mutual-tls/no-plain-text.sh, nats], timeout: 3m}
@@ -26,6 +28,7 @@ description: >-
   CA, which issues a current and an expired certificate.
 promise: redis.cluster
 overlays: [production]
+needs: {programs: [openssl, perl]}
 withoutClients: true
 steps:
   - run: {command: [sh, mutual-tls/add-test-ca.sh, redis]}
@@ -36,6 +39,7 @@ steps:
 name: nats-expiry
 promise: nats.cluster
 overlays: [production]
+needs: {programs: [openssl, perl]}
 withoutClients: true
 steps:
   - run: {command: [sh, mutual-tls/add-test-ca.sh, nats]}
