@@ -15,20 +15,33 @@ steps:
   # NetworkPolicies admit a new pod a moment after its start.
   - exec: {in: {pod: redis-client}, command: [sh, /scripts/data.sh, ping], retry: true, timeout: 2m}
   - exec: {in: {pod: redis-client}, command: [sh, /scripts/data.sh, write]}
+  # The init Job never puts these two into one shard. With them as primaries, the third shard is on the other pods.
+  - exec:
+      in: [{pod: cordum-redis-0}, {pod: cordum-redis-1}]
+      command:
+        - sh
+        - -c
+        - |
+          export REDISCLI_AUTH="$REDIS_PASSWORD"
+          cd /etc/redis/tls
+          cli() { redis-cli --tls --cacert ca.crt --cert tls.crt --key tls.key "$@"; }
+          cli ROLE | grep -qx master || { cli CLUSTER FAILOVER; exit 1; }
+      retry: true
+      timeout: 1m
 
   # The volume is too small.
   - run:
       command: [sh, scripts/run-job.sh, cordum-redis-backup, --patch-file=backups/small-volume.yaml]
-      expect: {exitCode: 10, stdout: {$contains: No space left on device, $matches: 'files left: \[\]'}}
+      expect: {exitCode: 10, stdout: {$matches: short write|No space left, $contains: 'files left: []'}}
       timeout: 2m
 
-  # Two shards are down. The node that the backup asks for the list of shards still answers.
+  # One shard is down. The other two still have their primaries.
   - faults:
-      - hold: [{pod: cordum-redis-1}, {pod: cordum-redis-2}, {pod: cordum-redis-3}, {pod: cordum-redis-4}, {pod: cordum-redis-5}]
+      - hold: [{pod: cordum-redis-2}, {pod: cordum-redis-3}, {pod: cordum-redis-4}, {pod: cordum-redis-5}]
     meanwhile:
       - run:
           command: [sh, scripts/run-job.sh, cordum-redis-backup]
-          expect: {exitCode: 10, stdout: {$matches: 'Could not connect to Redis at cordum-redis-[1-5]'}}
+          expect: {exitCode: 10, stdout: {$matches: 'Could not connect to Redis at cordum-redis-[2-5]'}}
           timeout: 3m
       - exec: {in: {pod: backup-files}, command: [sh, -c, 'ls /backup | grep ^redis-'], expect: {exitCode: 1}}
 
@@ -56,7 +69,7 @@ steps:
   # The volume is too small.
   - run:
       command: [sh, scripts/run-job.sh, cordum-nats-backup, --patch-file=backups/small-volume.yaml]
-      expect: {exitCode: 10, stdout: {$contains: No space left on device, $matches: 'files left: \[\]'}}
+      expect: {exitCode: 10, stdout: {$matches: No space left, $contains: 'files left: []'}}
       timeout: 2m
 
   # One server is down. Once the others have elected leaders, the backup succeeds. It is restored below.

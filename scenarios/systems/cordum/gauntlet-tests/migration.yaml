@@ -2,8 +2,8 @@
 description: The steps of deploy/k8s/migrate lead from base.yaml to production, with all keys, messages and jobs (finding 35).
 promise: migration
 overlays: [production]
-# Only an embedded cluster has `measure-processors`, and only there do the stand-ins run for images that kubectl applies.
-needs: {cluster: [restore-data, measure-processors]}
+# The stand-ins have to run for the images that kubectl applies.
+needs: {cluster: [restore-data, map-images]}
 # The stores are replaced by others with other addresses.
 withoutClients: true
 steps:

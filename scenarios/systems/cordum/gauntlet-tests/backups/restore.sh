@@ -11,5 +11,11 @@ if [ $# -gt 1 ]; then
   trap 'files mv /backup/.whole "$file"' EXIT
   files truncate --size $(($(files stat -c %s "$file") / 2)) "$file"
 fi
-container="{name: restore, env: [{name: BACKUP, value: $time}]}"
-sh scripts/run-job.sh "$1" --patch="spec: {template: {spec: {containers: [$container]}}}"
+# The PVC can be mounted on one node at a time.
+node=$(kubectl get pod backup-files -o jsonpath='{.spec.nodeName}')
+sh scripts/run-job.sh "$1" --patch="
+spec:
+  template:
+    spec:
+      nodeName: $node
+      containers: [{name: restore, env: [{name: BACKUP, value: $time}]}]"
