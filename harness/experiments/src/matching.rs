@@ -78,7 +78,11 @@ pub fn mistake(expected: &Value) -> Option<String> {
             }
             Ok(_) => keys.values().find_map(mistake),
         },
-        Value::Object(keys) => keys.values().find_map(mistake),
+        // Chainsaw evaluates such keys. Here they would never match, and an `error` step could not fail.
+        Value::Object(keys) => match keys.keys().find(|key| key.starts_with(['(', '~'])) {
+            Some(key) => Some(format!("`{key}` is an expression of Chainsaw; use an operator such as `$atLeast`")),
+            None => keys.values().find_map(mistake),
+        },
         Value::Array(items) => items.iter().find_map(mistake),
         _ => None,
     }

@@ -42,8 +42,16 @@ fn in_change(action: &Action, change: &Change) -> Option<String> {
     let selects_all = |object: &Value| {
         is_unnamed(object) && object["metadata"]["labels"].as_object().is_none_or(serde_json::Map::is_empty)
     };
+    // A file may be the one that was applied, and so has whole objects. Each has a name.
+    let has_other_fields = |object: &Value| {
+        let mut keys = object.as_object().into_iter().flat_map(|fields| fields.keys());
+        is_unnamed(object) && keys.any(|key| !["apiVersion", "kind", "metadata"].contains(&key.as_str()))
+    };
     in_objects(action, change.file.is_some()).or_else(|| match action {
         Action::Apply(_) if action.objects().iter().any(is_unnamed) => Some("`apply` needs `metadata.name`".to_owned()),
+        Action::Delete(_) if action.objects().iter().any(has_other_fields) => {
+            Some("`delete` selects by `metadata.name` or `metadata.labels`, and by no other field".to_owned())
+        }
         _ if action.objects().iter().any(selects_all) => {
             Some("an object needs `metadata.name`, or `metadata.labels` that select several".to_owned())
         }
@@ -104,6 +112,10 @@ fn in_request(http: &Http) -> Option<String> {
     if http.method().parse::<http::Method>().is_err() {
         return Some(format!("`{}` is no HTTP method", http.method()));
     }
+    let mut headers = http.headers.iter().flat_map(|headers| headers.keys());
+    if let Some(name) = headers.find(|name| name.parse::<http::HeaderName>().is_err()) {
+        return Some(format!("`{name}` is no name of a header"));
+    }
     if expect.error.is_some() && (expect.status.is_some() || expect.headers.is_some() || expect.body.is_some()) {
         return Some("a request that ends with an `error` has no status, headers or body".to_owned());
     }
@@ -135,6 +147,9 @@ mod tests {
             ("run: {command: [ls], retry: true, throughout: 1s}", "`retry` or `throughout`"),
             ("http: {url: web/cart}", "no URL"),
             ("http: {url: 'http://web', expect: {status: 200, error: a}}", "has no status"),
+            ("delete: {resource: {kind: Pod, metadata: {labels: {a: b}}, status: {phase: Failed}}}", "no other field"),
+            ("error: {resource: {kind: Deployment, spec: {'(replicas > `1`)': true}}}", "is an expression"),
+            ("http: {url: 'http://web', headers: {a b: c}}", "no name of a header"),
             ("wait: 5h", "at most 30m"),
         ] {
             let found = problem(&gauntlet_core::yaml::parse("step", action).unwrap()).unwrap_or_default();
