@@ -17,7 +17,6 @@ use std::time::Duration;
 findings! {
     pub RestoreFailed { step: usize, of: usize, action: String, message: String } = "restore-failed"
         => format!("step {step} of {of} ({action}): {message}");
-    pub StepFailed = "step-failed" => "a step failed, which a separate check judges";
 }
 
 /// The procedure that the steps belong to.

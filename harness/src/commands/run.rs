@@ -42,6 +42,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         list(&arguments).await?.iter().for_each(|name| print_line(format!("{name}: test")));
         return Ok(ExitCode::Passed);
     }
+    let wanted_versions = arguments.kind.versions()?;
     let details = Details {
         agent_image: arguments.agent_image.as_deref(),
         node_faults: arguments.allow_node_faults,
@@ -95,7 +96,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     console::redact_with(redactor.clone());
     // An existing cluster says its version, with a suffix of its vendor.
     let of_cluster = versions.get("kubernetes").and_then(|reported| Kubernetes::nearest(reported));
-    let version = arguments.kind.versions()?.first().copied().or(of_cluster).unwrap_or_default();
+    let version = wanted_versions.first().copied().or(of_cluster).unwrap_or_default();
     let validator = Arc::new(ControlPlane { version, no_install: arguments.no_install });
     let options = Options {
         known_scenarios: registry::with_tests(&tests),
