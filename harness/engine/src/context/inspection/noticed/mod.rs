@@ -157,9 +157,9 @@ impl InspectionContext {
     }
 
     fn repeated_warnings(&self, snapshot: &Snapshot) -> Vec<Change> {
-        let Noticed { begun, ready_pods, warnings, .. } = &self.noticed;
+        let Noticed { begun, warnings, .. } = &self.noticed;
         let warnings = warnings.lock();
-        let repeated = warnings.repeated(&self.workloads, ready_pods, snapshot, *begun).into_iter();
+        let repeated = warnings.repeated(&self.workloads, snapshot, *begun).into_iter();
         let change = |(about, repeated): (String, Repeated)| {
             let Repeated { namespace, messages, pods, is_of_others, is_of_workload } = repeated;
             let about = if is_of_workload { Subject::workload(about) } else { Subject::object(about) };

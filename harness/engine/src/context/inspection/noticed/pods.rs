@@ -44,11 +44,6 @@ impl ReadyPods {
         self.first(pod).is_some_and(|first| restarts(pod) > restarts(first))
     }
 
-    /// Whether a pod with this name was ready at that moment.
-    pub fn contains(&self, namespace: &str, name: &str) -> bool {
-        self.0.values().any(|pod| pod.namespace().as_deref() == Some(namespace) && pod.name_any() == name)
-    }
-
     fn first(&self, pod: &Pod) -> Option<&Arc<Pod>> {
         self.0.get(&pod.uid()?)
     }

@@ -1,6 +1,5 @@
 //! Detects repeated Warning events.
 
-use super::ReadyPods;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use k8s_openapi::api::core::v1::Event;
@@ -12,8 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const SEEN: usize = 2;
 const IN_ALL: i32 = 3;
 
-/// The event reason of failed probes. Probes fail at every start and during faults, so occurrences before the scenario
-/// do not count.
+/// The event reason of failed probes. Probes fail during faults, so occurrences before the scenario do not count.
 const PROBE_FAILED: &str = "Unhealthy";
 const SEEN_OF_PROBES: usize = 3;
 
@@ -40,13 +38,6 @@ struct Warning {
 }
 
 impl Warning {
-    /// Whether it is a failed startup or readiness probe of a pod that was not among the `ready` ones.
-    /// These probes fail until the program listens, and an autoscaler may add a pod at any time.
-    fn is_of_starting_pod(&self, ready: &[ReadyPods]) -> bool {
-        let is_new = self.kind == "Pod" && !ready.iter().any(|pods| pods.contains(&self.namespace, &self.name));
-        is_new && self.is_of_probe && !self.text.contains("Liveness probe")
-    }
-
     /// Whether its object is this workload, or a ReplicaSet of this Deployment: `NAME-HASH`.
     fn is_about(&self, workload: &WorkloadRef) -> bool {
         match (self.kind.as_str(), workload.kind.as_str()) {
@@ -56,6 +47,13 @@ impl Warning {
             (kind, its_kind) => kind == its_kind && self.name == workload.name,
         }
     }
+}
+
+/// Whether a readiness or a startup probe has failed. Such failures are judged by their effect, a pod that is not
+/// ready: a deployment may tolerate them on purpose, with a `failureThreshold` that outlasts an election.
+fn is_of_readiness(event: &Event) -> bool {
+    let is_of_liveness = event.message.as_deref().is_some_and(|message| message.contains("Liveness probe"));
+    event.reason.as_deref() == Some(PROBE_FAILED) && !is_of_liveness
 }
 
 /// Whether Kubernetes can have made this as the hash of a pod template. It encodes each decimal digit as one of these.
@@ -84,6 +82,7 @@ impl Warnings {
         let reason = event.reason.as_deref().unwrap_or_default();
         // Autoscalers warn until metrics are available, so they are tested under load instead.
         let is_judged = about.kind.as_deref() != Some("HorizontalPodAutoscaler") && !IGNORED_REASONS.contains(&reason);
+        let is_judged = is_judged && !is_of_readiness(event);
         let is_from_harness =
             [&about.name, &event.message].into_iter().flatten().any(|text| text.contains(HARNESS_PREFIX));
         if event.type_.as_deref() != Some("Warning") || !is_judged || is_from_harness {
@@ -104,12 +103,10 @@ impl Warnings {
         known.seen.push(now);
     }
 
-    /// The warnings repeated since `since`, by workload, or by object for objects that belong to none. `ready` has
-    /// the pods that were ready at that time.
+    /// The warnings repeated since `since`, by workload, or by object for objects that belong to none.
     pub fn repeated(
         &self,
         workloads: &[WorkloadRef],
-        ready: &[ReadyPods],
         snapshot: &Snapshot,
         since: Timestamp,
     ) -> BTreeMap<String, Repeated> {
@@ -118,7 +115,7 @@ impl Warnings {
             let seen = it.seen.iter().filter(|at| **at >= since).count();
             it.count >= IN_ALL && seen >= if it.is_of_probe { SEEN_OF_PROBES } else { SEEN }
         };
-        for warning in self.0.values().filter(is_repeated).filter(|it| !it.is_of_starting_pod(ready)) {
+        for warning in self.0.values().filter(is_repeated) {
             let is_pod = warning.kind == "Pod";
             let has_it = |workload: &&WorkloadRef| {
                 let mut pods = workload.pods(snapshot);
@@ -176,31 +173,29 @@ mod tests {
         ] {
             let mut warnings = Warnings::default();
             (3..5).for_each(|count| warnings.notice(&event(kind, name, "FailedCreate", count), at(count.into())));
-            let repeated = warnings.repeated(&workloads, &[], &Snapshot::default(), at(0));
+            let repeated = warnings.repeated(&workloads, &Snapshot::default(), at(0));
             assert_eq!(repeated[subject].is_of_workload, is_of_workload, "{kind} {name}");
         }
     }
 
     #[test]
-    fn a_new_pod_may_fail_its_probes_while_it_starts() {
+    fn of_failed_probes_only_those_of_liveness_are_warnings() {
         let pod = json!({"metadata": {"name": "web", "namespace": "shop", "uid": "u"},
             "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
         let pods = vec![std::sync::Arc::new(serde_json::from_value(pod).unwrap())];
         let snapshot = Snapshot { pods, ..Snapshot::default() };
         let workloads = [WorkloadRef::new("Pod", "shop", "web")];
-        let was_ready = [ReadyPods::from_snapshot(&workloads[0], &snapshot)];
-        for (reason, message, ready, expected) in [
-            ("Unhealthy", "Readiness probe failed: refused", &[][..], 0),
-            ("Unhealthy", "Startup probe failed: refused", &[], 0),
-            ("Unhealthy", "Liveness probe failed: refused", &[], 1),
-            ("FailedMount", "no such secret", &[], 1),
-            ("Unhealthy", "Readiness probe failed: refused", &was_ready, 1),
+        for (reason, message, expected) in [
+            ("Unhealthy", "Readiness probe failed: HTTP probe failed with statuscode: 503", 0),
+            ("Unhealthy", "Startup probe failed: refused", 0),
+            ("Unhealthy", "Liveness probe failed: refused", 1),
+            ("FailedMount", "no such secret", 1),
         ] {
             let mut warnings = Warnings::default();
             let now = Timestamp::UNIX_EPOCH;
             let event = |count| Event { message: Some(message.to_owned()), ..event("Pod", "web", reason, count) };
             (1..=3).for_each(|count| warnings.notice(&event(count), now));
-            assert_eq!(warnings.repeated(&workloads, ready, &snapshot, now).len(), expected, "{message}");
+            assert_eq!(warnings.repeated(&workloads, &snapshot, now).len(), expected, "{message}");
         }
     }
 
@@ -211,13 +206,14 @@ mod tests {
         let repeated = |events: &[(Event, i64)]| {
             let mut warnings = Warnings::default();
             events.iter().for_each(|(event, second)| warnings.notice(event, at(*second)));
-            warnings.repeated(&workloads, &[], &Snapshot::default(), at(10)).into_keys().collect::<Vec<String>>()
+            warnings.repeated(&workloads, &Snapshot::default(), at(10)).into_keys().collect::<Vec<String>>()
         };
         let claim = |count| event("PersistentVolumeClaim", "data", "ProvisioningFailed", count);
         assert_eq!(repeated(&[(claim(1), 5), (claim(2), 11), (claim(3), 13)]), ["data"]);
         assert!(repeated(&[(claim(5), 5), (claim(6), 7), (claim(7), 11)]).is_empty(), "once since then");
         assert!(repeated(&[(claim(1), 11), (claim(2), 13)]).is_empty(), "twice in all");
-        let probe = |count| event("StatefulSet", "db", "Unhealthy", count);
+        let message = || Some("Liveness probe failed".to_owned());
+        let probe = |count| Event { message: message(), ..event("StatefulSet", "db", "Unhealthy", count) };
         assert!(repeated(&[(probe(3), 11), (probe(4), 13)]).is_empty(), "twice during an earlier fault");
         assert_eq!(repeated(&[(probe(3), 11), (probe(4), 13), (probe(5), 15)]), ["db"]);
         let made_by_hand = |count| event("CronJob", "gauntlet-backup", "UnexpectedJob", count);
