@@ -268,19 +268,3 @@ afterBackups:
     files: [upgrade]
     judges: [kubernetes.upgrades]
     deadline: 25m
-
-  # This follows the documentation, as the contract has it.
-  - name: troubleshooting.symptoms
-    summary: >-
-      documented causes produce their symptoms, which clear once the cause is corrected
-    files: [symptoms]
-    needsContract: true
-    expected: 10m
-    deadline: 40m
-
-  # These leave no deployment for another scenario.
-  - name: release.helm
-    summary: >-
-      Helm tests, upgrades, rolls back and uninstalls the chart: each command and its hooks succeed
-    files: [helm]
-    deadline: 30m

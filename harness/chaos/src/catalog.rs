@@ -35,7 +35,6 @@ disturbances! {
     crate::hold::ContainerHeld,
     crate::load::PodsLoaded,
     crate::member_files::MemberFilesDamaged,
-    crate::mistake::MistakeMade,
     crate::outage::NodesDown,
     crate::pause::ProcessPaused,
     crate::release::ReleasesBroken,

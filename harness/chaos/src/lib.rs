@@ -4,7 +4,7 @@
 //! - [`journal`]: the fault journal, written before injection; [`open_faults`]: reading it, and healing what is left
 //! - [`fault`]: injecting, proving and healing
 //! - [`hold`], [`cordon`], [`outage`], [`api_outage`], [`traffic`], [`volumes`], [`deny`], [`cut`],
-//!   [`replace`], [`release`], [`mistake`], [`upgrade`], [`load`], [`database_migration`],
+//!   [`replace`], [`release`], [`upgrade`], [`load`], [`database_migration`],
 //!   [`full_volume`], [`renewal`], [`pause`], [`member_files`],
 //!   [`cron_job`], [`stress`], [`skew`]: the faults; [`followed`]: the target of the last two
 //! - [`wipe`]: the disturbance of a fault that backups implement
@@ -27,7 +27,6 @@ pub mod hold;
 pub mod journal;
 pub mod load;
 pub mod member_files;
-pub mod mistake;
 pub mod open_faults;
 pub mod outage;
 pub mod paths;

@@ -5,12 +5,11 @@
 //! - [`built_in`]: the scenarios that are files in `scenarios/experiments`
 //! - [`custom`]: the tests of a user; `matching`: compares what they observe with what they expect
 //! - [`search`]: draws schedules, and shrinks those that show a failure
-//! - `calls`: which workloads call which; [`eviction`]: empties a node; [`mistake`]: wrong values in one object
+//! - `calls`: which workloads call which; [`eviction`]: empties a node
 //!
 //! What faults and checks share about one subject:
 //! - [`replacement`]: the differences between two releases
 //! - [`drain`]: quorums and PDBs; `placement`: the nodes whose loss costs most
-//! - [`troubleshooting`]: the symptoms that a contract documents
 //! - [`certificate`]: the certificates in Secrets, and the ports that present them
 //! - [`autoscaler`]: HorizontalPodAutoscalers under load
 
@@ -25,12 +24,10 @@ pub mod experiment;
 pub mod fault;
 mod lasting_pods;
 mod matching;
-pub mod mistake;
 mod placement;
 pub mod replacement;
 pub mod schedule;
 pub mod search;
-pub mod troubleshooting;
 
 use experiment::checks;
 
@@ -72,7 +69,6 @@ mod systems {
     const SECTIONS: &[Section] = &[
         gauntlet_stores::stores::SECTION,
         Section::new::<crate::schedule::Schedule>(),
-        Section::new::<crate::troubleshooting::section::Symptom>(),
     ];
 
     pub fn load(system: &str) -> Result<gauntlet_systems::Found, Error> {

@@ -10,7 +10,7 @@
 //! - [`policy`]: quorums, nodes, ingress, monitoring
 //! - [`series`]: example time series for testing alerts
 //! - [`network`]: allowed connections, and the expectation for each cell of the network matrix
-//! - [`cause`]: a mistake in one object; [`command`]: commands as they are printed
+//! - [`command`]: commands as they are printed
 //! - [`objective`]: steady state, pipeline, budgets of time and loss
 //! - [`records`]: what clients write through an HTTP API; [`request`]: the templates for that
 //! - [`own_client`]: programs that write and read records in any protocol
@@ -24,7 +24,6 @@
 
 pub mod accepted;
 pub mod candidate;
-pub mod cause;
 pub mod check;
 pub mod command;
 mod defaults;

@@ -81,14 +81,6 @@ impl ScenarioContext {
         ctx
     }
 
-    /// A copy of the context in which no limit of availability applies. Data and recovery are judged as always.
-    #[must_use]
-    pub fn without_availability(&self) -> Self {
-        let mut ctx = self.clone();
-        ctx.inspection.reporting.info.suspends_availability = true;
-        ctx
-    }
-
     /// The context with nothing reported or counted.
     pub(crate) fn muted(mut self) -> Self {
         let reporting = &mut self.inspection.reporting;

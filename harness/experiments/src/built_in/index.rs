@@ -40,7 +40,6 @@ const FILES: &[(&str, &str)] = files![
     "scale-up",
     "sentinel-loss",
     "store-restart",
-    "symptoms",
     "upgrade",
     "voter-loss",
     "voter-partition",

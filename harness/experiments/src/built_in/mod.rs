@@ -8,7 +8,6 @@ use crate::certificate::section::Renewal;
 use crate::drain::member_down::replicated_sets;
 use crate::experiment::file;
 use crate::schedule::{Fault, Feature, Placeholder, Schedule, SetUp, Step, StepCheck, Target};
-use crate::troubleshooting::section::Symptom;
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
@@ -136,8 +135,7 @@ impl Scenario for BuiltIn {
     }
 
     fn section(&self) -> Option<Section> {
-        let renewals = self.follows_renewals().then(Section::new::<Renewal>);
-        renewals.or(self.has(Placeholder::Symptoms).then(Section::new::<Symptom>))
+        self.follows_renewals().then(Section::new::<Renewal>)
     }
 
     fn tools(&self) -> &'static [Tool] {

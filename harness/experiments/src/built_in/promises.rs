@@ -10,7 +10,6 @@ use crate::experiment::checks::helm::NoChart;
 use crate::experiment::placeholders::{NoWorkersPromised, NothingWrites};
 use crate::lasting_pods::has_lasting_pods;
 use crate::schedule::{ExperimentCheck, Fault, Placeholder, Schedule};
-use crate::troubleshooting::section::Symptom;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::store::Store;
@@ -22,7 +21,6 @@ use gauntlet_stores::driver;
 findings! {
     NoQuorumToKeep = "no-quorum-to-keep" => "it has no quorum and no disruption budget";
     NoDurableStore = "no-durable-store" => "this overlay has no store that has to write to disk";
-    NoTroubleshootingPromised = "no-troubleshooting-promised" => "the contract lists no symptoms with their causes";
     NoDeployment = "no-deployment" => "it has no Deployment";
     NoReplicatedWorkload = "no-replicated-workload" => "no workload has several replicas";
 }
@@ -48,9 +46,6 @@ pub fn of<'a>(deployment: Deployment<'a>, entry: &Schedule) -> Promises<'a> {
         (Fault::ModerateCpuLoad(_), _) => autoscaler::promises(deployment, expectation::SCALES_DOWN, "scaleDown"),
         (Fault::RenewCertificate(_), _) => Ok(ids(deployment.entries::<Renewal>().map(|entry| &entry.promise))),
         (Fault::FillVolumesOf(_), _) => has_writers(deployment).map(|()| of_records()),
-        (Fault::CauseOf(_), _) => {
-            at_least_one(deployment.entries::<Symptom>().map(|entry| &entry.promise), NoTroubleshootingPromised)
-        }
         _ if entry.uses_helm() => {
             if deployment.overlay.has_chart {
                 Ok(vec![])

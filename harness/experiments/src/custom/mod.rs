@@ -5,7 +5,7 @@
 pub mod files;
 
 use crate::experiment::file;
-use crate::schedule::{Action, Fault, Schedule, SetUp};
+use crate::schedule::{Action, Fault, Impact, Schedule, SetUp};
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::reference::exists;
@@ -75,7 +75,7 @@ impl Scenario for Test {
             summary: self.summary,
             deadline: HumanDuration::from_secs(3600),
             needs_contract: false,
-            disturbs_nothing: !self.entries.is_empty() && self.entries.iter().all(|entry| entry.read_only),
+            disturbs_nothing: !self.entries.is_empty() && self.entries.iter().all(|entry| entry.impact == Impact::ReadOnly),
             spends_deployment: self.entries.iter().any(Schedule::may_change)
                 || self.set_ups().any(|set_up| set_up == SetUp::Disposable),
             ..Info::USUAL

@@ -9,7 +9,7 @@ use crate::drain::floor;
 use crate::drain::watch::Watcher;
 use crate::replacement::configuration::Configuration;
 use crate::schedule::{
-    Condition, ExperimentCheck, Fault, Feature, Loss, Placeholder, Schedule, SetUp, Step, Target, without_namespace,
+    Condition, ExperimentCheck, Fault, Feature, Impact, Loss, Placeholder, Schedule, SetUp, Step, Target, without_namespace,
 };
 use gauntlet_clients::{Client, Load, Started, start_all};
 use gauntlet_cluster::host::programs;
@@ -46,10 +46,7 @@ pub fn plans<'a>(deployment: Deployment<'a>, entry: &'a Schedule, is_meant: &dyn
         None if entry.uses_helm() && !deployment.overlay.has_chart => Plan::untestable(NoChart),
         None => Plan::new(move |ctx| async move {
             check_services(ctx, entry)?;
-            // The cause of a symptom is meant to make something unavailable.
-            let causes_symptom = entry.faults().any(|fault| matches!(fault, Fault::CauseOf(_)));
-            let lenient = (causes_symptom || entry.allows_outages).then(|| ctx.without_availability());
-            Box::pin(run(lenient.as_ref().unwrap_or(ctx), entry, store)).await
+            Box::pin(run(ctx, entry, store)).await
         }),
     };
     let Some(subjects) = &entry.for_each else {
@@ -96,7 +93,7 @@ async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> 
     if entry.faults().next().is_none() {
         ctx.without_fault();
     }
-    if !entry.at_start && !entry.read_only {
+    if !entry.at_start && entry.impact != Impact::ReadOnly {
         ctx.sync_set_up().await?;
     }
     let members = store.map(|store| Members::new(ctx, store)).transpose()?;
@@ -129,9 +126,10 @@ async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> 
 async fn start<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Result<Option<Stage<'a>>, Error> {
     let pause_ms = entry.clients.pause.map_or(Load::USUAL.pause_ms, |pause| pause.0.as_millis() as u64);
     let load = Load { pause_ms, timeout: entry.clients.timeout.map(|timeout| timeout.0) };
-    let started = match entry.read_only || entry.without_clients {
-        true => Some(Started::without_clients(ctx, load).await?),
-        false => Box::pin(start_all(ctx, load, pinned_clients(ctx, entry))).await?,
+    let started = if entry.impact.has_clients() {
+        Box::pin(start_all(ctx, load, pinned_clients(ctx, entry))).await?
+    } else {
+        Some(Started::without_clients(ctx, load).await?)
     };
     let Some(mut stage) = started.map(|started| Stage::new(ctx, load, started)) else { return Ok(None) };
     stage.file.clone_from(&entry.file);

@@ -9,7 +9,7 @@ use super::store::{self, StoreChecks};
 use super::terms::{self, DRAINED, Terms};
 use super::turn::Turn;
 use super::{actions, checks};
-use crate::schedule::{self, Action, ExperimentCheck, Fault, Schedule, Step};
+use crate::schedule::{self, Action, ExperimentCheck, Fault, Impact, Schedule, Step};
 use futures::FutureExt;
 use gauntlet_chaos::test_changes::TestChanges;
 use gauntlet_clients::{BETWEEN_FAULTS, PLANNED_STEPS, SERVED, SERVED_WITHIN};
@@ -77,7 +77,7 @@ impl Run<'_, '_> {
         fleet.enter(BETWEEN_FAULTS, vec![]);
         let mut changes = ctx.inject(TestChanges {}, control.clone()).await?;
         self.take_in_order(steps).await?;
-        if self.entry.zero_downtime || !self.entry.services.is_empty() {
+        if self.entry.impact == Impact::ZeroDowntime || !self.entry.services.is_empty() {
             // The limits also cover what the last step has set in motion, such as a rollout.
             self.enter_steps();
             ctx.wait_for_steady_state(self.steady_within()).await.ok();
@@ -100,7 +100,7 @@ impl Run<'_, '_> {
 
     /// From now on, clients have the limits of the steps without faults.
     fn enter_steps(&self) {
-        let situation = if self.entry.zero_downtime { PLANNED_STEPS } else { BETWEEN_FAULTS };
+        let situation = if self.entry.impact == Impact::ZeroDowntime { PLANNED_STEPS } else { BETWEEN_FAULTS };
         self.stage.fleet.enter(situation, terms::stated(&self.entry.services, self.promise));
     }
 

@@ -111,11 +111,6 @@ pub(super) fn situation(step: &Step, placeholder: Option<&Placeholder>) -> Optio
         (Fault::Reapply, _) => REAPPLIED,
         (Fault::Upgrade, _) => Situation::Upgraded,
         (Fault::HelmRollback, _) => ROLLED_BACK,
-        (Fault::CauseOf(symptom), _) => Situation::described(
-            "symptom-caused",
-            format!("while the cause of `{symptom}` is in place"),
-            format!("after the cause of `{symptom}` was corrected"),
-        ),
         (_, None) if step.checks.is_empty() => return None,
         (Fault::ApiOutage | Fault::ApiOutageAfterKill(_), _) => API_AWAY,
         (Fault::DnsOutage, _) => DNS_AWAY,

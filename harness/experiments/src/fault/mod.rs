@@ -12,7 +12,6 @@ mod drains;
 pub mod files;
 mod injection;
 mod jobs;
-mod mistakes;
 pub mod releases;
 mod settings;
 mod table;
@@ -43,7 +42,6 @@ use gauntlet_chaos::replace::{KillPods, RollingRestart, StopPods};
 use gauntlet_chaos::skew::SkewClock;
 use gauntlet_chaos::stress::StressContainer;
 use gauntlet_chaos::traffic::DisturbTraffic;
-use gauntlet_core::contract::cause::Cause;
 use gauntlet_core::{Capability, Error};
 use gauntlet_proposal::flow;
 use serde_json::{Value, json};
@@ -128,12 +126,6 @@ faults! {
     /// The autoscalers of these workloads see a usage just below the targets that the contract promises.
     LoadBelowTarget(workloads: Targets): ON_WORKLOADS.needs(LoadPods::NEEDS)
         => Injection::of(measured(ctx, &aim.workloads).await?.iter().filter_map(|hpa| thresholds::fault(ctx, hpa)));
-    /// Gives fields of one object wrong values. Healing restores them.
-    Mistake(cause: Box<Cause>): OTHER
-        => Injection::of([mistakes::in_deployment(ctx, cause).await?]);
-    /// Brings about the cause of this symptom in `troubleshooting` of the contract. No limit of availability applies.
-    CauseOf(symptom: String): OTHER
-        => mistakes::cause_of(ctx, symptom).await?;
     /// Replaces the certificate in this Secret. One that the run has not issued gets a further certificate at its end.
     RenewCertificate(secret: String): OTHER.at_once()
         => Injection::of(certificate::secrets::renewed(ctx, secret).await?);
@@ -223,7 +215,6 @@ impl Fault {
         match self {
             Self::Calls(Calls { from, to, .. }) => vec![from, to],
             Self::StartCronJob(name) => vec![name],
-            Self::Mistake(cause) => cause.restarts.iter().map(|name| name.as_str()).collect(),
             _ => self.targets().filter_map(Target::workload).collect(),
         }
     }

@@ -5,7 +5,6 @@ use gauntlet_chaos::release::Defect;
 use gauntlet_chaos::traffic::DisturbTraffic;
 use gauntlet_cluster::Stress;
 use gauntlet_core::Capability;
-use gauntlet_core::contract::cause::Cause;
 use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::quantity;
@@ -26,7 +25,6 @@ pub(super) trait Settings {
 
 impl Settings for String {}
 impl Settings for Calls {}
-impl Settings for Box<Cause> {}
 
 impl Settings for Targets {
     fn targets(&self) -> Option<&Targets> {

@@ -121,8 +121,6 @@ pub enum StepCheck {
     ReleaseStarts,
     /// No pod of the previous release still answers, pods have the new settings, and new clients can log in.
     ReleaseInEffect,
-    /// The symptom is absent before its cause, appears with it, and clears once the cause is corrected.
-    SymptomFollowsCause,
     /// Servers present the new certificate, by themselves or after the commands in `renewals` of the contract.
     NewCertificateServed,
     /// Each autoscaler adds pods up to its maximum at the promised rate, and all of them become ready.
@@ -170,7 +168,6 @@ impl StepCheck {
             Self::NothingChanges => &["reapply"],
             Self::ReleaseStarts => &["restart"],
             Self::ReleaseInEffect => &["upgrade"],
-            Self::SymptomFollowsCause => &["cause-of"],
             Self::NewCertificateServed => &["renew-certificate"],
             Self::ScalesOut => &["cpu-load"],
             Self::ScalesIn => &["moderate-cpu-load"],

@@ -29,15 +29,6 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
     if let Some(early) = before_reapply.find(|timed| matches!(timed.fault, Fault::HelmRollback)) {
         validation.add(early, "`helm-rollback` needs an earlier `reapply`, which makes the revision that it undoes");
     }
-    if loses_limits(entry) {
-        let problem =
-            "no limit of availability applies beside `cause-of`, so it takes no other fault and no `services`";
-        validation.add_hinted(
-            &entry.name,
-            problem,
-            "write the cause as a `mistake`, or give it an experiment of its own",
-        );
-    }
     for step in &entry.steps {
         let mut awaited = step.meanwhile.iter().filter_map(|action| action.workload());
         if let Some(name) = awaited.find(|name| entry.for_each.is_none() && name.value == STORE) {
@@ -53,13 +44,6 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
 }
 
 const NEEDS_FOR_EACH: &str = "`$store` needs `forEach`, such as `forEach: {store: {has: [failover]}}`";
-
-/// Whether a `cause-of` would suspend limits that the experiment states, or that its other faults have.
-fn loses_limits(entry: &Schedule) -> bool {
-    let is_cause = |fault: &Fault| matches!(fault, Fault::CauseOf(_));
-    let has_limits = entry.steps.iter().any(|step| !step.services.is_empty());
-    entry.faults().any(is_cause) && (has_limits || !entry.faults().all(is_cause))
-}
 
 fn is_contradictory(filter: &StoreFilter) -> bool {
     let has = |features: &[Feature]| features.iter().any(|feature| filter.has.contains(feature));

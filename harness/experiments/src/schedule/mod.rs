@@ -2,7 +2,7 @@
 //! same ones, and nothing here touches a cluster.
 //!
 //! - `timing`: when a [fault](crate::fault) begins and ends; `placeholder`: targets that a deployment decides
-//! - `step`: faults that overlap; `action`: what a test does and checks, alone or meanwhile
+//! - `step`: faults that overlap; `action`: what a test does and checks; `impact`: what that may cost
 //! - `subject`: the stores for which it runs; `check`: what is checked of them; `loss`: what a step takes from them
 //! - `order`: which moments of a step precede which
 //! - `validation`, `action_validation`, `fit`: what cannot be run or judged
@@ -14,6 +14,7 @@ mod action;
 mod action_validation;
 mod check;
 mod fit;
+mod impact;
 mod loss;
 mod needs;
 mod order;
@@ -29,6 +30,7 @@ mod validation;
 pub use crate::fault::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Fault, Pause, Sidecar, Target, Targets};
 pub use action::{Action, Change, Exec, ExpectedOutput, Http, HttpToken, PatchType, Patience};
 pub use check::{ExperimentCheck, Precondition, StepCheck, name as name_of_check};
+pub use impact::Impact;
 pub use loss::Loss;
 pub use needs::Needs;
 pub use placeholder::Placeholder;
@@ -76,18 +78,9 @@ pub struct Schedule {
     /// It is skipped without these.
     #[serde(default)]
     pub needs: Needs,
-    /// Its commands and requests change nothing. No clients run, and the next scenario keeps the deployment.
+    /// The most that its steps without faults may cost.
     #[serde(default)]
-    pub read_only: bool,
-    /// No clients run, so its steps may delete or restore data. Only the steps and the recovery of pods are judged.
-    #[serde(default)]
-    pub without_clients: bool,
-    /// During its steps without faults, all clients have the limits of a rolling restart.
-    #[serde(default)]
-    pub zero_downtime: bool,
-    /// Its faults are meant to make something unavailable, so requests may fail. Data and recovery are still judged.
-    #[serde(default)]
-    pub allows_outages: bool,
+    pub impact: Impact,
     /// The steps, in order. Each has `faults`, or is one action.
     #[schemars(schema_with = "step::schema")]
     pub steps: Vec<Step>,
@@ -137,10 +130,7 @@ impl Schedule {
             checks: vec![],
             at_start: false,
             needs: Needs::default(),
-            read_only: false,
-            without_clients: false,
-            zero_downtime: false,
-            allows_outages: false,
+            impact: Impact::default(),
             steps,
             services: vec![],
             file: String::new(),
@@ -173,7 +163,7 @@ impl Schedule {
 
     /// Whether the deployment may be different afterwards, although all faults are healed.
     pub fn may_change(&self) -> bool {
-        !self.read_only && self.actions().any(|action| action.may_change())
+        self.impact != Impact::ReadOnly && self.actions().any(|action| action.may_change())
     }
 
     /// Why its keys do not fit its steps.
@@ -181,19 +171,21 @@ impl Schedule {
         let changes_without_fault = self.may_change() && self.steps.iter().any(|step| step.faults.is_empty());
         let changes_objects = self.actions().any(|action| action.changes_objects());
         let has_checks = !self.checks.is_empty() || self.steps.iter().any(|step| !step.checks.is_empty());
-        let judges_clients = self.zero_downtime || self.limits().next().is_some() || self.for_each.is_some();
-        if self.without_clients && (has_checks || judges_clients) {
-            Some("`withoutClients` excludes `checks`, `forEach`, `services` and `zeroDowntime`")
-        } else if self.read_only && (changes_objects || self.faults().next().is_some() || self.for_each.is_some()) {
-            Some("`readOnly` excludes faults, `forEach`, `apply`, `patch`, `scale` and `delete`")
-        } else if !self.services.is_empty() && !changes_without_fault {
-            Some("`services` needs a step that changes something; a step with faults has its own")
-        } else if self.allows_outages && (self.zero_downtime || self.limits().next().is_some()) {
-            Some("`allowsOutages` excludes `services` and `zeroDowntime`")
-        } else if self.zero_downtime && !changes_without_fault {
-            Some("`zeroDowntime` needs a step without faults that changes something")
-        } else {
-            None
+        let judges_clients = has_checks || self.limits().next().is_some() || self.for_each.is_some();
+        match self.impact {
+            Impact::DataLoss if judges_clients => {
+                Some("with `impact: data-loss` no clients run, which `checks`, `forEach` and `services` need")
+            }
+            Impact::ReadOnly if changes_objects || self.faults().next().is_some() || self.for_each.is_some() => {
+                Some("`impact: read-only` excludes faults, `forEach`, `apply`, `patch`, `scale` and `delete`")
+            }
+            Impact::ZeroDowntime if !changes_without_fault => {
+                Some("`impact: zero-downtime` needs a step without faults that changes something")
+            }
+            _ if !self.services.is_empty() && !changes_without_fault => {
+                Some("`services` needs a step that changes something; a step with faults has its own")
+            }
+            _ => None,
         }
     }
 

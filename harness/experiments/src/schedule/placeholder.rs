@@ -24,8 +24,6 @@ pub enum Placeholder {
     Autoscaled,
     /// `renew-certificate: $all`
     Certificates,
-    /// `cause-of: $each`
-    Symptoms,
     /// `fill-volumes-of: $each`
     EachWithVolumes,
     /// `calls: {from: $all, to: $each}`
@@ -58,7 +56,6 @@ impl Placeholder {
         let is_open = |target: &&Target| matches!(target, Target::Each(_)) || is_placeholder(target.name());
         let found = match (fault, &targets[..]) {
             (Fault::RenewCertificate(secret), _) if secret == "$all" => Some(Self::Certificates),
-            (Fault::CauseOf(symptom), _) if symptom == "$each" => Some(Self::Symptoms),
             (Fault::Calls(Calls { from, to, ports, .. }), _) if from == "$all" && to == "$each" && ports.is_empty() => {
                 Some(Self::Dependencies)
             }

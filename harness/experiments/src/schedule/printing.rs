@@ -1,13 +1,13 @@
 //! Writes an experiment as a file, with one line for each fault and each action.
 
-use super::{Action, Clients, Needs, Schedule};
+use super::{Action, Clients, Impact, Needs, Schedule};
 use gauntlet_core::Redactor;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::PASSES_OWN_TESTS;
 use gauntlet_proposal::flow;
 use serde_json::{Value, json};
 
-/// The secrets in the objects of actions and of a `mistake` are redacted.
+/// The secrets in the objects of actions are redacted.
 pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
     let mut lines = vec![format!("name: {}", flow(&json!(entry.name)))];
     let mut keys = json!({
@@ -16,10 +16,7 @@ pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
         "promise": (entry.promise.value != PASSES_OWN_TESTS.id).then_some(&entry.promise),
         "atStart": entry.at_start.then_some(true),
         "needs": (entry.needs != Needs::default()).then_some(&entry.needs),
-        "readOnly": entry.read_only.then_some(true),
-        "withoutClients": entry.without_clients.then_some(true),
-        "allowsOutages": entry.allows_outages.then_some(true),
-        "zeroDowntime": entry.zero_downtime.then_some(true),
+        "impact": (entry.impact != Impact::default()).then_some(entry.impact),
         "clients": (entry.clients != Clients::default()).then_some(&entry.clients),
         "before": entry.before,
         "checks": entry.checks,
@@ -37,12 +34,7 @@ pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
         for timed in &step.faults {
             // The key of a fault without a target has no value, and must stay.
             let mut fault = json!(timed);
-            // In a patch, an empty value removes a field.
-            let keys = fault.as_object_mut().into_iter().flatten().filter(|(key, _)| *key != "mistake");
-            keys.for_each(|(_, value)| shorten(value));
-            if let Some(mistake) = fault.get_mut("mistake") {
-                redact(mistake, redactor);
-            }
+            fault.as_object_mut().into_iter().flat_map(|keys| keys.values_mut()).for_each(shorten);
             lines.push(format!("      - {}", flow(&fault)));
         }
         let mut keys = json!(step);
@@ -81,14 +73,6 @@ fn written(action: &Action, redactor: &Redactor) -> Value {
     written
 }
 
-/// A mistake has the fields of the object that it changes.
-fn redact(mistake: &mut Value, redactor: &Redactor) {
-    for object in mistake.get_mut("creates").and_then(Value::as_array_mut).into_iter().flatten() {
-        *object = redactor.object(object.take());
-    }
-    *mistake = redactor.object(mistake.take());
-}
-
 /// Removes empty values, and writes whole seconds as such.
 fn shorten(value: &mut Value) {
     match value {
@@ -122,7 +106,6 @@ steps:
       - {dns-outage: null, for: "5s"}
       - {calls: {from: web, to: db, are: {lossy: "20%"}}}
       - {pause: {of: web}}
-      - {mistake: {kind: ConfigMap, name: web, namespace: shop, data: {url: null}}}
     meanwhile: [await-steady, {wait: "2s"}]
     services: [{name: web, errorsAtMost: "0.5%"}]
   - faults:
@@ -134,13 +117,5 @@ steps:
 "#;
         let read: Schedule = yaml::parse("schedule.yaml", text).unwrap();
         assert_eq!(print(&read, &Redactor::default()), text);
-    }
-
-    #[test]
-    fn a_mistake_loses_the_data_of_secrets() {
-        let secret = json!({"kind": "Secret", "data": {"a": "aGlkZGVu"}});
-        let mut mistake = json!({"kind": "Secret", "name": "db", "data": secret["data"], "creates": [secret]});
-        redact(&mut mistake, &Redactor::default());
-        assert!(!mistake.to_string().contains("aGlkZGVu") && mistake["name"] == "db", "{mistake}");
     }
 }

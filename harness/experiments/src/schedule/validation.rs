@@ -8,8 +8,6 @@ use super::step::Step;
 use super::timing::{Condition, TimedFault};
 use crate::fault::Target;
 use crate::fault::{Calls, CallsAre, Fault};
-use crate::troubleshooting::section::Symptom;
-use gauntlet_core::Contract;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::yaml::Located;
 use std::time::Duration;
@@ -22,27 +20,10 @@ pub fn check(step: &Step, validation: &mut Validation<'_>) {
         if let Some(problem) = step.problem(index) {
             validation.add(timed, problem);
         }
-        if let Fault::Mistake(cause) = &timed.fault {
-            crate::mistake::validate(validation, cause);
-        }
-        lacking_in_contract(validation.contract, &timed.fault).into_iter().for_each(|lack| validation.add(timed, lack));
     }
     for action in &step.meanwhile {
         action_validation::problem(action).into_iter().for_each(|problem| validation.add(action, problem));
     }
-}
-
-/// Some faults do what a section of the contract describes.
-fn lacking_in_contract(contract: &Contract, fault: &Fault) -> Option<String> {
-    let is_listed = |words: &str| contract.entries::<Symptom>().iter().any(|entry| entry.symptom.value == words);
-    let lack = match fault {
-        Fault::CauseOf(_) if contract.entries::<Symptom>().is_empty() => "`troubleshooting`".to_owned(),
-        Fault::CauseOf(words) if words != "$each" && !is_listed(words) => {
-            format!("the symptom `{words}` under `troubleshooting`")
-        }
-        _ => return None,
-    };
-    Some(format!("`{}` needs {lack} in the contract", fault.key()))
 }
 
 impl Step {
@@ -121,7 +102,7 @@ fn in_placeholders(step: &Step, timed: &TimedFault) -> Option<String> {
     match Placeholder::of(&timed.fault) {
         Err(problem) => Some(problem),
         Ok(Some(own)) if step.placeholder().as_ref() != Some(&own) => Some("a step has one placeholder".to_owned()),
-        Ok(Some(Placeholder::Dependencies | Placeholder::Certificates | Placeholder::Symptoms))
+        Ok(Some(Placeholder::Dependencies | Placeholder::Certificates))
             if timed.timing.id.is_some() || step.faults.iter().filter(has_placeholder).count() > 1 =>
         {
             Some("this placeholder stands for several faults: its step has it once, and without an `id`".to_owned())
@@ -281,7 +262,6 @@ mod tests {
             ("faults: [{pause: {of: web}}, {freeze-node-of: web}]", ""),
             ("faults: [{pause: {of: web}, id: a, for: 1s}, {freeze-node-of: web, after: {ended: a}}]", ""),
             ("faults: [{pause: {of: web}}, {freeze-node-of: web, for: 1s}]", "both end with the step"),
-            ("faults: [{mistake: {kind: Service, name: web, namespace: shop}}]", "no field that is wrong"),
             ("faults: [{hold: web}, {kill: web, after: {ready: web}}]", "the fault before it holds"),
             ("faults: [{hold: web, for: 1s}, {kill: web, after: {ready: web}}]", ""),
             ("faults: [dns-outage, {kill: {replica: $all}}]", ""),

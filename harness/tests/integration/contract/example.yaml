@@ -63,9 +63,6 @@ backups:
     restore:
       - run-job: {from: db-backup, env: {RESTORE: "db-{time}.snapshot"}}
 
-troubleshooting:
-  - {symptom: A node is not ready, seen: node-not-ready, promise: availability}
-
 monitoring:
   targets: []
   alerts:
@@ -145,7 +142,6 @@ experiments:
       - faults: [{hold-sidecar: {of: web, container: proxy}}]
       - faults: [{stress-cpu: {of: web, workers: 2}}, {stress-memory: {of: web, size: 200Mi}}]
       - faults: [{skew-clock: {of: {primary: db}, offset: -1h}}]
-      - faults: [{mistake: {kind: ConfigMap, name: settings, namespace: shop, data: {DATABASE_URL: null}, restarts: web}}]
       - faults: [{bad-release: {of: web, defect: image}}]
       - faults: [{fail-migrations, for: 30s}]
       - faults: [reapply, {helm-rollback}]
@@ -178,9 +174,9 @@ experiments:
     needs: {cluster: [drain-nodes], programs: [openssl], images: []}
     steps:
       - await-steady
-  - {name: scale-in, zeroDowntime: true, steps: [{scale: {workload: web, replicas: 1}}]}
+  - {name: scale-in, impact: zero-downtime, steps: [{scale: {workload: web, replicas: 1}}]}
   - {name: no-database, allowsOutages: true, steps: [{faults: [{hold: db}]}]}
-  - {name: restore, withoutClients: true, steps: [{run: {command: [./restore]}}]}
+  - {name: restore, impact: data-loss, steps: [{run: {command: [./restore]}}]}
   - name: sentinels-then-every-server
     description: Most Sentinels are down. Then each server is replaced in turn.
     forEach: {store: {name: carts, has: [failover, sentinels], lacks: [streams]}}
@@ -202,8 +198,6 @@ experiments:
       - faults: [{stop-node-of: {all: db}}]
         checks: [synced-writes-kept]
         attempts: 3
-  - name: documented-symptom
-    steps: [{faults: [{cause-of: A node is not ready}]}]
   - name: bad-upgrade
     steps:
       - faults: [{dns-outage, for: 5s}, {upgrade, plus: 1s}, {reapply, after: {ready: web}}]

@@ -112,17 +112,6 @@ fn mistakes_are_located_and_explained() {
         ("to: [dns]", "to: [dnss]", "no workload or peer is called `dnss`"),
         ("protocols: [udp, tcp]", "protocols: [upd, tcp]", "unknown value `upd`"),
         ("restore:\n", "retainsOlder: true\n    restore:\n", "`retainsOlder` needs a restore step with `{until}`"),
-        ("seen: {status: ImagePullBackOff}", "seen: no-endpoints", "a Deployment does not show this symptom"),
-        (
-            "name: cordum-dashboard\n      namespace",
-            "name: cordum-dashbord\n      namespace",
-            "no workload is called `cordum-dashbord`\nhint: did you mean `cordum-dashboard`?",
-        ),
-        (
-            "spec: {template: {spec: {containers: [{name: dashboard, image",
-            "spec: {template: {$patch: replace, spec: {containers: [{name: dashboard, image",
-            "has a directive",
-        ),
     ] {
         let errors = mistakes(from, to);
         assert!(errors.contains(expected), "for {to:?} the errors were:\n{errors}");

@@ -6,7 +6,7 @@ promise: redis.backup
 overlays: [production]
 needs: {cluster: [restore-data]}
 # A restore takes back what clients have written since the backup.
-withoutClients: true
+impact: data-loss
 steps:
   - patch: {file: backups/suspended.yaml}
   - apply: {file: backups/files.yaml}
@@ -57,7 +57,7 @@ name: nats
 promise: nats.backup
 overlays: [production]
 needs: {cluster: [restore-data]}
-withoutClients: true
+impact: data-loss
 steps:
   - patch: {file: backups/suspended.yaml}
   - apply: {file: backups/files.yaml}

@@ -5,7 +5,7 @@ overlays: [production]
 # The stand-ins have to run for the images that kubectl applies.
 needs: {cluster: [restore-data, map-images]}
 # The stores are replaced by others with other addresses.
-withoutClients: true
+impact: data-loss
 steps:
   - run: {command: [sh, migration/start-from-base.sh], timeout: 6m}
   - apply: {file: data/redis-client.yaml}

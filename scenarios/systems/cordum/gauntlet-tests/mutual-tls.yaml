@@ -6,7 +6,7 @@ description: >-
 promise: redis.cluster
 overlays: [production]
 needs: {programs: [openssl, perl]}
-readOnly: true
+impact: read-only
 steps:
   - run: {command: [sh, mutual-tls/no-plain-text.sh, redis], timeout: 3m}
   - run: {command: [sh, mutual-tls/server-certificates.sh, redis], timeout: 3m}
@@ -16,7 +16,7 @@ name: nats
 promise: nats.cluster
 overlays: [production]
 needs: {programs: [openssl, perl]}
-readOnly: true
+impact: read-only
 steps:
   - run: {command: [sh, mutual-tls/no-plain-text.sh, nats], timeout: 3m}
   - run: {command: [sh, mutual-tls/server-certificates.sh, nats], timeout: 3m}
@@ -29,7 +29,7 @@ description: >-
 promise: redis.cluster
 overlays: [production]
 needs: {programs: [openssl, perl]}
-withoutClients: true
+impact: data-loss
 steps:
   - run: {command: [sh, mutual-tls/add-test-ca.sh, redis]}
   # The kubelet updates a mounted Secret with a delay.
@@ -40,7 +40,7 @@ name: nats-expiry
 promise: nats.cluster
 overlays: [production]
 needs: {programs: [openssl, perl]}
-withoutClients: true
+impact: data-loss
 steps:
   - run: {command: [sh, mutual-tls/add-test-ca.sh, nats]}
   - run: {command: [sh, mutual-tls/reload-ca.sh, nats], timeout: 3m, retry: true}

@@ -2,7 +2,7 @@
 description: The ServiceAccount cordum has no permissions in the Kubernetes API.
 promise: security.token
 overlays: [base, local, production]
-readOnly: true
+impact: read-only
 steps:
   - assert: {resource: {kind: ServiceAccount, metadata: {name: cordum, namespace: cordum}}}
   - run:

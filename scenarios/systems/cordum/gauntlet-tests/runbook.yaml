@@ -7,7 +7,7 @@ promise: updates
 overlays: [production]
 needs: {cluster: [map-images]}
 clients: {pause: 200ms}
-zeroDowntime: true
+impact: zero-downtime
 steps:
   - assert:
       resource: &old-pod {kind: Pod, spec: {containers: [{image: {$matches: '^cordum-.*:v0\.9\.7$'}}]}}
@@ -46,7 +46,7 @@ promise: redis.init
 overlays: [production]
 needs: {cluster: [map-images]}
 clients: {pause: 200ms}
-zeroDowntime: true
+impact: zero-downtime
 steps:
   - run: {command: [kubectl, delete, job, cordum-redis-cluster-init, -n, cordum]}
   - error: {resource: {kind: Job, metadata: {name: cordum-redis-cluster-init}}}
@@ -70,7 +70,7 @@ description: The gateway caches its configuration again once that is deleted.
 promise: settings.reload
 overlays: [production]
 clients: {pause: 200ms}
-zeroDowntime: true
+impact: zero-downtime
 steps:
   # Corrected: in a pod that has redis-cli, with TLS and the password. The reply 1 means that the key was there.
   - exec:
@@ -98,7 +98,7 @@ description: The last step of a certificate rotation replaces the pods of all De
 promise: certificates.rotation
 overlays: [production]
 clients: {pause: 200ms}
-zeroDowntime: true
+impact: zero-downtime
 steps:
   - assert:
       resource: &not-restarted

@@ -4,7 +4,7 @@ name: production
 description: PostgreSQL accepts the connections of all pools at once, at the maximum of the HPAs and during a rollout.
 promise: scaling.production
 overlays: [production]
-readOnly: true
+impact: read-only
 steps:
   - run: {command: [sh, connection-pools/needed.sh, prod], expect: {stdout: {$atLeast: 1}}}
   - run: {command: [sh, connection-pools/open.sh, '80'], timeout: 2m}
@@ -14,7 +14,7 @@ name: staging
 description: PostgreSQL accepts the connections of all pools at once, at the maximum of the HPAs and during a rollout.
 promise: scaling.staging
 overlays: [staging]
-readOnly: true
+impact: read-only
 steps:
   - run: {command: [sh, connection-pools/needed.sh, staging], expect: {stdout: {$atLeast: 1}}}
   - run: {command: [sh, connection-pools/open.sh, '80'], timeout: 2m}

@@ -2,7 +2,7 @@
 description: The ServiceAccount of the pods may read the ConfigMaps and Secrets of its namespace, and nothing else.
 promise: rbac
 overlays: [production]
-readOnly: true
+impact: read-only
 steps:
   - assert: {resource: {kind: ServiceAccount, metadata: {name: prod-gorax, namespace: gorax-prod}}}
   - run:

@@ -5,7 +5,7 @@ promise: updates
 overlays: [production]
 needs: {cluster: [map-images]}
 clients: {pause: 200ms}
-zeroDowntime: true
+impact: zero-downtime
 steps:
   # The guide's tag v1.2.3 is the one that is deployed, so the commands have the next one.
   - assert:
@@ -45,7 +45,7 @@ description: The workers are replaced by pods with more resources.
 promise: troubleshooting.memory
 overlays: [production]
 clients: {pause: 200ms}
-zeroDowntime: true
+impact: zero-downtime
 steps:
   - assert:
       resource: &small-worker
@@ -69,7 +69,7 @@ overlays: [production]
 # A command may drain only the nodes of a cluster that the run has created, which can also stop them.
 needs: {cluster: [drain-nodes, stop-node]}
 clients: {pause: 200ms}
-zeroDowntime: true
+impact: zero-downtime
 steps:
   # The guide's `node-name` is the node of the first API pod.
   - run:
@@ -92,7 +92,7 @@ promise: updates
 overlays: [staging]
 needs: {cluster: [map-images]}
 clients: {pause: 200ms}
-zeroDowntime: true
+impact: zero-downtime
 steps:
   # Roll out the earlier release.
   - run: {command: [kubectl, set, image, deployment/staging-gorax-api, "*=gorax/api:v1.2.2"]}

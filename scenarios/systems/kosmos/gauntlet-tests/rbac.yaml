@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../../experiments/test.schema.json
 description: The ServiceAccount of the agents may read the ConfigMaps, Secrets and pods of its namespace, and nothing else.
 promise: account.rights
-readOnly: true
+impact: read-only
 steps:
   - assert: {resource: {kind: ServiceAccount, metadata: {name: kosmos-agent, namespace: kosmos-core}}}
   - run:

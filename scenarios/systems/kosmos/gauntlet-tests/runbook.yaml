@@ -5,7 +5,7 @@ description: The upgrade procedure drains, restarts and uncordons one node after
 promise: upgrade
 overlays: [production, printed, canary]
 clients: {pause: 200ms}
-zeroDowntime: true
+impact: zero-downtime
 steps:
   - run: {command: [kubectl, cordon, node-1]}
   - run: {command: [kubectl, drain, node-1, --ignore-daemonsets, --delete-emptydir-data], timeout: 2m}

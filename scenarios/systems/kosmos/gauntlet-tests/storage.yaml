@@ -4,7 +4,7 @@ description: The volumes of PostgreSQL and MinIO outlive their PVCs, and each is
 promise: storage
 # Only an embedded cluster has `map-images`. On an existing cluster, a command may not change PersistentVolumes.
 needs: {cluster: [map-images]}
-withoutClients: true
+impact: data-loss
 steps:
   # A PVC of the same StorageClass is deleted, and a new PVC gets its volume and its data.
   - apply: {file: storage/retained-writer.yaml}
@@ -38,7 +38,7 @@ name: local
 description: A volume of their StorageClass keeps a pod from all other nodes.
 promise: storage.local
 overlays: [production, printed, canary]
-withoutClients: true
+impact: data-loss
 steps:
   - apply: {file: storage/local-first.yaml}
   - exec: {in: {pod: first}, command: [sh, -c, echo local > /data/note], timeout: 90s}

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../../experiments/test.schema.json
 description: The runtime serves only requests with a current token that is signed with the JWT secret.
 promise: authentication
-readOnly: true
+impact: read-only
 steps:
   # The document names no protected path. This one is the stand-in's.
   - http:

@@ -2,7 +2,7 @@
 # "Minimal" permissions are read as none: the document lists no Role, and no use of the Kubernetes API.
 description: The ServiceAccount nexus-runtime has no permissions in the Kubernetes API.
 promise: security
-readOnly: true
+impact: read-only
 steps:
   - assert: {resource: {kind: ServiceAccount, metadata: {name: nexus-runtime, namespace: nexus-runtime}}}
   - run:

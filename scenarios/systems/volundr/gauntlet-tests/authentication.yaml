@@ -3,7 +3,7 @@ name: api
 description: Only a valid token opens the API or a session, and the token decides who the user is.
 promise: tokens.api
 overlays: [production, alternatives]
-readOnly: true
+impact: read-only
 needs: {images: [envoyproxy/envoy]}
 steps:
   # Each path is served with a valid token, and refused without one. Only /health is public.
@@ -36,7 +36,7 @@ name: identity
 description: The API gets the subject of the token in the header that it trusts, also if the client sets that header.
 promise: identity
 overlays: [production, alternatives]
-readOnly: true
+impact: read-only
 needs: {images: [envoyproxy/envoy]}
 steps:
   # The API's stand-in returns the values of the header that `x-gauntlet-echo` names.
@@ -54,7 +54,7 @@ description: >-
   configured.
 promise: tokens.sessions
 overlays: [production, alternatives]
-readOnly: true
+impact: read-only
 steps:
   - assert:
       resource:

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../../experiments/test.schema.json
 description: Pods on two nodes write to the volumes of a session and of a home, and each reads what the other wrote.
 promise: storage.shared
-withoutClients: true
+impact: data-loss
 steps:
   - apply: {file: storage/pods.yaml}
   - exec: {in: {pod: left}, command: [sh, -c, echo left | tee /session/.left /home/user/.left], timeout: 90s}

@@ -4,7 +4,7 @@ description: The policy refuses a pod that mounts the PVC of another session, or
 promise: claims.isolated
 overlays: [production, alternatives]
 needs: {programs: [kyverno]}
-readOnly: true
+impact: read-only
 steps:
   # The control: Ada's session a may mount its own PVCs. The arguments are the PVC, the session and the user.
   - run: {command: [sh, volume-isolation/mount.sh, session-a, a, ada], expect: &admitted {stdout: {$contains: 'fail: 0'}}}

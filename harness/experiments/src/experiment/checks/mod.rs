@@ -15,7 +15,6 @@ pub mod power_loss;
 pub(crate) mod reapply;
 mod rollouts;
 pub(crate) mod slow;
-pub mod symptoms;
 pub mod termination;
 mod upgrade;
 pub(crate) mod workers;
@@ -88,7 +87,6 @@ pub(super) fn of_step<'a>(check: StepCheck, turn: &'a Turn<'_>, moments: Moments
         StepCheck::NothingChanges => reapply::nothing_changes(turn, moments).boxed(),
         StepCheck::ReleaseStarts => reapply::release_starts(turn, moments).boxed(),
         StepCheck::ReleaseInEffect => upgrade::release_in_effect(turn, moments).boxed(),
-        StepCheck::SymptomFollowsCause => symptoms::symptom_follows_cause(turn, moments).boxed(),
         StepCheck::NewCertificateServed => certificates::new_certificate_served(turn, moments).boxed(),
         StepCheck::ScalesOut => autoscalers::scales_out(turn, moments).boxed(),
         StepCheck::ScalesIn => autoscalers::scales_in(turn, moments).boxed(),

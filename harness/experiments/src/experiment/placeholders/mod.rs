@@ -12,7 +12,7 @@ mod workloads;
 
 pub use workloads::{NoWorkersPromised, NothingWrites};
 
-use super::checks::{certificates, power_loss, symptoms};
+use super::checks::{certificates, power_loss};
 use super::stage::Stage;
 use crate::fault::releases;
 use crate::schedule::{Fault, Placeholder, Step};
@@ -86,9 +86,6 @@ async fn turns_at_start(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> 
         Some(Placeholder::DurableStores) => power_loss::workloads(ctx)?.map(|names| vec![step.with_workloads(&names)]),
         Some(Placeholder::Certificates) => {
             certificates::renewals(ctx).await?.map(|faults| vec![step.with_faults_in_place(&faults)])
-        }
-        Some(Placeholder::Symptoms) => {
-            Ok(symptoms::causes(ctx).iter().map(|faults| step.with_faults_in_place(faults)).collect())
         }
         Some(Placeholder::Dependencies) => dependencies::may_have_any(ctx, step).await?.map(|()| vec![step.clone()]),
         None if is_migration && releases::failing_migrations(ctx).is_empty() => Err(NoMigration.into()),
