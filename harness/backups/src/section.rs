@@ -2,7 +2,7 @@
 
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::reference::{OverlayFilter, Ref};
-use gauntlet_core::contract::section::Entry;
+use gauntlet_core::contract::section::{Entry, SectionEntry};
 use gauntlet_core::contract::store::{RestoreStep, Store, five_minutes};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::yaml::Located;
@@ -73,10 +73,12 @@ impl Backup {
     }
 }
 
-impl Entry for Backup {
+impl SectionEntry for Backup {
     const KEY: &'static str = "backups";
     const DESCRIPTION: &'static str = "Scheduled backups, and the steps that restore them.";
+}
 
+impl Entry for Backup {
     fn promise(&self) -> Option<&Ref> {
         self.promise.as_ref()
     }

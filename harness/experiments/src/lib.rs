@@ -68,7 +68,6 @@ mod systems {
 
     const SECTIONS: &[Section] = &[
         gauntlet_stores::stores::SECTION,
-        Section::new::<crate::schedule::Schedule>(),
     ];
 
     pub fn load(system: &str) -> Result<gauntlet_systems::Found, Error> {

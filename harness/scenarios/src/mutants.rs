@@ -25,7 +25,7 @@ fn bundled() -> Vec<(Contract, Vec<Mutant>)> {
 
 /// The scenarios that are built in, and the tests of this bundled system.
 fn scenarios(contract: &Contract) -> Vec<&'static dyn Scenario> {
-    registry::of_system(contract, &systems::load(&contract.name).unwrap().folder).unwrap()
+    registry::of_system(&systems::load(&contract.name).unwrap().folder).unwrap()
 }
 
 /// Whether no mutant could fail on a promise: no scenario of this system judges it, or all of its failures are

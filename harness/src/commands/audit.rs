@@ -42,7 +42,7 @@ use tries::{Effort, Target, Try};
 pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     let found = systems::load(&arguments.system, &gauntlet_scenarios::registry::sections())?;
     let deployment = found.contract.deployment(None);
-    let known = registry::of_system(&found.contract, &found.folder)?;
+    let known = registry::of_system(&found.folder)?;
     let scenario = |name: &str| known.iter().copied().find(|scenario| scenario.info().name == name);
     let effort = |name: &str| scenario(name).and_then(|scenario| effort(scenario, deployment));
     let mut mutants = systems::mutants(&found.folder)?;

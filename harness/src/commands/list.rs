@@ -41,7 +41,7 @@ fn explained(expected: Expectation) -> String {
 
 async fn list_system(system: &str) -> Result<(), Error> {
     let found = systems::load(system, &gauntlet_scenarios::registry::sections())?;
-    let scenarios = registry::of_system(&found.contract, &found.folder)?;
+    let scenarios = registry::of_system(&found.folder)?;
     let overlay = deployment::overlay(&found.contract, None)?.overlay_name;
     let system = System::new(found.contract.clone(), found.folder, overlay.to_owned(), None);
     let system = deployment::overlays::renderable(system, true).await?.modelled(true, &registry::sections()).await?;

@@ -1,4 +1,4 @@
-//! The user's tests of a deployment: those beside it and in its contract, or the one of `--schedule`.
+//! The user's tests of a deployment: those beside it, or the one of `--schedule`.
 
 use super::manifests::STANDARD_INPUT;
 use super::overlay;
@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 pub async fn load(system: &System, arguments: &RunArgs) -> Result<Vec<&'static Test>, Error> {
     let tests = match &arguments.schedule {
         Some(file) => vec![files::read(file).map_err(|error| error.doing("--schedule"))?],
-        None => files::find(&system.contract, &folders(system, arguments))?,
+        None => files::find(&folders(system, arguments))?,
     };
     let built_in = registry::all().into_iter().map(|scenario| scenario.info().name);
     let mut names: BTreeSet<&str> = built_in.filter(|_| arguments.schedule.is_none()).collect();
@@ -29,15 +29,30 @@ pub async fn load(system: &System, arguments: &RunArgs) -> Result<Vec<&'static T
         if !names.insert(name) {
             return Err(Error::input(format!("{file}: another scenario is called {name}")).hint("rename the test"));
         }
-        let unusable = |problems| Error::input(format!("the test cannot be used:\n{problems}"));
-        let contract = Contract::clone(&system.contract).with_entries(file, test.entries.clone()).map_err(unusable)?;
-        let deployment = overlay(&contract, Some(&system.overlay))?;
-        gauntlet_proposal::check_names(deployment, &system.all_objects().await?).map_err(unusable)?;
+        check(system, test).await?;
         if arguments.schedule.is_some() && !test.entries.iter().any(|entry| exists(&entry.overlays, &system.overlay)) {
             return Err(Error::input(format!("{file} has no experiment for the overlay {}", system.overlay)));
         }
     }
     Ok(tests)
+}
+
+/// Checks the tests beside the contract of a modelled system.
+///
+/// # Errors
+/// One cannot be read, or has a mistake.
+pub async fn check_beside_contract(system: &System) -> Result<(), Error> {
+    for test in files::find(std::slice::from_ref(&system.folder))? {
+        check(system, test).await?;
+    }
+    Ok(())
+}
+
+async fn check(system: &System, test: &Test) -> Result<(), Error> {
+    let unusable = |problems| Error::input(format!("the test cannot be used:\n{problems}"));
+    let contract = Contract::clone(&system.contract).with_entries(test.file(), test.entries.clone()).map_err(unusable)?;
+    let deployment = overlay(&contract, Some(&system.overlay))?;
+    gauntlet_proposal::check_names(deployment, &system.all_objects().await?).map_err(unusable)
 }
 
 /// The directory of the contract; or each directory that the command line names, and the one that has it or its file.

@@ -99,10 +99,10 @@ fn lint_does_not_take_a_contract_for_a_manifest() {
 }
 
 fn a_contract_needs_only_an_overlay_and_takes_the_options_of_its_manifests() {
-    let contract = "overlays: {live: {path: chart, default: true}, old: {path: old}}
-experiments: [{name: crash, steps: [{faults: [{kill: web}]}]}]";
+    let contract = "overlays: {live: {path: chart, default: true}, old: {path: old}}";
     let place = Place::with_files(&[
         ("shop/system.yaml", contract),
+        ("shop/gauntlet-tests/crash.yaml", "steps: [{faults: [{kill: web}]}]"),
         ("shop/old/web.yaml", WEB),
         ("shop/chart/Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}"),
         ("shop/chart/values.yaml", "name: webb"),

@@ -3,7 +3,7 @@
 use super::check::Validation;
 use super::records::VISIBLE_AT_THE_LATEST;
 use super::reference::{OverlayFilter, Ref, exists};
-use super::section::Entry;
+use super::section::{Entry, SectionEntry};
 use crate::dns;
 use crate::duration::HumanDuration;
 use crate::manifests::list;
@@ -86,10 +86,12 @@ impl OwnClient {
     }
 }
 
-impl Entry for OwnClient {
+impl SectionEntry for OwnClient {
     const KEY: &'static str = "clients";
     const DESCRIPTION: &'static str = "Your own clients, which write during every experiment and read back.";
+}
 
+impl Entry for OwnClient {
     fn promise(&self) -> Option<&Ref> {
         None
     }

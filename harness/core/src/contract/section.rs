@@ -1,6 +1,6 @@
 //! Sections of the contract that a scenario owns: top-level keys that the kernel does not know.
 //!
-//! The owner implements [`Entry`] for the type of the key's entries, and names it with [`Section::new`].
+//! The owner implements [`Entry`] and [`SectionEntry`] for the type of the key's entries, and names it with [`Section::new`].
 
 use super::candidate::Candidate;
 use super::check::{Validation, problems_of};
@@ -15,13 +15,16 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
 
-/// One entry of a list at the top level of `system.yaml`. Doc comments of its fields become the reference page.
-pub trait Entry: DeserializeOwned + JsonSchema + Send + Sync + 'static {
+/// An entry that has a list at the top level of `system.yaml`. Doc comments of its fields become the reference page.
+pub trait SectionEntry: Entry + DeserializeOwned + JsonSchema {
     /// The top-level key.
     const KEY: &'static str;
     /// One sentence that says what the list holds.
     const DESCRIPTION: &'static str;
+}
 
+/// What is validated against a contract: an entry of a section, or an experiment in a file of its own.
+pub trait Entry: Send + Sync + 'static {
     /// The promise that the entry is checked for. It must exist.
     fn promise(&self) -> Option<&Ref>;
 
@@ -57,7 +60,7 @@ pub struct Section {
 
 impl Section {
     /// The section whose entries have this type.
-    pub const fn new<T: Entry>() -> Self {
+    pub const fn new<T: SectionEntry>() -> Self {
         Self { key: T::KEY, read: read::<T>, validate: validate::<T>, schema: schema::<T>, recognise: |_| vec![] }
     }
 }
@@ -96,7 +99,7 @@ impl<'a> Deployment<'a> {
     }
 }
 
-fn read<T: Entry>(document: &Document<'_>, contract: &mut Contract) -> Result<(), Box<Problem>> {
+fn read<T: SectionEntry>(document: &Document<'_>, contract: &mut Contract) -> Result<(), Box<Problem>> {
     add::<T>(document.read_list(T::KEY)?, contract);
     Ok(())
 }
@@ -119,7 +122,7 @@ fn validate<T: Entry>(validation: &mut Validation<'_>) {
     }
 }
 
-fn schema<T: Entry>(generator: &mut SchemaGenerator) -> Option<Schema> {
+fn schema<T: SectionEntry>(generator: &mut SchemaGenerator) -> Option<Schema> {
     let mut schema = generator.subschema_for::<Vec<T>>();
     schema.insert("description".to_owned(), T::DESCRIPTION.into());
     Some(schema)
@@ -139,10 +142,12 @@ mod tests {
         overlays: OverlayFilter,
     }
 
-    impl Entry for Alarm {
+    impl SectionEntry for Alarm {
         const KEY: &'static str = "alarms";
         const DESCRIPTION: &'static str = "Alarms.";
+    }
 
+    impl Entry for Alarm {
         fn promise(&self) -> Option<&Ref> {
             Some(&self.promise)
         }

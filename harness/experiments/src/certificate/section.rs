@@ -3,7 +3,7 @@
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::command::Command;
 use gauntlet_core::contract::reference::{OverlayFilter, Ref};
-use gauntlet_core::contract::section::Entry;
+use gauntlet_core::contract::section::{Entry, SectionEntry};
 use gauntlet_core::yaml::Located;
 use serde::Deserialize;
 
@@ -20,10 +20,12 @@ pub struct Renewal {
     pub overlays: OverlayFilter,
 }
 
-impl Entry for Renewal {
+impl SectionEntry for Renewal {
     const KEY: &'static str = "renewals";
     const DESCRIPTION: &'static str = "Documented commands that make servers use renewed certificates.";
+}
 
+impl Entry for Renewal {
     fn promise(&self) -> Option<&Ref> {
         Some(&self.promise)
     }

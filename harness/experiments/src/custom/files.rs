@@ -4,7 +4,8 @@ use super::Test;
 use crate::schedule::{self, Schedule};
 use gauntlet_cluster::render;
 use gauntlet_core::problem::Problem;
-use gauntlet_core::{Contract, Error};
+use gauntlet_core::Error;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// The directory of tests, beside the manifests or the contract.
@@ -13,16 +14,12 @@ pub const FOLDER: &str = "gauntlet-tests";
 /// The name of a scenario is part of the names of pods.
 const LONGEST_NAME: usize = 40;
 
-/// The entries of the contract's `experiments`, and then the files in the [`FOLDER`] of each of these directories.
+/// The files in the [`FOLDER`] of each of these directories.
 ///
 /// # Errors
 /// One cannot be read, or has a mistake that shows without the deployment.
-pub fn find(contract: &Contract, beside: &[PathBuf]) -> Result<Vec<&'static Test>, Error> {
+pub fn find(beside: &[PathBuf]) -> Result<Vec<&'static Test>, Error> {
     let mut tests = Vec::new();
-    for entry in contract.entries::<Schedule>() {
-        let file = contract.origin.file.clone().unwrap_or_default();
-        tests.push(Test::new(&entry.name, vec![with_objects(Schedule { file, ..entry.clone() })?]));
-    }
     let is_yaml = |path: &PathBuf| path.extension().is_some_and(|extension| extension == "yaml" || extension == "yml");
     for folder in beside.iter().map(|folder| folder.join(FOLDER)).filter(|folder| folder.is_dir()) {
         let hint = format!("each YAML file in {} is a test: keep other files in a subdirectory", folder.display());
@@ -44,6 +41,10 @@ pub fn read(path: &Path) -> Result<&'static Test, Error> {
     let entries = schedule::parse(&file, &text).map_err(|problem| unusable(&problem))?;
     if entries.is_empty() {
         return Err(Error::input(format!("the test {file} is empty")).hint("give it `steps`, or remove it"));
+    }
+    let mut names = BTreeSet::new();
+    if let Some(entry) = entries.iter().find(|entry| !names.insert(entry.name.as_str())) {
+        return Err(unusable(&entry.name.problem(&file, "each experiment of a file needs a `name` of its own")));
     }
     let entries = entries.into_iter().map(with_objects).collect::<Result<_, _>>()?;
     Ok(Test::new(&path.file_stem().unwrap_or_default().to_string_lossy(), entries))

@@ -9,7 +9,6 @@ use crate::schedule::{Action, Fault, Impact, Schedule, SetUp};
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::reference::exists;
-use gauntlet_core::contract::section::Section;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Finding, Info, Subject, findings};
@@ -17,7 +16,7 @@ use gauntlet_engine::{Plan, Scenario, any_of};
 use gauntlet_stores::driver::survey::may_be_replicated;
 
 findings! {
-    NoTests = "no-experiments" => format!("no test in {}/ or in the contract is for this overlay", files::FOLDER);
+    NoTests = "no-experiments" => format!("no test in {}/ is for this overlay", files::FOLDER);
     NoSubject { experiment: String } = "no-subject"
         => format!("no store of this overlay fits the `forEach` of the experiment {experiment}");
 }
@@ -29,7 +28,7 @@ const SUMMARY: &str = "your own tests: their steps pass, no data is lost, and po
 /// It takes the place of the tests in the list of scenarios, and in the run of a deployment that has none.
 pub static NO_TESTS: Test = Test { name: NAME, summary: SUMMARY, entries: vec![] };
 
-/// The experiments of one file, or one entry of the contract. They run in order on one deployment.
+/// The experiments of one file. They run in order on one deployment.
 pub struct Test {
     name: &'static str,
     summary: &'static str,
@@ -80,10 +79,6 @@ impl Scenario for Test {
                 || self.set_ups().any(|set_up| set_up == SetUp::Disposable),
             ..Info::USUAL
         }
-    }
-
-    fn section(&self) -> Option<Section> {
-        Some(Section::new::<Schedule>())
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {

@@ -1,4 +1,4 @@
-//! A schedule as a value: steps of faults, each with a target, a begin and an end. Contracts and scenarios write the
+//! A schedule as a value: steps of faults, each with a target, a begin and an end. Users and scenarios write the
 //! same ones, and nothing here touches a cluster.
 //!
 //! - `timing`: when a [fault](crate::fault) begins and ends; `placeholder`: targets that a deployment decides
@@ -201,9 +201,6 @@ impl Schedule {
 }
 
 impl Entry for Schedule {
-    const KEY: &'static str = "experiments";
-    const DESCRIPTION: &'static str = "Tests that are written here in place of a file. Each needs a `name`.";
-
     fn promise(&self) -> Option<&Ref> {
         Some(&self.promise).filter(|id| id.is_written() && expectation::ALL.iter().all(|known| known.id != id.value))
     }

@@ -286,13 +286,14 @@ mod tests {
             ("faults: [api-outage, {kill: web}]", "no other fault"),
             ("faults: [{kill: web}], services: [{name: web}]", "needs `errorsAtMost`"),
         ] {
-            let text = format!(
-                "name: a\noverlays: {{a: {{path: a}}}}\npromises: [{{id: p, says: it lasts}}]\n\
-                 workloads: [{{name: web, kind: Deployment, namespace: shop, labels: {{app: web}}}}]\n\
-                 experiments: [{{name: one, promise: p, steps: [{{{step}}}]}}]"
-            );
-            let problems =
-                crate::systems::parse("system.yaml", &text).err().map(|it| it.to_string()).unwrap_or_default();
+            let contract = "name: a\noverlays: {a: {path: a}}\n\
+                workloads: [{name: web, kind: Deployment, namespace: shop, labels: {app: web}}]";
+            let contract = crate::systems::parse("system.yaml", contract).unwrap();
+            let problems = match crate::schedule::parse("test.yaml", &format!("steps: [{{{step}}}]")) {
+                Ok(entries) => contract.with_entries("test.yaml", entries).err().map(|problems| problems.to_string()),
+                Err(problem) => Some(problem.to_string()),
+            };
+            let problems = problems.unwrap_or_default();
             assert!(problems.contains(expected) && problems.is_empty() == expected.is_empty(), "{step}: {problems}");
         }
     }

@@ -5,7 +5,7 @@ use crate::cli::LintArgs;
 use crate::deployment::manifests::{self, Read, STANDARD_INPUT};
 use crate::deployment::repository::{self, Application, Content, NotRead, Options};
 use crate::deployment::selection::choice;
-use crate::deployment::{check_names, ensure_renderer, overlay};
+use crate::deployment::{check_names, ensure_renderer, overlay, own_tests};
 use gauntlet_cluster::chart::Settings;
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render::NotRendered;
@@ -156,7 +156,9 @@ impl Input {
             // Objects without a name are among the mistakes.
             let named = read.manifests.iter().filter(|manifest| !manifest.name().is_empty());
             let system = system.with_objects(named.map(|manifest| manifest.object.clone()).collect(), read.by.clone());
-            check_names(&system.modelled(false, &gauntlet_scenarios::registry::sections()).await?).await?;
+            let modelled = system.modelled(false, &gauntlet_scenarios::registry::sections()).await?;
+            check_names(&modelled).await?;
+            own_tests::check_beside_contract(&modelled).await?;
         }
         if let Some(found) = repository::follow(&self.path, &read, &options).await? {
             return Ok(found.applications);

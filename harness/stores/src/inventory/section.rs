@@ -3,7 +3,7 @@
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::ManifestName;
 use gauntlet_core::contract::reference::{OverlayFilter, Ref};
-use gauntlet_core::contract::section::Entry;
+use gauntlet_core::contract::section::{Entry, SectionEntry};
 use gauntlet_core::contract::store::Store;
 use serde::Deserialize;
 
@@ -33,10 +33,12 @@ pub enum Declared {
     NotBackedUp,
 }
 
-impl Entry for DataDeclaration {
+impl SectionEntry for DataDeclaration {
     const KEY: &'static str = "data";
     const DESCRIPTION: &'static str = "The parts of the application's data that may be lost, or need no backup.";
+}
 
+impl Entry for DataDeclaration {
     fn promise(&self) -> Option<&Ref> {
         None
     }

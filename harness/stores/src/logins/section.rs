@@ -3,7 +3,7 @@
 use gauntlet_core::Error;
 use gauntlet_core::contract::model::ManifestName;
 use gauntlet_core::contract::reference::{OverlayFilter, Ref};
-use gauntlet_core::contract::section::Entry;
+use gauntlet_core::contract::section::{Entry, SectionEntry};
 use gauntlet_core::contract::store::SecretKey;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::login::{Identity, Login, Tls};
@@ -35,10 +35,12 @@ pub struct StoreLogin {
     pub overlays: OverlayFilter,
 }
 
-impl Entry for StoreLogin {
+impl SectionEntry for StoreLogin {
     const KEY: &'static str = "logins";
     const DESCRIPTION: &'static str = "Logins for stores, where those of their servers and callers do not suffice.";
+}
 
+impl Entry for StoreLogin {
     fn promise(&self) -> Option<&Ref> {
         None
     }

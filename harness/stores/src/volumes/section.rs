@@ -2,7 +2,7 @@
 
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::reference::{OverlayFilter, Ref};
-use gauntlet_core::contract::section::Entry;
+use gauntlet_core::contract::section::{Entry, SectionEntry};
 use gauntlet_core::yaml::Located;
 use serde::Deserialize;
 
@@ -23,10 +23,12 @@ pub struct VolumePromise {
     pub overlays: OverlayFilter,
 }
 
-impl Entry for VolumePromise {
+impl SectionEntry for VolumePromise {
     const KEY: &'static str = "volumes";
     const DESCRIPTION: &'static str = "What the volumes of claims must do.";
+}
 
+impl Entry for VolumePromise {
     fn promise(&self) -> Option<&Ref> {
         Some(&self.promise)
     }

@@ -1,10 +1,12 @@
-//! Generates `docs/reference/contract.md` from the contract's [schema](super::schema), and tests that it is current.
+//! Generates `docs/reference/contract.md` and `experiment-keys.md` from the [schemas](super::schema), and tests that
+//! they are current.
 //!
-//! Examples are taken from `example.yaml` and from the bundled contracts.
+//! Examples are taken from `example.yaml`, `example-test.yaml` and the bundled contracts.
 
-use super::schema::{bundled, schema};
+use super::schema::{bundled, schema, test_schema};
 use crate::support::{assert_published, root};
 use gauntlet_core::yaml;
+use gauntlet_experiments::schedule;
 use gauntlet_proposal::flow;
 use gauntlet_scenarios::registry;
 use serde_json::{Value, json};
@@ -15,6 +17,9 @@ const INTRODUCTION: &str = "harness/tests/integration/contract/introduction.md";
 
 /// A contract with the keys that no bundled contract has.
 const EXAMPLE: &str = "harness/tests/integration/contract/example.yaml";
+
+const TEST_INTRODUCTION: &str = "harness/tests/integration/contract/experiment-introduction.md";
+const EXAMPLE_TEST: &str = "harness/tests/integration/contract/example-test.yaml";
 
 /// The most characters of a value that is written on one line.
 const WIDTH: usize = 90;
@@ -164,7 +169,7 @@ impl<'a> Reference<'a> {
                 let inner = format!("{indent}  ");
                 let is_shown_below = self.sections.iter().any(|section| std::ptr::eq(section.key, key));
                 match self.example(key) {
-                    None => gaps.push(format!("{path} has no example: add one to {EXAMPLE}")),
+                    None => gaps.push(format!("{path} has no example")),
                     Some(_) if is_shown_below => {}
                     Some(value) if flow(&value).len() <= WIDTH => {
                         let _ = writeln!(page, "{inner}Example: `{}`", flow(&value));
@@ -240,8 +245,19 @@ fn checked(text: &str) -> Value {
 fn the_published_reference_describes_every_key_with_an_example() {
     let contracts: Vec<Value> = [text_of(EXAMPLE)].into_iter().chain(bundled()).map(|text| checked(&text)).collect();
     let (page, gaps) = Reference::new(&schema(), &contracts).page();
-    assert!(gaps.is_empty(), "{}", gaps.join("\n"));
+    assert!(gaps.is_empty(), "examples belong in {EXAMPLE}:\n{}", gaps.join("\n"));
     assert_published(&root().join("docs/reference/contract.md"), &(text_of(INTRODUCTION) + &page));
+}
+
+fn the_published_reference_of_experiments_describes_every_key_with_an_example() {
+    let text = text_of(EXAMPLE_TEST);
+    let contract = registry::parse("system.yaml", &text_of(EXAMPLE)).unwrap();
+    for entry in schedule::parse(EXAMPLE_TEST, &text).unwrap() {
+        contract.clone().with_entries(EXAMPLE_TEST, vec![entry]).unwrap_or_else(|problems| panic!("{problems}"));
+    }
+    let (page, gaps) = Reference::new(&test_schema(), &yaml::parse_all(EXAMPLE_TEST, &text).unwrap()).page();
+    assert!(gaps.is_empty(), "examples belong in {EXAMPLE_TEST}:\n{}", gaps.join("\n"));
+    assert_published(&root().join("docs/reference/experiment-keys.md"), &(text_of(TEST_INTRODUCTION) + &page));
 }
 
 fn the_introduction_shows_a_contract_with_only_the_required_keys() {
@@ -255,13 +271,13 @@ fn a_key_without_a_description_or_an_example_is_found() {
     let described = json!({"description": "A key."});
     let schema = json!({"properties": {"whole": described, "silent": {}, "unused": described}});
     let (_, gaps) = Reference::new(&schema, &[json!({"whole": 1, "silent": 2})]).page();
-    let unused = format!(".unused has no example: add one to {EXAMPLE}");
-    assert_eq!(gaps, [".silent has no description for users", unused.as_str()]);
+    assert_eq!(gaps, [".silent has no description for users", ".unused has no example"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         the_published_reference_describes_every_key_with_an_example,
+        the_published_reference_of_experiments_describes_every_key_with_an_example,
         the_introduction_shows_a_contract_with_only_the_required_keys,
         a_key_without_a_description_or_an_example_is_found,
     ]

@@ -38,6 +38,12 @@ pub(super) fn schema() -> Value {
     root
 }
 
+/// The schema of one document of a test.
+pub(super) fn test_schema() -> Value {
+    let settings = SchemaSettings::draft07().with_transform(RecursiveTransform(for_editors));
+    settings.into_generator().into_root_schema_for::<Schedule>().to_value()
+}
+
 /// Removes what is specific to Rust from one part of the schema, and allows the scalars that YAML reads as text.
 fn for_editors(schema: &mut Schema) {
     let Some(schema) = schema.as_object_mut() else { return };
@@ -69,9 +75,7 @@ fn the_published_schema_is_that_of_the_contract() {
 }
 
 fn the_published_schema_of_a_test_is_that_of_an_experiment() {
-    let settings = SchemaSettings::draft07().with_transform(RecursiveTransform(for_editors));
-    let schema = settings.into_generator().into_root_schema_for::<Schedule>().to_value();
-    assert_published(&root().join("scenarios/experiments/test.schema.json"), &format!("{schema:#}\n"));
+    assert_published(&root().join("scenarios/experiments/test.schema.json"), &format!("{:#}\n", test_schema()));
 }
 
 fn bundled_contracts_name_the_schema_in_their_first_line() {
@@ -82,8 +86,8 @@ fn bundled_contracts_name_the_schema_in_their_first_line() {
 }
 
 fn every_part_of_the_schema_refuses_unknown_keys() {
-    let schema = schema();
-    let mut parts = vec![&schema];
+    let schemas = [schema(), test_schema()];
+    let mut parts = Vec::from_iter(&schemas);
     let mut closed = 0;
     while let Some(part) = parts.pop() {
         if part.get("properties").is_some() {

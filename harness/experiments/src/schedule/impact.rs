@@ -1,0 +1,25 @@
+//! What an experiment may do to the deployment and its clients outside of its faults.
+
+use serde::{Deserialize, Serialize};
+
+/// The most that the steps without faults may cost. Faults always have their own limits.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "ExperimentImpact")]
+pub enum Impact {
+    /// The steps change nothing. No clients run, and the next scenario keeps the deployment.
+    ReadOnly,
+    /// All clients have the limits of a rolling restart.
+    ZeroDowntime,
+    /// Requests may fail, unless `services` has limits for them. No data may be lost, and clients must recover.
+    #[default]
+    Downtime,
+    /// The steps may delete or restore data, so no clients run. The steps and the recovery of pods are judged.
+    DataLoss,
+}
+
+impl Impact {
+    pub fn has_clients(self) -> bool {
+        matches!(self, Self::ZeroDowntime | Self::Downtime)
+    }
+}
