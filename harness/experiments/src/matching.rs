@@ -7,8 +7,9 @@ use regex::Regex;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-/// The longest value that a difference shows.
+/// How much of a value a difference shows.
 const SHOWN_LETTERS: usize = 300;
+const SHOWN_LINES: usize = 20;
 
 /// Conditions on one value. All that are given must hold.
 #[derive(Deserialize)]
@@ -29,7 +30,8 @@ struct Operators {
     not: Option<Value>,
 }
 
-fn given<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
+/// Reads `null` as a value, where a key without one must not count as missing.
+pub fn given<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
     Value::deserialize(deserializer).map(Some)
 }
 
@@ -75,6 +77,9 @@ pub fn mistake(expected: &Value) -> Option<String> {
             }
             Ok(Operators { matches: Some(pattern), .. }) if Regex::new(&pattern).is_err() => {
                 Some(format!("`{pattern}` is no regular expression"))
+            }
+            Ok(Operators { at_least: Some(least), at_most: Some(most), .. }) if least > most => {
+                Some(format!("no number is at least {least} and at most {most}"))
             }
             Ok(_) => keys.values().find_map(mistake),
         },
@@ -139,17 +144,30 @@ fn text_of(value: &Value) -> Option<String> {
     }
 }
 
-/// Two lines for each difference: what was expected, and what was found. `show` may redact a value.
+/// For each difference, what was expected and what was found. `show` may redact a value.
 pub fn diff(differences: &[Difference], show: impl Fn(&str, &Value) -> String) -> String {
-    let line = |sign: char, path: &str, value: &Value| {
-        let text = if value.is_null() { "(missing)".to_owned() } else { show(path, value) };
-        let more = if text.chars().count() > SHOWN_LETTERS { " …" } else { "" };
-        format!("\n{sign} {path}: {}{more}", text.chars().take(SHOWN_LETTERS).collect::<String>())
+    let mut lines = vec!["--- expected".to_owned(), "+++ actual".to_owned()];
+    for Difference { path, expected, actual } in differences {
+        let text = |value: &Value| if value.is_null() { "(missing)".to_owned() } else { show(path, value) };
+        lines.extend(shown(path, &text(expected)).iter().map(|line| format!("- {line}")));
+        lines.extend(shown(path, &text(actual)).iter().map(|line| format!("+ {line}")));
+    }
+    lines.join("\n")
+}
+
+/// The beginning of a value in JSON, on one line. A text of several lines is shown as a block scalar of YAML.
+fn shown(path: &str, json: &str) -> Vec<String> {
+    let shortened = |line: &str| {
+        let more = if line.chars().count() > SHOWN_LETTERS { " …" } else { "" };
+        line.chars().take(SHOWN_LETTERS).collect::<String>() + more
     };
-    let lines = differences
-        .iter()
-        .map(|Difference { path, expected, actual }| line('-', path, expected) + &line('+', path, actual));
-    format!("--- expected\n+++ actual{}", lines.collect::<String>())
+    let Some(text) = serde_json::from_str::<String>(json).ok().filter(|text| text.lines().count() > 1) else {
+        return vec![format!("{path}: {}", shortened(json))];
+    };
+    let mut lines = vec![format!("{path}: |")];
+    lines.extend(text.lines().take(SHOWN_LINES).map(|line| format!("  {}", shortened(line))));
+    lines.extend(text.lines().nth(SHOWN_LINES).map(|_| "  …".to_owned()));
+    lines
 }
 
 #[cfg(test)]
@@ -198,6 +216,7 @@ mod tests {
             ("{a: [{$not: {$contain: b}}]}", "`$contain`"),
             ("{$atLeast: 1, b: 2}", "`b`"),
             ("{$atLeast: many}", "many"),
+            ("{$atLeast: 3, $atMost: 2}", "no number"),
             ("{$contains: null}", "has no value"),
             ("{$matches: '('}", "no regular expression"),
         ] {
@@ -210,5 +229,7 @@ mod tests {
     fn a_diff_has_the_expected_and_the_actual_value_of_each_path() {
         let found = differences(&value("{a: {b: 5}}"), &value("{}"));
         assert_eq!(diff(&found, |_, value| value.to_string()), "--- expected\n+++ actual\n- a.b: 5\n+ a.b: (missing)");
+        let found = differences(&value("{a: one}"), &value(r#"{a: "one\ntwo"}"#));
+        assert!(diff(&found, |_, value| value.to_string()).ends_with("- a: \"one\"\n+ a: |\n+   one\n+   two"));
     }
 }

@@ -146,6 +146,8 @@ pub enum ManifestName {
     WithClaims(Ref),
     /// A Service, or another endpoint that clients request.
     Endpoint(Ref),
+    /// The kind of an object that names no API group outside of Kubernetes.
+    Kind(Ref),
 }
 
 /// One way of deploying the system.

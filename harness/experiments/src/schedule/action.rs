@@ -69,6 +69,7 @@ pub struct Change {
     #[serde(rename = "type")]
     pub patch_type: Option<PatchType>,
     /// The API has to refuse the change, with a message that matches this.
+    #[serde(default, deserialize_with = "crate::matching::given")]
     pub refused: Option<Value>,
     /// How long a deletion may take. Defaults to 30s.
     pub timeout: Option<HumanDuration>,

@@ -5,6 +5,7 @@ use super::placeholder::is_placeholder;
 use crate::fault::Target;
 use crate::matching;
 use serde_json::{Value, json};
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// Half of the time limit of an experiment.
@@ -55,6 +56,9 @@ fn in_change(action: &Action, change: &Change) -> Option<String> {
         _ if action.objects().iter().any(selects_all) => {
             Some("an object needs `metadata.name`, or `metadata.labels` that select several".to_owned())
         }
+        _ if change.refused == Some(Value::Null) => {
+            Some("`refused` needs the expected message, such as {$contains: denied}".to_owned())
+        }
         _ => change.refused.as_ref().and_then(matching::mistake),
     })
 }
@@ -100,7 +104,15 @@ fn in_command(command: &[String], expected: &Value) -> Option<String> {
     if command.first().is_none_or(|program| program.is_empty() || program.contains(' ')) {
         return Some("`command` lists a program and its arguments; for a script write [sh, -c, SCRIPT]".to_owned());
     }
-    matching::mistake(expected)
+    beyond(&expected["exitCode"], "exitCode", 0..=255).or_else(|| matching::mistake(expected))
+}
+
+/// Says so if a step expects a number that it can never get.
+fn beyond(expected: &Value, key: &str, possible: RangeInclusive<u64>) -> Option<String> {
+    let number = expected.as_u64().or_else(|| expected.as_str()?.parse().ok());
+    let is_possible = expected.is_null() || expected.is_object() || number.is_some_and(|n| possible.contains(&n));
+    let bounds = format!("from {} to {}", possible.start(), possible.end());
+    (!is_possible).then(|| format!("`{key}` is a number {bounds}, or has operators such as `$atLeast`"))
 }
 
 fn in_request(http: &Http) -> Option<String> {
@@ -119,7 +131,7 @@ fn in_request(http: &Http) -> Option<String> {
     if expect.error.is_some() && (expect.status.is_some() || expect.headers.is_some() || expect.body.is_some()) {
         return Some("a request that ends with an `error` has no status, headers or body".to_owned());
     }
-    matching::mistake(&json!(expect))
+    beyond(&json!(expect.status), "status", 100..=599).or_else(|| matching::mistake(&json!(expect)))
 }
 
 #[cfg(test)]
@@ -150,6 +162,9 @@ mod tests {
             ("delete: {resource: {kind: Pod, metadata: {labels: {a: b}}, status: {phase: Failed}}}", "no other field"),
             ("error: {resource: {kind: Deployment, spec: {'(replicas > `1`)': true}}}", "is an expression"),
             ("http: {url: 'http://web', headers: {a b: c}}", "no name of a header"),
+            ("http: {url: 'http://web', expect: {status: 2xx}}", "from 100 to 599"),
+            ("run: {command: [ls], expect: {exitCode: 256}}", "from 0 to 255"),
+            ("delete: {resource: {kind: Pod, metadata: {name: a}}, refused: null}", "the expected message"),
             ("wait: 5h", "at most 30m"),
         ] {
             let found = problem(&gauntlet_core::yaml::parse("step", action).unwrap()).unwrap_or_default();

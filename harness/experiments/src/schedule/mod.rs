@@ -46,9 +46,11 @@ use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation;
+use gauntlet_core::manifests::is_of_kubernetes;
 use gauntlet_core::problem::Problem;
 use gauntlet_core::yaml::{self, Located};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use std::path::Path;
 
 /// Steps under the load of all clients. After each step with faults and at the end, pods and clients must recover.
@@ -230,6 +232,9 @@ impl Entry for Schedule {
         }
         for action in self.actions() {
             names.extend(action.workload().map(|name| workload_name(name, name)));
+            let kinds = action.objects().iter().filter(|object| !is_custom(object));
+            let kinds = kinds.filter_map(|object| object["kind"].as_str());
+            names.extend(kinds.map(|kind| ManifestName::Kind(placed(kind, action))));
             if let Action::Exec(exec) = &action.value {
                 names.extend(exec.pods.0.iter().filter_map(Target::workload).map(|name| workload_name(name, action)));
             }
@@ -282,6 +287,12 @@ pub fn parse(file: &str, text: &str) -> Result<Vec<Schedule>, Box<Problem>> {
 fn is_placeholder(name: &ManifestName) -> bool {
     use ManifestName::{Replicated, WithClaims, Workload};
     matches!(name, Workload(name) | Replicated(name) | WithClaims(name) if name.contains('$'))
+}
+
+/// Whether its `apiVersion` has a group that only the cluster may know.
+fn is_custom(object: &Value) -> bool {
+    let group = object["apiVersion"].as_str().and_then(|version| version.split_once('/'));
+    group.is_some_and(|(group, _)| !is_of_kubernetes(group))
 }
 
 fn workload_name<T>(written: &str, place: &Located<T>) -> ManifestName {

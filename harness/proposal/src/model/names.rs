@@ -11,6 +11,7 @@ use gauntlet_core::contract::records::Records;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::request::Request;
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
+use gauntlet_core::manifests::namespace::{CLUSTER_SCOPED, NAMESPACED};
 use gauntlet_core::manifests::workload::{Workload, references};
 use gauntlet_core::manifests::{Manifest, Manifests, entrance, list};
 use gauntlet_core::problem::{Problem, Problems};
@@ -131,7 +132,24 @@ impl<'a> Names<'a> {
                 let exists = known().any(|it| it == name.value) || self.may_be_created("Service", None, name);
                 (!exists).then(|| self.missing(name, "Service with an address and pods", name, known()))
             }
+            ManifestName::Kind(name) => self.check_kind(name),
         }
+    }
+
+    fn check_kind(&self, name: &Ref) -> Option<Problem> {
+        let definitions = self.manifests.by_kind("CustomResourceDefinition");
+        let defined = definitions.filter_map(|definition| definition.object["spec"]["names"]["kind"].as_str());
+        let deployed = self.manifests.all.iter().map(|manifest| manifest.kind());
+        let known: Vec<&str> = NAMESPACED.into_iter().chain(CLUSTER_SCOPED).chain(defined).chain(deployed).collect();
+        if known.contains(&name.as_str()) {
+            return None;
+        }
+        let hint = match suggest::closest(name, known) {
+            Some(closest) => format!("did you mean `{closest}`?"),
+            None => "a custom resource that is not in the manifests needs its `apiVersion`".to_owned(),
+        };
+        let message = format!("neither Kubernetes nor the manifests have the kind `{}`", name.value);
+        Some(self.problem(name, message, Some(hint)))
     }
 
     /// A workload that is not in the manifests may have any property.
