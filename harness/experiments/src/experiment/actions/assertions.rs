@@ -32,7 +32,11 @@ pub(super) async fn check(ctx: &ScenarioContext, action: &Action) -> Result<Endi
     let is_wanted = matches!(action, Action::Assert(_));
     let mut selections = Vec::new();
     for written in action.objects() {
-        selections.push(Selection::new(ctx, written).await?);
+        let selection = Selection::new(ctx, written).await?;
+        if !is_wanted {
+            selection.ensure_namespace(ctx).await?;
+        }
+        selections.push(selection);
     }
     let watches: Vec<_> =
         selections.iter().map(|selection| watch(ctx, selection, is_wanted, action.patience())).collect();

@@ -4,19 +4,23 @@ use super::attempts::{Ending, compare, repeat};
 use super::objects::default_namespace;
 use crate::experiment::roles::Search;
 use crate::experiment::stage::Stage;
-use crate::fault::victims::{Victim, is_named};
+use crate::fault::victims::{self, Victim, is_named};
 use crate::fault::{Target, main_container};
 use crate::schedule::{Exec, ExpectedOutput, Patience};
 use futures::FutureExt;
+use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::host_command::{Ended, HostCommand};
 use gauntlet_cluster::ownership;
+use gauntlet_cluster::ready::pod_problem;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, Redactor};
+use gauntlet_engine::ScenarioContext;
 use kube::ResourceExt;
 use serde_json::json;
+use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
@@ -34,7 +38,7 @@ pub(super) async fn exec(stage: &Stage<'_>, exec: &Exec, patience: Patience) -> 
             let look = || pods(stage, target);
             let found = match stage.ctx.poll_until("a pod for the command", patience.timeout, look).await {
                 Ok(found) => found,
-                Err(late) => return Ok(Err(format!("no pod of {} runs: {}", target.name(), late.last_seen))),
+                Err(late) => return Ok(Err(why_none_runs(stage.ctx, target, late.last_seen))),
             };
             for victim in &found {
                 if let Err(why) = exec_in(stage, exec, victim, patience.timeout).await? {
@@ -45,6 +49,15 @@ pub(super) async fn exec(stage: &Stage<'_>, exec: &Exec, patience: Patience) -> 
         Ok(Ok(()))
     };
     repeat(patience, || attempt().boxed()).await
+}
+
+fn why_none_runs(ctx: &ScenarioContext, target: &Target, last_seen: String) -> String {
+    let snapshot = ctx.view().snapshot();
+    let mut meant: Vec<_> = snapshot.pods.iter().filter(|pod| pod.name_any() == target.name()).collect();
+    let workload = target.workload().and_then(|name| victims::workload(ctx, name).ok());
+    meant.extend(workload.iter().flat_map(|workload| workload.pods(&snapshot)));
+    let why = meant.into_iter().find_map(|pod| pod_problem(pod)).unwrap_or(last_seen);
+    format!("no pod of {} runs: {why}", target.name())
 }
 
 /// A pod that is named may be one that the test has created.
@@ -76,7 +89,7 @@ async fn exec_in(stage: &Stage<'_>, exec: &Exec, victim: &Victim, within: Durati
         // Without an exit code, an expectation such as `{$not: 0}` would pass for a program that the image lacks.
         Ok(output) if output.code == -1 => Ok(Err(format!("the command did not start{}", tail(&output)))),
         Ok(output) => {
-            let output = log(stage, &exec.command, &output).map(|()| output)?;
+            log(stage, &exec.command, &output).await?;
             Ok(judge(exec.expect.as_ref(), &output, &stage.ctx.redactor))
         }
         Err(error) => Ok(Err(error.message)),
@@ -92,15 +105,14 @@ pub(super) async fn run(
     let ctx = stage.ctx;
     let (program, arguments) = words.split_first().ok_or_else(|| Error::input("the command is empty"))?;
     let file = std::path::absolute(&stage.file).with_context(|| "cannot find the directory of the test")?;
-    let mut namespaces = ownership::namespaces(ctx.deployed_objects());
-    namespaces.insert(default_namespace(ctx).to_owned());
+    let namespaces = namespaces(ctx);
     let folder = file.parent().unwrap_or(Path::new("/"));
     let namespace = default_namespace(ctx);
     let manifests = std::path::absolute(ctx.manifests_path()).with_context(|| "cannot find the manifests")?;
     let command = HostCommand { access: ctx.access(), run: &ctx.run, namespaces, namespace, folder, manifests };
     let attempt = async || {
         let Ended { output, is_late } = command.run(program, arguments, patience.timeout).await?;
-        log(stage, words, &output)?;
+        log(stage, words, &output).await?;
         if is_late {
             return Ok(Err(format!(
                 "the command did not end within {}{}",
@@ -113,6 +125,12 @@ pub(super) async fn run(
     repeat(patience, || attempt().boxed()).await
 }
 
+fn namespaces(ctx: &ScenarioContext) -> BTreeSet<String> {
+    let mut namespaces = ownership::namespaces(ctx.deployed_objects());
+    namespaces.insert(default_namespace(ctx).to_owned());
+    namespaces
+}
+
 fn judge(expected: Option<&ExpectedOutput>, output: &Output, redactor: &Redactor) -> Ending {
     let mut expected = expected.cloned().unwrap_or_default();
     expected.exit_code.get_or_insert(json!(0));
@@ -122,8 +140,15 @@ fn judge(expected: Option<&ExpectedOutput>, output: &Output, redactor: &Redactor
     }
     let actual =
         json!({"exitCode": output.code, "stdout": output.stdout.trim_end(), "stderr": output.stderr.trim_end()});
-    compare(json!(expected), &actual, redactor)
-        .map_err(|diff| format!("the command did not end as expected\n{diff}{}", tail(output)))
+    compare(json!(expected), &actual, redactor).map_err(|diff| {
+        // A short output that is in the diff is not shown twice.
+        let rest = |name: &str, text: &str| {
+            let is_shown = diff.contains(&format!("\n+ {name}: ")) && !diff.contains('…');
+            if is_shown { String::new() } else { text.to_owned() }
+        };
+        let rest = Output { stdout: rest("stdout", &output.stdout), stderr: rest("stderr", &output.stderr), ..*output };
+        format!("the command did not end as expected\n{diff}{}", tail(&rest))
+    })
 }
 
 /// The last lines of each output that has any. Very long lines are only in the log.
@@ -138,10 +163,15 @@ fn tail(output: &Output) -> String {
     [("stdout", &output.stdout), ("stderr", &output.stderr)].into_iter().filter_map(section).collect()
 }
 
-fn log(stage: &Stage<'_>, command: &[String], output: &Output) -> Result<(), Error> {
+/// The command may have created the Secret that it prints, so the redactor first learns those of this moment.
+async fn log(stage: &Stage<'_>, command: &[String], output: &Output) -> Result<(), Error> {
+    let ctx = stage.ctx;
+    if !output.stdout.is_empty() || !output.stderr.is_empty() {
+        learn_secrets(ctx.access(), &ctx.redactor, &namespaces(ctx)).await.map_err(Error::harness)?;
+    }
     let text = format!("$ {}\n{}{}(exit code {})\n", command.join(" "), output.stdout, output.stderr, output.code);
-    let file = std::fs::File::options().create(true).append(true).open(stage.ctx.folder.join(LOG));
-    let written = file.and_then(|mut file| file.write_all(stage.ctx.redactor.lines(&text).as_bytes()));
+    let file = std::fs::File::options().create(true).append(true).open(ctx.folder.join(LOG));
+    let written = file.and_then(|mut file| file.write_all(ctx.redactor.lines(&text).as_bytes()));
     written.with_context(|| format!("cannot write {LOG}"))
 }
 

@@ -31,6 +31,7 @@ check_kinds! {
 
 findings! {
     ActionFailed { file: String, line: u64, why: String } = "action-failed" => format!("{file}:{line}: {why}");
+    WaitFailed { file: String, line: u64 } = "wait-failed" => format!("{file}:{line}: this step has failed");
 }
 
 /// The longest description of an action.
@@ -49,20 +50,28 @@ pub(super) async fn take(
     let ctx = stage.ctx;
     let patience = action.patience();
     let description = description(action);
+    // The result of a wait is about pods, and does not say which step has waited.
+    let located = |has_passed: bool| {
+        if !has_passed && ctx.info.group.is_some() {
+            ctx.remark(WaitFailed { file: stage.file.clone(), line: action.line });
+        }
+        has_passed
+    };
     let attempt = match &action.value {
         Action::Wait(time) => return Ok(tokio::time::sleep(time.0).map(|()| true).await),
         Action::AwaitReady { workload: name, within } => {
             let workload = victims::workload(ctx, name)?;
             let unmet = |snapshot: &Snapshot| Vec::from_iter(lacking(&workload, snapshot));
             let check = steady.named(PODS_READY).about(Subject::workload(name.as_str()));
-            return Ok(ctx.check_until(check, &format!("pods of {} to be ready", name.value), within.0, unmet).await);
+            let what = format!("pods of {} to be ready", name.value);
+            return Ok(located(ctx.check_until(check, &what, within.0, unmet).await));
         }
         Action::AwaitSteady => {
             let is_steady = ctx.check_rollout(steady, steady_within).await;
             if is_steady {
                 stage.fleet.await_services(SERVED).await?;
             }
-            return Ok(is_steady);
+            return Ok(located(is_steady));
         }
         Action::Apply(change) | Action::Patch(change) | Action::Delete(change) => {
             changes::change(stage, action, change).boxed()

@@ -1,10 +1,11 @@
 //! Finds what an object of a test stands for on the cluster: its kind, its namespace, and the objects that it selects.
 
 use gauntlet_cluster::access::error_message;
-use gauntlet_cluster::apply;
+use gauntlet_cluster::{apply, ownership};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, suggest};
 use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{Api, DynamicObject, ListParams};
 use kube::discovery::{Discovery, Scope};
 use serde_json::{Value, json};
@@ -39,6 +40,25 @@ impl Selection {
         }
         let api = apply::api_among(ctx.access(), &kinds, &object);
         Ok(Self { api: api.ok_or_else(|| Error::harness(format!("{} is not served", object["kind"])))?, object })
+    }
+
+    /// In a misspelt namespace no object would ever match.
+    ///
+    /// # Errors
+    /// Neither the manifests nor the cluster have the namespace.
+    pub async fn ensure_namespace(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+        let deployed = ownership::namespaces(ctx.deployed_objects());
+        let Some(name) = self.object["metadata"]["namespace"].as_str() else { return Ok(()) };
+        if deployed.contains(name) || name == default_namespace(ctx) {
+            return Ok(());
+        }
+        let found = Api::<Namespace>::all(ctx.access().client.clone()).get_opt(name).await;
+        let found = found.map_err(|error| error_message(&error));
+        if found.with_context(|| format!("cannot read the namespace {name}"))?.is_some() {
+            return Ok(());
+        }
+        let error = Error::input(format!("the cluster has no namespace {name}, so this step cannot fail"));
+        Err(suggest::sentence(name, deployed.iter().map(String::as_str)).into_iter().fold(error, Error::hint))
     }
 
     pub fn kind(&self) -> &str {
