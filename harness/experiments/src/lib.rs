@@ -66,9 +66,7 @@ mod systems {
     use gauntlet_core::problem::Problems;
     use gauntlet_core::{Contract, Error};
 
-    const SECTIONS: &[Section] = &[
-        gauntlet_stores::stores::SECTION,
-    ];
+    const SECTIONS: &[Section] = &[gauntlet_stores::stores::SECTION];
 
     pub fn load(system: &str) -> Result<gauntlet_systems::Found, Error> {
         gauntlet_systems::load_only(system, SECTIONS)

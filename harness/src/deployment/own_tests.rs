@@ -50,7 +50,8 @@ pub async fn check_beside_contract(system: &System) -> Result<(), Error> {
 
 async fn check(system: &System, test: &Test) -> Result<(), Error> {
     let unusable = |problems| Error::input(format!("the test cannot be used:\n{problems}"));
-    let contract = Contract::clone(&system.contract).with_entries(test.file(), test.entries.clone()).map_err(unusable)?;
+    let contract =
+        Contract::clone(&system.contract).with_entries(test.file(), test.entries.clone()).map_err(unusable)?;
     let deployment = overlay(&contract, Some(&system.overlay))?;
     gauntlet_proposal::check_names(deployment, &system.all_objects().await?).map_err(unusable)
 }

@@ -3,8 +3,8 @@
 use super::Test;
 use crate::schedule::{self, Schedule};
 use gauntlet_cluster::render;
-use gauntlet_core::problem::Problem;
 use gauntlet_core::Error;
+use gauntlet_core::problem::Problem;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 

@@ -74,7 +74,8 @@ impl Scenario for Test {
             summary: self.summary,
             deadline: HumanDuration::from_secs(3600),
             needs_contract: false,
-            disturbs_nothing: !self.entries.is_empty() && self.entries.iter().all(|entry| entry.impact == Impact::ReadOnly),
+            disturbs_nothing: !self.entries.is_empty()
+                && self.entries.iter().all(|entry| entry.impact == Impact::ReadOnly),
             spends_deployment: self.entries.iter().any(Schedule::may_change)
                 || self.set_ups().any(|set_up| set_up == SetUp::Disposable),
             ..Info::USUAL

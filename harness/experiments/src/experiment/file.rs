@@ -9,7 +9,8 @@ use crate::drain::floor;
 use crate::drain::watch::Watcher;
 use crate::replacement::configuration::Configuration;
 use crate::schedule::{
-    Condition, ExperimentCheck, Fault, Feature, Impact, Loss, Placeholder, Schedule, SetUp, Step, Target, without_namespace,
+    Condition, ExperimentCheck, Fault, Feature, Impact, Loss, Placeholder, Schedule, SetUp, Step, Target,
+    without_namespace,
 };
 use gauntlet_clients::{Client, Load, Started, start_all};
 use gauntlet_cluster::host::programs;

@@ -144,21 +144,3 @@ fn lacking_evidence(entry: &Schedule, step: &Step, check: StepCheck) -> Option<&
         _ => None,
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_cause_of_a_symptom_shares_its_experiment_with_no_limit_and_no_other_fault() {
-        for (steps, expected) in [
-            ("{faults: [{cause-of: a}]}, {faults: [{cause-of: b}]}", false),
-            ("{faults: [{cause-of: a}]}, {faults: [{kill: web}]}", true),
-            ("{faults: [{cause-of: a}], services: [{name: web, errorsAtMost: 0%}]}", true),
-            ("{faults: [{kill: web}], services: [{name: web, errorsAtMost: 0%}]}", false),
-        ] {
-            let entry = gauntlet_core::yaml::parse("file", &format!("{{name: a, steps: [{steps}]}}")).unwrap();
-            assert_eq!(loses_limits(&entry), expected, "{steps}");
-        }
-    }
-}

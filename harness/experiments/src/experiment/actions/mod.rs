@@ -31,7 +31,7 @@ check_kinds! {
 
 findings! {
     ActionFailed { file: String, line: u64, why: String } = "action-failed" => format!("{file}:{line}: {why}");
-    WaitFailed { file: String, line: u64 } = "wait-failed" => format!("{file}:{line}: this step has failed");
+    WaitFailed { file: String, line: u64 } = "wait-failed" => format!("the step at {file}:{line} has failed");
 }
 
 /// The longest description of an action.
@@ -52,7 +52,7 @@ pub(super) async fn take(
     let description = description(action);
     // The result of a wait is about pods, and does not say which step has waited.
     let located = |has_passed: bool| {
-        if !has_passed && ctx.info.group.is_some() {
+        if !has_passed {
             ctx.remark(WaitFailed { file: stage.file.clone(), line: action.line });
         }
         has_passed
