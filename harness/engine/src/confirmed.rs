@@ -4,6 +4,11 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::{Contract, Finding};
 use std::sync::Arc;
 
+gauntlet_core::check_kinds! {
+    pub ONE_SYSTEM = "one-system", "the servers of {subject} form one system",
+        "the servers of {subject} do not form one system";
+}
+
 /// What a cluster has shown of the inferred stores.
 pub struct Confirmed {
     /// The contract with only the stores that clients can use, as they run.
@@ -44,11 +49,13 @@ pub enum Unusable {
     Replica(Finding),
     /// It is such a store, and its data cannot be tested.
     Untestable(Finding),
+    /// Its servers do not form one system, which fails every scenario that would have tested it.
+    Split(Finding),
 }
 
 impl std::fmt::Display for Unusable {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let (Self::Absent(why) | Self::Replica(why) | Self::Untestable(why)) = self;
+        let (Self::Absent(why) | Self::Replica(why) | Self::Untestable(why) | Self::Split(why)) = self;
         write!(f, "{why}")
     }
 }

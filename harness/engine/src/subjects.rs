@@ -1,6 +1,6 @@
 //! Runs the plans of one scenario, subject after subject, on one cluster.
 
-use crate::confirmed::Unusable;
+use crate::confirmed::{ONE_SYSTEM, Unusable};
 use crate::context::{DeploymentContext, InspectionContext, ResultContext, ScenarioContext};
 use crate::scenario::{ConfirmStores, Plan, Scenario};
 use crate::untested::TESTED;
@@ -10,7 +10,7 @@ use gauntlet_core::coverage::is_untested;
 use gauntlet_core::event::Phase;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Subject, findings};
+use gauntlet_core::{Contract, Situation, expectation, Check, CheckResult, Error, Finding, Outcome, Subject, findings};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,27 +28,28 @@ findings! {
 /// Timeout for the steady state before each subject.
 const STEADY_WITHIN: Duration = Duration::from_secs(120);
 
-/// The context with only the inferred stores that are confirmed on its cluster.
-/// The first scenario that may use them finds out.
-///
-/// # Errors
-/// There is no steady state, or a client could not be started.
+impl InspectionContext {
+    /// The model with only the inferred stores that are confirmed on the cluster. The first caller finds out.
+    ///
+    /// # Errors
+    /// There is no steady state, or a client could not be started.
+    pub async fn confirmed_model(&self, confirm: ConfirmStores) -> Result<Arc<Contract>, Error> {
+        let find = || async {
+            self.steady_state(STEADY_WITHIN).await?;
+            self.cluster().flush_dns_cache().await?;
+            confirm(self).await
+        };
+        let confirmed = self.confirmed.get_or_try_init(find).await;
+        Ok(confirmed.map_err(|error| error.doing("cannot confirm the stores"))?.contract.clone())
+    }
+}
+
+/// The context with the confirmed stores. The scenario of the start does not wait for them before it watches the pods.
 async fn with_stores(mut ctx: ScenarioContext, confirm: ConfirmStores) -> Result<ScenarioContext, Error> {
-    if !ctx.contract.stores.iter().any(Store::is_inferred) && !ctx.contract.origin.has_operators {
-        return Ok(ctx);
+    let may_have_any = ctx.contract.stores.iter().any(Store::is_inferred) || ctx.contract.origin.has_operators;
+    if may_have_any && ctx.info.name != startup::SCENARIO {
+        ctx.deployed_mut().contract = ctx.confirmed_model(confirm).await?;
     }
-    if ctx.info.name == startup::SCENARIO {
-        Arc::make_mut(&mut ctx.deployed_mut().contract).stores.retain(|store| !store.is_inferred());
-        return Ok(ctx);
-    }
-    let find = || async {
-        ctx.steady_state(STEADY_WITHIN).await?;
-        ctx.cluster().flush_dns_cache().await?;
-        confirm(&ctx).await
-    };
-    let confirmed =
-        ctx.confirmed.get_or_try_init(find).await.map_err(|error| error.doing("cannot confirm the stores"))?;
-    ctx.deployed_mut().contract = confirmed.contract.clone();
     Ok(ctx)
 }
 
@@ -68,7 +69,10 @@ pub(crate) async fn run(
     record_namesakes(&ctx);
     ctx.observe(|seen| {
         // That is why the scenario had nothing to do, if it had not.
-        if seen.checks.iter().any(|result| is_untested(&result.check) && result.outcome == Outcome::Unknown) {
+        let is_reason = |result: &CheckResult| {
+            result.check.is(ONE_SYSTEM) || (is_untested(&result.check) && result.outcome == Outcome::Unknown)
+        };
+        if seen.checks.iter().any(is_reason) {
             seen.without_fault |= seen.inapplicable.take().is_some();
         }
     });
@@ -109,11 +113,15 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, 
             ctx.deployment().workloads_of(store).into_iter().any(|it| {
                 ctx.observe(|seen| !coverage::faults_on(seen, &it.namespace.value, &it.name.value).is_empty())
             });
-        let (Unusable::Absent(why) | Unusable::Replica(why) | Unusable::Untestable(why)) = unusable;
+        let (Unusable::Absent(why) | Unusable::Replica(why) | Unusable::Untestable(why) | Unusable::Split(why)) = unusable;
         if had_plan && has_no_plan_left {
             ctx.inapplicable(StoreUnusable { store: store.name.value.clone(), why: why.clone() });
         }
         match unusable {
+            Unusable::Split(_) if had_plan || was_met || ctx.info.name == startup::SCENARIO => {
+                let check = ctx.check(ONE_SYSTEM, expectation::KEEPS_DATA.id).when(Situation::NoFault);
+                ctx.check_step(&check.about(subject), Err(why.clone()));
+            }
             Unusable::Untestable(_) if had_plan || (was_met && !store.is_cache()) => {
                 ctx.cannot_test(subject, why.clone())
             }
@@ -130,7 +138,7 @@ fn might_be_subject(scenario: &dyn Scenario, ctx: &InspectionContext, store: &St
     let open = ctx.unusable_stores().iter().filter(|(other, why)| {
         let counts = match why {
             Unusable::Untestable(_) => !other.is_cache(),
-            Unusable::Replica(_) => true,
+            Unusable::Replica(_) | Unusable::Split(_) => true,
             Unusable::Absent(_) => false,
         };
         counts && other.kind.image == store.kind.image

@@ -34,7 +34,9 @@ use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Outcome, Situation
 use gauntlet_engine::invented::unless_invented;
 use gauntlet_engine::startup::{self, last_lines, not_started};
 use gauntlet_engine::{InspectionContext, Plan, Scenario};
+use gauntlet_stores::driver::survey::may_be_replicated;
 use gauntlet_stores::driver::watch::check_replication;
+use gauntlet_stores::stores;
 use k8s_openapi::api::core::v1::{Event, Pod, PodSpec, Probe};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
@@ -119,7 +121,10 @@ impl Scenario for Ready {
 }
 
 impl Ready {
-    async fn run(&self, ctx: &InspectionContext) -> Result<(), Error> {
+    async fn run(&self, planned: &InspectionContext) -> Result<(), Error> {
+        let mut listed = planned.deployment().contract.clone();
+        listed.stores.retain(|store| !store.is_inferred());
+        let ctx = &planned.with_contract(listed);
         ctx.without_fault();
         ctx.phase(Phase::Observe);
         // First, since the clients' pods may fill a quota.
@@ -157,7 +162,7 @@ impl Ready {
         let promised = ports::promised(ctx.deployment(), &ctx.view().snapshot());
         let probing =
             ctx.with_endpoints(ctx.endpoints.iter().cloned().chain(further).chain(pods).chain(promised).collect());
-        let (asked, replicates, is_cut_short) = tokio::join!(probe_endpoints(&probing), check_replication(ctx), watch);
+        let (asked, replicates, is_cut_short) = tokio::join!(probe_endpoints(&probing), check_members(planned, ctx), watch);
         let mut failed = failed_liveness(ctx, from).await?;
         if !is_cut_short && !failed.is_empty() {
             failed = failing_liveness(ctx, failed).await?;
@@ -187,6 +192,15 @@ impl Ready {
         // The pod results count even if no client could send requests.
         asked.and(replicates.map(drop))
     }
+}
+
+/// Checks that the members of each store are connected. Inferred stores are confirmed only if one may have several.
+async fn check_members(planned: &InspectionContext, listed: &InspectionContext) -> Result<(), Error> {
+    if !may_be_replicated(planned.deployment(), None) {
+        return check_replication(listed).await;
+    }
+    let confirmed = planned.confirmed_model(stores::confirm).await?;
+    check_replication(&planned.with_contract(confirmed.as_ref().clone())).await
 }
 
 /// A program may look ready before it rejects a value that Gauntlet invented.

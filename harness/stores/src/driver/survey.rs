@@ -57,6 +57,8 @@ pub struct Answer {
     pub role: Role,
     /// The addresses of the servers that it works with or is configured to.
     pub peers: Vec<String>,
+    /// The addresses of those with which it shares its data now; `None` if it does not tell.
+    pub links: Option<Vec<String>>,
     /// What its own [`Survey::describe`] needs.
     pub facts: Value,
 }

@@ -4,6 +4,7 @@
 use super::access::{causes, explained, log_in};
 use super::candidates::{self, ANSWERS_WITHIN, STARTS_WITHIN, is_manager, is_same_protocol};
 use super::joining::{self, StoreReadOnly};
+use super::splits::{self, Split};
 use super::warnings;
 use crate::clients::tool::ToolPod;
 use crate::clients::{Client, inferred};
@@ -21,6 +22,7 @@ use gauntlet_proposal::add_default_objective;
 use k8s_openapi::api::core::v1::Service;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
+use parking_lot::Mutex;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -49,13 +51,14 @@ pub fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error
         contract.objectives.consensus.retain(|it| is_listed(&it.store));
         let services = services(ctx, &suggested).await?;
         let (servers, mut unusable) = survey(ctx, suggested, &services).await?;
+        let (servers, splits) = once_connected(ctx, servers, &services).await;
         let pods = ctx.view().snapshot().pods;
         let mut groups = joining::with_strays(joining::groups(servers, &services), &pods, &services);
         for listed in &mut contract.stores {
             let replicas: Vec<_> = groups.extract_if(.., |group| are_replicas(ctx, group, listed, &services)).collect();
             listed.others = joining::parts(replicas.iter().flatten());
         }
-        let tried: Vec<_> = groups.iter().map(|group| confirmed(ctx, group, &services, &unusable)).collect();
+        let tried: Vec<_> = groups.iter().map(|group| confirmed(ctx, group, &services, &splits, &unusable)).collect();
         let tried = try_join_all(tried).await?;
         for (group, found) in groups.iter().zip(tried) {
             match found {
@@ -194,8 +197,12 @@ async fn confirmed(
     ctx: &InspectionContext,
     group: &[Server],
     services: &[Service],
+    splits: &[Split],
     silent: &[(Store, Unusable)],
 ) -> Result<Result<Described, Unusable>, Error> {
+    if let Some(split) = splits.iter().find(|split| group.iter().any(|server| split.has(server))) {
+        return Ok(Err(Unusable::Split(split.finding.clone())));
+    }
     let pods = ctx.view().snapshot().pods;
     if joining::follows_another(group, &pods, services) {
         return Ok(Err(Unusable::Replica(StoreReadOnly.into())));
@@ -236,7 +243,30 @@ async fn describe_again(
     group: &[Server],
     services: &[Service],
 ) -> Result<Described, Unusable> {
-    let mut servers = group.to_vec();
+    joining::describe(&ask_again(ctx, group).await?, services)
+}
+
+/// The servers with their latest answers, and what keeps them apart after they have had time to find each other.
+async fn once_connected(ctx: &InspectionContext, servers: Vec<Server>, services: &[Service]) -> (Vec<Server>, Vec<Split>) {
+    if splits::find(&servers, services).is_empty() {
+        return (servers, vec![]);
+    }
+    let latest = Mutex::new(servers.clone());
+    let look = async || {
+        let now = ask_again(ctx, &servers).await.map_err(|why| why.to_string())?;
+        let split = splits::find(&now, services).into_iter().next();
+        *latest.lock() = now;
+        split.map_or(Ok(()), |split| Err(split.finding.to_string()))
+    };
+    // The latest answers show what was missing at the end.
+    let _ = ctx.poll_until("the servers to form one system", STARTS_WITHIN, look).await;
+    let servers = latest.into_inner();
+    let splits = splits::find(&servers, services);
+    (servers, splits)
+}
+
+async fn ask_again(ctx: &InspectionContext, servers: &[Server]) -> Result<Vec<Server>, Unusable> {
+    let mut servers = servers.to_vec();
     for Server { store, pod, answer } in &mut servers {
         let members = Members::new(ctx, store).map_err(|error| untestable(error.message))?;
         // A manager may have labelled it with its role by now.
@@ -245,7 +275,7 @@ async fn describe_again(
         }
         *answer = driver::for_store(store).survey().ask(members, pod).await.map_err(untestable)?;
     }
-    joining::describe(&servers, services)
+    Ok(servers)
 }
 
 /// The store, if it accepts a write.

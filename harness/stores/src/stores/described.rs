@@ -41,5 +41,5 @@ pub(super) async fn by_agent(members: Members<'_>, pod: &Pod) -> Result<Answer, 
         (_, true) => Role::Replica,
         _ => Role::Primary,
     };
-    Ok(Answer { role, peers, facts })
+    Ok(Answer { role, links: Some(peers.clone()), peers, facts })
 }

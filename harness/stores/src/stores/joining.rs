@@ -163,7 +163,7 @@ mod tests {
         Server {
             store: Store { kind, ..yaml::parse("store", &entry).unwrap() },
             pod: Arc::new(from_value(pod).unwrap()),
-            answer: Answer { role, peers: vec![peer.to_owned()], facts },
+            answer: Answer { role, peers: vec![peer.to_owned()], links: None, facts },
         }
     }
 
@@ -226,7 +226,7 @@ mod tests {
             (NATS, json!({"has_jetstream": true, "cluster": "bus", "routes": 2}), whole),
             (NATS, json!({"has_jetstream": true, "cluster": "bus", "routes": 3}), "it has 4 members"),
             (NATS, json!({"has_jetstream": true}), "its servers are not one cluster"),
-            (NATS, json!({"has_jetstream": false, "cluster": "bus"}), "it runs without JetStream"),
+            (NATS, json!({"has_jetstream": false, "cluster": "bus"}), whole),
         ] {
             let servers = ["a", "b", "c"].map(|name| server(kind, name, Role::Primary, "c-0.all:2", facts.clone()));
             let found = stores(servers.into());

@@ -1,6 +1,7 @@
 //! The kinds of stores, a folder for each with its [driver](crate::driver).
 //!
 //! `confirmation` finds the stores of a cluster, from `candidates` by `joining` their servers.
+//! `splits` finds servers that should be one store and are not.
 //! [`warnings`] is about servers that look replicated and are not.
 
 mod access;
@@ -18,6 +19,7 @@ pub mod postgres;
 mod recognition_tests;
 pub mod redis;
 mod section;
+mod splits;
 pub mod warnings;
 
 pub use confirmation::confirm;

@@ -12,7 +12,8 @@ use k8s_openapi::api::core::v1::Pod;
 #[async_trait]
 impl Survey for Mysql {
     async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
-        described::by_agent(members, pod).await
+        // The members of a Galera cluster or of a replication group all accept writes, and name no peers.
+        Ok(Answer { links: None, ..described::by_agent(members, pod).await? })
     }
 
     fn describe(&self, group: &Group<'_>) -> Result<Shape, Unusable> {

@@ -42,8 +42,10 @@ impl Survey for PostgresSurvey {
         let name = pod.name_any();
         let said = Servers(members).query(&name, QUERY).await;
         let shown = members.query(&name, &["sh", "-c", include_str!("survey.sh")], ANSWERS_WITHIN).await;
+        let has_answered = said.is_ok();
         let printed: Vec<String> = said.into_iter().chain(shown).collect();
-        Ok(answer(&printed.join("\n"), pod))
+        let answer = answer(&printed.join("\n"), pod);
+        Ok(Answer { links: has_answered.then(|| answer.peers.clone()), ..answer })
     }
 
     fn replicas_share_logins(&self) -> bool {
@@ -72,7 +74,7 @@ fn answer(printed: &str, pod: &Pod) -> Answer {
     let has = |word: &str| printed.lines().any(|line| line == word);
     let facts = json!({"has_manager": has("manager")});
     if !has("standby") {
-        return Answer { role: Role::Primary, peers: vec![], facts };
+        return Answer { role: Role::Primary, peers: vec![], links: None, facts };
     }
     let hosts = printed.lines().filter_map(|line| line.strip_prefix("follows "));
     let mut peers: Vec<String> = hosts.flat_map(|it| it.split(',')).map(str::to_owned).collect();
@@ -80,7 +82,7 @@ fn answer(printed: &str, pod: &Pod) -> Answer {
         let variables = pod.spec.iter().flat_map(|spec| &spec.containers).flat_map(|it| it.env.iter().flatten());
         peers.extend(variables.filter(|it| it.name.ends_with("HOST")).filter_map(|it| it.value.clone()));
     }
-    Answer { role: Role::Replica, peers, facts }
+    Answer { role: Role::Replica, peers, links: None, facts }
 }
 
 /// The address that leads to whichever server is the primary. For one workload of Patroni the manifests show it, with
