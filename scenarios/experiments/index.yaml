@@ -65,10 +65,10 @@ beforeBackups:
   - name: nats.peer-loss
     summary: >-
       each NATS server in turn is killed, a stream's leader first: service resumes and nothing is lost
-    files: [voter-loss]
+    files: [voter-loss, peer-loss]
     stores:
       protocols: [nats]
-      words: JetStream cluster that is meant to survive the loss of a member
+      words: NATS cluster that is meant to survive the loss of a member
 
   - name: nats.quorum-loss
     summary: >-

@@ -129,10 +129,11 @@ impl<'a> Fleet<'a> {
         let situation = self.situation();
         let checks = checks_of(self.ctx, client, self.endpoints()).into_iter();
         let unreliable = self.unreliable.iter().filter(|(own, _)| *own == name);
+        let may_fail = client.store().is_some_and(gauntlet_stores::driver::has_data);
         let recovery = Mutex::new(Recovery {
             client: name.to_owned(),
             checks: checks.map(|(check, group)| (Check { situation: situation.clone(), ..check }, group)).collect(),
-            may_fail_percent: if client.store().is_some() { FAILED_OPERATIONS_PERCENT } else { 0 },
+            may_fail_percent: if may_fail { FAILED_OPERATIONS_PERCENT } else { 0 },
             unreliable: unreliable.map(|(_, group)| group.clone()).collect(),
             readings: vec![],
         });

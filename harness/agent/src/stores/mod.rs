@@ -29,9 +29,9 @@ pub struct InventoryArgs {
     samples: bool,
 }
 
-/// Each module has a `Client`, a `LoginTrial`, a `Command` and a function that runs it.
+/// Each module has a `LoginTrial`, a `Command` and a function that runs it. Its row says how its client is made.
 macro_rules! protocols {
-    ($($variant:ident: $module:ident,)*) => {
+    ($($variant:ident: $module:ident => $client:expr,)*) => {
         pub(crate) const PROTOCOLS: &[&str] = &[$(stringify!($module)),*];
 
         #[derive(Subcommand)]
@@ -53,17 +53,21 @@ macro_rules! protocols {
 
         pub(crate) fn client(protocol: &str, config: &Config) -> Result<Arc<dyn Client>> {
             match protocol {
-                $(stringify!($module) => Ok(Arc::new($module::Client::new(config)?)),)*
+                $(stringify!($module) => $client(config),)*
                 _ => bail!("no client is called {protocol}"),
             }
         }
     };
 }
 
+fn shared(client: impl Client + 'static) -> Arc<dyn Client> {
+    Arc::new(client)
+}
+
 protocols! {
-    Etcd: etcd,
-    Mysql: mysql,
-    Nats: nats,
-    Postgres: postgres,
-    Redis: redis,
+    Etcd: etcd => |config| etcd::Client::new(config).map(shared),
+    Mysql: mysql => |config| mysql::Client::new(config).map(shared),
+    Nats: nats => nats::client,
+    Postgres: postgres => |config| postgres::Client::new(config).map(shared),
+    Redis: redis => |config| redis::Client::new(config).map(shared),
 }

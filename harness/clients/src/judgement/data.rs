@@ -38,7 +38,7 @@ pub(super) fn writers(
                     stream: histories.stream.clone(),
                     consumer: client.consumer(deployment),
                 };
-                if !faults.is_empty() && data.may_lose_all(faults) {
+                if !faults.is_empty() && driver::has_data(store) && data.may_lose_all(faults) {
                     ctx.remark(LossNotJudged { store: store.name.value.clone(), is_cache: store.is_cache() });
                 }
                 Data::Store(Box::new(data))

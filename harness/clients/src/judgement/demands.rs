@@ -6,6 +6,7 @@ use crate::checks::{SHORTEST_LIMIT, is_request_to};
 use crate::client::SERVICES;
 use crate::period::{BETWEEN_FAULTS, Period, StatedLimits};
 use crate::{Client, Fleet, Histories, allowance};
+use gauntlet_stores::driver::has_data;
 use gauntlet_core::checks::answers::why_late;
 use gauntlet_core::checks::findings::WithoutPods;
 use gauntlet_core::checks::judge::{Demand, Excusable, Limit, UNAVAILABILITY};
@@ -45,7 +46,7 @@ impl Part<'_> {
     /// One for each client of data, and for each endpoint.
     pub fn demands(&self, fleet: &Fleet<'_>, histories: &Histories) -> Vec<Demand> {
         let ctx = fleet.ctx;
-        let stores = fleet.clients().into_iter().filter(|client| client.store().is_some());
+        let stores = fleet.clients().into_iter().filter(|client| client.store().is_some_and(has_data));
         let stores: Vec<String> = stores.map(|client| client.name().to_owned()).collect();
         let mut demands = Vec::new();
         for &client in &fleet.clients() {
@@ -53,6 +54,8 @@ impl Part<'_> {
                 Client::Services => demands.extend(
                     fleet.endpoints().iter().filter_map(|endpoint| self.for_endpoint(ctx, endpoint, histories)),
                 ),
+                // Messages that are not stored may be lost during a fault.
+                Client::Store(store) if !has_data(store) => {}
                 Client::Store(_) | Client::Pinned(..) => {
                     demands.push(Demand { pods: ctx.pod_addresses(), ..self.for_store(ctx, client) })
                 }

@@ -203,6 +203,8 @@ pub enum Model {
     Revisions,
     /// Messages that are published to a stream, and may be consumed.
     Messages,
+    /// Messages that are published on one server and awaited on another. Nothing is stored.
+    Deliveries,
     Jobs,
     /// Records that are written through an HTTP API, and read back at once and at the end.
     Records,

@@ -664,7 +664,7 @@ impl LoadControl {
             let name = &client.name;
             let not_clean = |finding| Control::NotClean { client: Some(name.clone()), finding };
             let Some(history) = histories(name) else { return not_clean(no_history(name)) };
-            if client.model == Model::Requests {
+            if matches!(client.model, Model::Requests | Model::Deliveries) {
                 if let Some(finding) = unanswered(name, history, self.pause_us) {
                     return not_clean(finding);
                 }
@@ -707,7 +707,7 @@ impl LoadControl {
                 Conclusion::Clean => Conclusion::new(&shared::check(history, Consistency::Current).anomalies(), &[]),
                 conclusion => conclusion,
             },
-            Model::Jobs | Model::Requests => jobs::check(history, NEEDED).conclude(),
+            Model::Jobs | Model::Requests | Model::Deliveries => jobs::check(history, NEEDED).conclude(),
             Model::Messages => match nats::check(history, &self.stream, NEEDED).conclude() {
                 Conclusion::Clean if consumes() => {
                     nats_consumer::check(history, &self.stream, &self.consumer, NEEDED, &[]).conclude()

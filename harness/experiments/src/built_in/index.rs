@@ -27,6 +27,7 @@ const FILES: &[(&str, &str)] = files![
     "node-freeze",
     "node-isolation",
     "node-loss",
+    "peer-loss",
     "pod-kill",
     "power-loss",
     "primary-partition",

@@ -36,7 +36,7 @@ const RECONNECTS_WITHIN: Duration = Duration::from_secs(10);
 
 /// Whether the test dataset stays apart from the system's data. Test messages would go into the system's own streams.
 pub fn has_own_dataset(store: &Store) -> bool {
-    driver::for_store(store).model() != Model::Messages
+    !matches!(driver::for_store(store).model(), Model::Messages | Model::Deliveries)
 }
 
 /// Starts a client, and waits until the store serves it. The inner error is the client's last message.

@@ -44,13 +44,15 @@ pub enum Feature {
     Voters,
     /// Its data is in streams of messages.
     Streams,
+    /// Its servers pass messages on to each other, and store none.
+    Routes,
     /// It writes to disk what it acknowledges, and not only at a graceful shutdown.
     SyncedWrites,
 }
 
 impl Feature {
-    /// Whether only a store with several members can have it.
+    /// Whether it is about the status of a store's members.
     pub fn needs_members(self) -> bool {
-        !matches!(self, Self::Streams | Self::SyncedWrites)
+        !matches!(self, Self::Streams | Self::Routes | Self::SyncedWrites)
     }
 }

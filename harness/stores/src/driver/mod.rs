@@ -165,6 +165,11 @@ pub fn is<D: Driver>(store: &Store) -> bool {
     downcast::<D>(store).is_some()
 }
 
+/// Whether it keeps anything. A broker may only pass messages on.
+pub fn has_data(store: &Store) -> bool {
+    for_store(store).model() != Model::Deliveries
+}
+
 /// The id of the promise that the store keeps its data, or else that of the expectation.
 pub fn durability(store: &Store) -> &str {
     store.durability().map_or(expectation::KEEPS_DATA.id, |promise| promise.as_str())

@@ -146,15 +146,20 @@ impl<'a> Group<'a> {
         Shape { kind, endpoints, redundancy: None }
     }
 
+    /// # Errors
+    /// The servers say that they are more `members` than they have pods, so writes would reach foreign servers.
+    pub fn ensure_deployed(&self, members: usize) -> Result<(), Unusable> {
+        let pods = self.servers.len();
+        if members > pods { Err(Unusable::Untestable(ForeignMembers { members, pods }.into())) } else { Ok(()) }
+    }
+
     /// A store whose servers vote, and say that they are so many `members`. Each endpoint begins with its pod's name.
     ///
     /// # Errors
     /// Writes would reach servers that the run has not deployed, or clients cannot tell the members apart.
     pub fn voting(&self, kind: StoreKind, members: usize) -> Result<Shape, Unusable> {
         let pods = self.servers.len();
-        if members > pods {
-            return Err(Unusable::Untestable(ForeignMembers { members, pods }.into()));
-        }
+        self.ensure_deployed(members)?;
         if pods == 1 {
             return Ok(self.with_one_primary(kind));
         }

@@ -158,6 +158,10 @@ pub async fn probe() -> Result<()> {
     let (settings, js) = connect().await?;
     let name = "GAUNTLET_PROBE";
     let subject = prefixed("gauntlet.probe")?;
+    if !js.client().server_info().jetstream {
+        super::deliveries::probe(js.client(), subject).await?;
+        return output::line(format_args!("a published message arrives"));
+    }
     let made = ensure_stream(&js, settings.stream(name, &subject)).await;
     made.context("the stream cannot be created")?;
     let sent = js.publish(subject, "probe".into()).await.context("a message cannot be published")?;

@@ -1,9 +1,10 @@
-//! The client of JetStream, and its test dataset.
+//! The clients of NATS with and without JetStream, and the test dataset of JetStream.
 
 mod client;
 mod consumer;
 mod contents;
 mod dataset;
+mod deliveries;
 mod dump;
 mod inventory;
 pub mod link;
@@ -18,7 +19,7 @@ use clap::Subcommand;
 
 use crate::output;
 
-pub(super) use client::NatsClient as Client;
+pub(super) use client::new as client;
 pub(super) use rights::LoginTrial;
 
 /// How long a server that has just restarted may answer with its pre-crash state: until heartbeats of the current

@@ -8,6 +8,7 @@ use crate::observed::trial::Trial;
 use crate::observed::volumes;
 use crate::take::BACKUP_JOB;
 use gauntlet_core::{Capability, Error, Situation, Subject, expectation, findings};
+use gauntlet_stores::driver;
 
 findings! {
     DumpByStub { cron_job: String } = "dump-by-stub" => format!("a stub runs in the CronJob {cron_job}");
@@ -25,7 +26,8 @@ impl<'a> Observed<'a> {
                 self.add(Trial::open(self.ctx, candidate).await?).await?;
             }
         }
-        for store in self.ctx.deployment().stores().filter(|_| !self.trials.is_empty()) {
+        let with_data = self.ctx.deployment().stores().filter(|store| driver::has_data(store));
+        for store in with_data.filter(|_| !self.trials.is_empty()) {
             let source = Source::open(self.ctx, store).await?;
             for trial in &self.trials {
                 trial.supply(&source).await?;

@@ -76,6 +76,9 @@ impl Writer {
         let check = self.check.clone();
         let client = self.client.clone();
         match &self.data {
+            Data::Store(store) if store.model == Model::Deliveries => {
+                vec![super::deliveries::check(&check, judgement, history)]
+            }
             Data::Store(store) => store.check(self, &hits(&judgement.faults, &store.workload, &store.members), history),
             Data::Jobs => Jobs { check, client, faults: interruptions(judgement) }.check(history),
             &Data::Records { has_list, is_delayed, is_linearizable } => {

@@ -2,6 +2,7 @@
 
 use super::tolerance::Failover;
 use super::{Data, FOLLOWS_STORE_WITHIN, Hit, Judgement, SETTLES_WITHIN_US, hits};
+use crate::checks::input::Model;
 use crate::duration::micros;
 use crate::interval::{FaultInterval, Impact, Target};
 use crate::words::{list, was};
@@ -72,6 +73,10 @@ impl Judgement {
         let mut outages = StoreOutages::new();
         for writer in &self.writers {
             let (Data::Store(store), Some(history)) = (&writer.data, histories(&writer.client)) else { continue };
+            // That client uses each server, so its failures do not show that the others cannot serve.
+            if store.model == Model::Deliveries {
+                continue;
+            }
             let gaps = availability::outages(history, always, false, |_| true).into_iter().map(|(_, gap)| gap);
             let long = gaps.filter(|gap| gap.length_us() > PAUSE_US);
             let windows: Vec<TimeWindow> =

@@ -3,11 +3,12 @@
 //!
 //! - `data`: integrity and durability; `tolerance`: which writes a store may lose
 //! - `availability`: the limits of requests; `excuses`: when a workload may be down
-//! - `completion`: whether jobs succeed
+//! - `completion`: whether jobs succeed; `deliveries`: whether messages that are not stored arrive
 
 mod availability;
 mod completion;
 mod data;
+mod deliveries;
 mod excuses;
 #[cfg(test)]
 mod tests;

@@ -28,6 +28,7 @@ fn has(deployment: Deployment<'_>, store: &Store, feature: Feature) -> bool {
         Feature::Sentinels => election == Some(Election::BySentinels),
         Feature::Voters => election == Some(Election::ByMembers),
         Feature::Streams => driver.model() == Model::Messages,
+        Feature::Routes => driver.model() == Model::Deliveries,
         Feature::SyncedWrites => driver.synced_within().is_some(),
     }
 }

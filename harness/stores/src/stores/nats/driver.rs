@@ -19,12 +19,27 @@ use gauntlet_core::manifests::container::Container;
 use serde_json::json;
 use std::time::Duration;
 
-const STATUS: &[StatusQuery] = &[
+pub(super) const STATUS: &[StatusQuery] = &[
     StatusQuery::Http("/varz"),
     StatusQuery::Http("/jsz?streams=true&consumers=true&config=true"),
     StatusQuery::Http("/routez"),
     StatusQuery::Http("/healthz"),
 ];
+
+/// What every client of NATS needs to connect.
+pub(super) fn connection(to: &Connection<'_>) -> ClientSpec {
+    ClientSpec {
+        variables: vec![("NATS_URL", urls(to, &to.endpoints).join(","))],
+        password: Some("GAUNTLET_NATS_PASSWORD"),
+        tls: Some("NATS"),
+        settings: None,
+    }
+}
+
+fn urls(to: &Connection<'_>, endpoints: &[&str]) -> Vec<String> {
+    let scheme = if to.store.client_tls.is_some() { "tls" } else { "nats" };
+    endpoints.iter().map(|endpoint| format!("{scheme}://{endpoint}")).collect()
+}
 
 impl Driver for JetStream {
     fn protocol(&self) -> &'static str {
@@ -51,23 +66,16 @@ impl Driver for JetStream {
         status.split_once("\"store_dir\"")?.1.split('"').nth(1)
     }
 
-    fn client(&self, connection: &Connection<'_>) -> ClientSpec {
-        let scheme = if connection.store.client_tls.is_some() { "tls" } else { "nats" };
-        let mut endpoints = connection.endpoints.clone();
-        endpoints.sort_by_key(|endpoint| connection.seed.derive(endpoint).0);
-        let url = |endpoint: &&str| format!("{scheme}://{endpoint}");
-        let order: Vec<String> = endpoints.iter().map(url).collect();
-        let servers: Vec<String> = connection.endpoints.iter().map(url).collect();
-        let subject = format!("gauntlet.{}.data", connection.fleet);
-        let consumer = connection.consumes.then_some(CONSUMER);
-        ClientSpec {
-            variables: vec![("NATS_URL", servers.join(",")), ("NATS_JS_REPLICAS", self.stream_replicas.to_string())],
-            password: Some("GAUNTLET_NATS_PASSWORD"),
-            tls: Some("NATS"),
-            settings: Some(
-                json!({"stream": connection.identifier, "subject": subject, "consumer": consumer, "order": order}),
-            ),
-        }
+    fn client(&self, to: &Connection<'_>) -> ClientSpec {
+        let mut endpoints = to.endpoints.clone();
+        endpoints.sort_by_key(|endpoint| to.seed.derive(endpoint).0);
+        let subject = format!("gauntlet.{}.data", to.fleet);
+        let consumer = to.consumes.then_some(CONSUMER);
+        let order = urls(to, &endpoints);
+        let mut spec = connection(to);
+        spec.variables.push(("NATS_JS_REPLICAS", self.stream_replicas.to_string()));
+        spec.settings = Some(json!({"stream": to.identifier, "subject": subject, "consumer": consumer, "order": order}));
+        spec
     }
 
     fn login(&self) -> &dyn LoginRules {

@@ -1,9 +1,10 @@
-//! NATS with JetStream.
+//! NATS, with or without JetStream.
 //!
-//! - `driver`, `test_data`: the kind
+//! - `driver`, `test_data`: the kind with JetStream; `core`: the kind without it
 //! - `peers`: replica state as reported by stream leaders
 //! - `status`: the same as the status of a store
 
+mod core;
 mod driver;
 mod login;
 mod needs;

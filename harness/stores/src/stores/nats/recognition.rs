@@ -1,4 +1,4 @@
-//! Recognises NATS with JetStream in manifests.
+//! Recognises NATS in manifests.
 
 use super::DEFAULT_SYNC_INTERVAL;
 use crate::driver::recognition::{ServerSignature, voting};
@@ -10,7 +10,7 @@ use serde_json::json;
 pub(super) const SIGNS: ServerSignature =
     ServerSignature { programs: &["nats-server"], names: &["nats"], probes: &[], port: 4222 };
 
-/// Without JetStream, NATS stores nothing.
+/// Without JetStream, NATS stores nothing. A cluster of it still has to deliver messages between its servers.
 pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     let mut candidate = voting(server, SIGNS.candidate(server)?);
     let settings = Settings::from_workload(server.manifests, server.workload);
@@ -32,5 +32,5 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     }
     // Its settings may be in the image, or in a Secret that only the cluster has.
     candidate.obstacle = Some("the manifests do not show that it has JetStream".to_owned());
-    (!candidate.inferred.is_cache).then_some(candidate)
+    (!candidate.inferred.is_cache || servers > 1 || server.mentions("routes")).then_some(candidate)
 }

@@ -1,6 +1,7 @@
 //! What NATS servers say of themselves to a client, and on their monitoring port if they have one.
 
 use super::JetStream;
+use super::core::CoreNats;
 use crate::driver::survey::{Answer, Group, Shape, StoreWithoutClaim, Survey};
 use crate::driver::{Members, bind};
 use crate::stores::described;
@@ -18,7 +19,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 findings! {
-    NoJetStream = "no-jetstream" => "it runs without JetStream, and so stores nothing";
+    NoJetStream = "no-jetstream" => "it is a single server without JetStream, and so stores nothing";
     NotOneCluster = "not-one-cluster" => "its servers are not one cluster in which each has JetStream";
 }
 
@@ -58,7 +59,7 @@ impl Survey for JetStream {
         let servers = all.len() as u32;
         let first: Facts = group.first().facts()?;
         if all.iter().all(|facts| !facts.has_jetstream) {
-            return Err(Unusable::Absent(NoJetStream.into()));
+            return without_jetstream(group, &first);
         }
         if group.is_cache() {
             return Err(Unusable::Untestable(StoreWithoutClaim.into()));
@@ -72,6 +73,16 @@ impl Survey for JetStream {
         let driver = Self { servers, stream_replicas: servers.min(3), streams: vec![], sync_interval, misnamed };
         group.voting(bind(driver), first.routes + 1)
     }
+}
+
+/// One server has no peer to lose, and the requests to its Service already publish and receive.
+fn without_jetstream(group: &Group<'_>, first: &Facts) -> Result<Shape, Unusable> {
+    let pods = group.servers.len();
+    if pods == 1 {
+        return Err(Unusable::Absent(NoJetStream.into()));
+    }
+    group.ensure_deployed(first.routes + 1)?;
+    Ok(Shape { kind: bind(CoreNats), endpoints: group.endpoints(&group.servers), redundancy: None })
 }
 
 /// The servers whose certificates lack their names. If all do, clients may know them by a name that is not known here.

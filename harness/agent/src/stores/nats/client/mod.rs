@@ -19,6 +19,7 @@ use gauntlet_histories::history::{Operation, OperationGroup, Reply};
 use tokio_util::sync::CancellationToken;
 
 use super::consumer::ConsumerClient;
+use super::deliveries::DeliveryClient;
 use super::peers;
 use crate::client::config::Config;
 use crate::client::recorder::{Completion, Recorder};
@@ -41,11 +42,13 @@ pub struct NatsConfig {
     pub consumer: Option<String>,
     /// The servers in the order in which they are tried. By default that of `NATS_URL`.
     pub order: Vec<String>,
+    /// The servers have no JetStream, so only `subject` counts.
+    pub is_core: bool,
 }
 
 impl Default for NatsConfig {
     fn default() -> Self {
-        Self { stream: "GAUNTLET".into(), subject: "gauntlet.data".into(), workers: 4, consumer: None, order: vec![] }
+        Self { stream: "GAUNTLET".into(), subject: "gauntlet.data".into(), workers: 4, consumer: None, order: vec![], is_core: false }
     }
 }
 
@@ -58,26 +61,29 @@ pub struct NatsClient {
     jetstream: Mutex<Option<jetstream::Context>>,
 }
 
-impl NatsClient {
-    /// Takes the servers from the environment.
-    ///
-    /// # Errors
-    /// The settings are invalid.
-    pub fn new(config: &Config) -> Result<Self> {
-        let mut own: NatsConfig = config.store()?;
-        own.subject = prefixed(&own.subject)?;
-        let mut settings = NatsSettings::from_env(env)?;
-        settings.servers.sort_by_key(|server| own.order.iter().position(|it| it == server));
-        Ok(Self {
-            settings,
-            config: own,
-            pause: config.pause(),
-            op_timeout: config.op_timeout(),
-            verify_timeout: config.verify_timeout(),
-            jetstream: Mutex::new(None),
-        })
+/// Takes the servers from the environment.
+///
+/// # Errors
+/// The settings are invalid.
+pub fn new(config: &Config) -> Result<Arc<dyn Client>> {
+    let mut own: NatsConfig = config.store()?;
+    own.subject = prefixed(&own.subject)?;
+    let mut settings = NatsSettings::from_env(env)?;
+    if own.is_core {
+        return Ok(Arc::new(DeliveryClient::new(settings, own.subject, config)));
     }
+    settings.servers.sort_by_key(|server| own.order.iter().position(|it| it == server));
+    Ok(Arc::new(NatsClient {
+        settings,
+        config: own,
+        pause: config.pause(),
+        op_timeout: config.op_timeout(),
+        verify_timeout: config.verify_timeout(),
+        jetstream: Mutex::new(None),
+    }))
+}
 
+impl NatsClient {
     fn consumer_client(&self, js: jetstream::Context, recorder: Arc<Recorder>) -> Option<ConsumerClient> {
         let durable = self.config.consumer.clone()?;
         Some(ConsumerClient {

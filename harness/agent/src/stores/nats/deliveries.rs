@@ -1,0 +1,143 @@
+//! The client of NATS without JetStream: it publishes on each server, and awaits the message on each other one.
+
+use super::link::NatsSettings;
+use crate::client::config::Config;
+use crate::client::recorder::{Completion, Recorder};
+use crate::client::{Client, Workers};
+use crate::lifecycle;
+use anyhow::{Context, Result, ensure};
+use async_nats::Subscriber;
+use async_nats::connection::State;
+use async_trait::async_trait;
+use futures::StreamExt;
+use gauntlet_histories::history::{Operation, OperationGroup, Reply};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+/// A subscription reaches the other servers after a moment. Until then, so many messages are tried and not recorded.
+const FIRST_ATTEMPTS: u32 = 10;
+const FIRST_ARRIVES_WITHIN: Duration = Duration::from_millis(500);
+
+pub struct DeliveryClient {
+    settings: NatsSettings,
+    subject: String,
+    pause: Duration,
+    arrives_within: Duration,
+}
+
+impl DeliveryClient {
+    pub fn new(settings: NatsSettings, subject: String, config: &Config) -> Self {
+        Self { settings, subject, pause: config.pause(), arrives_within: config.op_timeout() }
+    }
+
+    /// A connection that stays with each server. A single address may be that of a Service, and gets two.
+    async fn connect(&self) -> Result<Vec<Peer>> {
+        let servers = &self.settings.servers;
+        let mut peers = Vec::new();
+        for url in servers.iter().cycle().take(servers.len().max(2)) {
+            let own = NatsSettings { servers: vec![url.clone()], ..self.settings.clone() };
+            let host = url.rsplit("//").next().unwrap_or(url);
+            let name = host.split(['.', ':']).next().unwrap_or(host).to_owned();
+            peers.push(Peer { name, connection: own.connect("gauntlet").await? });
+        }
+        Ok(peers)
+    }
+}
+
+#[async_trait]
+impl Client for DeliveryClient {
+    async fn start(
+        self: Arc<Self>,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+        timeout: Duration,
+    ) -> Result<Workers> {
+        let peers = lifecycle::retry_until_reached("nats", timeout, &running, || self.connect()).await?;
+        let pairs = (0..peers.len()).flat_map(|from| (0..peers.len()).map(move |to| (from, to)));
+        let pairs: Vec<(usize, usize)> = pairs.filter(|(from, to)| from != to).collect();
+        let mut workers = Workers::new();
+        for (process, (from, to)) in (0..).zip(pairs) {
+            let subject = format!("{}.{from}.{to}", self.subject);
+            let route = Route::new(peers[from].clone(), peers[to].clone(), subject).await?;
+            workers.spawn(route.run(self.clone(), process, recorder.clone(), running.clone()));
+        }
+        Ok(workers)
+    }
+
+    /// Nothing is stored.
+    async fn verify(&self, _: &Arc<Recorder>) -> Result<()> {
+        Ok(())
+    }
+}
+
+/// Checks that this connection may publish and subscribe.
+pub async fn probe(connection: async_nats::Client, subject: String) -> Result<()> {
+    let peer = Peer { name: "the server".to_owned(), connection };
+    Route::new(peer.clone(), peer, subject).await?.deliver(FIRST_ARRIVES_WITHIN * FIRST_ATTEMPTS).await
+}
+
+#[derive(Clone)]
+struct Peer {
+    name: String,
+    connection: async_nats::Client,
+}
+
+/// The way from a publisher on one server to a subscriber on another.
+struct Route {
+    from: Peer,
+    to: Peer,
+    subject: String,
+    messages: Subscriber,
+    published: u64,
+}
+
+impl Route {
+    async fn new(from: Peer, to: Peer, subject: String) -> Result<Self> {
+        let messages = to.connection.subscribe(subject.clone()).await?;
+        Ok(Self { from, to, subject, messages, published: 0 })
+    }
+
+    async fn run(
+        mut self,
+        client: Arc<DeliveryClient>,
+        process: u32,
+        recorder: Arc<Recorder>,
+        running: CancellationToken,
+    ) -> Result<()> {
+        let target = format!("{} to {}", self.from.name, self.to.name);
+        let group = OperationGroup::Service(target.clone());
+        recorder.expect(group.clone());
+        for _ in 0..FIRST_ATTEMPTS {
+            if self.deliver(FIRST_ARRIVES_WITHIN).await.is_ok() {
+                break;
+            }
+        }
+        while !running.is_cancelled() {
+            let id = recorder.invoke(process, &group, Operation::WriteAndRead { target: target.clone() })?;
+            let completion = match self.deliver(client.arrives_within).await {
+                Ok(()) => Completion::ok(Reply::WriteAndRead),
+                Err(error) => Completion::failed(format!("{error:#}")),
+            };
+            recorder.complete(id, completion)?;
+            sleep(client.pause).await;
+        }
+        Ok(())
+    }
+
+    /// Publishes one message, and waits for it. Earlier messages that arrive late are passed over.
+    async fn deliver(&mut self, within: Duration) -> Result<()> {
+        for Peer { name, connection } in [&self.from, &self.to] {
+            ensure!(connection.connection_state() == State::Connected, "the connection to {name} is lost");
+        }
+        self.published += 1;
+        let payload = self.published.to_string();
+        let arrival = async {
+            self.from.connection.publish(self.subject.clone(), payload.clone().into()).await?;
+            while self.messages.next().await.context("the subscription has ended")?.payload != payload {}
+            Ok(())
+        };
+        timeout(within, arrival).await.context("the message did not arrive")?
+    }
+}

@@ -1,0 +1,76 @@
+//! The driver of a NATS cluster without JetStream. It stores nothing, and delivers a message at most once.
+
+use super::JetStream;
+use super::driver::{STATUS, connection};
+use crate::driver::client::{ClientSpec, Connection};
+use crate::driver::login::LoginRules;
+use crate::driver::restore::Restores;
+use crate::driver::survey::Survey;
+use crate::driver::test_data::TestData;
+use crate::driver::{Driver, tolerance};
+use gauntlet_core::checks::input::Model;
+use gauntlet_core::checks::judge::{Failover, Persistence, Replicas, Tolerance};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::manifests::container::Container;
+use serde_json::json;
+use std::time::Duration;
+
+pub struct CoreNats;
+
+/// Only the answers of its servers tell it from JetStream, so they are asked in the same way.
+static SURVEY: JetStream =
+    JetStream { servers: 1, stream_replicas: 1, streams: vec![], sync_interval: None, misnamed: vec![] };
+
+impl TestData for CoreNats {}
+
+impl Driver for CoreNats {
+    fn protocol(&self) -> &'static str {
+        "nats"
+    }
+
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+        super::needs(server)
+    }
+
+    fn restores(&self) -> &dyn Restores {
+        &super::restore::Snapshots
+    }
+
+    fn model(&self) -> Model {
+        Model::Deliveries
+    }
+
+    fn kind(&self) -> StoreKind {
+        StoreKind { image: "nats", status: STATUS, ..StoreKind::default() }
+    }
+
+    fn client(&self, to: &Connection<'_>) -> ClientSpec {
+        let subject = format!("gauntlet.{}.data", to.fleet);
+        ClientSpec { settings: Some(json!({"subject": subject, "is_core": true})), ..connection(to) }
+    }
+
+    fn login(&self) -> &dyn LoginRules {
+        &super::login::Rules
+    }
+
+    fn survey(&self) -> &dyn Survey {
+        &SURVEY
+    }
+
+    fn test_data(&self) -> &dyn TestData {
+        self
+    }
+
+    fn synced_within(&self) -> Option<Duration> {
+        None
+    }
+
+    /// Any server can stand in for another at once.
+    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+        let spare = tolerance::members(deployment, store).saturating_sub(1) as usize;
+        let failover = Failover { spare, within: Duration::ZERO };
+        let replicas = Replicas { failover, detects_after: Duration::ZERO, acknowledges_alone_for: None };
+        Tolerance { persistence: Persistence::Never, replicas: Some(replicas), share: None }
+    }
+}
