@@ -8,6 +8,7 @@ packagedPrograms: true
 overlays:
   notes: {path: notes, rendered: rendered/notes.yaml, default: true}
   sentinel: {path: sentinel, rendered: rendered/sentinel.yaml}
+  events: {path: events, rendered: rendered/events.yaml}
   reloading: {path: reloading, rendered: rendered/reloading.yaml}
   restarting: {path: restarting, rendered: rendered/restarting.yaml}
 
