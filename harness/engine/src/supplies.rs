@@ -23,6 +23,23 @@ pub(crate) const WAYS_OUT: [&str; 3] = [
 /// What Bash, the runtime and the C library say of a command or a file that is not there.
 const ABSENT: [&str; 3] = ["command not found", "executable file not found", "no such file or directory"];
 
+/// What the system, and not the version of a program, is the cause of. Each is part of a log line in lower case.
+const OF_ANY_VERSION: [&str; 10] = [
+    "address already in use",
+    "connection refused",
+    "is not empty",
+    "lock file",
+    "name or service not known",
+    "no space left",
+    "no such file or directory",
+    "operation not permitted",
+    "permission denied",
+    "read-only file system",
+];
+
+/// The packaged program that only runs the deployment's own scripts.
+const SHELL: &str = "busybox";
+
 /// A problem for each container whose image does not exist.
 pub(crate) fn missing(release: &Release) -> Vec<Problem> {
     let pull_problem = |object: &Value, container: &Value| {
@@ -77,6 +94,8 @@ pub(crate) struct Failing<'a> {
     pub lines: &'a [String],
     /// The names outside of the cluster that its pod has looked for.
     pub missed_hosts: &'a [String],
+    /// Whether its program keeps exiting by itself, and not by a signal.
+    pub exits: bool,
 }
 
 impl Failing<'_> {
@@ -96,12 +115,24 @@ impl Failing<'_> {
             );
             return Some(replace.into_iter().chain([allow]).fold(error, Error::hint));
         }
+        let Supply::Packaged { version, .. } = self.supply else { return None };
         let image = self.container["image"].as_str().unwrap_or_default();
-        let error = Error::harness(format!(
-            "a packaged program runs for {image}, and lacks a command or a file that the image may have{last}"
-        ));
-        let is_packaged = matches!(self.supply, Supply::Packaged { .. });
-        (is_packaged && self.lacks_file()).then(|| WAYS_OUT[..2].iter().copied().fold(error, Error::hint))
+        let program = version.as_deref().unwrap_or("a packaged program");
+        let why = if self.lacks_file() {
+            "lacks a command or a file that the image may have"
+        } else if self.exits && !self.fails_in_any_version(program, image) {
+            "exits for a reason that may not apply to the version of the image"
+        } else {
+            return None;
+        };
+        let error = Error::harness(format!("{program} runs in place of the image {image}, and {why}{last}"));
+        Some(WAYS_OUT[..2].iter().copied().fold(error, Error::hint))
+    }
+
+    /// Whether the `program`, as in `redis-server 7.0.15`, is known to fail as that of the image would.
+    fn fails_in_any_version(&self, program: &str, image: &str) -> bool {
+        let is_of_system = |line: &String| OF_ANY_VERSION.iter().any(|words| line.to_lowercase().contains(words));
+        program.starts_with(SHELL) || is_same_release(program, image) || self.lines.iter().any(is_of_system)
     }
 
     fn outside_host(&self, objects: &[Value]) -> Option<String> {
@@ -135,6 +166,16 @@ impl Failing<'_> {
         let of_image = self.lines.iter().filter(|line| !mounts.iter().any(|path| line.contains(path)));
         of_image.map(String::as_str).any(reports_absence)
     }
+}
+
+/// Whether the tag of the image names the release series of the program: major and minor, or for PostgreSQL the major.
+fn is_same_release(program: &str, image: &str) -> bool {
+    let Some(((name, version), (_, tag))) = program.split_once(' ').zip(image.rsplit_once(':')) else { return false };
+    let parts = if name == "postgres" { 1 } else { 2 };
+    let series = |text: &str| -> Vec<String> {
+        text.trim_start_matches('v').split(['.', '-']).take(parts).map(str::to_owned).collect()
+    };
+    series(version) == series(tag)
 }
 
 /// Log lines as they follow a message.
@@ -176,12 +217,31 @@ mod tests {
             let lines = &[line.to_owned()];
             let missed_hosts = &Vec::from_iter(host.map(str::to_owned));
             let found =
-                Failing { container: &container, supply, lines, missed_hosts }.excuse(&objects).map(|it| it.message);
+                Failing { container: &container, supply, lines, missed_hosts, exits: false }.excuse(&objects).map(|it| it.message);
             assert_eq!(
                 found.as_ref().map(|it| expected.is_some_and(|words| it.contains(words))),
                 expected.map(|_| true),
                 "{found:?}"
             );
+        }
+    }
+
+    #[test]
+    fn a_packaged_program_that_exits_is_excused_unless_its_version_does_not_matter() {
+        for (program, image, line, is_excused) in [
+            ("redis-server 7.0.15", "redis:8.4", "Bad directive or wrong number of arguments", true),
+            ("redis-server 7.0.15", "redis:7", "Bad directive or wrong number of arguments", true),
+            ("redis-server 7.0.15", "redis:7.0-alpine", "Bad directive or wrong number of arguments", false),
+            ("redis-server 7.0.15", "redis:8.4", "Can't open the append-only file: Permission denied", false),
+            ("postgres 15.8", "postgres:15.2", "unrecognized configuration parameter", false),
+            ("postgres 15.8", "postgres:17", "unrecognized configuration parameter", true),
+            ("busybox 1.35.0", "alpine:3.20", "the settings are incomplete", false),
+        ] {
+            let supply = &Supply::Packaged { version: Some(program.to_owned()), because: Some("offline".to_owned()) };
+            let container = &json!({"image": image});
+            let failing = Failing { container, supply, lines: &[line.to_owned()], missed_hosts: &[], exits: true };
+            let names_both = |error: Error| error.message.contains(program) && error.message.contains(image);
+            assert_eq!(failing.excuse(&[]).map(names_both), is_excused.then_some(true), "{program} for {image}: {line}");
         }
     }
 }

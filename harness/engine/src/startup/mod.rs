@@ -345,13 +345,15 @@ impl Start<'_> {
             // Without them, the pods of controllers have no excuse.
             supplied.extend(self.cluster.late_images().await.unwrap_or_default());
         }
+        // Higher codes are those of signals.
+        let exits = matches!(problem.cause, StartupCause::CrashLoop { exit_code: Some(1..128), .. });
         let is_meant = |container: &&Value| problem.container.as_ref().is_none_or(|name| container["name"] == *name);
         images::containers(&pod).filter(is_meant).find_map(|container| {
             if let Some(error) = self.cluster.shortcoming(&pod["spec"], container, &lines) {
                 return Some(Error { message: error.message + &supplies::quoted(&lines), ..error });
             }
             let supply = supplied.get(container["image"].as_str()?)?;
-            Failing { container, supply, lines: &lines, missed_hosts: &missed_hosts }
+            Failing { container, supply, lines: &lines, missed_hosts: &missed_hosts, exits }
                 .excuse(self.system.known_objects())
         })
     }
