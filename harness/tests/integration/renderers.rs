@@ -8,6 +8,7 @@ const API: &str = "--api-versions a.example/v1";
 /// A checkout with a chart that needs an API and the release name `live`, and an overlay on this base.
 fn with_chart(base: &str) -> Place {
     let guards = r#"{{ if not (.Capabilities.APIVersions.Has "a.example/v1") }}{{ fail "no API" }}{{ end }}
+{{ if not (.Capabilities.APIVersions.Has "policy/v1/PodDisruptionBudget") }}{{ fail "no kind" }}{{ end }}
 {{ if ne .Release.Name "live" }}{{ fail "other name" }}{{ end }}"#;
     Place::with_files(&[
         ("shop/.git/HEAD", ""),
@@ -29,6 +30,20 @@ fn a_chart_sees_its_release_name_and_the_given_apis() {
     }
     ends(&place, "lint shop/live", 2, "no API");
     ends(&place, &format!("lint shop/live --rules-only {API}"), 0, "1 object, no mistakes");
+}
+
+/// The run renders the chart without a cluster, and Helm then installs it on one.
+fn a_chart_sees_the_same_built_in_kinds_with_and_without_a_cluster() {
+    live_test::require_root();
+    let guard = |kind| format!(r#"{{{{ if not (.Capabilities.APIVersions.Has "{kind}") }}}}{{{{ fail "{kind}" }}}}{{{{ end }}}}"#);
+    let guards: String = gauntlet_core::manifests::built_in_kinds::with_versions().map(guard).collect();
+    let pause = "{apiVersion: v1, kind: Pod, metadata: {name: idle}, \
+        spec: {containers: [{name: idle, image: busybox, command: [sleep, 1h]}]}}";
+    let place = Place::with_files(&[
+        ("shop/Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}"),
+        ("shop/templates/idle.yaml", &format!("{guards}\n{pause}")),
+    ]);
+    ends(&place, "run shop --only deployment.ready", 0, "PASSED");
 }
 
 fn a_chart_in_a_kustomization_passes_no_options_to_helm() {
@@ -70,6 +85,8 @@ fn input_of_another_tool_is_refused_with_the_command_that_pipes_it_in() {
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         a_chart_sees_its_release_name_and_the_given_apis,
+        #[slow]
+        a_chart_sees_the_same_built_in_kinds_with_and_without_a_cluster,
         a_chart_in_a_kustomization_passes_no_options_to_helm,
         a_remote_source_that_cannot_be_had_is_named_and_inconclusive,
         input_of_another_tool_is_refused_with_the_command_that_pipes_it_in,

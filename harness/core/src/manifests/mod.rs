@@ -7,6 +7,7 @@
 pub mod absent;
 pub mod apart;
 pub mod autoscaler;
+pub mod built_in_kinds;
 pub mod bare_pods;
 pub mod budget;
 pub mod certificate;

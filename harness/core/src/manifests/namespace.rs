@@ -34,40 +34,6 @@ pub const CLUSTER_SCOPED: [&str; 27] = [
     "VolumeAttributesClass",
 ];
 
-/// The other built-in kinds that can be listed: `kubectl api-resources --namespaced --verbs=list`.
-pub const NAMESPACED: [&str; 30] = [
-    "CSIStorageCapacity",
-    "ConfigMap",
-    "ControllerRevision",
-    "CronJob",
-    "DaemonSet",
-    "Deployment",
-    "EndpointSlice",
-    "Endpoints",
-    "Event",
-    "HorizontalPodAutoscaler",
-    "Ingress",
-    "Job",
-    "Lease",
-    "LimitRange",
-    "NetworkPolicy",
-    "PersistentVolumeClaim",
-    "Pod",
-    "PodDisruptionBudget",
-    "PodTemplate",
-    "ReplicaSet",
-    "ReplicationController",
-    "ResourceClaim",
-    "ResourceClaimTemplate",
-    "ResourceQuota",
-    "Role",
-    "RoleBinding",
-    "Secret",
-    "Service",
-    "ServiceAccount",
-    "StatefulSet",
-];
-
 /// Sets the given namespace on objects that specify none. Cluster-scoped objects are unchanged. Custom resources count
 /// as namespaced unless their definition is in the manifests and says otherwise.
 pub fn with_default_namespace(mut manifests: Vec<Manifest>, namespace: Option<&str>) -> Vec<Manifest> {

@@ -11,7 +11,7 @@ use gauntlet_core::contract::records::Records;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::request::Request;
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
-use gauntlet_core::manifests::namespace::{CLUSTER_SCOPED, NAMESPACED};
+use gauntlet_core::manifests::built_in_kinds;
 use gauntlet_core::manifests::workload::{Workload, references};
 use gauntlet_core::manifests::{Manifest, Manifests, entrance, list};
 use gauntlet_core::problem::{Problem, Problems};
@@ -140,7 +140,8 @@ impl<'a> Names<'a> {
         let definitions = self.manifests.by_kind("CustomResourceDefinition");
         let defined = definitions.filter_map(|definition| definition.object["spec"]["names"]["kind"].as_str());
         let deployed = self.manifests.all.iter().map(|manifest| manifest.kind());
-        let known: Vec<&str> = NAMESPACED.into_iter().chain(CLUSTER_SCOPED).chain(defined).chain(deployed).collect();
+        let mut known: Vec<&str> = built_in_kinds::names().collect();
+        known.extend(defined.chain(deployed));
         if known.contains(&name.as_str()) {
             return None;
         }

@@ -22,7 +22,9 @@ use gauntlet_confinement::{Confined, text_of};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::with_default_namespace;
+use gauntlet_core::manifests::built_in_kinds;
 use gauntlet_core::{Error, yaml};
+use gauntlet_programs::Kubernetes;
 use serde_json::Value;
 use std::ffi::OsString;
 use std::fmt;
@@ -47,7 +49,7 @@ pub struct Settings {
     pub release_name: Option<String>,
     /// APIs that the chart sees besides those of Kubernetes: `GROUP/VERSION` or `GROUP/VERSION/KIND`.
     pub api_versions: Vec<String>,
-    /// Only for `helm template`: an installation sees the cluster's.
+    /// Only for `helm template`: an installation sees the cluster's. By default that of embedded clusters.
     pub kube_version: Option<String>,
     pub skip_crds: bool,
     pub skip_schema_validation: bool,
@@ -66,10 +68,17 @@ impl Settings {
     /// `helm template`, with the options that only it has.
     fn template(&self) -> Vec<String> {
         let mut command = vec!["template".to_owned(), format!("--include-crds={}", !self.skip_crds)];
-        command.extend(self.api_versions.iter().map(|api| format!("--api-versions={api}")));
-        command.extend(self.kube_version.iter().map(|version| format!("--kube-version={version}")));
+        let version = self.kube_version.clone().unwrap_or_else(|| Kubernetes::default().to_string());
+        command.extend([format!("--api-versions={}", visible_apis(&self.api_versions)), format!("--kube-version={version}")]);
         command
     }
+}
+
+/// The value of `--api-versions`. Without a cluster Helm knows groups, and not their kinds as an installation does.
+pub(super) fn visible_apis(given: &[String]) -> String {
+    let mut apis: Vec<&str> = built_in_kinds::with_versions().collect();
+    apis.extend(given.iter().map(String::as_str));
+    apis.join(",")
 }
 
 /// A chart with its values, as it was when it was read: that is what gets installed, even if its folder changes.
