@@ -84,7 +84,7 @@ impl<'a> Lint<'a, '_> {
         let mistaken = services.flat_map(|service| {
             list(&service.object["spec"], "ports").filter_map(|port| {
                 let outside = port["port"].as_u64()?;
-                let inside = port["targetPort"].as_u64()?;
+                let inside = pods.iter().find_map(|pods| pods.port(&port["targetPort"]))?;
                 let is_mistake = outside != inside && admitted.contains(&outside) && !listed(outside);
                 (is_mistake && listed(inside) && !admitted.contains(&inside)).then(|| {
                     let service = service.name().to_owned();

@@ -5,6 +5,7 @@ use super::plan::{DestinationKind, Planned, ProbeIdentity};
 use super::probes::MatrixProbePlan;
 use super::restrictions::Opening;
 use super::ruling::Ruling;
+use super::service_ports::ServicePort;
 use super::stores::Servers;
 use super::warnings::Concern;
 use gauntlet_core::connections::policies::Policies;
@@ -27,13 +28,15 @@ pub struct Claims<'a> {
     pub policies: &'a Policies,
     pub needs: &'a [Need],
     pub stores: &'a [Servers],
+    pub service_ports: &'a [ServicePort],
 }
 
 impl Claims<'_> {
     pub fn of(&self, cell: &Planned) -> Claim {
-        let rulings = self.rulings(cell);
+        let rulings = self.rulings(cell, cell.port);
         let needs = self.needs.iter().filter(|need| self.is_for(need, cell));
         let need = needs.max_by_key(|need| need.if_denied).cloned().or_else(|| self.long_answers(cell));
+        let need = self.by_service_port(cell, &rulings).or(need);
         let expected = expect(&rulings, need.as_ref());
         let is_in_doubt = !matches!(expected, Expected::Allowed(_)) && !rulings.iter().any(Ruling::passes);
         let call = need.filter(|need| is_in_doubt && need.if_denied > IfDenied::Nothing);
@@ -54,7 +57,8 @@ impl Claims<'_> {
         (&plan.sources[cell.source].who, &plan.destinations[cell.destination].what)
     }
 
-    fn rulings(&self, cell: &Planned) -> Vec<Ruling> {
+    /// What the policies say of each probe of the cell, if it went to this port.
+    fn rulings(&self, cell: &Planned, port: u16) -> Vec<Ruling> {
         // Kubernetes does not say how policies treat nodes and rewritten addresses.
         let (_, to) = self.parties(cell);
         let is_defined = matches!(to, DestinationKind::Pods(_) | DestinationKind::Dns | DestinationKind::Outside(_));
@@ -63,7 +67,7 @@ impl Claims<'_> {
             if !is_defined || member.is_opaque || other.is_some_and(|it| it.is_opaque) {
                 return Ruling::Unclear;
             }
-            Ruling::new(self.policies, &member.end(), &self.probe_plan.end(cell, reached), cell.port, cell.protocol)
+            Ruling::new(self.policies, &member.end(), &self.probe_plan.end(cell, reached), port, cell.protocol)
         });
         rulings.collect()
     }
@@ -81,12 +85,25 @@ impl Claims<'_> {
         is_callee && from.workload() == Some(need.from.as_str())
     }
 
+    /// The need of a source that is denied a target port, and would be admitted to the port of its Service.
+    fn by_service_port(&self, cell: &Planned, rulings: &[Ruling]) -> Option<Need> {
+        let (from, DestinationKind::Pods(ProbeIdentity::Pods(to))) = self.parties(cell) else { return None };
+        let is_denied = cell.protocol == Protocol::Tcp && rulings.iter().all(|ruling| ruling.denial().is_some());
+        let is_admitted = |named: &&ServicePort| {
+            let mut rulings = self.rulings(cell, named.port).into_iter();
+            named.workload == *to && named.target_port == cell.port && rulings.all(|ruling| ruling.passes())
+        };
+        let why = self.service_ports.iter().filter(|_| is_denied).find(is_admitted)?.reason();
+        let from = from.workload().unwrap_or_default().to_owned();
+        Some(Need { from, to: Callee::Workload(to.clone()), port: Some(cell.port), why, if_denied: IfDenied::Failure })
+    }
+
     /// The need for DNS over TCP, of a workload that has it over UDP.
     fn long_answers(&self, cell: &Planned) -> Option<Need> {
         let udp = Planned { protocol: Protocol::Udp, ..cell.clone() };
         let need = self.needs.iter().find(|need| need.to == Callee::Dns && self.is_for(need, &udp))?;
         let why = "resolvers ask over TCP when an answer is too long for UDP".to_owned();
-        let has_udp = self.rulings(&udp).iter().all(Ruling::passes);
+        let has_udp = self.rulings(&udp, udp.port).iter().all(Ruling::passes);
         has_udp.then(|| Need { why, if_denied: IfDenied::Warning, ..need.clone() })
     }
 

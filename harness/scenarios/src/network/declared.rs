@@ -2,6 +2,7 @@
 
 use super::needs::{self, Callee, IfDenied, Need};
 use super::plan::Additions;
+use super::service_ports::{self, ServicePort};
 use super::stores::{self, Servers};
 use gauntlet_core::connections::policies::{End, Policies, Subject};
 use gauntlet_core::contract::network::{Network, Peer, Protocol};
@@ -22,6 +23,8 @@ findings! {
 pub struct Declared {
     pub needs: Vec<Need>,
     pub stores: Vec<Servers>,
+    /// Empty if a network plugin has policies of its own, which may admit the target ports.
+    pub service_ports: Vec<ServicePort>,
     pub additions: Additions,
     /// A table without rows, for a deployment whose contract has none. Its peers are those that policies name.
     pub network: Network,
@@ -40,12 +43,14 @@ impl Declared {
         let manifests = Manifests::new(&all);
         let stores = stores::find(ctx, &manifests);
         let mut needs = needs::find(&graph, &stores, &manifests);
+        let mut service_ports = service_ports::find(&manifests);
         if all.iter().any(|it| it.kind().ends_with("NetworkPolicy") && it.group() != "networking.k8s.io") {
             ctx.remark(PluginPolicies);
+            service_ports.clear();
             needs.iter_mut().for_each(|need| need.if_denied = need.if_denied.min(IfDenied::Warning));
         }
         let additions = additions(&needs, &stores, &manifests);
-        Ok(Self { needs, stores, additions, network: without_rows(peers(ctx, &manifests)) })
+        Ok(Self { needs, stores, service_ports, additions, network: without_rows(peers(ctx, &manifests)) })
     }
 }
 

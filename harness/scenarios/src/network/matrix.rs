@@ -105,7 +105,8 @@ async fn run(ctx: &ScenarioContext, written: Option<&Network>) -> Result<(), Err
 async fn try_claims(ctx: &ScenarioContext, probe_plan: &MatrixProbePlan<'_>, declared: &Declared) -> Result<(), Error> {
     let objects = &policies_and_namespaces(ctx).await?;
     let policies = &Policies::from_objects(objects);
-    let claims = Claims { probe_plan, objects, policies, needs: &declared.needs, stores: &declared.stores };
+    let Declared { needs, stores, service_ports, .. } = declared;
+    let claims = Claims { probe_plan, objects, policies, needs, stores, service_ports };
     let left_out = declared.needs.iter().filter(|need| !claims.is_probed(need));
     let left_out: BTreeSet<String> = left_out.map(ToString::to_string).collect();
     if !left_out.is_empty() {

@@ -4,7 +4,7 @@
 //! - `parties`, `enter`, `members`: harness pods, ephemeral containers in the system's pods, and their deployment
 //! - `targets`, `sweeps`: addresses, and probing from all sources concurrently
 //! - `probes`: which probes and control probes each member runs
-//! - `declared`, `needs`, `stores`: the connections that the deployment needs
+//! - `declared`, `needs`, `stores`, `service_ports`: the connections that the deployment needs
 //! - `ruling`, `restrictions`, `claims`: what its policies say of each cell, and what they were meant to say
 //! - `judgement`, `warnings`: from probes to results
 //! - `matrix`: the scenario
@@ -23,6 +23,7 @@ mod prober;
 mod probes;
 mod restrictions;
 mod ruling;
+mod service_ports;
 mod stores;
 mod sweeps;
 mod targets;
