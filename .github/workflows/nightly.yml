@@ -63,6 +63,7 @@ jobs:
           - {system: ledger, overlay: production}
           - {system: ledger, overlay: single}
           - {system: nexus, overlay: base, shards: 2}
+          - {system: pinboard, overlay: events}
           - {system: pinboard, overlay: notes}
           - {system: pinboard, overlay: reloading}
           - {system: pinboard, overlay: restarting}

@@ -40,7 +40,8 @@ impl Fleet<'_> {
         let deployment = self.ctx.deployment();
         for client in self.clients() {
             let Client::Store(store) = client else { continue };
-            let may_fail_over = driver::has_data(store) && driver::for_store(store).tolerance(deployment, store).replicas.is_some();
+            let may_fail_over =
+                driver::has_data(store) && driver::for_store(store).tolerance(deployment, store).replicas.is_some();
             if replicated::of(deployment, store).is_none() && !may_fail_over {
                 continue;
             }

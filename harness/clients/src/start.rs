@@ -63,7 +63,11 @@ pub async fn start_all<'a>(
 ) -> Result<Option<Started<'a>>, Error> {
     ctx.phase(Phase::Control);
     let writers = [writers(ctx), further].concat();
-    let stores = writers.iter().filter(|client| matches!(client, Client::Store(store) if gauntlet_stores::driver::has_data(store))).filter_map(Client::store).collect();
+    let stores = writers
+        .iter()
+        .filter(|client| matches!(client, Client::Store(store) if gauntlet_stores::driver::has_data(store)))
+        .filter_map(Client::store)
+        .collect();
     let mut inventories = Inventories::take(ctx, stores).await;
     // With the control of an earlier experiment, the writers need not wait until the Services are known to answer.
     let early = if ctx.has_control(&names(&writers)) { &writers[..] } else { &[] };

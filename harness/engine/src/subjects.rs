@@ -10,7 +10,7 @@ use gauntlet_core::coverage::is_untested;
 use gauntlet_core::event::Phase;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Contract, Situation, expectation, Check, CheckResult, Error, Finding, Outcome, Subject, findings};
+use gauntlet_core::{Check, CheckResult, Contract, Error, Finding, Outcome, Situation, Subject, expectation, findings};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -113,7 +113,8 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, 
             ctx.deployment().workloads_of(store).into_iter().any(|it| {
                 ctx.observe(|seen| !coverage::faults_on(seen, &it.namespace.value, &it.name.value).is_empty())
             });
-        let (Unusable::Absent(why) | Unusable::Replica(why) | Unusable::Untestable(why) | Unusable::Split(why)) = unusable;
+        let (Unusable::Absent(why) | Unusable::Replica(why) | Unusable::Untestable(why) | Unusable::Split(why)) =
+            unusable;
         if had_plan && has_no_plan_left {
             ctx.inapplicable(StoreUnusable { store: store.name.value.clone(), why: why.clone() });
         }

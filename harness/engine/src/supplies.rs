@@ -216,8 +216,9 @@ mod tests {
         ] {
             let lines = &[line.to_owned()];
             let missed_hosts = &Vec::from_iter(host.map(str::to_owned));
-            let found =
-                Failing { container: &container, supply, lines, missed_hosts, exits: false }.excuse(&objects).map(|it| it.message);
+            let found = Failing { container: &container, supply, lines, missed_hosts, exits: false }
+                .excuse(&objects)
+                .map(|it| it.message);
             assert_eq!(
                 found.as_ref().map(|it| expected.is_some_and(|words| it.contains(words))),
                 expected.map(|_| true),
@@ -241,7 +242,11 @@ mod tests {
             let container = &json!({"image": image});
             let failing = Failing { container, supply, lines: &[line.to_owned()], missed_hosts: &[], exits: true };
             let names_both = |error: Error| error.message.contains(program) && error.message.contains(image);
-            assert_eq!(failing.excuse(&[]).map(names_both), is_excused.then_some(true), "{program} for {image}: {line}");
+            assert_eq!(
+                failing.excuse(&[]).map(names_both),
+                is_excused.then_some(true),
+                "{program} for {image}: {line}"
+            );
         }
     }
 }

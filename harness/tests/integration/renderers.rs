@@ -35,7 +35,9 @@ fn a_chart_sees_its_release_name_and_the_given_apis() {
 /// The run renders the chart without a cluster, and Helm then installs it on one.
 fn a_chart_sees_the_same_built_in_kinds_with_and_without_a_cluster() {
     live_test::require_root();
-    let guard = |kind| format!(r#"{{{{ if not (.Capabilities.APIVersions.Has "{kind}") }}}}{{{{ fail "{kind}" }}}}{{{{ end }}}}"#);
+    let guard = |kind| {
+        format!(r#"{{{{ if not (.Capabilities.APIVersions.Has "{kind}") }}}}{{{{ fail "{kind}" }}}}{{{{ end }}}}"#)
+    };
     let guards: String = gauntlet_core::manifests::built_in_kinds::with_versions().map(guard).collect();
     let pause = "{apiVersion: v1, kind: Pod, metadata: {name: idle}, \
         spec: {containers: [{name: idle, image: busybox, command: [sleep, 1h]}]}}";

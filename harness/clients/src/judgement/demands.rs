@@ -6,7 +6,6 @@ use crate::checks::{SHORTEST_LIMIT, is_request_to};
 use crate::client::SERVICES;
 use crate::period::{BETWEEN_FAULTS, Period, StatedLimits};
 use crate::{Client, Fleet, Histories, allowance};
-use gauntlet_stores::driver::has_data;
 use gauntlet_core::checks::answers::why_late;
 use gauntlet_core::checks::findings::WithoutPods;
 use gauntlet_core::checks::judge::{Demand, Excusable, Limit, UNAVAILABILITY};
@@ -19,6 +18,7 @@ use gauntlet_core::{Check, CheckResult, Finding, Situation, Subject, expectation
 use gauntlet_engine::InspectionContext;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::{Attempt, OperationGroup};
+use gauntlet_stores::driver::has_data;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -7,9 +7,9 @@
 pub mod absent;
 pub mod apart;
 pub mod autoscaler;
-pub mod built_in_kinds;
 pub mod bare_pods;
 pub mod budget;
+pub mod built_in_kinds;
 pub mod certificate;
 pub mod container;
 pub mod controllers;

@@ -162,7 +162,8 @@ impl Ready {
         let promised = ports::promised(ctx.deployment(), &ctx.view().snapshot());
         let probing =
             ctx.with_endpoints(ctx.endpoints.iter().cloned().chain(further).chain(pods).chain(promised).collect());
-        let (asked, replicates, is_cut_short) = tokio::join!(probe_endpoints(&probing), check_members(planned, ctx), watch);
+        let (asked, replicates, is_cut_short) =
+            tokio::join!(probe_endpoints(&probing), check_members(planned, ctx), watch);
         let mut failed = failed_liveness(ctx, from).await?;
         if !is_cut_short && !failed.is_empty() {
             failed = failing_liveness(ctx, failed).await?;

@@ -51,7 +51,8 @@ fn is_only_for_service<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, p
 }
 
 fn selects(policy: &Manifest, workload: &Workload<'_>) -> bool {
-    policy.namespace() == workload.namespace && selector::selects(&policy.object["spec"]["podSelector"], &workload.labels())
+    policy.namespace() == workload.namespace
+        && selector::selects(&policy.object["spec"]["podSelector"], &workload.labels())
 }
 
 #[cfg(test)]

@@ -29,7 +29,9 @@ pub fn find(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Servers> {
         let roles_change = !store.managers().is_empty() || deployment.consensus(&store.name).is_some();
         all.extend(of_store(store, roles_change, manifests));
     }
-    for (store, _) in ctx.unusable_stores().iter().filter(|(_, why)| matches!(why, Unusable::Untestable(_) | Unusable::Split(_))) {
+    for (store, _) in
+        ctx.unusable_stores().iter().filter(|(_, why)| matches!(why, Unusable::Untestable(_) | Unusable::Split(_)))
+    {
         // They may be unrelated servers, which do not call each other's client port.
         for mut servers in of_store(store, false, manifests) {
             servers.peer_ports.remove(&store.port.value);

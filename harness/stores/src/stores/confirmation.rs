@@ -247,7 +247,11 @@ async fn describe_again(
 }
 
 /// The servers with their latest answers, and what keeps them apart after they have had time to find each other.
-async fn once_connected(ctx: &InspectionContext, servers: Vec<Server>, services: &[Service]) -> (Vec<Server>, Vec<Split>) {
+async fn once_connected(
+    ctx: &InspectionContext,
+    servers: Vec<Server>,
+    services: &[Service],
+) -> (Vec<Server>, Vec<Split>) {
     if splits::find(&servers, services).is_empty() {
         return (servers, vec![]);
     }

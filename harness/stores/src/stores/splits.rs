@@ -42,7 +42,8 @@ impl Split {
 pub(super) fn find(servers: &[Server], services: &[Service]) -> Vec<Split> {
     let writable = || servers.iter().filter(|server| server.answer.role == Role::Primary);
     let behind = |service: &Service| {
-        let is_behind = |server: &&Server| addresses::by_service(&server.pod, server.store.port.value, service).is_some();
+        let is_behind =
+            |server: &&Server| addresses::by_service(&server.pod, server.store.port.value, service).is_some();
         (Some(service.name_any()), writable().filter(is_behind).collect::<Vec<_>>())
     };
     let configured = |server: &Server| {
@@ -64,7 +65,8 @@ fn balances(service: &Service) -> bool {
 /// `None` if the members are connected, or one of them does not tell.
 fn split(service: Option<String>, members: &[&Server], all: &[Server], services: &[Service]) -> Option<Split> {
     let first = members.first()?;
-    let members: Vec<&Server> = members.iter().copied().filter(|it| it.store.kind.image == first.store.kind.image).collect();
+    let members: Vec<&Server> =
+        members.iter().copied().filter(|it| it.store.kind.image == first.store.kind.image).collect();
     if members.iter().any(|member| member.answer.links.is_none()) {
         return None;
     }
@@ -88,7 +90,8 @@ fn split(service: Option<String>, members: &[&Server], all: &[Server], services:
 fn linked<'a>(server: &Server, all: &'a [Server], services: &[Service]) -> Vec<&'a Server> {
     let reports = |one: &Server, other: &Server| {
         let mut links = one.answer.links.iter().flatten();
-        one.pod.namespace() == other.pod.namespace() && links.any(|link| addresses::leads_to(link, &other.pod, services))
+        one.pod.namespace() == other.pod.namespace()
+            && links.any(|link| addresses::leads_to(link, &other.pod, services))
     };
     let others = all.iter().filter(|other| other.pod.uid() != server.pod.uid() && other.answer.role != Role::Manager);
     others.filter(|other| reports(server, other) || reports(other, server)).collect()

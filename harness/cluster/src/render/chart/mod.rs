@@ -21,8 +21,8 @@ use crate::render::{self, NotRendered, Rendered, Renderer};
 use gauntlet_confinement::{Confined, text_of};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::namespace::with_default_namespace;
 use gauntlet_core::manifests::built_in_kinds;
+use gauntlet_core::manifests::namespace::with_default_namespace;
 use gauntlet_core::{Error, yaml};
 use gauntlet_programs::Kubernetes;
 use serde_json::Value;
@@ -69,7 +69,10 @@ impl Settings {
     fn template(&self) -> Vec<String> {
         let mut command = vec!["template".to_owned(), format!("--include-crds={}", !self.skip_crds)];
         let version = self.kube_version.clone().unwrap_or_else(|| Kubernetes::default().to_string());
-        command.extend([format!("--api-versions={}", visible_apis(&self.api_versions)), format!("--kube-version={version}")]);
+        command.extend([
+            format!("--api-versions={}", visible_apis(&self.api_versions)),
+            format!("--kube-version={version}"),
+        ]);
         command
     }
 }

@@ -81,7 +81,8 @@ mod tests {
             error: None,
         };
         let fault = TimeWindow { from_us: 2, to_us: 4 };
-        for (outcomes, lost) in [("++-+--++", vec![]), ("+-+++++", vec![1]), ("++---+-+", vec![6]), ("+++++--", vec![])] {
+        for (outcomes, lost) in [("++-+--++", vec![]), ("+-+++++", vec![1]), ("++---+-+", vec![6]), ("+++++--", vec![])]
+        {
             let attempts: Vec<Attempt> = outcomes.chars().enumerate().map(attempt).collect();
             let found: Vec<u64> = lost_outside(&attempts, &[fault]).iter().map(|attempt| attempt.id).collect();
             assert_eq!(found, lost, "{outcomes}");

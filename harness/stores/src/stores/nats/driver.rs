@@ -74,7 +74,8 @@ impl Driver for JetStream {
         let order = urls(to, &endpoints);
         let mut spec = connection(to);
         spec.variables.push(("NATS_JS_REPLICAS", self.stream_replicas.to_string()));
-        spec.settings = Some(json!({"stream": to.identifier, "subject": subject, "consumer": consumer, "order": order}));
+        spec.settings =
+            Some(json!({"stream": to.identifier, "subject": subject, "consumer": consumer, "order": order}));
         spec
     }
 

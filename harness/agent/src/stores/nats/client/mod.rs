@@ -48,7 +48,14 @@ pub struct NatsConfig {
 
 impl Default for NatsConfig {
     fn default() -> Self {
-        Self { stream: "GAUNTLET".into(), subject: "gauntlet.data".into(), workers: 4, consumer: None, order: vec![], is_core: false }
+        Self {
+            stream: "GAUNTLET".into(),
+            subject: "gauntlet.data".into(),
+            workers: 4,
+            consumer: None,
+            order: vec![],
+            is_core: false,
+        }
     }
 }
 
