@@ -207,15 +207,6 @@ pub async fn logs(
     read_log(&access.client, place, parameters).await
 }
 
-/// A running container's log of the last `seconds`, by its node's clock.
-///
-/// # Errors
-/// The API's error message.
-pub async fn recent_log(access: &Access, place: ContainerRef<'_>, seconds: i64) -> Result<String, String> {
-    let parameters = LogParams { since_seconds: Some(seconds), ..LogParams::default() };
-    read_log(&access.client, place, parameters).await
-}
-
 /// Programs write any bytes. Those that are not UTF-8 become replacement characters.
 async fn read_log(client: &Client, place: ContainerRef<'_>, parameters: LogParams) -> Result<String, String> {
     let pods: Api<Pod> = Api::namespaced(client.clone(), place.namespace);

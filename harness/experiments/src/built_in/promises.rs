@@ -32,10 +32,6 @@ fn ids<'a>(promises: impl IntoIterator<Item = &'a Ref>) -> Vec<&'a str> {
     promises.into_iter().map(|promise| promise.as_str()).collect()
 }
 
-fn at_least_one<'a>(promises: impl IntoIterator<Item = &'a Ref>, none: impl Into<Finding>) -> Promises<'a> {
-    Some(ids(promises)).filter(|ids| !ids.is_empty()).ok_or_else(|| none.into())
-}
-
 pub fn of<'a>(deployment: Deployment<'a>, entry: &Schedule) -> Promises<'a> {
     let Some(step) = entry.steps.first() else { return Ok(vec![]) };
     let of_records = || calls::of_records(deployment);

@@ -42,12 +42,13 @@ pub fn read(path: &Path) -> Result<&'static Test, Error> {
     if entries.is_empty() {
         return Err(Error::input(format!("the test {file} is empty")).hint("give it `steps`, or remove it"));
     }
+    let stem = path.file_stem().unwrap_or_default().to_string_lossy();
     let mut names = BTreeSet::new();
-    if let Some(entry) = entries.iter().find(|entry| !names.insert(entry.name.as_str())) {
-        return Err(unusable(&entry.name.problem(&file, "each experiment of a file needs a `name` of its own")));
+    if let Some(entry) = entries.iter().find(|entry| entry.name.value != stem && !names.insert(entry.name.as_str())) {
+        return Err(unusable(&entry.name.problem(&file, "another experiment of this file has this name")));
     }
     let entries = entries.into_iter().map(with_objects).collect::<Result<_, _>>()?;
-    Ok(Test::new(&path.file_stem().unwrap_or_default().to_string_lossy(), entries))
+    Ok(Test::new(&stem, entries))
 }
 
 fn unusable(problem: &Problem) -> Error {
