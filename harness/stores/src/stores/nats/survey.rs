@@ -132,7 +132,7 @@ mod tests {
             (json!({"sync_interval": 1_000_000_000, "sync_always": true}), json!("always")),
             (json!({}), Value::Null),
         ] {
-            let mut answer = Answer { role: Role::Primary, peers: vec![], facts: json!({}) };
+            let mut answer = Answer { role: Role::Primary, peers: vec![], links: None, facts: json!({}) };
             let settings = json!({"cluster": {"urls": ["c:6222"]}, "jetstream": {"config": storage}});
             add_monitored(&mut answer, &settings, &json!({"routes": [route, route]}));
             assert_eq!(answer.facts, json!({"routes": 1, "sync_interval": expected}));

@@ -107,7 +107,7 @@ mod tests {
         let entry = "{name: s, kind: etcd, workload: w, port: 1, endpoints: []}";
         let store = Store { kind, ..gauntlet_core::yaml::parse("store", entry).unwrap() };
         let server = |role: &Role| {
-            let answer = Answer { role: *role, peers: vec![], facts: facts.clone() };
+            let answer = Answer { role: *role, peers: vec![], links: None, facts: facts.clone() };
             Server { store: store.clone(), pod: Pod::default().into(), answer }
         };
         let servers: Vec<Server> = roles.iter().map(server).collect();

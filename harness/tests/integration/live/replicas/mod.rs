@@ -54,9 +54,21 @@ fn a_postgres_without_a_manager_must_replicate_and_return_with_its_data() {
     }
 }
 
+fn a_smoke_test_finds_a_detached_replica_and_two_primaries_behind_one_service() {
+    live_test::require_root();
+    assert_ends(&VALKEY.replace("cart 6379", "cart 6380"), "--smoke", 1, &["cart-replica-0 does not replicate"]);
+    let separate = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: cache}, spec: {replicas: 2, \
+        selector: {matchLabels: {app: cache}}, template: {metadata: {labels: {app: cache}}, \
+        spec: {containers: [{name: redis, image: 'redis:7.0', args: [--protected-mode, 'no']}]}}}}\n---\n\
+        {apiVersion: v1, kind: Service, metadata: {name: cache}, spec: {selector: {app: cache}, ports: [{port: 6379}]}}";
+    assert_ends(separate, "--smoke", 1, &["the Service cache sends clients to primaries that do not share their data"]);
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         an_empty_primary_that_wipes_its_replica_fails,
+        #[slow]
+        a_smoke_test_finds_a_detached_replica_and_two_primaries_behind_one_service,
         #[slow]
         a_valkey_without_sentinel_passes_if_its_replica_attaches,
         #[slow]
