@@ -6,7 +6,7 @@ metadata:
   name: runtime-of-another-release
   annotations:
     gauntlet.test/breaks: troubleshooting.ingress
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/base
   - runtime.yaml

@@ -5,7 +5,7 @@ metadata:
   name: scales-nothing
   annotations:
     gauntlet.test/breaks: troubleshooting.scaling
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/base
 patches:

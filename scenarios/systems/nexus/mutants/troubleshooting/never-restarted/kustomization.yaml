@@ -5,7 +5,7 @@ metadata:
   name: never-restarted
   annotations:
     gauntlet.test/breaks: troubleshooting.probes
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/base
 patches:

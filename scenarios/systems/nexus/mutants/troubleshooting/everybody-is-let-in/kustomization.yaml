@@ -5,7 +5,7 @@ metadata:
   name: everybody-is-let-in
   annotations:
     gauntlet.test/breaks: troubleshooting.network
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/base
   - policy.yaml

@@ -5,7 +5,7 @@ metadata:
   name: wrong-key-goes-unnoticed
   annotations:
     gauntlet.test/breaks: troubleshooting.authentication
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/base
 patches:
