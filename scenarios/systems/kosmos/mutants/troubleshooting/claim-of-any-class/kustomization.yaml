@@ -5,7 +5,7 @@ metadata:
   name: claim-of-any-class
   annotations:
     gauntlet.test/breaks: troubleshooting.claim
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/production
   - class.yaml

@@ -5,7 +5,7 @@ metadata:
   name: quota-refuses-what-no-node-has
   annotations:
     gauntlet.test/breaks: troubleshooting.resources
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/production
   - quota.yaml

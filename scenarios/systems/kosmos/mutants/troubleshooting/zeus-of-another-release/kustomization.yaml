@@ -6,7 +6,7 @@ metadata:
   name: zeus-of-another-release
   annotations:
     gauntlet.test/breaks: troubleshooting.service
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/production
   - zeus.yaml

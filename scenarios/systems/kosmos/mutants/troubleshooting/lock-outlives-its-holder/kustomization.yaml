@@ -6,7 +6,7 @@ metadata:
   name: lock-outlives-its-holder
   annotations:
     gauntlet.test/breaks: troubleshooting.node
-    gauntlet.test/check: troubleshooting.symptoms/symptom-goes
+    gauntlet.test/check: troubleshooting/steady-state
 resources:
   - ../../../deploy/production
 patches:

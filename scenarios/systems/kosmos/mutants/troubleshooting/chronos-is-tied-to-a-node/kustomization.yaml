@@ -5,7 +5,7 @@ metadata:
   name: chronos-is-tied-to-a-node
   annotations:
     gauntlet.test/breaks: troubleshooting.selector
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/production
 patches:
