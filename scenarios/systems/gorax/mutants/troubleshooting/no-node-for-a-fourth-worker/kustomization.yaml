@@ -6,7 +6,7 @@ metadata:
   name: no-node-for-a-fourth-worker
   annotations:
     gauntlet.test/breaks: troubleshooting.start
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/production
 patches:

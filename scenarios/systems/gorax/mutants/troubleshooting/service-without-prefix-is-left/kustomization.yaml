@@ -5,7 +5,7 @@ metadata:
   name: service-without-prefix-is-left
   annotations:
     gauntlet.test/breaks: troubleshooting.ingress
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/production
   - service.yaml

@@ -5,7 +5,7 @@ metadata:
   name: little-cpu-is-refused
   annotations:
     gauntlet.test/breaks: troubleshooting.cpu
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/production
   - limits.yaml

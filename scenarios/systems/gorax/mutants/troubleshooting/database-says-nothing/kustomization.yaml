@@ -5,7 +5,7 @@ metadata:
   name: database-says-nothing
   annotations:
     gauntlet.test/breaks: troubleshooting.database
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: workers-of-another-release
   annotations:
     gauntlet.test/breaks: troubleshooting.workers
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/production
   - workers.yaml

@@ -6,7 +6,7 @@ metadata:
   name: image-is-never-pulled
   annotations:
     gauntlet.test/breaks: troubleshooting.image
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: limits-refuse-what-no-node-has
   annotations:
     gauntlet.test/breaks: troubleshooting.pending
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/production
   - limits.yaml
