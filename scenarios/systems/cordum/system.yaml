@@ -884,23 +884,23 @@ accepted:
     reason: Redis serves neither without TLS nor without a password, and the gateway's real image has no redis-cli (finding 20)
     link: FINDINGS.md#finding-20
   - promise: troubleshooting.api-key
-    check: troubleshooting.symptoms/symptom-shows
-    subject: CrashLoopBackOff on gateway
+    check: troubleshooting/step-passes
+    subject: run kubectl get pods -l app=cordum-api-gateway
     reason: a container whose Secret lacks the key is never created, so it cannot crash (finding 37)
     link: FINDINGS.md#finding-37
   - promise: troubleshooting.gateway
-    check: troubleshooting.symptoms/symptom-shows
-    subject: Ingress 502 errors
+    check: troubleshooting/step-passes
+    subject: assert EndpointSlice kubernetes.io/service-name=cordum-api-gateway
     reason: ingress-nginx responds with 503 where no endpoint is ready (finding 50)
     link: FINDINGS.md#finding-50
   - promise: troubleshooting.init-address
-    check: troubleshooting.symptoms/symptom-shows
-    subject: ERR Invalid node address
+    check: troubleshooting/step-passes
+    subject: run sh -c kubectl logs -l app=redis-cluster-init | grep 'Invalid node address'
     reason: the job waits for an answer of every node first, which a name without an address never gives (finding 38)
     link: FINDINGS.md#finding-38
   - promise: troubleshooting.init-partial
-    check: troubleshooting.symptoms/symptom-shows
-    subject: ERR Nodes don't agree about configuration
+    check: troubleshooting/step-passes
+    subject: run sh -c kubectl logs job/failed-init | grep 'agree about configuration'
     reason: >-
       redis-cli refuses nodes that know each other before it compares their configurations. Deleted pods keep theirs, so the fix that
       is judged is redis-cli --cluster fix (finding 43)
@@ -1389,213 +1389,6 @@ pipelines:
 
 renewals:
   - {commands: [kubectl rollout restart deployment -n cordum], promise: certificates.rotation, overlays: [production]}
-
-# Symptoms from both tables. The slowest come first, since three are reproduced at a time; together their pods fit in the quota.
-# Where the guide names a symptom that never appears, a second row has the real one, so that its fix is judged too.
-troubleshooting:
-  - symptom: CrashLoopBackOff on gateway
-    cause: {kind: Secret, name: cordum-api-key, namespace: cordum, data: {API_KEY: null}, restarts: cordum-api-gateway}
-    seen: {status: CrashLoopBackOff}
-    promise: troubleshooting.api-key
-    overlays: [base, local, production]
-  - symptom: CrashLoopBackOff on scheduler
-    cause:
-      kind: Deployment
-      name: cordum-scheduler
-      namespace: cordum
-      spec: {template: {spec: {containers: [{name: scheduler, env: [{name: NATS_URL, value: "nats://no-such-service:4222"}]}]}}}
-    seen: {status: CrashLoopBackOff}
-    promise: troubleshooting.scheduler
-    overlays: [base, local, production]
-  - symptom: ServiceMonitor not scraped
-    cause: {kind: Service, name: cordum-redis, namespace: cordum, metadata: {labels: {app: null}}}
-    seen: not-scraped
-    promise: troubleshooting.scraping
-    overlays: [production]
-  - symptom: ImagePullBackOff
-    cause:
-      kind: Deployment
-      name: cordum-dashboard
-      namespace: cordum
-      spec: {template: {spec: {containers: [{name: dashboard, image: "registry.invalid/cordum-dashboard:v0.9.7"}]}}}
-    seen: {status: ImagePullBackOff}
-    promise: troubleshooting.image
-    overlays: [base, local, production]
-  - symptom: OOMKilled
-    cause:
-      kind: Deployment
-      name: cordum-context-engine
-      namespace: cordum
-      spec:
-        template: {spec: {containers: [{name: context-engine, resources: {requests: {memory: 4Mi}, limits: {memory: 4Mi}}}]}}
-    seen: {status: OOMKilled}
-    promise: troubleshooting.memory
-    overlays: [base, local, production]
-  # The certificate has the names of the servers, and not this one of their Service.
-  - symptom: NATS connection refused
-    cause:
-      kind: Deployment
-      name: cordum-workflow-engine
-      namespace: cordum
-      spec:
-        template:
-          spec:
-            containers: [{name: workflow-engine, env: [{name: NATS_URL, value: "tls://cordum-nats.cordum.svc:4222"}]}]
-    seen: {log: {workload: cordum-nats, has: "TLS handshake error: remote error"}}
-    promise: troubleshooting.tls
-    overlays: [production]
-  # The old pods would go on answering.
-  - symptom: Ingress 502 errors
-    cause: &gateway-not-ready
-      kind: Deployment
-      name: cordum-api-gateway
-      namespace: cordum
-      spec:
-        strategy: {type: Recreate, rollingUpdate: null}
-        template: {spec: {containers: [{name: api-gateway, readinessProbe: {httpGet: {port: 3999}}}]}}
-    seen: {route-status: {ingress: cordum, status: 502}}
-    promise: troubleshooting.gateway
-    overlays: [local, production]
-  # The second cause of that row of the guide.
-  - symptom: CrashLoopBackOff on scheduler without Redis
-    cause:
-      kind: Deployment
-      name: cordum-scheduler
-      namespace: cordum
-      spec:
-        template:
-          spec:
-            containers:
-              - name: scheduler
-                env:
-                  - {name: REDIS_URL, value: "redis://no-such-service:6379"}
-                  - {name: REDIS_CLUSTER_ADDRESSES, value: ""}
-    seen: {status: CrashLoopBackOff}
-    promise: troubleshooting.scheduler
-    overlays: [base, local, production]
-  # The real symptom (finding 50).
-  - symptom: Ingress 503 errors
-    cause: *gateway-not-ready
-    seen: {route-status: {ingress: cordum, status: 503}}
-    promise: troubleshooting.gateway
-    overlays: [local, production]
-  # The real symptom (finding 37).
-  - symptom: CreateContainerConfigError on gateway
-    cause: {kind: Secret, name: cordum-api-key, namespace: cordum, data: {API_KEY: null}, restarts: cordum-api-gateway}
-    seen: {status: CreateContainerConfigError}
-    promise: troubleshooting.api-key
-    overlays: [base, local, production]
-  - symptom: Job stuck in Pending
-    cause:
-      kind: Job
-      name: cordum-redis-cluster-init
-      namespace: cordum
-      spec: {template: {spec: {volumes: [{name: tls, secret: {secretName: no-such-secret}}]}}}
-    seen: stays-pending
-    promise: troubleshooting.init-secret
-    overlays: [production]
-  # The real symptom (finding 38). The job looks below a Service that does not exist: if the real one were changed, cached DNS
-  # answers could let the job succeed.
-  - symptom: Could not connect to Redis by name
-    cause:
-      kind: Job
-      name: cordum-redis-cluster-init
-      namespace: cordum
-      spec:
-        template:
-          spec:
-            containers:
-              - name: init
-                command: [sh, -c, "sed 's/[.]cordum-redis[.]/.no-such-service./' /etc/redis/conf/init.sh | sh"]
-    seen: {log: {workload: cordum-redis-cluster-init, has: Could not connect to Redis}}
-    promise: troubleshooting.init-address
-    overlays: [production]
-  - symptom: Redis cluster init job stuck
-    cause:
-      kind: StatefulSet
-      name: cordum-redis
-      namespace: cordum
-      spec: {replicas: 5}
-      restarts: cordum-redis-cluster-init
-    seen: unfinished
-    promise: troubleshooting.init-job
-    overlays: [production]
-  - symptom: Could not connect to Redis
-    cause:
-      kind: StatefulSet
-      name: cordum-redis
-      namespace: cordum
-      spec: {replicas: 5}
-      restarts: cordum-redis-cluster-init
-    seen: {log: {workload: cordum-redis-cluster-init, has: Could not connect to Redis}}
-    promise: troubleshooting.init-connection
-    overlays: [production]
-  # A Service that selects no pod has no pod DNS records, like a missing one.
-  - symptom: ERR Invalid node address
-    cause:
-      kind: Service
-      name: cordum-redis
-      namespace: cordum
-      spec: {selector: {app: nobody}}
-      restarts: cordum-redis-cluster-init
-    seen: {log: {workload: cordum-redis-cluster-init, has: Invalid node address}}
-    promise: troubleshooting.init-address
-    overlays: [production]
-  # The state after an interrupted init: nodes that know each other, and an unassigned slot. The pod reassigns the slot when it
-  # is deleted, since the guide's fix does not. The symptom is the real one (finding 43).
-  - symptom: Node is not empty
-    cause:
-      kind: Job
-      name: cordum-redis-cluster-init
-      namespace: cordum
-      spec: &interrupted-init
-        template:
-          spec:
-            initContainers:
-              - name: interrupted
-                image: redis:7.2
-                command:
-                  - sh
-                  - -c
-                  - |
-                    . /etc/redis/conf/cli.sh
-                    until ask -h cordum-redis-0.cordum-redis.cordum.svc CLUSTER INFO | grep -q '^cluster_slots_assigned:16383'; do
-                      for i in 0 1 2 3 4 5; do ask -h "cordum-redis-$i.cordum-redis.cordum.svc" CLUSTER DELSLOTS 0; done
-                      sleep 2
-                    done
-                env: &redis-password
-                  - {name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: cordum-redis-secret, key: REDIS_PASSWORD}}}
-                volumeMounts: &redis-client
-                  - {name: conf, mountPath: /etc/redis/conf}
-                  - {name: tls, mountPath: /etc/redis/tls}
-      creates: &slot-fix
-        - apiVersion: v1
-          kind: Pod
-          metadata: {name: cordum-redis-fix, namespace: cordum, labels: {app: redis-restore}}
-          spec:
-            containers:
-              - name: fix
-                image: redis:7.2
-                command:
-                  - sh
-                  - -c
-                  - |
-                    . /etc/redis/conf/cli.sh
-                    trap 'echo yes | cli --cluster fix cordum-redis-0.cordum-redis.cordum.svc:6379; exit' TERM
-                    sleep 1d & wait
-                env: *redis-password
-                volumeMounts: *redis-client
-            volumes:
-              - {name: conf, configMap: {name: cordum-redis-config}}
-              - {name: tls, secret: {secretName: cordum-client-tls}}
-    seen: {log: {workload: cordum-redis-cluster-init, has: is not empty}}
-    promise: troubleshooting.init-partial
-    overlays: [production]
-  - symptom: ERR Nodes don't agree about configuration
-    cause: {kind: Job, name: cordum-redis-cluster-init, namespace: cordum, spec: *interrupted-init, creates: *slot-fix}
-    seen: {log: {workload: cordum-redis-cluster-init, has: "Nodes don't agree about configuration"}}
-    promise: troubleshooting.init-partial
-    overlays: [production]
 
 steadyState:
   within: 5m

@@ -5,7 +5,7 @@ metadata:
   name: init-job-hides-why-it-waits
   annotations:
     gauntlet.test/breaks: troubleshooting.init-address
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -6,7 +6,7 @@ metadata:
   name: init-job-asks-one-node
   annotations:
     gauntlet.test/breaks: troubleshooting.init-job
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

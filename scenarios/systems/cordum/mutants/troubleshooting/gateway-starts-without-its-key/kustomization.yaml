@@ -5,7 +5,7 @@ metadata:
   name: gateway-starts-without-its-key
   annotations:
     gauntlet.test/breaks: troubleshooting.api-key
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: init-job-starts-without-certificate
   annotations:
     gauntlet.test/breaks: troubleshooting.init-secret
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: nats-logs-to-a-file
   annotations:
     gauntlet.test/breaks: troubleshooting.tls
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -6,7 +6,7 @@ metadata:
   name: dashboard-is-never-pulled
   annotations:
     gauntlet.test/breaks: troubleshooting.image
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

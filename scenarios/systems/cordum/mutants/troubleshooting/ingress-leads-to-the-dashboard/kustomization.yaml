@@ -5,7 +5,7 @@ metadata:
   name: ingress-leads-to-the-dashboard
   annotations:
     gauntlet.test/breaks: troubleshooting.gateway
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

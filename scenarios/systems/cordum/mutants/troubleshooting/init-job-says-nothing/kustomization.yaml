@@ -5,7 +5,7 @@ metadata:
   name: init-job-says-nothing
   annotations:
     gauntlet.test/breaks: troubleshooting.init-connection
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: scheduler-waits-for-an-hour
   annotations:
     gauntlet.test/breaks: troubleshooting.scheduler
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -6,7 +6,7 @@ metadata:
   name: monitors-select-everything
   annotations:
     gauntlet.test/breaks: troubleshooting.scraping
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:

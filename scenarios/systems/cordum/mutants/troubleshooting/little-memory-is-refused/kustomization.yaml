@@ -5,7 +5,7 @@ metadata:
   name: little-memory-is-refused
   annotations:
     gauntlet.test/breaks: troubleshooting.memory
-    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+    gauntlet.test/check: troubleshooting/step-passes
 resources:
   - ../../../deploy/k8s/production
 patches:
