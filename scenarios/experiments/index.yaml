@@ -268,3 +268,10 @@ afterBackups:
     files: [upgrade]
     judges: [kubernetes.upgrades]
     deadline: 25m
+
+  # These leave no deployment for another scenario.
+  - name: release.helm
+    summary: >-
+      Helm tests, upgrades, rolls back and uninstalls the chart: each command and its hooks succeed
+    files: [helm]
+    deadline: 30m

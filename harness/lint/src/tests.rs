@@ -177,8 +177,12 @@ fn a_policy_admits_the_port_of_the_pod_and_not_of_its_service() {
         found(&(SHOP.replacen("{podSelector: {matchLabels: {app: web}}}", &rule, 1) + service))
     };
     assert_eq!(policy(3000), [""; 0]);
-    let expected = "it allows port 80 of Service direct, but the pods' target port is 3000";
-    assert_eq!(policy(80), [format!("kubernetes.refers-to-what-exists NetworkPolicy: {expected}")]);
+    // The Service web has its target port by name.
+    let expected = ["web", "direct"].map(|service| {
+        let mistake = format!("it allows port 80 of Service {service}, but the pods' target port is 3000");
+        format!("kubernetes.refers-to-what-exists NetworkPolicy: {mistake}")
+    });
+    assert_eq!(policy(80), expected);
 }
 
 #[test]

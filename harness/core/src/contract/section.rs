@@ -1,6 +1,7 @@
 //! Sections of the contract that a scenario owns: top-level keys that the kernel does not know.
 //!
-//! The owner implements [`Entry`] and [`SectionEntry`] for the type of the key's entries, and names it with [`Section::new`].
+//! The owner implements [`Entry`] and [`SectionEntry`] for the type of the key's entries, and names it with
+//! [`Section::new`].
 
 use super::candidate::Candidate;
 use super::check::{Validation, problems_of};

@@ -291,7 +291,7 @@ mod tests {
             let contract = crate::systems::parse("system.yaml", contract).unwrap();
             let problems = match crate::schedule::parse("test.yaml", &format!("steps: [{{{step}}}]")) {
                 Ok(entries) => contract.with_entries("test.yaml", entries).err().map(|problems| problems.to_string()),
-                Err(problem) => Some(problem.to_string()),
+                Err(problem) => Some(gauntlet_core::problem::Problems(vec![*problem]).to_string()),
             };
             let problems = problems.unwrap_or_default();
             assert!(problems.contains(expected) && problems.is_empty() == expected.is_empty(), "{step}: {problems}");

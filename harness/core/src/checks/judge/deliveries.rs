@@ -15,7 +15,7 @@ check_kinds! {
 
 findings! {
     Delivered { messages: u64, lost_in_faults: u64 } = "delivered"
-        => format!("{} arrived, and {} during faults did not", plural(*messages as usize, "message"), count(*lost_in_faults));
+        => format!("{} messages arrived, and {} during faults did not", count(*messages), count(*lost_in_faults));
     NotDelivered { messages: usize, pairs: BTreeSet<String> } = "not-delivered" => {
         let pairs: Vec<&str> = pairs.iter().map(String::as_str).collect();
         format!("{} did not arrive: from {}", plural(*messages, "message"), pairs.join(", from "))
