@@ -145,10 +145,8 @@ impl<'a> Names<'a> {
         if known.contains(&name.as_str()) {
             return None;
         }
-        let hint = match suggest::closest(name, known) {
-            Some(closest) => format!("did you mean `{closest}`?"),
-            None => "a custom resource that is not in the manifests needs its `apiVersion`".to_owned(),
-        };
+        let closest = suggest::closest(name, known).map(|closest| format!("; or did you mean `{closest}`?"));
+        let hint = format!("a custom resource needs its `apiVersion`{}", closest.unwrap_or_default());
         let message = format!("neither Kubernetes nor the manifests have the kind `{}`", name.value);
         Some(self.problem(name, message, Some(hint)))
     }
