@@ -108,7 +108,7 @@ steps:
       resource: &not-ready
         kind: Node
         status: {conditions: {$contains: {type: Ready, status: {$not: "True"}}}}
-  - faults: [{stop-node-of: {node: $busiest}}]
+  - faults: [{stop-node-of: athena-knowledge}]
     meanwhile:
       - assert: {resource: *not-ready, timeout: 90s}
   - error: {resource: *not-ready}

@@ -1,4 +1,4 @@
-# Every pod of Zeus has a sidecar that is ready once it has a lock, in a volume of the pod. A pod that starts again on a node
+# The pod of Athena has a sidecar that is ready once it has a lock, in a volume of the pod. A pod that starts again on a node
 # that was NotReady finds the lock taken, by itself.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -10,7 +10,7 @@ metadata:
 resources:
   - ../../../deploy/production
 patches:
-  - target: {kind: Deployment, name: zeus-orchestrator}
+  - target: {kind: Deployment, name: athena-knowledge}
     patch: |
       - op: add
         path: /spec/template/spec/volumes
@@ -20,6 +20,6 @@ patches:
         value:
           name: lock
           image: busybox:1.36
-          command: [sh, -c, "mkdir /run/zeus/lock && touch /tmp/taken; sleep infinity"]
+          command: [sh, -c, "mkdir /run/athena/lock && touch /tmp/taken; sleep infinity"]
           readinessProbe: {exec: {command: [test, -f, /tmp/taken]}, periodSeconds: 2}
-          volumeMounts: [{name: run, mountPath: /run/zeus}]
+          volumeMounts: [{name: run, mountPath: /run/athena}]
