@@ -45,8 +45,8 @@ struct Facts {
 impl Survey for JetStream {
     async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
         let mut answer = described::by_agent(members, pod).await?;
-        // With `no_advertise`, only the monitoring port shows the routes of a server.
-        answer.links = answer.links.filter(|links| !links.is_empty() || answer.facts["cluster"].is_null());
+        // Only the monitoring port shows the routes of a server with `no_advertise`, and those of a leaf node.
+        answer.links = answer.links.filter(|links| !links.is_empty());
         if let Some(settings) = monitored(members, pod, "/varz").await {
             let routes = monitored(members, pod, "/routez").await.ok_or("it does not list its routes")?;
             add_monitored(&mut answer, &settings, &routes);
@@ -108,7 +108,10 @@ async fn monitored(members: Members<'_>, pod: &Pod, path: &str) -> Option<Value>
 fn add_monitored(answer: &mut Answer, settings: &Value, routes: &Value) {
     let peers = list(&settings["cluster"], "urls").chain(list(routes, "routes").map(|route| &route["ip"]));
     answer.peers.extend(peers.filter_map(Value::as_str).map(str::to_owned));
-    answer.links = Some(list(routes, "routes").filter_map(|route| route["ip"].as_str()).map(str::to_owned).collect());
+    let addresses = list(routes, "routes").filter_map(|route| route["ip"].as_str()).map(str::to_owned);
+    // A leaf node reaches the others through its hub, which may be anywhere.
+    let is_leaf = list(&settings["leaf"], "remotes").next().is_some();
+    answer.links = (!is_leaf).then(|| addresses.collect());
     // Two servers have several routes between them.
     let others: BTreeSet<&str> = list(routes, "routes").filter_map(|route| route["remote_id"].as_str()).collect();
     answer.facts["routes"] = others.len().into();
