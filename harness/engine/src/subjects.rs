@@ -21,6 +21,8 @@ findings! {
         "only its start is judged, since clients and faults take the workload of that name in {namespace}; \
          run them one at a time"
     );
+    SubjectsLeftOut { left: usize, of: usize } = "subjects-left-out"
+        => format!("not tested: the last {left} of {of} experiments or subjects, after an error in an earlier one");
     NotSteadyAfterFailure = "not-steady-after-failure"
         => "the system did not return to its steady state after the failure of an earlier subject";
 }
@@ -182,6 +184,9 @@ async fn run_plans(scenario: &dyn Scenario, first: &ScenarioContext) -> Result<(
                 ctx.check_undisturbed().await;
                 ctx.check_memory();
                 ctx.report_bystanders().await;
+                if ended.is_err() && number + 1 < count {
+                    ctx.remark(SubjectsLeftOut { left: count - number - 1, of: count });
+                }
                 ended?;
                 ctx.observe(|observations| observations.inapplicable.take())
             }

@@ -30,8 +30,7 @@ struct Operators {
     not: Option<Value>,
 }
 
-/// Reads `null` as a value, where a key without one must not count as missing.
-pub fn given<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
+fn given<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
     Value::deserialize(deserializer).map(Some)
 }
 
@@ -149,14 +148,22 @@ pub fn diff(differences: &[Difference], show: impl Fn(&str, &Value) -> String) -
     let mut lines = vec!["--- expected".to_owned(), "+++ actual".to_owned()];
     for Difference { path, expected, actual } in differences {
         let text = |value: &Value| if value.is_null() { "(missing)".to_owned() } else { show(path, value) };
-        lines.extend(shown(path, &text(expected)).iter().map(|line| format!("- {line}")));
-        lines.extend(shown(path, &text(actual)).iter().map(|line| format!("+ {line}")));
+        let [expected, actual] = [expected, actual].map(text);
+        let same = same_lines(&expected, &actual);
+        lines.extend(shown(path, &expected, same).iter().map(|line| format!("- {line}")));
+        lines.extend(shown(path, &actual, same).iter().map(|line| format!("+ {line}")));
     }
     lines.join("\n")
 }
 
-/// The beginning of a value in JSON, on one line. A text of several lines is shown as a block scalar of YAML.
-fn shown(path: &str, json: &str) -> Vec<String> {
+/// With how many equal lines two texts in JSON begin.
+fn same_lines(one: &str, other: &str) -> usize {
+    let [one, other] = [one, other].map(|json| serde_json::from_str::<String>(json).unwrap_or_default());
+    one.lines().zip(other.lines()).take_while(|(line, other)| line == other).count()
+}
+
+/// The beginning of a value in JSON. A text of several lines is shown line by line, without the first `skipped`.
+fn shown(path: &str, json: &str, skipped: usize) -> Vec<String> {
     let shortened = |line: &str| {
         let more = if line.chars().count() > SHOWN_LETTERS { " …" } else { "" };
         line.chars().take(SHOWN_LETTERS).collect::<String>() + more
@@ -164,9 +171,10 @@ fn shown(path: &str, json: &str) -> Vec<String> {
     let Some(text) = serde_json::from_str::<String>(json).ok().filter(|text| text.lines().count() > 1) else {
         return vec![format!("{path}: {}", shortened(json))];
     };
-    let mut lines = vec![format!("{path}: |")];
-    lines.extend(text.lines().take(SHOWN_LINES).map(|line| format!("  {}", shortened(line))));
-    lines.extend(text.lines().nth(SHOWN_LINES).map(|_| "  …".to_owned()));
+    let place = if skipped == 0 { String::new() } else { format!(" (from line {})", skipped + 1) };
+    let mut lines = vec![format!("{path}: |{place}")];
+    lines.extend(text.lines().skip(skipped).take(SHOWN_LINES).map(|line| format!("  {}", shortened(line))));
+    lines.extend(text.lines().nth(skipped + SHOWN_LINES).map(|_| "  …".to_owned()));
     lines
 }
 
@@ -229,7 +237,12 @@ mod tests {
     fn a_diff_has_the_expected_and_the_actual_value_of_each_path() {
         let found = differences(&value("{a: {b: 5}}"), &value("{}"));
         assert_eq!(diff(&found, |_, value| value.to_string()), "--- expected\n+++ actual\n- a.b: 5\n+ a.b: (missing)");
-        let found = differences(&value("{a: one}"), &value(r#"{a: "one\ntwo"}"#));
-        assert!(diff(&found, |_, value| value.to_string()).ends_with("- a: \"one\"\n+ a: |\n+   one\n+   two"));
+    }
+
+    #[test]
+    fn texts_of_several_lines_are_shown_from_the_first_that_differs() {
+        let found = differences(&value(r#"{a: "one\ntwo"}"#), &value(r#"{a: "one\n2"}"#));
+        let expected = "- a: | (from line 2)\n-   two\n+ a: | (from line 2)\n+   2";
+        assert!(diff(&found, |_, value| value.to_string()).ends_with(expected));
     }
 }

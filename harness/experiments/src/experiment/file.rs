@@ -74,7 +74,8 @@ fn check_services(ctx: &ScenarioContext, entry: &Schedule) -> Result<(), Error> 
 
 /// A workload with several pods whose primary the schedule needs, and that cannot be asked for it.
 fn without_roles<'a>(deployment: Deployment<'_>, entry: &'a Schedule) -> Option<&'a str> {
-    let targets = entry.faults().flat_map(Fault::targets);
+    let of_commands = entry.actions().flat_map(|action| action.value.targets());
+    let targets = entry.faults().flat_map(Fault::targets).chain(of_commands);
     let roles = targets.filter(|target| matches!(target, Target::Primary(_) | Target::Replica(_)));
     let conditions = entry.steps.iter().flat_map(|step| &step.faults).flat_map(|timed| timed.conditions());
     let awaited = conditions.filter(|it| matches!(it, Condition::NewPrimary(_))).filter_map(Condition::workload);

@@ -119,7 +119,13 @@ impl Run<'_, '_> {
         save(stage.ctx, self.entry)?;
         stage.ctx.phase(Phase::Observe);
         self.enter_steps();
-        actions::take(stage, action, &self.steady_state(), self.steady_within()).await
+        let mut steady = self.steady_state();
+        if matches!(action.value, Action::AwaitReady { .. } | Action::AwaitSteady) {
+            let place = format!("in the step at {}:{}", stage.file, action.line);
+            steady = steady.when(Situation::described("waiting-step", place.clone(), place));
+        }
+        let has_passed = actions::take(stage, action, &steady, self.steady_within()).await?;
+        Ok(has_passed && (!matches!(action.value, Action::AwaitSteady) || stage.fleet.has_recovered().await?))
     }
 
     async fn take_in_order(&mut self, mut queue: VecDeque<Pending>) -> Result<bool, Error> {

@@ -1,7 +1,7 @@
 //! What a test does and checks, as a step of its own or while faults are in effect. The names and meanings of `apply`,
 //! `patch`, `delete`, `assert`, `error`, `resource`, `file` and `timeout` are those of Chainsaw and kuttl.
 
-use crate::fault::Targets;
+use crate::fault::{Target, Targets};
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::duration::HumanDuration;
 use schemars::JsonSchema;
@@ -50,8 +50,8 @@ pub enum Action {
         /// The time limit.
         within: HumanDuration,
     },
-    /// Checks that the steady state returns before anything is healed. As the last entry of `meanwhile`, it also checks
-    /// that every client is served again.
+    /// Checks that the steady state returns, and that every client is served. During a fault, clients are judged only
+    /// if it is the last entry of `meanwhile`.
     AwaitSteady,
 }
 
@@ -69,7 +69,7 @@ pub struct Change {
     #[serde(rename = "type")]
     pub patch_type: Option<PatchType>,
     /// The API has to refuse the change, with a message that matches this.
-    #[serde(default, deserialize_with = "crate::matching::given")]
+    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     pub refused: Option<Value>,
     /// How long a deletion may take. Defaults to 30s.
     pub timeout: Option<HumanDuration>,
@@ -145,10 +145,13 @@ pub struct Run {
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ExpectedOutput {
     /// Defaults to 0.
+    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     pub exit_code: Option<Value>,
     /// A text, operators, or a partial value of an output in JSON.
+    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     pub stdout: Option<Value>,
     /// As `stdout`.
+    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     pub stderr: Option<Value>,
 }
 
@@ -194,13 +197,24 @@ pub struct HttpToken {
 #[serde(deny_unknown_fields)]
 pub struct ExpectedResponse {
     /// Defaults to a status from 200 to 299.
+    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     pub status: Option<Value>,
     /// By their names, in any case.
     pub headers: Option<BTreeMap<String, Value>>,
     /// A text, operators, or a partial value of a body in JSON.
+    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     pub body: Option<Value>,
     /// No response arrives, and the reason matches this. It excludes the other keys.
+    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     pub error: Option<Value>,
+}
+
+/// An expectation of `null` would be taken for none, and so could not fail.
+fn not_null<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
+    match Value::deserialize(deserializer)? {
+        Value::Null => Err(serde::de::Error::custom("an expectation needs a value; write '' for an empty text")),
+        value => Ok(Some(value)),
+    }
 }
 
 /// For how long and how often something is tried.
@@ -217,6 +231,11 @@ impl Action {
             Self::AwaitReady { workload, .. } | Self::Scale { workload, .. } => Some(workload),
             _ => None,
         }
+    }
+
+    /// The pods in which it runs a command.
+    pub fn targets(&self) -> &[Target] {
+        if let Self::Exec(exec) = self { &exec.pods.0 } else { &[] }
     }
 
     /// Whether the deployment or its data may be different afterwards.

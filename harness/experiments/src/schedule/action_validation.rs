@@ -56,9 +56,6 @@ fn in_change(action: &Action, change: &Change) -> Option<String> {
         _ if action.objects().iter().any(selects_all) => {
             Some("an object needs `metadata.name`, or `metadata.labels` that select several".to_owned())
         }
-        _ if change.refused == Some(Value::Null) => {
-            Some("`refused` needs the expected message, such as {$contains: denied}".to_owned())
-        }
         _ => change.refused.as_ref().and_then(matching::mistake),
     })
 }
@@ -164,7 +161,6 @@ mod tests {
             ("http: {url: 'http://web', headers: {a b: c}}", "no name of a header"),
             ("http: {url: 'http://web', expect: {status: 2xx}}", "from 100 to 599"),
             ("run: {command: [ls], expect: {exitCode: 256}}", "from 0 to 255"),
-            ("delete: {resource: {kind: Pod, metadata: {name: a}}, refused: null}", "the expected message"),
             ("wait: 5h", "at most 30m"),
         ] {
             let found = problem(&gauntlet_core::yaml::parse("step", action).unwrap()).unwrap_or_default();

@@ -235,9 +235,7 @@ impl Entry for Schedule {
             let kinds = action.objects().iter().filter(|object| !is_custom(object));
             let kinds = kinds.filter_map(|object| object["kind"].as_str());
             names.extend(kinds.map(|kind| ManifestName::Kind(placed(kind, action))));
-            if let Action::Exec(exec) = &action.value {
-                names.extend(exec.pods.0.iter().filter_map(Target::workload).map(|name| workload_name(name, action)));
-            }
+            names.extend(action.targets().iter().filter_map(Target::workload).map(|name| workload_name(name, action)));
         }
         names.extend(self.limits().map(|limits| ManifestName::Endpoint(limits.name.clone())));
         names.retain(|name| !is_placeholder(name));

@@ -281,6 +281,7 @@ mod tests {
             ("faults: [{calls: {from: web, to: web, are: {lossy: 0%}}}]", "from 1% to 100%"),
             ("scale: {workload: web, replicas: 3}", ""),
             ("wait: 1s", "do or check something"),
+            ("run: {command: [ls], expect: {stdout: null}}", "an expectation needs a value"),
             ("asert: {}", "did you mean `assert`"),
             ("assert: {resource: {kind: Pod}}, timeout: 1m", "`timeout` belongs under `assert`"),
             ("faults: [api-outage, {kill: web}]", "no other fault"),

@@ -7,20 +7,25 @@ use crate::experiment::stage::Stage;
 use crate::fault::victims::{self, Victim, is_named};
 use crate::fault::{Target, main_container};
 use crate::schedule::{Exec, ExpectedOutput, Patience};
-use futures::FutureExt;
+use futures::stream::select_all;
+use futures::{FutureExt, StreamExt};
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::host_command::{Ended, HostCommand};
 use gauntlet_cluster::ownership;
 use gauntlet_cluster::ready::pod_problem;
 use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::view::watches;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, Redactor};
+use gauntlet_core::{Error, Redactor, suggest};
 use gauntlet_engine::ScenarioContext;
-use kube::ResourceExt;
+use k8s_openapi::api::core::v1::Secret;
+use kube::runtime::{WatchStreamExt, watcher};
+use kube::{Api, ResourceExt};
 use serde_json::json;
 use std::collections::BTreeSet;
+use std::convert::Infallible;
 use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
@@ -82,6 +87,13 @@ async fn pods(stage: &Stage<'_>, target: &Target) -> Result<Vec<Victim>, String>
 
 async fn exec_in(stage: &Stage<'_>, exec: &Exec, victim: &Victim, within: Duration) -> Result<Ending, Error> {
     let container = exec.container.clone().unwrap_or_else(|| main_container(stage.ctx, victim));
+    let own =
+        victim.pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
+    let own: Vec<&str> = own.map(|container| container.name.as_str()).collect();
+    if !own.contains(&container.as_str()) {
+        let error = Error::input(format!("{} has no container {container}", victim.pod.name_any()));
+        return Err(suggest::sentence(&container, own).into_iter().fold(error, Error::hint));
+    }
     let place =
         ContainerRef { namespace: &victim.workload.namespace, pod: &victim.pod.name_any(), container: &container };
     let words: Vec<&str> = exec.command.iter().map(String::as_str).collect();
@@ -122,7 +134,28 @@ pub(super) async fn run(
         }
         Ok(judge(expected, &output, &ctx.redactor))
     };
-    repeat(patience, || attempt().boxed()).await
+    tokio::select! {
+        biased;
+        never = learn_new_secrets(ctx) => match never {},
+        ending = repeat(patience, || attempt().boxed()) => ending,
+    }
+}
+
+/// A script may create a Secret in any namespace, print it, and delete it before it ends. On a cluster that has other
+/// users, only the namespaces of the deployment are watched.
+async fn learn_new_secrets(ctx: &ScenarioContext) -> Infallible {
+    let client = || ctx.access().client.clone();
+    let apis: Vec<Api<Secret>> = match ctx.access().is_shared {
+        true => namespaces(ctx).iter().map(|namespace| Api::namespaced(client(), namespace)).collect(),
+        false => vec![Api::all(client())],
+    };
+    let watch = |api| watcher(api, watches()).default_backoff().touched_objects().boxed();
+    let mut secrets = select_all(apis.into_iter().map(watch));
+    while let Some(secret) = secrets.next().await {
+        // A watch that fails is repeated, and the Secrets are listed once more before an output is written.
+        ctx.redactor.learn(secret.map(|secret| json!(secret)).iter());
+    }
+    std::future::pending().await
 }
 
 fn namespaces(ctx: &ScenarioContext) -> BTreeSet<String> {
