@@ -125,7 +125,10 @@ impl Run<'_, '_> {
             steady = steady.when(Situation::described("waiting-step", place.clone(), place));
         }
         let has_passed = actions::take(stage, action, &steady, self.steady_within()).await?;
-        Ok(has_passed && (!matches!(action.value, Action::AwaitSteady) || stage.fleet.has_recovered().await?))
+        if has_passed && matches!(action.value, Action::AwaitSteady) {
+            return Ok(actions::located(stage, action, stage.fleet.has_recovered().await?));
+        }
+        Ok(has_passed)
     }
 
     async fn take_in_order(&mut self, mut queue: VecDeque<Pending>) -> Result<bool, Error> {

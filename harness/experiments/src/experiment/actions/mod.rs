@@ -50,13 +50,6 @@ pub(super) async fn take(
     let ctx = stage.ctx;
     let patience = action.patience();
     let description = description(action);
-    // The result of a wait is about pods, and does not say which step has waited.
-    let located = |has_passed: bool| {
-        if !has_passed {
-            ctx.remark(WaitFailed { file: stage.file.clone(), line: action.line });
-        }
-        has_passed
-    };
     let attempt = match &action.value {
         Action::Wait(time) => return Ok(tokio::time::sleep(time.0).map(|()| true).await),
         Action::AwaitReady { workload: name, within } => {
@@ -64,14 +57,14 @@ pub(super) async fn take(
             let unmet = |snapshot: &Snapshot| Vec::from_iter(lacking(&workload, snapshot));
             let check = steady.named(PODS_READY).about(Subject::workload(name.as_str()));
             let what = format!("pods of {} to be ready", name.value);
-            return Ok(located(ctx.check_until(check, &what, within.0, unmet).await));
+            return Ok(located(stage, action, ctx.check_until(check, &what, within.0, unmet).await));
         }
         Action::AwaitSteady => {
             let is_steady = ctx.check_rollout(steady, steady_within).await;
             if is_steady {
                 stage.fleet.await_services(SERVED).await?;
             }
-            return Ok(located(is_steady));
+            return Ok(located(stage, action, is_steady));
         }
         Action::Apply(change) | Action::Patch(change) | Action::Delete(change) => {
             changes::change(stage, action, change).boxed()
@@ -87,6 +80,14 @@ pub(super) async fn take(
     let failure = |why| ActionFailed { file: stage.file.clone(), line: action.line, why }.into();
     let check = steady.named(STEP_PASSES).about(Subject::entry(&description));
     Ok(ctx.check_step(&check, ending.map_err(failure)))
+}
+
+/// The results of a wait are about pods and clients, so a remark says which step has failed.
+pub(super) fn located(stage: &Stage<'_>, action: &Located<Action>, has_passed: bool) -> bool {
+    if !has_passed {
+        stage.ctx.remark(WaitFailed { file: stage.file.clone(), line: action.line });
+    }
+    has_passed
 }
 
 /// As in `assert Deployment web`.
