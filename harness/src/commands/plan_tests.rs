@@ -130,7 +130,6 @@ impl Sample {
         if let Some(it) = Manifests::new(&manifests).workloads.iter().find(|it| it.initial_replicas() > 0) {
             let entry = json!({"name": it.name, "kind": it.kind, "namespace": it.namespace, "labels": it.labels()});
             all.push(json!({"workloads": [entry]}));
-            all.push(json!({"experiments": [{"name": "kill", "steps": [{"faults": [{"kill": it.name}]}]}]}));
         }
         if let Some(endpoint) = endpoints(&self.objects).iter().find(|it| !it.is_outside()) {
             let url = format!("http://{}/{{value}}", endpoint.url.split('/').nth(2).unwrap());
