@@ -233,22 +233,32 @@ pub fn is_headless(service: &Manifest) -> bool {
     service.object["spec"]["clusterIP"] == "None"
 }
 
-/// Leaves out the headless Services that no request names, and that probably serve no client: those whose pods have
-/// another Service or are those of a store, and those whose port no container declares.
+/// Leaves out the headless Services that no request names, and that probably only let pods find each other.
+///
+/// A headless Service stays if its pods are not those of a store, have no Service with a cluster IP, and declare its
+/// port. A further one for the same pods must also lead to another port, and only to ready pods.
 pub fn without_peer_discovery(
     mut endpoints: Vec<Endpoint>,
     objects: &[Value],
     is_of_store: impl Fn(&Endpoint) -> bool,
 ) -> Vec<Endpoint> {
     let declared = headless(objects);
-    let mut asked = BTreeSet::new();
+    let manifests = Manifest::rendered(objects);
+    let manifests = Manifests::new(&manifests);
+    let mut earlier: Vec<Endpoint> = Vec::new();
     endpoints.retain(|endpoint| {
-        let is_first = asked.insert((endpoint.namespace.clone(), endpoint.labels.clone()));
+        let service = manifests.find("Service", &endpoint.namespace, &endpoint.service);
+        let has_unready_pods = service.is_some_and(|own| own.object["spec"]["publishNotReadyAddresses"] == true);
+        let is_another_way = earlier
+            .iter()
+            .filter(|other| other.namespace == endpoint.namespace && other.labels == endpoint.labels)
+            .all(|other| other.is_headless && other.port() != endpoint.port() && !has_unready_pods);
+        earlier.push(endpoint.clone());
         let is_declared = declared.iter().any(|members| {
             (&members.namespace, &members.service) == (&endpoint.namespace, &endpoint.service)
                 && members.port.as_u64() == endpoint.port()
         });
-        !endpoint.is_headless || endpoint.is_from_contract || (is_first && is_declared && !is_of_store(endpoint))
+        !endpoint.is_headless || endpoint.is_from_contract || (is_another_way && is_declared && !is_of_store(endpoint))
     });
     endpoints
 }
@@ -450,6 +460,23 @@ spec:
             all.iter_mut().for_each(|endpoint| endpoint.is_from_contract = is_named);
             let asked = without_peer_discovery(all, &objects, |_| is_store);
             assert_eq!(asked.iter().any(|endpoint| endpoint.is_headless), expected, "{is_store} {is_named}");
+        }
+    }
+
+    #[test]
+    fn a_second_headless_service_is_asked_if_it_leads_to_another_port_of_ready_pods() {
+        let alone = SHOP.replace("spec: {selector: {app: db}, ports", "spec: {selector: {app: none}, ports");
+        let alone = alone.replace("{containerPort: 5432}", "{containerPort: 5432}, {containerPort: 22}");
+        for (spec, expected) in [
+            ("ports: [{port: 22}]", true),
+            ("ports: [{port: 5432}]", false),
+            ("ports: [{port: 22}], publishNotReadyAddresses: true", false),
+        ] {
+            let head = "apiVersion: v1, kind: Service, metadata: {name: second, namespace: shop}";
+            let text = format!("{alone}---\n{{{head}, spec: {{clusterIP: None, selector: {{app: db}}, {spec}}}}}");
+            let objects: Vec<Value> = crate::yaml::parse_all("m", &text).unwrap();
+            let asked = without_peer_discovery(endpoints(&objects), &objects, |_| false);
+            assert_eq!(asked.iter().any(|endpoint| endpoint.name == "second"), expected, "{spec}");
         }
     }
 
