@@ -10,7 +10,7 @@ use crate::findings;
 use crate::timeline::typical_failure;
 use crate::words::milliseconds;
 use gauntlet_histories::checkers::Shortfall;
-use gauntlet_histories::history::{Attempt, History, OperationGroup};
+use gauntlet_histories::history::{Attempt, History, OperationGroup, Reply};
 use serde::{Deserialize, Serialize};
 
 findings! {
@@ -22,6 +22,9 @@ findings! {
              every {intended}"
         )
     };
+    OnlyUnavailable { endpoint: String } = "only-unavailable" => format!(
+        "{endpoint} answers every request with 503 Service Unavailable, although there is no fault"
+    );
 }
 
 /// Ten requests a second per worker, two workers per Service: enough to detect a 1% failure rate.
@@ -64,11 +67,16 @@ impl Answers {
 
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let check = &self.check;
+        let requests = self.last_requests(history);
         if self.is_answered(history) {
+            // Nothing says that this path must work, but neither has the Service been seen to serve.
+            if requests.iter().all(|attempt| attempt.reply == Some(Reply::HttpProbe { status: 503 })) {
+                let finding = Finding::from(OnlyUnavailable { endpoint: self.endpoint.clone() });
+                return check.unknown(finding.hint("name a URL that must work: --get URL"));
+            }
             let (outcome, finding) = self.closed.clone().unwrap_or((Outcome::Held, AsExpected.into()));
             return check.with_outcome(outcome, finding);
         }
-        let requests = self.last_requests(history);
         let failed = failures(&requests);
         let of = requests.len() as u64;
         if let Some(slowness) = why_late(requests.clone(), self.requests_per_second) {
