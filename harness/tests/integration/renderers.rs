@@ -53,6 +53,16 @@ fn a_chart_sees_the_chosen_version_and_only_its_apis() {
     ends(&place, "run shop --list --kubernetes 1.31", 2, "31 false false");
 }
 
+fn a_chart_sees_the_kinds_of_its_own_crds() {
+    let place = with_template(r#"{{ fail (cat "served:" (.Capabilities.APIVersions.Has "a.example/v1/Cart")) }}"#);
+    ends(&place, "lint shop --rules-only", 2, "served: false");
+    let definition = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, \
+        metadata: {name: carts.a.example}, \
+        spec: {group: a.example, names: {kind: Cart, plural: carts}, versions: [{name: v1, served: true}]}}";
+    place.write("shop/crds/cart.yaml", definition);
+    ends(&place, "lint shop --rules-only", 2, "served: true");
+}
+
 /// The run renders the chart without a cluster, and Helm then installs it on one.
 /// The recorded list has neither the API of metrics nor the kinds of subresources.
 fn a_chart_sees_the_same_built_in_kinds_with_and_without_a_cluster() {
@@ -122,6 +132,7 @@ pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         a_chart_sees_its_release_name_and_the_given_apis,
         a_chart_sees_the_chosen_version_and_only_its_apis,
+        a_chart_sees_the_kinds_of_its_own_crds,
         #[slow]
         a_chart_sees_the_same_built_in_kinds_with_and_without_a_cluster,
         #[slow]
