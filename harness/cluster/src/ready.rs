@@ -2,6 +2,7 @@
 
 use crate::view::Snapshot;
 use gauntlet_core::contract;
+use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::{bare_pods, selector};
 use k8s_openapi::api::batch::v1::{Job, JobCondition};
 use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, ContainerStatus, Pod};
@@ -137,6 +138,13 @@ pub fn is_ready(pod: &Pod) -> bool {
     let conditions = pod.status.as_ref().and_then(|status| status.conditions.as_ref());
     pod.metadata.deletion_timestamp.is_none()
         && conditions.is_some_and(|list| list.iter().any(|c| c.type_ == "Ready" && c.status == "True"))
+}
+
+/// Whether the Service of an endpoint selects a role, such as the leader's, that no ready pod has.
+pub fn lacks_role(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
+    let near = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&endpoint.namespace));
+    let mut own = near.filter(|pod| is_ready(pod) && selector::carries(pod.labels(), &endpoint.labels));
+    !endpoint.role.is_empty() && !own.any(|pod| selector::carries(pod.labels(), &endpoint.role))
 }
 
 /// Whether the pod has succeeded or failed.

@@ -7,7 +7,7 @@ use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::chart::command::Ended;
 use gauntlet_cluster::chart::{Package, hooks};
 use gauntlet_cluster::images::{has_stand_in, listens_on};
-use gauntlet_cluster::ready::is_ready;
+use gauntlet_cluster::ready::lacks_role;
 use gauntlet_cluster::startup::{Search, WorkloadRef, workloads};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{Provider, jobs, tokens};
@@ -17,13 +17,11 @@ use gauntlet_core::contract::{Deployment, objective};
 use gauntlet_core::manifests::custom;
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
 use gauntlet_core::manifests::entrance;
-use gauntlet_core::manifests::selector::carries;
 use gauntlet_core::manifests::sync;
 use gauntlet_core::manifests::undeclared::{UndeclaredPort, undeclared_ports};
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::supply::Supplies;
-use kube::ResourceExt;
 use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -272,12 +270,7 @@ fn endpoints(system: &System, objects: &[Value]) -> Arc<[Endpoint]> {
 
 /// Leaves out the endpoints of roles that no ready pod has, such as a standby's if there is only one replica.
 pub(crate) fn with_pods(endpoints: &[Endpoint], snapshot: &Snapshot) -> Arc<[Endpoint]> {
-    let has_pod = |endpoint: &&Endpoint| {
-        let near = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&endpoint.namespace));
-        let mut own = near.filter(|pod| is_ready(pod) && carries(pod.labels(), &endpoint.labels));
-        endpoint.role.is_empty() || own.any(|pod| carries(pod.labels(), &endpoint.role))
-    };
-    endpoints.iter().filter(has_pod).cloned().collect()
+    endpoints.iter().filter(|endpoint| !lacks_role(endpoint, snapshot)).cloned().collect()
 }
 
 /// These workloads, of which all Jobs but the `awaited` ones count as up while they run.

@@ -3,6 +3,7 @@
 
 mod calls;
 mod conformance;
+mod empty_services;
 mod limits;
 mod manifests;
 mod ports;

@@ -4,6 +4,7 @@
 //! Where the deployment does not even come up, this scenario is the first to run and has the reasons among its results.
 
 use super::calls;
+use super::empty_services;
 use super::limits;
 use super::manifests::{InManifests, MANIFESTS_CONSISTENT};
 use super::ports::{self, REQUESTS_PER_SECOND};
@@ -187,6 +188,7 @@ impl Ready {
             }
         }
         if !is_cut_short {
+            empty_services::check(ctx);
             confirm_start(ctx);
             ctx.confirm_unremarkable();
         }

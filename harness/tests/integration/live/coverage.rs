@@ -70,6 +70,28 @@ fn the_table_tells_verified_data_from_files_and_gaps() {
     assert_ends(&manifests.concat(), "--only pod.kill --accept coverage.complete=later", 0, &says);
 }
 
+fn a_service_that_only_answers_503_has_not_been_seen_to_serve() {
+    live_test::require_root();
+    let answer = r"HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+    let script = format!(r#"exec nc -ll -p 8080 -e sh -c "read -r line; printf '{answer}'; cat >/dev/null""#);
+    let manifests = server("web", "busybox:1.36", 8080, &script);
+    assert_ends(&manifests, "--smoke", 3, &["web answers every request with 503", "--get URL"]);
+}
+
+fn a_service_whose_run_time_label_never_appears_is_a_warning() {
+    live_test::require_root();
+    let leader = "---
+{apiVersion: v1, kind: Service, metadata: {name: leader},
+  spec: {selector: {app: web, leads: 'true'}, ports: [{port: 80}]}}
+---
+{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: web},
+  roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: edit},
+  subjects: [{kind: ServiceAccount, name: default}]}";
+    let manifests = server("web", "busybox:1.36", 80, "exec httpd -f -p 80") + leader;
+    let says = ["Service leader has no endpoints, because no ready pod has the label leads=true"];
+    assert_ends(&manifests, "--smoke", 0, &says);
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         a_scenario_that_is_named_in_full_has_to_run,
@@ -77,5 +99,9 @@ pub fn tests() -> Vec<live_test::Test> {
         a_store_that_cannot_be_tested_makes_its_scenarios_inconclusive,
         #[slow]
         the_table_tells_verified_data_from_files_and_gaps,
+        #[slow]
+        a_service_that_only_answers_503_has_not_been_seen_to_serve,
+        #[slow]
+        a_service_whose_run_time_label_never_appears_is_a_warning,
     ]
 }

@@ -1,0 +1,30 @@
+//! Services that select a label that pods get only at run time, such as the leader's, when no pod has got that label.
+
+use gauntlet_cluster::ready::lacks_role;
+use gauntlet_core::checks::kinds::SERVICE_ANSWERS;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::{Situation, Subject, expectation, findings};
+use gauntlet_engine::InspectionContext;
+
+findings! {
+    NoPodWithLabels { service: String, labels: Vec<String> } = "no-pod-with-labels"
+        => format!("Service {service} has no endpoints, because no ready pod has the label {}", labels.join(" and "))
+        => "{finding}";
+}
+
+/// Warns of each such Service. It is not a failure, since the Service of standbys is empty with a single replica.
+pub(super) fn check(ctx: &InspectionContext) {
+    let snapshot = ctx.view().snapshot();
+    let manifests = Manifest::rendered(ctx.deployed_objects());
+    for endpoint in ctx.deployed_release().endpoints.iter().filter(|endpoint| lacks_role(endpoint, &snapshot)) {
+        // Lint has already reported a Service whose label nothing can set.
+        let unchecked = gauntlet_lint::check(&manifests, &[], gauntlet_stores::stores::needs).unchecked;
+        let mut objects = unchecked.iter().map(|finding| (finding.manifest.kind(), finding.manifest.name()));
+        if objects.any(|object| object == ("Service", endpoint.service.as_str())) {
+            let labels = endpoint.role.iter().map(|(key, value)| format!("{key}={value}")).collect();
+            let check = ctx.check(SERVICE_ANSWERS, expectation::ANSWERS.id).when(Situation::NoFault);
+            let finding = NoPodWithLabels { service: endpoint.service.clone(), labels };
+            ctx.record(check.about(Subject::client(&endpoint.name)).warning(finding));
+        }
+    }
+}
