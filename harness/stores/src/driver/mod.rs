@@ -2,7 +2,7 @@
 //!
 //! - [`members`]: the pods of a store
 //! - [`client`]: how a client connects; [`login`]: where its logins are found
-//! - [`recognition`]: how its servers are found in manifests
+//! - [`recognition`]: how its servers are found in manifests; [`proxies`]: how its proxies are
 //! - [`stated`]: the settings that manifests state for a server
 //! - [`survey`]: what running servers say of themselves; [`addresses`]: the pods that they mean
 //! - [`test_data`]: the test dataset of backups
@@ -17,6 +17,7 @@ pub mod client;
 pub mod login;
 pub mod members;
 pub mod placement;
+pub mod proxies;
 pub mod recognition;
 pub mod replicated;
 pub mod restore;
@@ -81,6 +82,12 @@ pub trait Driver: Any + Send + Sync {
     /// and refuses others.
     fn follows_addresses(&self) -> bool {
         false
+    }
+
+    /// The proxies that forward only its protocol, by the names of their images. Their configuration is often in a
+    /// Secret, so it does not have to name the store.
+    fn proxy_programs(&self) -> &'static [&'static str] {
+        &[]
     }
 
     /// How the servers of an inferred store are asked what they are.

@@ -8,15 +8,14 @@ use super::candidates::{STARTS_WITHIN, is_same_protocol};
 use super::described;
 use crate::clients::tool::ToolPod;
 use crate::clients::{Client, admission, inferred};
+use crate::driver::proxies::suggested;
 use crate::driver::survey::{Role, Server};
 use crate::driver::{self, addresses};
 use gauntlet_core::checks::kinds::SERVICE_ANSWERS;
 use gauntlet_core::contract::store::{Proxy, Store};
-use gauntlet_core::manifests::endpoint::is_headless;
 use gauntlet_core::manifests::settings::Settings;
-use gauntlet_core::manifests::stores::program;
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, is_tcp, list, target_port};
+use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::{Check, CheckResult, Error, Situation, Subject, expectation, findings};
 use gauntlet_engine::InspectionContext;
 use k8s_openapi::api::core::v1::Service;
@@ -40,20 +39,6 @@ const CLOSED: [&str; 4] = ["broken pipe", "connection reset", "connection refuse
 
 /// Settings with which a proxy may also close the connections of a client that lacks TLS or the right address.
 const CHOOSY: [&str; 4] = ["ssl", "tls", "reject", "rbac"];
-
-/// Programs that forward any protocol. Their configuration has to name the store.
-const GENERAL_PROXIES: [&str; 2] = ["haproxy", "envoy"];
-
-/// Programs that forward one protocol, with that protocol. Their configuration is often in a Secret.
-const STORE_PROXIES: [(&str, &str); 7] = [
-    ("pgbouncer", "postgres"),
-    ("pgpool", "postgres"),
-    ("pgcat", "postgres"),
-    ("odyssey", "postgres"),
-    ("proxysql", "mysql"),
-    ("maxscale", "mysql"),
-    ("mysql-router", "mysql"),
-];
 
 /// A proxy that chooses among two servers at random is seen to reach both, except in 0.2 % of the runs.
 const CONNECTIONS: usize = 10;
@@ -99,9 +84,10 @@ pub(super) async fn find(
         for Server { store, pod, .. } in &primaries {
             let selecting = services.iter().filter(|service| addresses::selects(service, pod));
             let hosts: Vec<String> = selecting.map(ResourceExt::name_any).collect();
-            let protocol = driver::for_store(store).protocol();
-            let ports = suggested(&manifests, workload, protocol, store.port.value, &hosts);
-            if !ports.is_empty() && workload.initial_replicas() > 0 && asked.insert(protocol) {
+            let driver = driver::for_store(store);
+            let found = suggested(&manifests, workload, driver.proxy_programs(), store.port.value, &hosts);
+            let ports: Vec<Proxy> = found.into_iter().map(|suggestion| suggestion.proxy).collect();
+            if !ports.is_empty() && workload.initial_replicas() > 0 && asked.insert(driver.protocol()) {
                 admission::admit(ctx, &[], vec![inferred::target(&manifests, workload, store.port.value)]).await?;
                 match ask(ctx, store, &primaries, &ports).await? {
                     Ok(ports) => reached.extend(ports),
@@ -133,38 +119,6 @@ fn unreached(check: &Check, store: &Store, workload: &str, settings: &str, answe
         true => check.broken(ProxyCloses { workload, store, answer }),
         false => check.warning(ProxyRefuses { workload, store, answer }),
     }
-}
-
-/// The ports at which a workload may be a proxy of a store, which has this protocol, port and names of Services.
-fn suggested<'a>(
-    manifests: &Manifests<'a>,
-    workload: &Workload<'a>,
-    protocol: &str,
-    store_port: u16,
-    hosts: &[String],
-) -> Vec<Proxy> {
-    let runs = |name: &str| workload.containers().any(|container| program(container).contains(name));
-    let is_store_proxy = STORE_PROXIES.iter().any(|(name, spoken)| *spoken == protocol && runs(name));
-    let is_separator = |letter: char| !letter.is_ascii_alphanumeric() && letter != '-';
-    let settings = Settings::from_workload(manifests, workload);
-    let names_store = settings.text.split(is_separator).any(|word| hosts.iter().any(|host| host == word));
-    let is_proxy = is_store_proxy || (names_store && GENERAL_PROXIES.into_iter().any(runs));
-    let mut proxies = Vec::new();
-    for service in manifests.services(workload) {
-        for port in list(&service.object["spec"], "ports").filter(|port| is_tcp(port)) {
-            let target = workload.port(target_port(port));
-            let number = if is_headless(service) { target.map(u64::from) } else { port["port"].as_u64() };
-            let has_port_of_store = number == Some(store_port.into()) || target == Some(store_port);
-            let Some(number) = number.filter(|_| is_proxy || (names_store && has_port_of_store)) else { continue };
-            proxies.push(Proxy {
-                client: format!("via-{}", service.name()),
-                workload: workload.name.to_owned(),
-                service: service.name().to_owned(),
-                endpoint: format!("{}.{}.svc:{number}", service.name(), service.namespace()),
-            });
-        }
-    }
-    proxies
 }
 
 /// Those ports of one workload at which only these primaries answer, with the credentials of `store`.
@@ -229,23 +183,6 @@ async fn ids_at(tool: &ToolPod<'_>, store: &Store, address: &str) -> Result<BTre
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
-
-    /// The suggested endpoints of a workload with this image, argument and port, beside a PostgreSQL named `db`.
-    fn endpoints(image: &str, argument: &str, port: u16) -> Vec<String> {
-        let labels = json!({"app": "front"});
-        let container = json!({"name": "front", "image": image, "args": [argument]});
-        let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [container]}});
-        let objects = Manifest::rendered(&[
-            json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "front"},
-                "spec": {"selector": {"matchLabels": labels}, "template": template}}),
-            json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "front"},
-                "spec": {"selector": labels, "ports": [{"port": port}]}}),
-        ]);
-        let manifests = Manifests::new(&objects);
-        let found = suggested(&manifests, &manifests.workloads[0], "postgres", 5432, &["db".to_owned()]);
-        found.into_iter().map(|proxy| proxy.endpoint).collect()
-    }
 
     #[test]
     fn a_proxy_without_a_server_fails_unless_it_may_serve_other_clients() {
@@ -259,22 +196,6 @@ mod tests {
             let check = Check::new("a", SERVICE_ANSWERS, "p");
             let result = unreached(&check, &store, "front", settings, &[answer.to_owned()]);
             assert_eq!(result.is_broken(), fails, "{settings}: {answer}");
-        }
-    }
-
-    #[test]
-    fn a_proxy_is_suggested_by_its_program_or_port_and_an_application_is_not() {
-        for (image, argument, port, is_suggested) in [
-            ("haproxytech/haproxy-alpine:3", "db-0.db:5432", 5000, true),
-            ("haproxy:3", "web:80", 80, false),
-            ("edoburu/pgbouncer", "/etc/secret.ini", 6432, true),
-            ("proxysql/proxysql", "/etc/secret.cnf", 6033, false),
-            ("alpine/socat", "TCP:db:5432", 5432, true),
-            ("alpine/socat", "TCP:elsewhere:5432", 5432, false),
-            ("shop/web", "postgres://db:5432/shop", 80, false),
-        ] {
-            let expected = Vec::from_iter(is_suggested.then(|| format!("front.default.svc:{port}")));
-            assert_eq!(endpoints(image, argument, port), expected, "{image} {argument}");
         }
     }
 }

@@ -82,6 +82,10 @@ impl Driver for Mysql {
         self
     }
 
+    fn proxy_programs(&self) -> &'static [&'static str] {
+        &["proxysql", "maxscale", "mysql-router"]
+    }
+
     fn survey(&self) -> &dyn Survey {
         self
     }

@@ -32,6 +32,9 @@ use gauntlet_core::manifests::container::Container;
 use serde::Deserialize;
 use serde_json::json;
 
+/// Connection poolers. They have the port and the variables of a server, and are none.
+const POOLERS: &[&str] = &["pgbouncer", "pgpool", "pgcat", "odyssey"];
+
 /// A PostgreSQL database.
 #[derive(Debug, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -87,6 +90,10 @@ impl Driver for Postgres {
 
     fn login(&self) -> &dyn LoginRules {
         self
+    }
+
+    fn proxy_programs(&self) -> &'static [&'static str] {
+        POOLERS
     }
 
     fn survey(&self) -> &dyn Survey {

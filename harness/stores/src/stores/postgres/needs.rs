@@ -1,13 +1,14 @@
 //! What a server of PostgreSQL needs from its manifests.
 
-use super::patroni;
 use super::recognition::SIGNS;
+use super::{POOLERS, patroni};
+use crate::driver::proxies::runs_any;
 use crate::driver::stated::{Stated, usual_folder};
 use gauntlet_core::manifests::container::Container;
 use gauntlet_lint::{Needs, Siblings};
 
 pub fn needs(server: &Container<'_>) -> Option<Needs> {
-    let port = SIGNS.served_port(server).filter(|_| !patroni::is_pooler(server.spec))?;
+    let port = SIGNS.served_port(server).filter(|_| !runs_any(server.spec, POOLERS))?;
     let stated = Stated::from_server(server);
     let replicates = patroni::elects_primary(server.workload, server.spec)
         || (stated.has("pg_basebackup|primary_conninfo") && stated.names_first_pod(server));

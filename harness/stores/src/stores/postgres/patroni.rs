@@ -1,6 +1,7 @@
 //! Patroni-managed PostgreSQL clusters: finds the address at which clients reach the current primary.
 
-use gauntlet_core::manifests::settings::Settings;
+use super::POOLERS;
+use crate::driver::proxies::suggested;
 use gauntlet_core::manifests::stores::program;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, list, target_port};
@@ -21,30 +22,18 @@ pub fn elects_primary(workload: &Workload<'_>, container: &Value) -> bool {
     workload.replicas() > 1 && (name == "patroni" || name.starts_with("spilo") || is_called())
 }
 
-/// The `host:port` that leads to the primary: a PgBouncer in front of it, if one serves the servers' port, or else a
+/// The `host:port` that leads to the primary: a pooler in front of it, if one serves the servers' port, or else a
 /// Service. `None` if neither can be determined from the manifests.
 pub fn endpoint(manifests: &Manifests<'_>, workload: &Workload<'_>, container: &Value, port: u16) -> Option<String> {
     let mut services = manifests.by_kind("Service").filter(|service| service.namespace() == workload.namespace);
     let primary = services.find(|service| is_of_primary(service, workload, container))?;
-    let poolers = manifests.workloads.iter().filter(|other| {
-        other.containers().any(is_pooler)
-            && other.namespace == workload.namespace
-            && names(manifests, other, primary.name())
-    });
-    let of_poolers = poolers.flat_map(|pooler| manifests.services(pooler).collect::<Vec<&Manifest>>());
-    let mut candidates = of_poolers.chain([primary]);
-    let found = candidates.find(|service| list(&service.object["spec"], "ports").any(|it| it["port"] == port))?;
-    Some(format!("{}.{}.svc:{port}", found.name(), found.namespace()))
-}
-
-pub fn is_pooler(container: &Value) -> bool {
-    program(container) == "pgbouncer"
-}
-
-/// Whether a workload's settings mention this host.
-fn names(manifests: &Manifests<'_>, workload: &Workload<'_>, host: &str) -> bool {
-    let is_part = |c: char| !c.is_ascii_alphanumeric() && c != '-';
-    Settings::from_workload(manifests, workload).text.split(is_part).any(|word| word == host)
+    let hosts = [primary.name().to_owned()];
+    let near = manifests.workloads.iter().filter(|other| other.namespace == workload.namespace);
+    let mut suggestions = near.flat_map(|other| suggested(manifests, other, POOLERS, port, &hosts));
+    let pooler = suggestions.find(|suggestion| suggestion.is_certain && suggestion.port == u64::from(port));
+    let has_port = list(&primary.object["spec"], "ports").any(|entry| entry["port"] == port);
+    let direct = has_port.then(|| format!("{}.{}.svc:{port}", primary.name(), primary.namespace()));
+    pooler.map(|suggestion| suggestion.proxy.endpoint).or(direct)
 }
 
 fn is_of_primary(service: &Manifest, workload: &Workload<'_>, container: &Value) -> bool {

@@ -1,6 +1,7 @@
 //! Recognises PostgreSQL in manifests, and finds its login.
 
-use super::patroni;
+use super::{POOLERS, patroni};
+use crate::driver::proxies::runs_any;
 use crate::driver::recognition::{self, ServerSignature, UNKNOWN_PRIMARY, no_password, setting};
 use gauntlet_core::contract::candidate::{Candidate, Redundancy};
 use gauntlet_core::manifests::container::{ConfigValue, Container};
@@ -23,7 +24,7 @@ const DATABASES: &[&str] = &["POSTGRES_DB", "POSTGRES_DATABASE", "POSTGRESQL_DAT
 
 pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     let Container { manifests, workload, spec } = *server;
-    let mut candidate = SIGNS.candidate(server).filter(|_| !patroni::is_pooler(spec))?;
+    let mut candidate = SIGNS.candidate(server).filter(|_| !runs_any(spec, POOLERS))?;
     let user = setting(server, USERS, &mut candidate).unwrap_or_else(|| "postgres".to_owned());
     let database = setting(server, DATABASES, &mut candidate).unwrap_or_else(|| user.clone());
     candidate.kind = json!({"postgres": {"database": database, "user": user}});
