@@ -6,6 +6,7 @@
 //! `inventory` lists the application's own data.
 //! `seed` and `contents` are `fill` and `dump` for a backup of which nothing says what it holds.
 
+mod closed;
 pub mod etcd;
 pub mod login;
 pub mod mysql;

@@ -16,6 +16,8 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 /// What the agent's `describe` prints.
 #[derive(Deserialize)]
 struct Described {
+    /// The error of a connection that ended without an answer. There is nothing else then.
+    closed: Option<String>,
     #[serde(default)]
     is_replica: bool,
     #[serde(default)]
@@ -26,6 +28,19 @@ struct Described {
     facts: Value,
 }
 
+/// Why no server has described itself.
+pub(super) struct NoAnswer {
+    /// Whether the connection was refused or closed, without an error in the store's protocol.
+    pub is_closed: bool,
+    pub message: String,
+}
+
+impl From<String> for NoAnswer {
+    fn from(message: String) -> Self {
+        Self { is_closed: false, message }
+    }
+}
+
 /// The answer of the server in this pod. It is asked by a name if it has one, which its certificate may cover.
 pub(super) async fn by_agent(members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
     let store = members.store;
@@ -34,7 +49,8 @@ pub(super) async fn by_agent(members: Members<'_>, pod: &Pod) -> Result<Answer, 
     let address = named.map(|it| it.value.clone()).or_else(|| addresses::by_ip(pod, store.port.value));
     let address = address.ok_or("it has no address")?;
     let tool = ToolPod::client(members.ctx, &Client::Store(store)).await.map_err(|error| error.message)?;
-    let Described { is_replica, is_manager, peers, facts } = describe(&tool, store, &address).await?;
+    let Described { is_replica, is_manager, peers, facts, .. } =
+        describe(&tool, store, &address).await.map_err(|failure| failure.message)?;
     let role = match (is_manager, is_replica) {
         (true, _) => Role::Manager,
         (_, true) => Role::Replica,
@@ -44,13 +60,18 @@ pub(super) async fn by_agent(members: Members<'_>, pod: &Pod) -> Result<Answer, 
 }
 
 /// What tells the server that answers at this address from all others. `None` if its protocol has no such thing.
-pub(super) async fn server_id(tool: &ToolPod<'_>, store: &Store, address: &str) -> Result<Option<String>, String> {
+pub(super) async fn server_id(tool: &ToolPod<'_>, store: &Store, address: &str) -> Result<Option<String>, NoAnswer> {
     let described = describe(tool, store, address).await?;
     Ok(described.facts["server_id"].as_str().map(str::to_owned))
 }
 
-async fn describe(tool: &ToolPod<'_>, store: &Store, address: &str) -> Result<Described, String> {
+async fn describe(tool: &ToolPod<'_>, store: &Store, address: &str) -> Result<Described, NoAnswer> {
     let words = ["store", driver::for_store(store).protocol(), "describe", address];
     let printed = tool.exec_read_only(&words, ANSWERS_WITHIN).await?;
-    serde_json::from_str(&printed).map_err(|error| format!("cannot read its answer: {error}"))
+    let described: Described =
+        serde_json::from_str(&printed).map_err(|error| format!("cannot read its answer: {error}"))?;
+    match described.closed {
+        Some(message) => Err(NoAnswer { is_closed: true, message }),
+        None => Ok(described),
+    }
 }

@@ -5,7 +5,7 @@
 
 use super::access::causes;
 use super::candidates::{STARTS_WITHIN, is_same_protocol};
-use super::described;
+use super::described::{self, NoAnswer};
 use crate::clients::tool::ToolPod;
 use crate::clients::{Client, admission, inferred};
 use crate::driver::proxies::suggested;
@@ -33,9 +33,6 @@ findings! {
         => format!("{endpoint} leads to a primary and to other servers in turn, so it is only safe for reads")
         => "{finding}";
 }
-
-/// What clients report if a proxy has no server for them.
-const CLOSED: [&str; 4] = ["broken pipe", "connection reset", "connection refused", "connection closed"];
 
 /// Settings with which a proxy may also close the connections of a client that lacks TLS or the right address.
 const CHOOSY: [&str; 4] = ["ssl", "tls", "reject", "rbac"];
@@ -108,13 +105,12 @@ fn check(ctx: &InspectionContext, proxy: &Proxy) -> Check {
 
 /// The result for a proxy whose ports all gave these `answers` in place of a server's. It is only a warning if the
 /// proxy may serve other clients, since a connection pooler can have users and databases of its own.
-fn unreached(check: &Check, store: &Store, workload: &str, settings: &str, answers: &[String]) -> CheckResult {
-    let has_any = |text: &str, words: [&str; 4]| words.iter().any(|word| text.to_lowercase().contains(word));
-    let is_certain =
-        answers.iter().all(|answer| has_any(answer, CLOSED)) && !settings.is_empty() && !has_any(settings, CHOOSY);
+fn unreached(check: &Check, store: &Store, workload: &str, settings: &str, answers: &[NoAnswer]) -> CheckResult {
+    let is_choosy = CHOOSY.iter().any(|word| settings.to_lowercase().contains(word));
+    let is_certain = answers.iter().all(|answer| answer.is_closed) && !settings.is_empty() && !is_choosy;
     let workload = workload.to_owned();
     let store = store.name.value.clone();
-    let answer = answers.join("; ");
+    let answer = answers.iter().map(|answer| causes(&answer.message)).collect::<Vec<_>>().join("; ");
     match is_certain {
         true => check.broken(ProxyCloses { workload, store, answer }),
         false => check.warning(ProxyRefuses { workload, store, answer }),
@@ -128,7 +124,7 @@ async fn ask(
     store: &Store,
     primaries: &[&Server],
     ports: &[Proxy],
-) -> Result<Result<Vec<Reached>, Vec<String>>, Error> {
+) -> Result<Result<Vec<Reached>, Vec<NoAnswer>>, Error> {
     let tool = ToolPod::client(ctx, &Client::Store(store)).await?;
     let mut pods_by_id = BTreeMap::new();
     for server in primaries.iter().filter(|server| is_same_protocol(&server.store, store)) {
@@ -148,7 +144,7 @@ async fn ask(
         for proxy in ports {
             match ids_at(&tool, store, &proxy.endpoint).await {
                 Ok(ids) => answered.push((proxy, ids)),
-                Err(refusal) => refused.push(causes(&refusal)),
+                Err(refusal) => refused.push(refusal),
             }
         }
         *refusals.lock() = refused;
@@ -172,10 +168,11 @@ async fn ask(
 }
 
 /// The ids of the servers that answer new connections to an address.
-async fn ids_at(tool: &ToolPod<'_>, store: &Store, address: &str) -> Result<BTreeSet<String>, String> {
+async fn ids_at(tool: &ToolPod<'_>, store: &Store, address: &str) -> Result<BTreeSet<String>, NoAnswer> {
     let mut ids = BTreeSet::new();
     for _ in 0..CONNECTIONS {
-        ids.insert(described::server_id(tool, store, address).await?.ok_or("no server of the store answers")?);
+        let id = described::server_id(tool, store, address).await?;
+        ids.insert(id.ok_or_else(|| "no server of the store answers".to_owned())?);
     }
     Ok(ids)
 }
@@ -188,14 +185,20 @@ mod tests {
     fn a_proxy_without_a_server_fails_unless_it_may_serve_other_clients() {
         let store = "{name: db, kind: etcd, workload: db, port: 1, endpoints: []}";
         let store: Store = gauntlet_core::yaml::parse("store", store).unwrap();
-        for (settings, answer, fails) in [
-            ("server db db:6379 check", "broken pipe", true),
-            ("bind :6379 ssl crt /tls", "broken pipe", false),
-            ("DB_HOST=db", "FATAL: SASL authentication failed", false),
+        for (settings, is_closed, fails) in [
+            ("server db db:6379 check", true, true),
+            ("bind :6379 ssl crt /tls", true, false),
+            ("DB_HOST=db", false, false),
         ] {
             let check = Check::new("a", SERVICE_ANSWERS, "p");
-            let result = unreached(&check, &store, "front", settings, &[answer.to_owned()]);
-            assert_eq!(result.is_broken(), fails, "{settings}: {answer}");
+            let result = unreached(
+                &check,
+                &store,
+                "front",
+                settings,
+                &[NoAnswer { is_closed, message: "broken pipe".to_owned() }],
+            );
+            assert_eq!(result.is_broken(), fails, "{settings}");
         }
     }
 }

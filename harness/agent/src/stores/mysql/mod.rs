@@ -50,7 +50,7 @@ pub(super) async fn run(command: Command) -> Result<()> {
         Command::Seed { cycle } => contents::seed(cycle).await,
         Command::Contents => contents::print().await,
         Command::Wipe => dataset::wipe().await,
-        Command::Describe { address } => output::json(&role::describe(&address).await?),
+        Command::Describe { address } => output::json(&super::closed::or_closed(role::describe(&address).await)?),
         Command::Probe => dataset::probe().await,
     }
 }

@@ -1,7 +1,7 @@
 //! Asks which PostgreSQL server answers at an address, which may be that of a proxy.
 
 use super::dataset;
-use super::link::{self, with_cause};
+use super::link;
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -14,6 +14,6 @@ const START_TIME: &str = "SELECT extract(epoch FROM pg_postmaster_start_time())"
 pub async fn describe(address: &str) -> Result<Value> {
     let (host, port) = address.rsplit_once(':').context("the address has no port")?;
     let settings = link::settings_at(host.trim_matches(['[', ']']), port.parse()?, CONNECTS_WITHIN)?;
-    let client = link::connect(&settings).await.map_err(with_cause)?;
+    let client = link::connect(&settings).await?;
     Ok(json!({"server_id": dataset::value(&client, START_TIME).await?}))
 }

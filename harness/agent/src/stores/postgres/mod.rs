@@ -57,7 +57,7 @@ pub(super) async fn run(command: Command) -> Result<()> {
         Command::Seed { cycle } => contents::seed(cycle).await,
         Command::Contents => contents::print().await,
         Command::Wipe => dataset::wipe().await,
-        Command::Describe { address } => output::json(&describe::describe(&address).await?),
+        Command::Describe { address } => output::json(&super::closed::or_closed(describe::describe(&address).await)?),
         Command::Probe => dataset::probe().await,
         Command::Moment { within_seconds } => dataset::moment(Duration::from_secs(within_seconds)).await,
     }

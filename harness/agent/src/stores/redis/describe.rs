@@ -4,7 +4,6 @@
 use super::cluster_view::fields;
 use super::link::{RedisSettings, Timeouts};
 use super::router::Router;
-use crate::output;
 use crate::settings::env;
 use anyhow::{Context, Result};
 use redis::FromRedisValue;
@@ -15,13 +14,13 @@ use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-pub async fn describe(address: &str) -> Result<()> {
+pub async fn describe(address: &str) -> Result<Value> {
     let router = Router::new(RedisSettings::from_env(env)?, Timeouts { connect: TIMEOUT, response: TIMEOUT });
     let connection = &mut router.inspect(address).await?;
     let text: String = ask(connection, "INFO").await?;
     let info = fields(&text);
     let is_sentinel = info.contains_key("sentinel_masters");
-    output::json(&if is_sentinel { sentinel(connection).await? } else { server(connection, &info).await? })
+    if is_sentinel { sentinel(connection).await } else { server(connection, &info).await }
 }
 
 async fn sentinel(connection: &mut MultiplexedConnection) -> Result<Value> {

@@ -67,7 +67,7 @@ pub(super) async fn run(command: Command) -> Result<()> {
         // Also after the prefix of another login.
         Command::Dump { prefix } => dump::dump(&[vec![format!("*{OWN}")], prefix].concat()).await,
         Command::Wipe => dataset::wipe().await,
-        Command::Describe { address } => describe::describe(&address).await,
+        Command::Describe { address } => output::json(&super::closed::or_closed(describe::describe(&address).await)?),
         Command::Probe { members } => probe::probe(&members).await,
         Command::ClusterView { timeout_ms } => {
             output::json(&cluster_view::view(Duration::from_millis(timeout_ms)).await?)

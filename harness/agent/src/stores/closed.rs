@@ -1,0 +1,50 @@
+//! Tells a connection that was refused or closed without an answer from a server that answers with an error.
+
+use anyhow::Result;
+use serde_json::{Value, json};
+use std::error::Error;
+use std::io::{self, ErrorKind};
+
+const CLOSING: [ErrorKind; 5] = [
+    ErrorKind::BrokenPipe,
+    ErrorKind::ConnectionAborted,
+    ErrorKind::ConnectionRefused,
+    ErrorKind::ConnectionReset,
+    ErrorKind::UnexpectedEof,
+];
+
+/// What `describe` prints: the description, or `{"closed": ERROR}` if the connection ended without an answer.
+pub(super) fn or_closed(described: Result<Value>) -> Result<Value> {
+    match described {
+        Err(error) if error.chain().any(is_closed) => Ok(json!({"closed": format!("{error:#}")})),
+        other => other,
+    }
+}
+
+fn is_closed(cause: &(dyn Error + 'static)) -> bool {
+    cause.downcast_ref::<io::Error>().is_some_and(|error| CLOSING.contains(&error.kind()))
+        || cause.downcast_ref::<redis::RedisError>().is_some_and(redis::RedisError::is_connection_dropped)
+        || cause.downcast_ref::<tokio_postgres::Error>().is_some_and(tokio_postgres::Error::is_closed)
+        || matches!(cause.downcast_ref::<mysql_async::DriverError>(), Some(mysql_async::DriverError::ConnectionClosed))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_type_of_an_error_says_that_a_connection_was_closed_and_its_words_do_not() {
+        let broken = || io::Error::from(ErrorKind::BrokenPipe);
+        for (error, expected) in [
+            (anyhow::Error::from(broken()), true),
+            (redis::RedisError::from(broken()).into(), true),
+            (mysql_async::Error::from(broken()).into(), true),
+            (mysql_async::Error::Driver(mysql_async::DriverError::ConnectionClosed).into(), true),
+            (io::Error::from(ErrorKind::TimedOut).into(), false),
+            (anyhow::anyhow!("FATAL: connection refused for this user"), false),
+        ] {
+            let text = error.to_string();
+            assert_eq!(or_closed(Err(error.context("cannot connect"))).is_ok(), expected, "{text}");
+        }
+    }
+}
