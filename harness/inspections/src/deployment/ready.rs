@@ -197,9 +197,10 @@ impl Ready {
     }
 }
 
-/// Checks that the members of each store are connected. Inferred stores are confirmed only if one may have several.
+/// Checks that the members of each store are connected, and that its proxies lead to it. Inferred stores are confirmed
+/// only if one may have several members or a proxy.
 async fn check_members(planned: &InspectionContext, listed: &InspectionContext) -> Result<(), Error> {
-    if !may_be_replicated(planned.deployment(), None) {
+    if !may_be_replicated(planned.deployment(), None) && !stores::may_have_proxy(planned) {
         return check_replication(listed).await;
     }
     let confirmed = planned.confirmed_model(stores::confirm).await?;

@@ -24,6 +24,7 @@ mod splits;
 pub mod warnings;
 
 pub use confirmation::confirm;
+pub use proxies::may_have_proxy;
 pub use section::SECTION;
 
 use crate::driver::bind;

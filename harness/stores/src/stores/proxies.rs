@@ -63,6 +63,20 @@ pub(super) fn of_store(reached: &[Reached], group: &[Server], store: &Store) -> 
     proxies
 }
 
+/// Whether the manifests suggest a proxy in front of an inferred store.
+pub fn may_have_proxy(ctx: &InspectionContext) -> bool {
+    let deployed = Manifest::rendered(ctx.deployed_objects());
+    let manifests = Manifests::new(&deployed);
+    ctx.deployment().stores().filter(|store| store.is_inferred()).any(|store| {
+        let Some(own) = manifests.workloads.iter().find(|workload| store.runs_in(workload.name)) else { return false };
+        let hosts: Vec<String> = manifests.services(own).map(|service| service.name().to_owned()).collect();
+        let programs = driver::for_store(store).proxy_programs();
+        let near = manifests.workloads.iter().filter(|workload| workload.namespace == own.namespace);
+        let mut others = near.filter(|workload| workload.is_serving() && !store.runs_in(workload.name));
+        others.any(|workload| !suggested(&manifests, workload, programs, store.port.value, &hosts).is_empty())
+    })
+}
+
 /// Asks the ports of all suggested proxies which servers answer there.
 pub(super) async fn find(
     ctx: &InspectionContext,

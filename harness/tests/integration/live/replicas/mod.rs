@@ -5,6 +5,7 @@ use crate::support::Place;
 
 const VALKEY: &str = include_str!("valkey.yaml");
 const SENTINEL: &str = include_str!("sentinel.yaml");
+const BALANCED: &str = include_str!("balanced.yaml");
 const POSTGRES: &str = include_str!("postgres.yaml");
 
 const REDIS_FAILOVER: &str = "--only redis.failover";
@@ -69,7 +70,20 @@ fn a_smoke_test_finds_a_detached_replica_and_two_primaries_behind_one_service() 
 
 fn independent_primaries_behind_a_proxy_fail() {
     live_test::require_root();
-    assert_ends(include_str!("balanced.yaml"), "--smoke", 1, &["the Service front sends clients to primaries"]);
+    assert_ends(BALANCED, "--smoke", 1, &["the Service front sends clients to primaries"]);
+}
+
+/// One Redis, and a proxy that runs this script.
+fn single_redis_behind(script: &str) -> String {
+    let single = BALANCED.replace("replicas: 2", "replicas: 1");
+    let (before, _) = single.split_once("command: [nc").expect("the command of the proxy is the last line");
+    format!("{before}command: {}\n", serde_json::json!(["sh", "-c", script]))
+}
+
+fn a_smoke_test_finds_a_dead_proxy_in_front_of_a_single_server() {
+    live_test::require_root();
+    let manifests = single_redis_behind("exec nc -ll -p 7000 -e sh -c 'exec nc cache-0.cache 6380 2>/dev/null'");
+    assert_ends(&manifests, "--smoke", 1, &["front is a proxy of cache, and closes every connection"]);
 }
 
 fn independent_mariadb_servers_behind_one_service_fail() {
@@ -106,6 +120,8 @@ pub fn tests() -> Vec<live_test::Test> {
         a_postgres_without_a_manager_must_replicate_and_return_with_its_data,
         #[slow]
         independent_primaries_behind_a_proxy_fail,
+        #[slow]
+        a_smoke_test_finds_a_dead_proxy_in_front_of_a_single_server,
         #[slow]
         independent_mariadb_servers_behind_one_service_fail,
         #[slow]
