@@ -143,6 +143,7 @@ pub fn served(ctx: &InspectionContext, histories: &Histories, check: Check, serv
     let input = input::Unavailability {
         check,
         client: served.client.to_owned(),
+        proxy: None,
         groups: served.groups,
         window: served.window,
         excused: vec![],

@@ -101,6 +101,7 @@ impl Part<'_> {
         Demand {
             check: ctx.check(UNAVAILABILITY, promise).when(self.situation()).about(Subject::client(name)),
             client: name.to_owned(),
+            proxy: None,
             group: None,
             window: self.window,
             servers: BTreeSet::new(),
@@ -118,7 +119,8 @@ impl Part<'_> {
         let is_pinned = matches!(client, Client::Pinned(..));
         let excusable = if is_pinned { Excusable::LossOfMember } else { Excusable::Failover };
         let usual = self.usual(ctx, client.name(), &promise_to_recover(ctx.deployment(), client), excusable);
-        Demand { servers: servers::behind_client(ctx, client), ..usual }
+        let proxy = if let Client::Proxied(_, proxy) = client { Some(proxy.service.clone()) } else { None };
+        Demand { servers: servers::behind_client(ctx, client), proxy, ..usual }
     }
 
     /// Real requests have the limits of their Service, also if that has one replica.

@@ -96,6 +96,9 @@ pub struct Records {
 pub struct Unavailability {
     pub check: Check,
     pub client: String,
+    /// The Service of the proxy through which the client reaches its store. Findings name it in place of the store.
+    #[serde(default)]
+    pub proxy: Option<String>,
     /// The groups of operations that count, or all operations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub groups: Option<Vec<OperationGroup>>,

@@ -409,9 +409,11 @@ impl Unavailability {
     ) -> CheckResult {
         let us = gap.length_us();
         let limit_us = self.limit_us;
-        let (client, group_named) = match group {
+        let (client, group_named) = match (&self.proxy, group) {
+            // The store itself may have served.
+            (Some(service), _) => (service.clone(), None),
             // One client queries many Services, so report the Service's name.
-            Some(OperationGroup::Service(name)) => (name.clone(), None),
+            (None, Some(OperationGroup::Service(name))) => (name.clone(), None),
             _ => (self.client.clone(), group.cloned()),
         };
         let finding = match stale {

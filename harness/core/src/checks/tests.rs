@@ -129,6 +129,7 @@ fn unavailability(groups: Option<Vec<OperationGroup>>) -> Unavailability {
         depends_on: vec![],
         check: check("served"),
         client: "redis".into(),
+        proxy: None,
         groups,
         window: TimeWindow { from_us: 0, to_us: 5_000_000 },
         limit_us: 1_000_000,

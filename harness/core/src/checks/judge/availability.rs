@@ -33,6 +33,9 @@ pub struct Demand {
     /// The promise, the subject and the situation of its results.
     pub check: Check,
     pub client: String,
+    /// As in [`Unavailability`].
+    #[serde(default)]
+    pub proxy: Option<String>,
     /// The operations that count, or all of the client.
     pub group: Option<OperationGroup>,
     pub window: TimeWindow,
@@ -120,6 +123,7 @@ impl Demand {
         let input = Unavailability {
             check: self.check.named(UNAVAILABILITY),
             client: self.client.clone(),
+            proxy: self.proxy.clone(),
             groups: self.group.clone().map(|group| vec![group]),
             window: self.window,
             excused: windows(&excuses),

@@ -273,6 +273,7 @@ fn judgement(server: &str, excusable: Excusable, fault: FaultInterval) -> Judgem
     let demand = Demand {
         check: Check::new("s", "c", "p"),
         client: "c".to_owned(),
+        proxy: None,
         group: None,
         window: window(100, LENGTH - 2),
         servers: [format!("shop/{server}")].into(),
