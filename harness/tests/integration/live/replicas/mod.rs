@@ -86,6 +86,21 @@ fn a_smoke_test_finds_a_dead_proxy_in_front_of_a_single_server() {
     assert_ends(&manifests, "--smoke", 1, &["front is a proxy of cache, and closes every connection"]);
 }
 
+fn a_proxy_that_keeps_the_address_of_a_replaced_pod_fails() {
+    live_test::require_root();
+    let script = r#"until [ -n "$ip" ]; do
+          ip=$( (echo CLIENT INFO; sleep 1) | nc cache-0.cache 6379 | sed -n 's/.* laddr=\([0-9.]*\):.*/\1/p')
+        done
+        exec nc -ll -p 7000 -e sh -c "exec nc $ip 6379 2>/dev/null""#;
+    let manifests = single_redis_behind(script);
+    let test = "steps: [{faults: [{kill: cache}]}]";
+    let place = Place::with_files(&[("shop.yaml", &manifests), ("gauntlet-tests/replace-cache.yaml", test)]);
+    let ended = place.gauntlet(&["run", "shop.yaml", "--nodes", "1", "--ideal", "--only", "replace-cache"]);
+    let words = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+    ended.assert_in(&words, 1, &["via-front", "front did not serve its clients"]);
+    assert!(!words.contains("redis did not serve"), "{words}");
+}
+
 fn independent_mariadb_servers_behind_one_service_fail() {
     live_test::require_root();
     let contract = "{overlays: {shop: {path: shop.yaml}}, packagedPrograms: true}";
@@ -122,6 +137,8 @@ pub fn tests() -> Vec<live_test::Test> {
         independent_primaries_behind_a_proxy_fail,
         #[slow]
         a_smoke_test_finds_a_dead_proxy_in_front_of_a_single_server,
+        #[slow]
+        a_proxy_that_keeps_the_address_of_a_replaced_pod_fails,
         #[slow]
         independent_mariadb_servers_behind_one_service_fail,
         #[slow]
