@@ -183,6 +183,14 @@ fn unavailability_breaks_when_it_exceeds_the_limit() {
     assert_eq!((outcomes(&other), other.results[0].metrics.len()), (vec![Outcome::Unknown], 0));
 }
 
+#[test]
+fn the_unavailability_of_a_client_of_a_proxy_names_the_proxy() {
+    let history = interrupted();
+    let input = Unavailability { proxy: Some("front".into()), ..unavailability(Some(vec![shard("a")])) };
+    let expected = Unavailable { client: "front".into(), group: None, us: 2_600_000, limit_us: 1_000_000 };
+    assert_eq!(input.judge(&|_| Some(&history)).results.remove(0).finding, Finding::from(expected));
+}
+
 /// The finding for a client of a member that is ready at a new address from `back_us` on. The client that
 /// `looked_up` still got the old one at 3.4 s.
 fn finding_with_stale_dns(mut history: History, back_us: u64, looked_up: &str, depends_on: &[&str]) -> Finding {
