@@ -116,6 +116,18 @@ impl StartupCause {
     }
 }
 
+/// The log lines that say why a program has exited: its last error with what follows it, or else its last line.
+/// It may have gone on after an earlier one.
+pub fn exit_reason(lines: &[String]) -> &[String] {
+    const ERRORS: [&str; 5] = ["error", "fatal", "panic", "invalid option", "unrecognized option"];
+    let is_error = |line: &String| {
+        let line = line.to_lowercase();
+        ERRORS.iter().any(|words| line.contains(words)) && !line.contains("warn")
+    };
+    let first = lines.iter().rposition(is_error).or_else(|| lines.iter().rposition(|line| !line.trim().is_empty()));
+    &lines[first.unwrap_or_default()..]
+}
+
 /// A delay that affected a pod because the cluster simulates the delays of real clusters.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delay {
@@ -280,6 +292,20 @@ mod tests {
             detail(&pod, &container, &missing, &log[..1]),
             "web-0/main: ConfigMap settings does not exist\nstarting"
         );
+    }
+
+    #[test]
+    fn the_reason_for_an_exit_is_the_last_error_or_else_the_last_line() {
+        for (log, expected) in [
+            ("error: retrying\nFATAL: no table\nLINE 1", "FATAL: no table\nLINE 1"),
+            ("WARNING: error in a setting\nbad directive", "bad directive"),
+            ("starting\ntar: invalid option -- q\nusage: tar", "tar: invalid option -- q\nusage: tar"),
+            ("starting\nstopped\n ", "stopped\n "),
+            ("", ""),
+        ] {
+            let lines = Vec::from_iter(log.lines().map(str::to_owned));
+            assert_eq!(exit_reason(&lines).join("\n"), expected, "{log}");
+        }
     }
 
     #[test]

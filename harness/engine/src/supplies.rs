@@ -7,7 +7,7 @@ use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_core::Error;
 use gauntlet_core::manifests::known_images::official_image_meant;
 use gauntlet_core::manifests::{list, replacement};
-use gauntlet_core::startup::StartupCause;
+use gauntlet_core::startup::{StartupCause, exit_reason};
 use gauntlet_core::supply::Supply;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -170,13 +170,6 @@ impl Failing<'_> {
         let of_image = self.lines.iter().filter(|line| !mounts.iter().any(|path| line.contains(path)));
         of_image.map(String::as_str).any(reports_absence)
     }
-}
-
-/// The log lines that say why a program has exited: its last error with what follows it, or else its last line.
-fn exit_reason(lines: &[String]) -> &[String] {
-    let is_error = |line: &String| has_any(line, &["error", "fatal", "panic"]) && !has_any(line, &["warn"]);
-    let first = lines.iter().rposition(is_error).or_else(|| lines.iter().rposition(|line| !line.trim().is_empty()));
-    &lines[first.unwrap_or_default()..]
 }
 
 /// Whether a log line has one of these parts, which are in lower case.

@@ -1,7 +1,7 @@
 //! Whether the failure of a Job shows a defect, or may only mean that a new deployment has no input for it. Pure.
 
 use gauntlet_core::Finding;
-use gauntlet_core::startup::{NotStarted, StartupCause};
+use gauntlet_core::startup::{NotStarted, StartupCause, exit_reason};
 
 /// What programs write when they lack a command, an option, credentials or permissions.
 const DEFECTS: [&str; 11] = [
@@ -24,9 +24,7 @@ pub fn is_independent_of_data(failure: &Finding) -> bool {
     match cause {
         StartupCause::MissingObject { .. } | StartupCause::ContainerNotCreated { .. } => true,
         StartupCause::CrashLoop { .. } | StartupCause::JobFailed { .. } => {
-            // A program may have gone on after an earlier line.
-            let mut errors = log.iter().filter(|line| names_defect(line) || line.to_lowercase().contains("error"));
-            errors.next_back().is_some_and(|line| names_defect(line))
+            exit_reason(&log).iter().any(|line| names_defect(line))
         }
         // Gauntlet's own pods may have filled a quota.
         StartupCause::PodsRefused { .. } => !cause.is_quota(),
