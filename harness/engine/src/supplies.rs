@@ -12,6 +12,7 @@ use gauntlet_core::supply::Supply;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
+use std::path::Path;
 
 /// The ways to run an image that cannot be had.
 pub(crate) const WAYS_OUT: [&str; 3] = [
@@ -22,6 +23,9 @@ pub(crate) const WAYS_OUT: [&str; 3] = [
 
 /// What Bash, the runtime and the C library say of a command or a file that is not there.
 const ABSENT: [&str; 3] = ["command not found", "executable file not found", "no such file or directory"];
+
+/// What tells that the absent file is a command, which is looked for in `PATH`.
+const COMMAND_ABSENT: [&str; 3] = ["not found", "env: ", "exec"];
 
 /// What the system, and not the version of a program, is the cause of. Each is part of a log line in lower case.
 const OF_ANY_VERSION: [&str; 12] = [
@@ -163,13 +167,50 @@ impl Failing<'_> {
         addresses.find(|address| !address.is_loopback() && !address.is_unspecified())
     }
 
-    /// What is absent from a volume is absent with every image.
+    /// Whether it misses a command or a file of the image. What is absent from a volume is absent with every image.
     fn lacks_file(&self) -> bool {
-        let mounts: Vec<&str> =
-            list(self.container, "volumeMounts").filter_map(|mount| mount["mountPath"].as_str()).collect();
-        let of_image = self.lines.iter().filter(|line| !mounts.iter().any(|path| line.contains(path)));
-        of_image.map(String::as_str).any(reports_absence)
+        let is_of_image = |line: &String| {
+            let mut paths = absolute_paths(line);
+            if paths.is_empty() && has_any(line, &COMMAND_ABSENT) && !line.contains("./") {
+                return true;
+            }
+            let reason = exit_reason(self.lines);
+            // An error of several lines may name the file in another one.
+            if paths.is_empty() && reason.contains(line) {
+                paths = reason.iter().flat_map(|other| absolute_paths(other)).collect();
+            }
+            if paths.is_empty() {
+                paths = self.working_directories();
+            }
+            !paths.iter().any(|path| self.is_on_volume(path))
+        };
+        self.lines.iter().filter(|line| reports_absence(line)).any(is_of_image)
     }
+
+    fn is_on_volume(&self, path: &str) -> bool {
+        let mut mounts = list(self.container, "volumeMounts").filter_map(|mount| mount["mountPath"].as_str());
+        mounts.any(|mount| Path::new(path).starts_with(mount))
+    }
+
+    /// Where its relative paths may begin: its `workingDir`, and what follows `cd` in its command.
+    fn working_directories(&self) -> Vec<&str> {
+        let command = list(self.container, "command").chain(list(self.container, "args")).filter_map(Value::as_str);
+        let script: Vec<&str> = command.flat_map(words).collect();
+        let entered = script.windows(2).filter(|pair| pair[0] == "cd").map(|pair| pair[1]);
+        entered.chain(self.container["workingDir"].as_str()).collect()
+    }
+}
+
+/// The words of a log line or a script, without quotes and punctuation.
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|letter: char| letter.is_whitespace() || "'\"`‘’:;,&=()".contains(letter))
+        .filter(|word| !word.is_empty())
+}
+
+/// The absolute paths in a log line, except that of the shell or the script that has written it.
+fn absolute_paths(line: &str) -> Vec<&str> {
+    let begins_with_writer = line.starts_with('/') && line.matches(": ").count() > 1;
+    words(line).skip(usize::from(begins_with_writer)).filter(|word| word.starts_with('/')).collect()
 }
 
 /// Whether a log line has one of these parts, which are in lower case.
@@ -233,6 +274,29 @@ mod tests {
                 expected.map(|_| true),
                 "{found:?}"
             );
+        }
+    }
+
+    #[test]
+    fn a_file_that_is_absent_from_a_volume_is_not_blamed_on_the_packaged_program() {
+        let supply = &Supply::Packaged { version: None, because: Some("offline".to_owned()) };
+        for (directory, script, log, is_of_image) in [
+            ("/", "", "cat: can't open '/data/a.csv': No such file or directory", false),
+            ("/", "", "/bin/sh: 1: /data/run: not found", false),
+            ("/", "", "FATAL CONFIG FILE ERROR\n>>> 'dir /data/db'\nNo such file or directory", false),
+            ("/data/in", "", "cat: a.csv: No such file or directory", false),
+            ("/", "cd /data; cat a.csv", "cat: a.csv: No such file or directory", false),
+            ("/", "cd /data && ./run", "/bin/sh: ./run: not found", false),
+            ("/", "", "open server.conf: no such file or directory", true),
+            ("/data", "", "cat: /database/a: No such file or directory", true),
+            ("/data", "", "/data/run.sh: line 3: gosu: not found", true),
+            ("/data", "", "env: can't execute 'bash': No such file or directory", true),
+        ] {
+            let container = &json!({"workingDir": directory, "command": ["sh", "-c", script],
+                "volumeMounts": [{"mountPath": "/data/"}]});
+            let lines = &Vec::from_iter(log.lines().map(str::to_owned));
+            let failing = Failing { container, supply, lines, missed_hosts: &[], exits: false };
+            assert_eq!(failing.lacks_file(), is_of_image, "{log}");
         }
     }
 
