@@ -32,7 +32,7 @@ use gauntlet_core::checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, WORKLOAD_STARTS
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::manifests::known_images::official_image_meant;
-use gauntlet_core::manifests::room;
+use gauntlet_core::manifests::{list, room};
 use gauntlet_core::startup::{Delay, NotStarted, StartupCause};
 use gauntlet_core::supply::Supply;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, expectation, findings};
@@ -288,36 +288,49 @@ impl Start<'_> {
             all.swap(at, NAMED - 1);
         }
         all.truncate(NAMED);
-        // No other workload can have caused a mistake, so no excuse of another one may hide it.
-        let has_mistake = all.iter().any(|(problem, outcome)| is_mistake(problem, *outcome, &snapshot));
-        let names: BTreeSet<String> = all.iter().map(|(problem, _)| problem.workload.name.clone()).collect();
-        let mut results = Vec::new();
-        for (problem, mut outcome) in all {
-            let log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
+        let mut logs = Vec::new();
+        let mut excuses = Vec::new();
+        for (problem, _) in &all {
+            let log = last_lines(self.access(), &snapshot, self.redactor, problem).await;
             let place = problem.pod_in(&snapshot).zip(problem.container.as_ref());
-            let kill = match place {
+            let was_oom_killed = place.is_some_and(|(pod, name)| ready::was_oom_killed(pod, name));
+            excuses.push(if was_oom_killed { None } else { self.excuse(problem, &snapshot, &log).await });
+            logs.push(log);
+        }
+        let isolated = self.isolated().await;
+        if let Some((at, error)) = excuses.iter().enumerate().find_map(|(at, excuse)| Some((at, excuse.clone()?))) {
+            let creators = creators(&all, &snapshot, self.system.known_objects());
+            for ((problem, outcome), excuse) in all.iter_mut().zip(&excuses) {
+                let is_own = is_mistake(problem, &snapshot) || is_independent(problem, &isolated, &creators);
+                if excuse.is_some() || !is_own {
+                    *outcome = Outcome::Unknown;
+                }
+            }
+            if all.iter().all(|(_, outcome)| *outcome == Outcome::Unknown) {
+                let names = all.iter().map(|(problem, _)| problem.workload.name.clone()).collect();
+                return StartupFailure::Error(excused(error, &all[at].0.workload, names));
+            }
+        }
+        let mut results = Vec::new();
+        for (((problem, outcome), log), excuse) in all.into_iter().zip(logs).zip(excuses) {
+            let kill = match problem.pod_in(&snapshot).zip(problem.container.as_ref()) {
                 Some((pod, name)) => killed::why(self.access(), pod, Some(name)).await,
                 None => None,
             };
-            if !place.is_some_and(|(pod, name)| ready::was_oom_killed(pod, name))
-                && let Some(error) = self.excuse(&problem, &snapshot, &log).await
-            {
-                if !has_mistake || is_mistake(&problem, outcome, &snapshot) {
-                    return StartupFailure::Error(excused(error, &problem.workload, names));
-                }
-                outcome = Outcome::Unknown;
-            }
             let delays = met_delays(self.cluster, &problem, &snapshot, &policies).await;
             let late = (may_be_too_early(&problem, &snapshot, &policies), delays);
             let busy = self.why_late(&problem, &snapshot, processors).await;
             let invented = self.system.invented_values(&problem, &snapshot);
-            let result = unless_invented(result(self.scenario, deployment, problem, outcome, log, late), invented);
+            let mut result = unless_invented(result(self.scenario, deployment, problem, outcome, log, late), invented);
+            if let Some(why) = excuse.as_ref().and_then(|error| error.message.lines().next()) {
+                result.finding = result.finding.hint(why);
+            }
             results.push(match busy {
                 Some(finding) => CheckResult { outcome: Outcome::Unknown, finding, ..result },
                 None => processors.unless_start_overloaded(killed::explained(result, kill)),
             });
         }
-        excuse_dependents(&mut results, &self.isolated().await);
+        excuse_dependents(&mut results, &isolated);
         results.extend(of_dependents);
         StartupFailure::Broken(results)
     }
@@ -428,15 +441,36 @@ pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redacto
         .collect()
 }
 
-/// Whether a problem is certain, and the kubelet or the runtime has refused the container for what its pod says.
-/// A missing object is no such mistake: another workload may have been meant to create it.
-fn is_mistake(problem: &Problem, outcome: Outcome, snapshot: &Snapshot) -> bool {
-    let Some(pod) = problem.pod_in(snapshot).filter(|_| outcome == Outcome::Broken) else { return false };
+/// Whether the kubelet or the runtime has refused the container for what its pod says.
+fn is_mistake(problem: &Problem, snapshot: &Snapshot) -> bool {
+    let Some(pod) = problem.pod_in(snapshot) else { return false };
     let statuses = gauntlet_cluster::ready::statuses(pod);
     let mut reasons = statuses.filter_map(|status| status.state.as_ref()?.waiting.as_ref()?.reason.as_deref());
     let is_misconfigured = matches!(problem.cause, StartupCause::ContainerNotCreated { .. })
         && reasons.any(|reason| reason == "CreateContainerConfigError");
     is_misconfigured || runtime_error::has_mistake(pod)
+}
+
+/// Whether a problem cannot follow from another workload that does not start. The `isolated` workloads wait for no
+/// other, and the `creators` may have been meant to create an object.
+fn is_independent(problem: &Problem, isolated: &BTreeSet<String>, creators: &BTreeSet<WorkloadRef>) -> bool {
+    match &problem.cause {
+        StartupCause::MissingObject { .. } => creators.iter().all(|creator| *creator == problem.workload),
+        // The other workload may be the provisioner of its PVC.
+        StartupCause::NotScheduled { message } => !message.to_lowercase().contains("volume"),
+        StartupCause::CrashLoop { .. } => isolated.contains(&problem.workload.name),
+        cause => cause.has_invalid_image_name(),
+    }
+}
+
+/// The workloads with problems whose ServiceAccount one of the `objects` binds to a role.
+fn creators(problems: &[(Problem, Outcome)], snapshot: &Snapshot, objects: &[Value]) -> BTreeSet<WorkloadRef> {
+    let has_role = |problem: &&Problem| {
+        let spec = problem.pod_in(snapshot).and_then(|pod| pod.spec.as_ref());
+        let account = spec.and_then(|spec| spec.service_account_name.as_deref()).unwrap_or("default");
+        objects.iter().flat_map(|object| list(object, "subjects")).any(|subject| subject["name"] == account)
+    };
+    problems.iter().map(|(problem, _)| problem).filter(has_role).map(|problem| problem.workload.clone()).collect()
 }
 
 /// The error for a workload with an excuse. It names the others of those that have problems.
@@ -558,6 +592,28 @@ mod tests {
             assert_eq!(result.check.promise, promise);
             let seen = gauntlet_core::Observations { checks: vec![result], ..Default::default() };
             assert_eq!(seen.judge(), gauntlet_core::Verdict::Failed);
+        }
+    }
+
+    #[test]
+    fn a_problem_is_independent_if_no_other_workload_can_have_caused_it() {
+        let crash = || StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) };
+        let missing = || StartupCause::MissingObject { object: "Secret a".into() };
+        let unscheduled = |message: &str| StartupCause::NotScheduled { message: message.into() };
+        let isolated = BTreeSet::from(["mailer".to_owned()]);
+        for (name, cause, creator, expected) in [
+            ("mailer", crash(), None, true),
+            ("web", crash(), None, false),
+            ("web", missing(), None, true),
+            ("web", missing(), Some("web"), true),
+            ("web", missing(), Some("operator"), false),
+            ("web", unscheduled("3 Insufficient cpu"), None, true),
+            ("web", unscheduled("pod has unbound immediate PersistentVolumeClaims"), None, false),
+            ("web", StartupCause::PodsRefused { message: "failed calling webhook".into() }, None, false),
+        ] {
+            let creators = BTreeSet::from_iter(creator.map(|name| WorkloadRef::new("Deployment", "cordum", name)));
+            let problem = problem(name, cause);
+            assert_eq!(is_independent(&problem, &isolated, &creators), expected, "{name}: {:?}", problem.cause);
         }
     }
 
