@@ -27,11 +27,11 @@ findings! {
     QuorumUnknown { why: String } = "quorum-unknown" => format!("its members do not say how many it needs: {why}");
     NoneToSpare { need: String } = "none-to-spare" => format!("no budget can keep its quorum: {need}");
     BudgetIgnoresRoles { budget: String, allowed: usize } = "budget-ignores-roles" => format!(
-        "the disruption budget {budget} lets {allowed} pods go at once: they may be a whole shard, or too many \
+        "the PDB {budget} lets {allowed} pods go at once: they may be a whole shard, or too many \
          primaries for a failover"
     ) => "{finding}";
     NoBudgetForQuorum { need: String } = "no-budget-for-quorum"
-        => format!("no disruption budget selects its pods, so drains may evict all of them at once: {need}")
+        => format!("no PDB selects its pods, so drains may evict all of them at once: {need}")
         => "{subject} may lose its quorum: {finding}";
 }
 
@@ -137,11 +137,7 @@ fn demanded<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> O
     if !is_kept {
         return None;
     }
-    ctx.note(format!(
-        "{}: {need}{}",
-        floor.name(),
-        if has_budget { "" } else { "; no disruption budget selects them" }
-    ));
+    ctx.note(format!("{}: {need}{}", floor.name(), if has_budget { "" } else { "; no PDB selects them" }));
     Some(floor)
 }
 

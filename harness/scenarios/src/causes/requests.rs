@@ -22,8 +22,8 @@ findings! {
         => format!("the Service {service} also sends requests to pods that are not ready");
     NoPauseBeforeStop { container: String, workload: String } = "no-pause-before-stop"
         => format!(
-            "the container {container} of {workload} has no preStop hook, so it gets SIGTERM while its Service still \
-             sends it requests"
+            "the container {container} of {workload} has no preStop hook, so it gets its stop signal while its \
+             Service still sends it requests"
         );
 }
 

@@ -16,16 +16,17 @@ check_kinds! {
 findings! {
     KilledAfterGrace { pod: String, container: String, seconds: i64 } = "killed-after-grace"
         => format!(
-            "the container {container} of {pod} did not exit on SIGTERM within its grace period of {seconds} \
-             s, and was killed"
+            "the container {container} of {pod} did not exit on its stop signal within its grace period of \
+             {seconds} s, and was killed"
         )
         => format!(
-            "the container {container} of {{subject}} did not exit on SIGTERM, and was killed after {seconds} s"
+            "the container {container} of {{subject}} did not exit on its stop signal, and was killed after \
+             {seconds} s"
         );
     EndNotSeen { pod: String } = "end-not-seen" => format!("{pod} was not seen to end");
 }
 
-const HANDLE_SIGTERM: &str = "the first process of a container ignores SIGTERM unless it handles it, \
+const HANDLE_SIGTERM: &str = "the first process of a container ignores its stop signal unless it handles it, \
     and a shell does not pass it on: start the program with `exec`, and handle the signal. \
     If it needs longer, raise terminationGracePeriodSeconds";
 
