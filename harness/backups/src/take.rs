@@ -24,7 +24,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 check_kinds! {
-    pub BACKUP_JOB = "backup-job", "the backup job succeeds{during}", "the backup of {subject} failed: {finding}";
+    pub BACKUP_JOB = "backup-job", "the Job succeeds{during}", "the backup of {subject} failed: {finding}";
     pub BACKUP_NOT_SUSPENDED = "backup-not-suspended", "the backup schedule is not suspended",
         "for the backup of {subject}, it is not true that {title}: {finding}";
     BACKUP_SCHEDULE = "backup-schedule", "the backup schedule is the promised one",

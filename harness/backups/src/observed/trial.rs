@@ -285,7 +285,12 @@ impl<'a> Trial<'a> {
     /// may have lacked input that a new deployment does not have.
     pub async fn judge_failure(&self, run: &Run) {
         let ctx = self.ctx;
-        let check = self.check(BACKUP_JOB);
+        let is_backup = self.candidate.is_called_backup || !self.saves.is_empty();
+        let fails = format!("the CronJob {} fails", self.name());
+        let mut check = self.check(BACKUP_JOB);
+        if !is_backup {
+            check.failure = Some(format!("{fails}: {{finding}}").into());
+        }
         if let Some(Refusal::WrongKey(why)) = &run.refusal {
             ctx.check_step(&check, Err(why.clone()));
             return;
@@ -295,17 +300,13 @@ impl<'a> Trial<'a> {
             Some(excuse) => check.unknown(excuse),
             None => ctx.judge_failed_job(&check, &workload, five_minutes().0).await,
         };
-        let is_backup = self.candidate.is_called_backup || !self.saves.is_empty();
         if self.may_miss_application() {
             ctx.record(check.not_judged(FailedBesideStub { seen: result.finding }));
         } else if result.is_broken() {
             take::remark_on_delays(ctx, self.namespace(), &run.name).await;
             result.finding = result.finding.hint(&format!("{} was made from the CronJob {}", run.name, self.name()));
-            let fails = format!("the CronJob {} fails", self.name());
-            if is_backup {
+            if is_backup || job_failure::is_independent_of_data(&result.finding) || self.has_failed_call().await {
                 ctx.record(result);
-            } else if job_failure::is_independent_of_data(&result.finding) || self.has_failed_call().await {
-                ctx.record(check.broken(result.finding.summarized(format!("{fails}: {{finding}}"))));
             } else {
                 let summary = format!("{fails}, and may need data that a new deployment lacks: {{finding}}");
                 ctx.record(check.warning(result.finding.summarized(summary)));
