@@ -300,8 +300,11 @@ impl Start<'_> {
         let isolated = self.isolated().await;
         if let Some((at, error)) = excuses.iter().enumerate().find_map(|(at, excuse)| Some((at, excuse.clone()?))) {
             let creators = creators(&all, &snapshot, self.system.known_objects());
+            let with_excuse = all.iter().zip(&excuses).filter(|(_, excuse)| excuse.is_some());
+            let with_excuse: Vec<WorkloadRef> = with_excuse.map(|((problem, _), _)| problem.workload.clone()).collect();
             for ((problem, outcome), excuse) in all.iter_mut().zip(&excuses) {
-                let is_own = is_mistake(problem, &snapshot) || is_independent(problem, &isolated, &creators);
+                let is_own = is_mistake(problem, &snapshot)
+                    || (!with_excuse.contains(&problem.workload) && is_independent(problem, &isolated, &creators));
                 if excuse.is_some() || !is_own {
                     *outcome = Outcome::Unknown;
                 }
