@@ -2,7 +2,6 @@
 
 use super::Observed;
 use crate::observed::candidate::Candidate;
-use crate::observed::no_backup::NoBackup;
 use crate::observed::source::Source;
 use crate::observed::trial::Trial;
 use crate::observed::volumes;
@@ -11,6 +10,8 @@ use gauntlet_core::{Capability, Error, Situation, Subject, expectation, findings
 use gauntlet_stores::driver;
 
 findings! {
+    KeepsNoFiles = "keeps-no-files"
+        => "the CronJob is not run, since it has neither a bucket nor a volume that outlasts its pod";
     DumpByStub { cron_job: String } = "dump-by-stub" => format!("a stub runs in the CronJob {cron_job}");
     CronJobNotRun { cron_job: String } = "cron-job-not-run"
         => format!("the CronJob {cron_job} is not run on this cluster unless you ask for it: --only backup.jobs");
@@ -61,8 +62,7 @@ impl<'a> Observed<'a> {
             Some(why) if trial.candidate.is_called_backup => trial.cannot_test(why),
             Some(why) => self.ctx.record_gap(Subject::workload(trial.name()), why),
             None if !can_keep_files && !trial.candidate.is_called_backup => {
-                let why = "it has neither a bucket nor a volume that outlasts its pod".to_owned();
-                self.ctx.remark(NoBackup { cron_job: trial.name(), why });
+                self.ctx.record_gap(Subject::workload(trial.name()), KeepsNoFiles.into());
             }
             None => {
                 self.trials.push(trial);
