@@ -4,7 +4,7 @@ use crate::text;
 use crate::timeline::{At, ScenarioTimeline};
 use crate::times::Times;
 use gauntlet_core::accepted::Accepted;
-use gauntlet_core::connections::Graph;
+use gauntlet_core::connections::{Graph, failed};
 use gauntlet_core::contents::Contents;
 use gauntlet_core::digest::Digest;
 use gauntlet_core::event::{Event, Promised, Record, RunHeader, Stage};
@@ -281,14 +281,20 @@ impl RunModel {
         caveats
     }
 
-    /// The distinct warnings of all scenarios, each with its promise.
+    /// The distinct warnings of all scenarios, each with its promise. A call that has failed is none.
     pub fn warnings(&self) -> BTreeSet<String> {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
         let line = |result: &CheckResult| match result.failure() {
             Some(failure) => format!("warning: {failure} ({})", result.check.promise),
             None => looks(result),
         };
-        checks.filter(|result| result.outcome == Outcome::Warning).map(line).collect()
+        let failures: Vec<&Finding> =
+            checks.clone().filter(|result| result.is_broken()).map(|result| &result.finding).collect();
+        let shown = |result: &CheckResult| {
+            let finding = failed::without_failed_calls(&result.finding, &failures)?;
+            Some(line(&CheckResult { finding, ..result.clone() }))
+        };
+        checks.filter(|result| result.outcome == Outcome::Warning).filter_map(shown).collect()
     }
 
     /// Why a failure is accepted. `None` for every other result.

@@ -2,12 +2,13 @@
 
 use super::declared::{self, CallBlocked, NoServicePort};
 use super::{Edge, Graph, Peer};
-use crate::finding::Finding;
+use crate::finding::{Finding, by_name};
 use crate::findings;
 use crate::manifests::Manifests;
+use std::collections::BTreeMap;
 
 findings! {
-    DeclaredCallFails { setting: String, obstacle: Finding } = "declared-call-fails"
+    DeclaredCallFails { call: String, setting: String, obstacle: Finding } = "declared-call-fails"
         => format!("{obstacle}; the address is in its {setting}");
 }
 
@@ -28,9 +29,38 @@ pub fn declared_calls(manifests: &Manifests<'_>, observed: &Graph) -> Vec<(Peer,
         let same = doomed.find(|edge| {
             edge.from == tried.from && edge.to == tried.to && (edge.port.is_none() || edge.port == tried.port)
         })?;
-        Some((tried.from.clone(), Finding::from(DeclaredCallFails { setting: same.setting.clone()?, obstacle })))
+        let call = same.obstacles.iter().find_map(call_of).unwrap_or_default().to_owned();
+        Some((tried.from.clone(), Finding::from(DeclaredCallFails { call, setting: same.setting.clone()?, obstacle })))
     };
     observed.edges().iter().filter_map(failure).collect()
+}
+
+/// What is left of a `warning` about the manifests without the calls that one of the `failures` shows to fail.
+pub fn without_failed_calls(warning: &Finding, failures: &[&Finding]) -> Option<Finding> {
+    let all = by_object(warning);
+    let failed: Vec<_> = failures.iter().copied().flat_map(by_object).collect();
+    let mut left = all.clone();
+    for (caller, failures) in &failed {
+        let Some(own) = left.get_mut(caller) else { continue };
+        for failure in failures.iter().filter(|failure| failure.is::<DeclaredCallFails>()) {
+            own.retain(|mistake| call_of(mistake) != call_of(failure));
+        }
+    }
+    if left == all {
+        return Some(warning.clone());
+    }
+    left.retain(|_, own| !own.is_empty());
+    (!left.is_empty()).then(|| Finding { message: by_name(&left), ..warning.clone() }.summarized("{finding}"))
+}
+
+/// The mistakes that a finding lists, by the kind and the name of their object.
+fn by_object(finding: &Finding) -> BTreeMap<String, Vec<Finding>> {
+    let mistakes = finding.values.get("mistakes").cloned();
+    mistakes.and_then(|mistakes| serde_json::from_value(mistakes).ok()).unwrap_or_default()
+}
+
+fn call_of(obstacle: &Finding) -> Option<&str> {
+    obstacle.values.get("call")?.as_str()
 }
 
 #[cfg(test)]
@@ -45,6 +75,27 @@ mod tests {
         let template = json!({"metadata": {"labels": {"app": name}}, "spec": {"containers": [container]}});
         let spec = json!({"selector": {"matchLabels": {"app": name}}, "template": template});
         json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec})
+    }
+
+    #[test]
+    fn a_call_that_has_failed_is_no_warning_too() {
+        let listed = |caller: &str, mistakes: Vec<Finding>| {
+            Finding::new("in-manifests", vec![("mistakes", json!({caller: mistakes}))], "as it was".to_owned())
+        };
+        let blocked = |call: &&str| Finding::from(CallBlocked { call: (*call).to_owned(), by: "a policy".to_owned() });
+        let obstacle = Finding::quote("dropped");
+        let fails = DeclaredCallFails { call: "cart".to_owned(), setting: "command".to_owned(), obstacle };
+        let failure = listed("Deployment web", vec![fails.into()]);
+        for (caller, calls, expected) in [
+            ("Deployment web", vec!["cart"], None),
+            ("Deployment web", vec!["cart", "db"], Some("it calls db")),
+            ("Deployment admin", vec!["cart"], Some("as it was")),
+        ] {
+            let left = without_failed_calls(&listed(caller, calls.iter().map(blocked).collect()), &[&failure]);
+            assert_eq!(left.is_some(), expected.is_some(), "{caller}: {left:?}");
+            let message = left.map(|finding| finding.message).unwrap_or_default();
+            assert!(message.contains(expected.unwrap_or_default()) && !message.contains("cart"), "{message}");
+        }
     }
 
     #[test]
