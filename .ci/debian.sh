@@ -28,7 +28,7 @@ apt_sources() {
     sed --quiet --regexp-extended "s/ $(host_suite)(-updates|-security)? main$/ $1\1 main/p" | sort --unique
 }
 
-# bootstrap SUITE TARGET [OPTION...]: makes a minimal Debian in a folder or a .tar file. The options are mmdebstrap's.
+# bootstrap SUITE TARGET [OPTION...]: makes a minimal Debian in a directory or a .tar file. The options are mmdebstrap's.
 bootstrap() {
   local sources settings log
   need mmdebstrap mmdebstrap debian-archive-keyring

@@ -1,4 +1,4 @@
-# The agent's image, as `gauntlet agent-image` builds it. The context is a folder that agent-root has filled.
+# The agent's image, as `gauntlet agent-image` builds it. The context is a directory that agent-root has filled.
 FROM scratch
 # Identifies leftovers of a killed run.
 ARG RUN=none

@@ -17,7 +17,7 @@ debian() {
   rm --force "$root"/etc/{apt/apt.conf.d/99mmdebstrap,apt/sources.list,resolv.conf,hostname}
 }
 
-# collect FOLDER FILE...: copies files of $root to the same paths in a folder, with the libraries that they need.
+# collect DIRECTORY FILE...: copies files of $root to the same paths in a directory, with the libraries that they need.
 collect() {
   local libraries
   mapfile -t libraries < <(chroot "$root" ldd "${@:2}" 2> /dev/null | grep --only-matching '/[^ ]* (' | tr -d ' (')
@@ -26,7 +26,7 @@ collect() {
     chroot "$root" tar --create --dereference --files-from=- | tar --extract --directory="$1"
 }
 
-# pack FOLDER ARCHIVE NAME SETTINGS [NAME SETTINGS]...: writes images of a folder in the format of `docker save`.
+# pack DIRECTORY ARCHIVE NAME SETTINGS [NAME SETTINGS]...: writes images of a directory in the format of `docker save`.
 # SETTINGS are the `config` of the OCI image specification, as an expression of jq.
 pack() {
   local archive=$2 stage layer

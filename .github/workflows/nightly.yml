@@ -1,6 +1,6 @@
 # Every night: all scenarios on real clusters of each supported version of Kubernetes.
 # Long runs and the audits are split into shards. The summary of a whole or merged run names the seed and
-# compares it with earlier nights; its artefact has the run's folder and that history.
+# compares it with earlier nights; its artefact has the run's directory and that history.
 name: nightly
 on:
   schedule:

@@ -53,7 +53,7 @@ merge:
     - gauntlet merge shards --report gauntlet-reports
   artifacts:
     when: always
-    # The attachments in junit.xml point into this folder.
+    # The attachments in junit.xml point into this directory.
     paths: [gauntlet-reports]
     reports:
       junit: gauntlet-reports/*/junit.xml

@@ -10,7 +10,7 @@ const COMPRESSION_LEVEL: u8 = 6;
 
 fn main() -> io::Result<()> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/systems").canonicalize()?;
-    // Cargo watches a folder recursively.
+    // Cargo watches a directory recursively.
     println!("cargo:rerun-if-changed={}", root.display());
     let mut list = String::from("&[\n");
     let mut contents = Vec::new();
@@ -27,9 +27,9 @@ fn main() -> io::Result<()> {
     fs::write(out.join("files.rs"), list)
 }
 
-/// Every file below a folder, sorted.
-fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    let mut entries = fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
+/// Every file below a directory, sorted.
+fn files(directory: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut entries = fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
     entries.sort();
     let mut found = Vec::new();
     for path in entries {

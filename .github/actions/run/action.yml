@@ -25,7 +25,7 @@ inputs:
     description: Whether to cache the programs and images of embedded clusters, on hosted runners
     default: "true"
   report:
-    description: Where the run's folder is created
+    description: Where the run's directory is created
     default: gauntlet-reports
   version:
     description: The release of Gauntlet to use, for example v0.1.0; by default it is built from source

@@ -60,10 +60,10 @@ plan() {
     install) cluster='' ;;
     *) refuse "'command' is none of run, audit, merge and install" ;;
   esac
-  # Later steps upload and cache that folder, and would follow a link that a pull request has put there.
+  # Later steps upload and cache that directory, and would follow a link that a pull request has put there.
   if [[ $INPUT_REPORT != /* ]] && { [ -n "$(git ls-files -- "$INPUT_REPORT" 2> /dev/null)" ] ||
     [ "$(realpath -m -- "$INPUT_REPORT")" != "$(realpath -m --no-symlinks -- "$INPUT_REPORT")" ]; }; then
-    refuse "the repository has files or a link at $INPUT_REPORT; name another folder in 'report'"
+    refuse "the repository has files or a link at $INPUT_REPORT; name another directory in 'report'"
   fi
   words+=(--report "$INPUT_REPORT")
   if [ -n "$INPUT_SHARD" ]; then
@@ -132,21 +132,21 @@ run() {
 
 # Returns root's files to the runner's user, and removes the clusters of a run that was killed.
 clean() {
-  local folder
+  local directory
   choose_user
-  for folder in "$INPUT_REPORT" "$HOME/.cache" "$HOME/.conda"; do
-    if [ ${#as_root[@]} != 0 ] && [ -d "$folder" ]; then
-      sudo chown --recursive --from 0 "$(id -u):$(id -g)" -- "$folder"
+  for directory in "$INPUT_REPORT" "$HOME/.cache" "$HOME/.conda"; do
+    if [ ${#as_root[@]} != 0 ] && [ -d "$directory" ]; then
+      sudo chown --recursive --from 0 "$(id -u):$(id -g)" -- "$directory"
     fi
   done
   case $CLUSTER in embedded | kind) "${as_root[@]}" "$program" clean --cluster "$CLUSTER" ;; esac
 }
 
 add_to_history() {
-  local events folder added=''
+  local events directory added=''
   for events in "$INPUT_REPORT"/*/events.jsonl; do
-    folder=${events%/*}
-    install -D --mode 0644 --preserve-timestamps -- "$events" "$work/history/${folder##*/}/events.jsonl"
+    directory=${events%/*}
+    install -D --mode 0644 --preserve-timestamps -- "$events" "$work/history/${directory##*/}/events.jsonl"
     added=true
   done
   # The step that wrote no run has already failed.
@@ -165,7 +165,7 @@ archive() { sudo tar --numeric-owner --xattrs --xattrs-include '*' "$@"; }
 
 unpack_into() {
   if [ -f "$2" ]; then
-    # An earlier step of this job may have filled the folder.
+    # An earlier step of this job may have filled the directory.
     if [ ! -e "$1" ]; then sudo mkdir --parents "$1" && archive --extract --file "$2" --directory "$1"; fi
     rm "$2"
   fi
@@ -184,7 +184,7 @@ pack() {
     archive --create --directory "$programs" . > "$work/programs.tar"
     output programs-key "$key"
   fi
-  # Without the folder `names`, each run asks the registry for its tags, and never tests an image that a tag has left.
+  # Without the directory `names`, each run asks the registry for its tags, and never tests an image that a tag has left.
   if [ -z "$IMAGES_RESTORED" ] && [ -n "$(sudo ls "$images/layers" 2> /dev/null)" ]; then
     archive --create --directory "$images" index layers > "$work/images.tar"
     output images true

@@ -19,7 +19,7 @@ use crate::confinement::ensure_shared;
 /// Where clients of the Kubernetes API look for a token.
 const TOKEN: &str = "var/run/secrets/kubernetes.io/serviceaccount/token";
 
-/// Folders that any user may write to in most images.
+/// Directories that any user may write to in most images.
 const TEMPORARY: [&str; 2] = ["tmp", "var/tmp"];
 
 /// Makes all attempts.
@@ -53,8 +53,8 @@ fn on_files(root: &Path) -> Result<FileAttempts> {
     // Volumes are mounts of their own, and do not count.
     let on_root = ResolveFlag::RESOLVE_NO_XDEV | ResolveFlag::RESOLVE_NO_SYMLINKS;
     let unnamed = OpenHow::new().flags(OFlag::O_TMPFILE | OFlag::O_WRONLY).mode(Mode::S_IRUSR).resolve(on_root);
-    let write = |folder: &str| succeeded(openat2(&root, folder, unnamed));
-    let wrote = TEMPORARY.into_iter().any(|folder| write(folder) == Ok(true))
+    let write = |directory: &str| succeeded(openat2(&root, directory, unnamed));
+    let wrote = TEMPORARY.into_iter().any(|directory| write(directory) == Ok(true))
         || write(".").context("a write cannot be attempted")?;
     let reading = OpenHow::new().flags(OFlag::O_RDONLY | OFlag::O_NONBLOCK).resolve(ResolveFlag::RESOLVE_IN_ROOT);
     let opened_token = succeeded(openat2(&root, TOKEN, reading)).context("the token cannot be looked for")?;
@@ -85,9 +85,9 @@ mod tests {
     #[test]
     fn links_to_the_token_are_followed_within_the_container() {
         let root = tempfile::tempdir().unwrap();
-        let folder = root.path().join("elsewhere/secrets/kubernetes.io/serviceaccount");
-        fs::create_dir_all(&folder).unwrap();
-        fs::write(folder.join("token"), "").unwrap();
+        let directory = root.path().join("elsewhere/secrets/kubernetes.io/serviceaccount");
+        fs::create_dir_all(&directory).unwrap();
+        fs::write(directory.join("token"), "").unwrap();
         fs::create_dir(root.path().join("var")).unwrap();
         std::os::unix::fs::symlink("/elsewhere", root.path().join("var/run")).unwrap();
         assert!(on_files(root.path()).unwrap().opened_token);

@@ -42,7 +42,7 @@ enum Command {
     Client(client::ClientArgs),
     /// Send a command to a running client.
     Control(client::ControlArgs),
-    /// Copy this program to a folder, from which it runs in any image.
+    /// Copy this program to a directory, from which it runs in any image.
     Install(install::InstallArgs),
     /// Run a command against a store.
     #[command(subcommand)]

@@ -123,9 +123,9 @@ mod tests {
     fn proc(first: &str, mounts: &str) -> tempfile::TempDir {
         let proc = tempfile::tempdir().unwrap();
         for (id, name, parent) in [(1, "server", 0), (8, "idle", 0), (12, "worker", 1), (20, "agent", 0)] {
-            let folder = proc.path().join(id.to_string());
-            fs::create_dir(&folder).unwrap();
-            fs::write(folder.join("status"), status(name, parent, "0000000000002000")).unwrap();
+            let directory = proc.path().join(id.to_string());
+            fs::create_dir(&directory).unwrap();
+            fs::write(directory.join("status"), status(name, parent, "0000000000002000")).unwrap();
         }
         fs::create_dir(proc.path().join("sys")).unwrap();
         fs::write(proc.path().join("1/cmdline"), first).unwrap();

@@ -10,12 +10,12 @@ use clap::Args;
 #[derive(Args)]
 pub struct InstallArgs {
     /// It gets `gauntlet`, the libraries, and `loader`, which starts the program.
-    folder: PathBuf,
+    directory: PathBuf,
 }
 
 /// # Errors
 /// The program is linked statically, or a file cannot be copied.
-pub fn run(InstallArgs { folder }: &InstallArgs) -> Result<()> {
+pub fn run(InstallArgs { directory }: &InstallArgs) -> Result<()> {
     let program = std::env::current_exe().context("the path of this program is not known")?;
     // With this variable the loader lists the libraries in place of running the program, as for `ldd`.
     let listed = Command::new(&program).env("LD_TRACE_LOADED_OBJECTS", "1").output();
@@ -23,7 +23,7 @@ pub fn run(InstallArgs { folder }: &InstallArgs) -> Result<()> {
     let libraries: Vec<(&str, &Path)> = listed.lines().filter_map(library).collect();
     ensure!(!libraries.is_empty(), "your own clients need a build of Gauntlet that is linked with glibc dynamically");
     for (name, path) in libraries.into_iter().chain([("gauntlet", program.as_path())]) {
-        std::fs::copy(path, folder.join(name)).with_context(|| format!("{} cannot be copied", path.display()))?;
+        std::fs::copy(path, directory.join(name)).with_context(|| format!("{} cannot be copied", path.display()))?;
     }
     Ok(())
 }

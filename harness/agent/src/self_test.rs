@@ -25,7 +25,7 @@ pub struct SelfTestArgs {
     service: String,
     /// The port of the Service and of this pod.
     port: u16,
-    /// The folder of a volume.
+    /// The directory of a volume.
     volume: PathBuf,
 }
 

@@ -27,8 +27,8 @@ const EVERY: Duration = Duration::from_millis(100);
 
 #[derive(Args)]
 pub struct UnsyncedArgs {
-    /// A folder of the volume.
-    folder: PathBuf,
+    /// A directory of the volume.
+    directory: PathBuf,
 }
 
 /// Writes until SIGTERM.
@@ -37,11 +37,11 @@ pub struct UnsyncedArgs {
 /// The volume cannot be written to.
 pub async fn run(args: UnsyncedArgs) -> Result<()> {
     let shutdown = lifecycle::shutdown_on_signal()?;
-    let folder = args.folder.as_path();
-    let failed = || format!("{} cannot be written to", folder.display());
-    keep_lost(folder).with_context(failed)?;
-    let synced = begin(folder, SYNCED).with_context(failed)?;
-    let unsynced = begin(folder, UNSYNCED).with_context(failed)?;
+    let directory = args.directory.as_path();
+    let failed = || format!("{} cannot be written to", directory.display());
+    keep_lost(directory).with_context(failed)?;
+    let synced = begin(directory, SYNCED).with_context(failed)?;
+    let unsynced = begin(directory, UNSYNCED).with_context(failed)?;
     let mut ticks = tokio::time::interval(EVERY);
     loop {
         tokio::select! {
@@ -55,19 +55,19 @@ pub async fn run(args: UnsyncedArgs) -> Result<()> {
 }
 
 /// Saves the times left by the previous run, if any, to [`LOST`].
-fn keep_lost(folder: &Path) -> std::io::Result<()> {
-    let [kept, cut] = [UNSYNCED, SYNCED].map(|name| fs::read_to_string(folder.join(name)).unwrap_or_default());
+fn keep_lost(directory: &Path) -> std::io::Result<()> {
+    let [kept, cut] = [UNSYNCED, SYNCED].map(|name| fs::read_to_string(directory.join(name)).unwrap_or_default());
     if kept.is_empty() || cut.is_empty() {
         return Ok(());
     }
-    let mut file = File::create(folder.join(LOST))?;
+    let mut file = File::create(directory.join(LOST))?;
     file.write_all(format!("{kept} {cut}").as_bytes())?;
     file.sync_all()
 }
 
 /// Creates and syncs a file with the current time.
-fn begin(folder: &Path, name: &str) -> std::io::Result<File> {
-    let mut file = File::create(folder.join(name))?;
+fn begin(directory: &Path, name: &str) -> std::io::Result<File> {
+    let mut file = File::create(directory.join(name))?;
     file.write_all(now().as_bytes())?;
     file.sync_all()?;
     Ok(file)
@@ -85,15 +85,15 @@ mod tests {
 
     #[test]
     fn the_times_of_the_run_before_are_noted_and_a_first_run_has_none() {
-        let folder = tempfile::tempdir().unwrap();
-        let lost = || fs::read_to_string(folder.path().join(LOST)).ok();
-        keep_lost(folder.path()).unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        let lost = || fs::read_to_string(directory.path().join(LOST)).ok();
+        keep_lost(directory.path()).unwrap();
         assert_eq!(lost(), None);
-        fs::write(folder.path().join(UNSYNCED), "5").unwrap();
-        fs::write(folder.path().join(SYNCED), "9").unwrap();
-        keep_lost(folder.path()).unwrap();
+        fs::write(directory.path().join(UNSYNCED), "5").unwrap();
+        fs::write(directory.path().join(SYNCED), "9").unwrap();
+        keep_lost(directory.path()).unwrap();
         assert_eq!(lost().as_deref(), Some("5 9"));
-        begin(folder.path(), SYNCED).unwrap();
-        assert_eq!(fs::read_to_string(folder.path().join(SYNCED)).unwrap().len(), now().len());
+        begin(directory.path(), SYNCED).unwrap();
+        assert_eq!(fs::read_to_string(directory.path().join(SYNCED)).unwrap().len(), now().len());
     }
 }

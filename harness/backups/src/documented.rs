@@ -172,7 +172,7 @@ impl<'a> Backups<'a> for Documented<'a> {
     /// The restore that follows shows whether the content is unchanged too.
     async fn list(&self) -> Result<Listing, Error> {
         let entries = take::list(self.ctx, self.target).await?.into_iter();
-        let own = entries.filter(|entry| !entry.folder && self.time().is_some_and(|time| entry.path.contains(time)));
+        let own = entries.filter(|entry| !entry.directory && self.time().is_some_and(|time| entry.path.contains(time)));
         let needed = own.map(|entry| (format!("{} bytes in {}", entry.size, entry.path), entry.path)).collect();
         Ok(Listing { needed, ..Listing::default() })
     }

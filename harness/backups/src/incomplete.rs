@@ -137,7 +137,7 @@ mod tests {
     }
 
     fn entry(path: &str, size: u64) -> Entry {
-        Entry { path: path.into(), folder: false, size }
+        Entry { path: path.into(), directory: false, size }
     }
 
     #[test]

@@ -47,11 +47,11 @@ findings! {
         => format!("the job {job} failed: {}", delayed(delays));
 }
 
-/// A file or folder on the claim.
+/// A file or directory on the claim.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Entry {
     pub path: String,
-    pub folder: bool,
+    pub directory: bool,
     pub size: u64,
 }
 
@@ -235,7 +235,7 @@ mod tests {
     use super::*;
 
     fn entry(path: &str, size: u64) -> Entry {
-        Entry { path: path.into(), folder: false, size }
+        Entry { path: path.into(), directory: false, size }
     }
 
     fn ended() -> Ended {

@@ -47,7 +47,7 @@ pub struct Content {
 /// Damages a file on a claim. Healing restores the file.
 pub struct CutFile {
     claim: Claim,
-    /// Relative to the volume root. For a folder, its largest file is damaged.
+    /// Relative to the volume root. For a directory, its largest file is damaged.
     path: String,
     damage: Damage,
     whole: Option<Content>,

@@ -119,8 +119,8 @@ mod tests {
 
     #[test]
     fn journal_is_readable_only_by_its_owner() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("journal.jsonl");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("journal.jsonl");
         let _journal = Journal::open(&path).unwrap();
         assert_eq!(path.metadata().unwrap().permissions().mode() & 0o077, 0);
     }

@@ -101,8 +101,8 @@ mod tests {
 
     #[test]
     fn open_faults_are_listed_latest_first_after_reopening() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("journal.jsonl");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("journal.jsonl");
         let journal = Journal::open(&path).unwrap();
         let ids: Vec<u64> = ["a", "b", "c"].iter().map(|node| journal.begin("k", &cordon(node)).unwrap()).collect();
         journal.healed(ids[1]).unwrap();
@@ -114,8 +114,8 @@ mod tests {
 
     #[test]
     fn a_line_cut_off_by_a_crash_is_left_out() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("journal.jsonl");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("journal.jsonl");
         Journal::open(&path).unwrap().begin("k", &cordon("a")).unwrap();
         let text = std::fs::read_to_string(&path).unwrap();
         std::fs::write(&path, format!("{text}{}", &text[..20])).unwrap();
@@ -124,8 +124,8 @@ mod tests {
 
     #[test]
     fn an_entry_after_a_truncated_line_is_readable() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("journal.jsonl");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("journal.jsonl");
         let id = Journal::open(&path).unwrap().begin("k", &cordon("a")).unwrap();
         let text = std::fs::read_to_string(&path).unwrap();
         std::fs::write(&path, format!("{text}{}", &text[..20])).unwrap();
@@ -138,8 +138,8 @@ mod tests {
     fn a_damaged_line_is_named_and_the_others_are_read() {
         let unknown = b"{\"entry\": \"begun\", \"id\": 2, \"cluster\": \"k\", \"disturbance\": {}}\n";
         for line in [&b"{\"entry\": \"hunter2\"}\n"[..], &b"\xff\n"[..], unknown] {
-            let folder = tempfile::tempdir().unwrap();
-            let path = folder.path().join("journal.jsonl");
+            let directory = tempfile::tempdir().unwrap();
+            let path = directory.path().join("journal.jsonl");
             Journal::open(&path).unwrap().begin("k", &cordon("a")).unwrap();
             OpenOptions::new().append(true).open(&path).unwrap().write_all(line).unwrap();
             let journal = Journal::open(&path).unwrap();

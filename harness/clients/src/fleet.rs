@@ -466,7 +466,7 @@ impl<'a> Fleet<'a> {
         Ok(status)
     }
 
-    /// Stops the load, lets every client read its data back, and saves the histories in the scenario's folder.
+    /// Stops the load, lets every client read its data back, and saves the histories in the scenario's directory.
     ///
     /// # Errors
     /// A history could not be fetched. Failed read-backs are recorded in the history instead.
@@ -496,7 +496,7 @@ impl<'a> Fleet<'a> {
         self.close().await.map(|()| histories)
     }
 
-    /// The histories so far, while the clients keep running. They are saved in the scenario's folder under `part`.
+    /// The histories so far, while the clients keep running. They are saved in the scenario's directory under `part`.
     ///
     /// # Errors
     /// A history could not be fetched.
@@ -523,7 +523,7 @@ impl<'a> Fleet<'a> {
             let text = self.order(client, "history").await?;
             // Histories contain server responses, which may hold secrets.
             let redacted = self.ctx.redactor.lines(&text);
-            let file = histories::write(&self.ctx.folder, name, &redacted)?;
+            let file = histories::write(&self.ctx.directory, name, &redacted)?;
             match History::parse(&text) {
                 Ok(history) => return Ok((file, history)),
                 Err(error) if last => {

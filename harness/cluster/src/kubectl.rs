@@ -34,17 +34,17 @@ pub struct Ended {
 }
 
 impl Kubectl<'_> {
-    /// Runs a command in a folder, and kills it after `within`.
+    /// Runs a command in a directory, and kills it after `within`.
     ///
     /// # Errors
     /// `kubectl` is not installed. Invalid input: the command reaches outside of the run.
-    pub async fn run(&self, command: &Command, folder: &Path, within: Duration) -> Result<Ended, Error> {
+    pub async fn run(&self, command: &Command, directory: &Path, within: Duration) -> Result<Ended, Error> {
         let scope = Scope { namespaces: self.namespaces.clone() };
         let proxy = Proxy::bind(self.access, self.run, self.access.is_shared.then_some(scope)).await?;
         let confined = Confined::new("kubectl").map_err(|error| error.hint("install it, or leave out --no-install"))?;
         let confined = proxy.admit(confined.with_repository())?;
         let mut kubectl = confined.command()?;
-        kubectl.current_dir(folder).args(&command.arguments);
+        kubectl.current_dir(directory).args(&command.arguments);
         let ended = proxy.serving(ended(kubectl, within)).await?;
         let Some(request) = proxy.refused() else { return Ok(ended) };
         let command = command.arguments.join(" ");

@@ -7,19 +7,19 @@ use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::with_default_namespace;
 use std::path::Path;
 
-/// Renders an overlay of the contract in `folder`. Its pre-rendered copy is used if no renderer is installed. `given`
-/// and `settings` are the restrictor and the values of the command line.
+/// Renders an overlay of the contract in `directory`. Its pre-rendered copy is used if no renderer is installed.
+/// `given` and `settings` are the restrictor and the values of the command line.
 ///
 /// # Errors
 /// As [`render::render`] and [`chart::render`]; or the overlay has a key that has no effect on it.
 pub async fn render(
-    folder: &Path,
+    directory: &Path,
     overlay: &Overlay,
     given: LoadRestrictor,
     settings: &chart::Settings,
 ) -> Result<Rendered, Error> {
-    let path = folder.join(&overlay.path.value);
-    let copy = overlay.rendered.as_ref().map(|copy| folder.join(&copy.value));
+    let path = directory.join(&overlay.path.value);
+    let copy = overlay.rendered.as_ref().map(|copy| directory.join(&copy.value));
     check_keys(&path, overlay)?;
     if !chart::is_chart(&path) {
         let restrictor = given.max(overlay.load_restrictor);
@@ -36,7 +36,7 @@ pub async fn render(
         return render::read(&copy);
     }
     let namespace = overlay.namespace.as_ref().map(|namespace| namespace.as_str());
-    Ok(chart::render(&path, &chart_settings(folder, overlay, settings), namespace).await?.into())
+    Ok(chart::render(&path, &chart_settings(directory, overlay, settings), namespace).await?.into())
 }
 
 /// Checks the keys of the overlay at `path`.
@@ -65,8 +65,8 @@ pub fn in_namespace(rendered: Rendered, overlay: &Overlay) -> Rendered {
 }
 
 /// The values of an overlay, followed by those that are `given` on the command line.
-pub fn chart_settings(folder: &Path, overlay: &Overlay, given: &chart::Settings) -> chart::Settings {
-    let own = overlay.values.iter().map(|file| folder.join(file));
+pub fn chart_settings(directory: &Path, overlay: &Overlay, given: &chart::Settings) -> chart::Settings {
+    let own = overlay.values.iter().map(|file| directory.join(file));
     chart::Settings { values: own.chain(given.values.clone()).collect(), ..given.clone() }
 }
 
@@ -78,7 +78,7 @@ mod tests {
     #[tokio::test]
     async fn keys_of_an_overlay_that_have_no_effect_are_invalid_input() {
         let place = tempfile::tempdir().unwrap();
-        let folder = place.path().join("shop/gauntlet");
+        let directory = place.path().join("shop/gauntlet");
         for file in ["shop/gauntlet/web.yaml", "shop/chart/Chart.yaml"] {
             std::fs::create_dir_all(place.path().join(file).parent().unwrap()).unwrap();
             std::fs::write(place.path().join(file), "").unwrap();
@@ -87,7 +87,7 @@ mod tests {
         for path in ["web.yaml", "../chart"] {
             let given = parsed(&format!("{{path: {path}, loadRestrictor: LoadRestrictionsNone}}"));
             let error =
-                render(&folder, &given, LoadRestrictor::RootOnly, &chart::Settings::default()).await.unwrap_err();
+                render(&directory, &given, LoadRestrictor::RootOnly, &chart::Settings::default()).await.unwrap_err();
             assert!(error.message.starts_with("`loadRestrictor` is for kustomizations"), "{error}");
         }
     }

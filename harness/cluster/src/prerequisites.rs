@@ -20,12 +20,12 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Creates the prerequisites. `folder` is the contract's folder.
+/// Creates the prerequisites. `directory` is the contract's directory.
 ///
 /// # Errors
 /// A file cannot be read, or the API rejected an object.
-pub async fn create(access: &Access, run: &str, deployment: Deployment<'_>, folder: &Path) -> Result<(), Error> {
-    apply::apply(access, run, all(&access.signers, deployment, folder)?).await?;
+pub async fn create(access: &Access, run: &str, deployment: Deployment<'_>, directory: &Path) -> Result<(), Error> {
+    apply::apply(access, run, all(&access.signers, deployment, directory)?).await?;
     Ok(())
 }
 
@@ -34,7 +34,7 @@ pub async fn create(access: &Access, run: &str, deployment: Deployment<'_>, fold
 ///
 /// # Errors
 /// As [`create`].
-pub async fn complete(access: &Access, run: &str, deployment: Deployment<'_>, folder: &Path) -> Result<(), Error> {
+pub async fn complete(access: &Access, run: &str, deployment: Deployment<'_>, directory: &Path) -> Result<(), Error> {
     let names = deployment.contract.prerequisites.namespaces.iter().map(|name| name.value.clone()).collect();
     let existing = Existing::read(access, &names).await;
     for name in &names {
@@ -45,7 +45,7 @@ pub async fn complete(access: &Access, run: &str, deployment: Deployment<'_>, fo
         at("/kind") != "Namespace" && !existing.has(at("/kind"), at("/metadata/namespace"), at("/metadata/name"))
     };
     let (missing, present): (Vec<_>, Vec<_>) =
-        all(&access.signers, deployment, folder)?.into_iter().partition(is_missing);
+        all(&access.signers, deployment, directory)?.into_iter().partition(is_missing);
     apply::apply(access, run, missing).await?;
     for sourced in &deployment.contract.prerequisites.sourced {
         if let Some(object) = present.iter().find(|object| is(object, sourced)) {
@@ -71,8 +71,8 @@ async fn add_keys(access: &Access, sourced: &SourcedSecret, data: &Value) -> Res
     secrets.patch(&sourced.name, &PatchParams::default(), &patch).await.with_context(doing).map(drop)
 }
 
-fn all(signers: &Signers, deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>, Error> {
-    let mut objects = definitions(deployment, folder)?;
+fn all(signers: &Signers, deployment: Deployment<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
+    let mut objects = definitions(deployment, directory)?;
     objects.extend(namespaces(deployment));
     let mut data = certificates(signers, deployment)?;
     // An invented Secret may have a certificate beside other values.
@@ -92,8 +92,8 @@ fn all(signers: &Signers, deployment: Deployment<'_>, folder: &Path) -> Result<V
 ///
 /// # Errors
 /// A file that cannot be read.
-pub fn crds_and_claims(deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>, Error> {
-    let mut objects = definitions(deployment, folder)?;
+pub fn crds_and_claims(deployment: Deployment<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
+    let mut objects = definitions(deployment, directory)?;
     objects.extend(deployment.claims().map(claim));
     Ok(objects)
 }
@@ -102,8 +102,8 @@ pub fn crds_and_claims(deployment: Deployment<'_>, folder: &Path) -> Result<Vec<
 ///
 /// # Errors
 /// A file that cannot be read.
-pub fn described(deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>, Error> {
-    let mut all = [crds_and_claims(deployment, folder)?, namespaces(deployment)].concat();
+pub fn described(deployment: Deployment<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
+    let mut all = [crds_and_claims(deployment, directory)?, namespaces(deployment)].concat();
     all.extend(deployment.contract.prerequisites.authorities.iter().map(|it| json!([*it.name, it.common_name])));
     all.extend(deployment.secrets().map(|it| json!([*it.namespace, *it.name, format!("{:?}", it.values)])));
     all.extend(deployment.contract.prerequisites.sourced.iter().map(|it| json!(format!("{it:?}"))));
@@ -114,10 +114,10 @@ pub fn described(deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>
     Ok(all)
 }
 
-fn definitions(deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>, Error> {
+fn definitions(deployment: Deployment<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
     let mut all = Vec::new();
     for file in &deployment.contract.prerequisites.crds {
-        let path = folder.join(&file.path.value);
+        let path = directory.join(&file.path.value);
         let text = gauntlet_confinement::text_of(&path)?;
         let name = path.display().to_string();
         all.extend(yaml::parse_all(&name, &text).map_err(|problem| Error::input(problem.to_string()))?);

@@ -31,7 +31,7 @@ const OLDEST_KUSTOMIZE: (u32, u32) = (5, 0);
 /// The first kubectl with that kustomize.
 pub const OLDEST_KUBECTL: (u32, u32) = (1, 27);
 
-/// The files that make a folder a kustomization.
+/// The files that make a directory a kustomization.
 pub const KUSTOMIZATIONS: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
 /// The annotation by which a mutant sets its load restrictor.
@@ -50,15 +50,15 @@ pub fn is_kustomization(path: &Path) -> bool {
     kustomization_of(path).is_some()
 }
 
-/// The file that makes a folder a kustomization.
-pub fn kustomization_of(folder: &Path) -> Option<PathBuf> {
-    KUSTOMIZATIONS.iter().map(|name| folder.join(name)).find(|path| path.is_file())
+/// The file that makes a directory a kustomization.
+pub fn kustomization_of(directory: &Path) -> Option<PathBuf> {
+    KUSTOMIZATIONS.iter().map(|name| directory.join(name)).find(|path| path.is_file())
 }
 
 /// Why there are no objects.
 #[derive(Debug, Clone)]
 pub enum NotRendered {
-    /// The kustomization in the folder `root` reads a file that is not in or below it.
+    /// The kustomization in the directory `root` reads a file that is not in or below it.
     OutsideFile {
         root: PathBuf,
         file: PathBuf,
@@ -97,7 +97,7 @@ impl From<NotRendered> for Error {
             NotRendered::OutsideFile { root, file } => {
                 let root = root.display();
                 let file = file.display();
-                let message = format!("`kubectl apply -k` refuses {root}: it reads {file}, outside of its folder");
+                let message = format!("`kubectl apply -k` refuses {root}: it reads {file}, outside of its directory");
                 Self::input(message).hint(TO_READ_OUTSIDE)
             }
             NotRendered::Exceeded { overlay, limit } => {
@@ -154,15 +154,15 @@ pub struct Rendered {
 ///
 /// # Errors
 /// As [`render`].
-pub async fn mutant(folder: &Path, of_overlay: LoadRestrictor) -> Result<Rendered, Error> {
-    let file = folder.join(KUSTOMIZATIONS[0]);
+pub async fn mutant(directory: &Path, of_overlay: LoadRestrictor) -> Result<Rendered, Error> {
+    let file = directory.join(KUSTOMIZATIONS[0]);
     let own: Value = yaml::parse(&file.display().to_string(), &text_of(&file)?)
         .map_err(|problem| Error::input(problem.to_string()))?;
     let is_off = own["metadata"]["annotations"][OF_MUTANT] == LoadRestrictor::Off.as_str();
-    Ok(render(folder, None, if is_off { LoadRestrictor::Off } else { of_overlay }, &[]).await?)
+    Ok(render(directory, None, if is_off { LoadRestrictor::Off } else { of_overlay }, &[]).await?)
 }
 
-/// Renders a kustomization folder or reads a manifest. `copy` is used where no program can render. The charts of
+/// Renders a kustomization directory or reads a manifest. `copy` is used where no program can render. The charts of
 /// `helmCharts` see `api_versions` besides those of Kubernetes.
 ///
 /// # Errors

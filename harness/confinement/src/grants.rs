@@ -107,8 +107,8 @@ pub(crate) fn paths_and_trees() -> (Vec<PathBuf>, Vec<PathBuf>) {
 }
 
 /// The largest files, links and directories that together are all of a directory except its `.git` directories.
-pub fn trees_without_git(folder: &Path) -> Vec<PathBuf> {
-    trees(folder, &hidden_in(folder))
+pub fn trees_without_git(directory: &Path) -> Vec<PathBuf> {
+    trees(directory, &hidden_in(directory))
 }
 
 fn trees(path: &Path, hidden: &BTreeSet<PathBuf>) -> Vec<PathBuf> {
@@ -126,8 +126,8 @@ fn hidden_in(top: &Path) -> BTreeSet<PathBuf> {
     let temporary = std::env::temp_dir().canonicalize().ok();
     let mut hidden = BTreeSet::new();
     let mut open = vec![top.to_owned()];
-    while let Some(folder) = open.pop() {
-        for entry in listed(&folder) {
+    while let Some(directory) = open.pop() {
+        for entry in listed(&directory) {
             if entry.file_name().eq_ignore_ascii_case(GIT) || Some(entry.path()) == temporary {
                 hidden.insert(entry.path());
             } else if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
@@ -139,23 +139,23 @@ fn hidden_in(top: &Path) -> BTreeSet<PathBuf> {
 }
 
 /// A file has no entries, and the renderer reports a directory that this user cannot read.
-fn listed(folder: &Path) -> impl Iterator<Item = fs::DirEntry> {
-    fs::read_dir(folder).into_iter().flatten().flatten()
+fn listed(directory: &Path) -> impl Iterator<Item = fs::DirEntry> {
+    fs::read_dir(directory).into_iter().flatten().flatten()
 }
 
 /// A temporary directory that is input, like a repository, until it is dropped.
 pub struct Scratch {
     path: PathBuf,
-    _folder: TempDir,
+    _directory: TempDir,
 }
 
 impl Scratch {
     /// # Errors
     /// No temporary directory can be created.
     pub fn new() -> Result<Self, Error> {
-        let (folder, path) = private_folder()?;
+        let (directory, path) = private_directory()?;
         grant(path.clone());
-        Ok(Self { path, _folder: folder })
+        Ok(Self { path, _directory: directory })
     }
 
     /// With links resolved.
@@ -171,12 +171,12 @@ impl Drop for Scratch {
 }
 
 /// A temporary directory that only this user can read, and its path with links resolved.
-pub(crate) fn private_folder() -> Result<(TempDir, PathBuf), Error> {
+pub(crate) fn private_directory() -> Result<(TempDir, PathBuf), Error> {
     let doing = || format!("cannot create a directory in {}", std::env::temp_dir().display());
     let private = fs::Permissions::from_mode(0o700);
-    let folder = tempfile::Builder::new().prefix("gauntlet-").permissions(private).tempdir().with_context(doing)?;
-    let path = folder.path().canonicalize().with_context(doing)?;
-    Ok((folder, path))
+    let directory = tempfile::Builder::new().prefix("gauntlet-").permissions(private).tempdir().with_context(doing)?;
+    let path = directory.path().canonicalize().with_context(doing)?;
+    Ok((directory, path))
 }
 
 #[cfg(test)]
@@ -186,7 +186,7 @@ mod tests {
 
     /// The checkout `shop`, which has a second one in it and links, and `private` beside it.
     fn place() -> (TempDir, PathBuf) {
-        let (place, root) = private_folder().unwrap();
+        let (place, root) = private_directory().unwrap();
         for file in ["shop/.git/config", "shop/web/web.yaml", "shop/tools/.git/config", "shop/tools/a", "private"] {
             fs::create_dir_all(root.join(file).parent().unwrap()).unwrap();
             fs::write(root.join(file), "").unwrap();

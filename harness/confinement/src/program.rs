@@ -22,19 +22,19 @@ const ENVIRONMENT: [(&str, &str); 3] = [
     ("GOMAXPROCS", "4"),
 ];
 
-/// A program with what it may use. At first that is only its own [`folder`](Self::folder): it has no network, no file
-/// of the repository and no variable of the caller.
+/// A program with what it may use. At first that is only its own [`directory`](Self::directory): it has no network, no
+/// file of the repository and no variable of the caller.
 ///
-/// Input can choose what a program writes, and where in its folder. So its [`home`](Self::home), where programs look
+/// Input can choose what a program writes, and where in its directory. So its [`home`](Self::home), where programs look
 /// for settings that name commands, is read-only, and what it has written is opened with [`read`](Self::read).
 pub struct Confined {
     name: String,
     program: PathBuf,
     sandbox: Sandbox,
     variables: Vec<(&'static str, OsString)>,
-    folder: PathBuf,
+    directory: PathBuf,
     home: PathBuf,
-    _folder: TempDir,
+    _directory: TempDir,
 }
 
 impl Confined {
@@ -43,21 +43,25 @@ impl Confined {
     pub fn new(name: &str) -> Result<Self, Error> {
         let program = gauntlet_programs::find(name).and_then(|path| std::path::absolute(path).ok());
         let program = program.ok_or_else(|| Error::harness(format!("cannot run {name}: it is not installed")))?;
-        let (temporary, top) = grants::private_folder()?;
-        let folder = top.join("work");
+        let (temporary, top) = grants::private_directory()?;
+        let directory = top.join("work");
         let home = top.join("home");
-        for own in [&folder, &home] {
+        for own in [&directory, &home] {
             std::fs::create_dir(own).with_context(|| format!("cannot create {}", own.display()))?;
         }
         let executable = COMMANDS.into_iter().map(PathBuf::from).chain([program.clone()]).collect();
-        let sandbox =
-            Sandbox { executable, readable: vec![home.clone()], writable: vec![folder.clone()], ..Sandbox::default() };
-        Ok(Self { name: name.to_owned(), program, sandbox, variables: vec![], folder, home, _folder: temporary })
+        let sandbox = Sandbox {
+            executable,
+            readable: vec![home.clone()],
+            writable: vec![directory.clone()],
+            ..Sandbox::default()
+        };
+        Ok(Self { name: name.to_owned(), program, sandbox, variables: vec![], directory, home, _directory: temporary })
     }
 
     /// Its working and temporary directory, which is deleted when this is dropped.
-    pub fn folder(&self) -> &Path {
-        &self.folder
+    pub fn directory(&self) -> &Path {
+        &self.directory
     }
 
     /// Its home directory, which it cannot change.
@@ -68,19 +72,19 @@ impl Confined {
     /// The content of a file that it has written.
     ///
     /// # Errors
-    /// The file is missing or too large, or is a link out of its folder.
+    /// The file is missing or too large, or is a link out of its directory.
     pub fn read(&self, file: &Path) -> Result<Vec<u8>, Error> {
-        reader::bytes_beneath(&self.folder, &self.folder.join(file))
+        reader::bytes_beneath(&self.directory, &self.directory.join(file))
     }
 
-    /// Writes a file into its folder, and returns the file's path.
+    /// Writes a file into its directory, and returns the file's path.
     ///
     /// # Errors
     /// The file cannot be written.
     pub fn write(&self, name: &str, content: impl AsRef<[u8]>) -> Result<PathBuf, Error> {
-        let file = self.folder.join(name);
+        let file = self.directory.join(name);
         let doing = || format!("cannot write {}", file.display());
-        std::fs::create_dir_all(file.parent().unwrap_or(&self.folder)).with_context(doing)?;
+        std::fs::create_dir_all(file.parent().unwrap_or(&self.directory)).with_context(doing)?;
         std::fs::write(&file, content).with_context(doing)?;
         Ok(file)
     }
@@ -121,8 +125,8 @@ impl Confined {
         self
     }
 
-    pub fn writing(mut self, folder: &Path) -> Self {
-        self.sandbox.writable.push(folder.to_owned());
+    pub fn writing(mut self, directory: &Path) -> Self {
+        self.sandbox.writable.push(directory.to_owned());
         self
     }
 
@@ -138,9 +142,9 @@ impl Confined {
     pub fn command(&self) -> Result<Command, Error> {
         kernel::warn_if_unconfined(self.sandbox.network);
         let mut command = Command::new(&self.program);
-        command.current_dir(&self.folder).stdin(Stdio::null()).kill_on_drop(true);
-        command.env_clear().env("PATH", COMMANDS.join(":")).env("HOME", &self.home).env("TMPDIR", &self.folder);
-        command.envs(["XDG_CACHE_HOME", "KUBECACHEDIR"].map(|name| (name, self.folder.join("cache"))));
+        command.current_dir(&self.directory).stdin(Stdio::null()).kill_on_drop(true);
+        command.env_clear().env("PATH", COMMANDS.join(":")).env("HOME", &self.home).env("TMPDIR", &self.directory);
+        command.envs(["XDG_CACHE_HOME", "KUBECACHEDIR"].map(|name| (name, self.directory.join("cache"))));
         command.envs(ENVIRONMENT).envs(self.variables.iter().cloned());
         LIMITS.impose(&mut command);
         self.sandbox.confine(command.as_std_mut()).with_context(|| format!("cannot confine {}", self.name))?;
@@ -180,6 +184,6 @@ mod tests {
         let script = "echo a >own; ln -s /proc/self/environ planted; echo a >$HOME/.gitconfig";
         assert!(!shell.output(["-c", script]).await.unwrap().unwrap().status.success());
         assert_eq!(shell.read(Path::new("own")).unwrap(), b"a\n");
-        assert!(shell.folder().join("planted").exists() && shell.read(Path::new("planted")).is_err());
+        assert!(shell.directory().join("planted").exists() && shell.read(Path::new("planted")).is_err());
     }
 }

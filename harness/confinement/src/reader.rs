@@ -44,10 +44,10 @@ pub fn open(path: &Path) -> Result<File, Error> {
 ///
 /// # Errors
 /// As [`open`].
-pub fn entries(folder: &Path) -> Result<Vec<PathBuf>, Error> {
-    let listed = std::fs::read_dir(granted(folder)?.handle());
-    let paths = listed.and_then(|listed| listed.map(|entry| Ok(folder.join(entry?.file_name()))).collect());
-    let mut paths: Vec<PathBuf> = paths.map_err(|error| unreadable(folder.display(), error))?;
+pub fn entries(directory: &Path) -> Result<Vec<PathBuf>, Error> {
+    let listed = std::fs::read_dir(granted(directory)?.handle());
+    let paths = listed.and_then(|listed| listed.map(|entry| Ok(directory.join(entry?.file_name()))).collect());
+    let mut paths: Vec<PathBuf> = paths.map_err(|error| unreadable(directory.display(), error))?;
     paths.sort();
     Ok(paths)
 }

@@ -17,7 +17,7 @@ pub fn repository_of(named: &Path) -> Option<PathBuf> {
         return Some(owner);
     }
     let path = named.canonicalize().ok()?;
-    let beside = || path.parent().filter(|folder| path.is_file() && !is_general(folder)).map(Path::to_owned);
+    let beside = || path.parent().filter(|directory| path.is_file() && !is_general(directory)).map(Path::to_owned);
     top_above(&path).or_else(beside).or(Some(path))
 }
 
@@ -46,14 +46,14 @@ fn logical_directory() -> Option<PathBuf> {
 
 /// The checkout or the working directory that has a path, whose links are resolved.
 pub(crate) fn top_above(path: &Path) -> Option<PathBuf> {
-    let checkout = checkout_of(path).map(with_superprojects).filter(|top| !general_folders().contains(top));
+    let checkout = checkout_of(path).map(with_superprojects).filter(|top| !general_directories().contains(top));
     let here = || std::env::current_dir().ok().filter(|here| path.starts_with(here) && !is_general(here));
     checkout.or_else(here)
 }
 
 /// The nearest directory at or above a path that has a `.git`.
 pub fn checkout_of(path: &Path) -> Option<PathBuf> {
-    path.canonicalize().ok()?.ancestors().find(|folder| folder.join(GIT).exists()).map(Path::to_owned)
+    path.canonicalize().ok()?.ancestors().find(|directory| directory.join(GIT).exists()).map(Path::to_owned)
 }
 
 /// A submodule is a part of the checkout above it, whose commit has chosen it.
@@ -63,13 +63,13 @@ fn with_superprojects(checkout: PathBuf) -> PathBuf {
 }
 
 /// Whether a directory is, or has, one with files of all kinds.
-fn is_general(folder: &Path) -> bool {
-    general_folders().iter().any(|general| general.starts_with(folder))
+fn is_general(directory: &Path) -> bool {
+    general_directories().iter().any(|general| general.starts_with(directory))
 }
 
-fn general_folders() -> Vec<PathBuf> {
-    let folders = std::env::home_dir().into_iter().chain([std::env::temp_dir(), "/tmp".into(), "/".into()]);
-    folders.filter_map(|folder| folder.canonicalize().ok()).collect()
+fn general_directories() -> Vec<PathBuf> {
+    let directories = std::env::home_dir().into_iter().chain([std::env::temp_dir(), "/tmp".into(), "/".into()]);
+    directories.filter_map(|directory| directory.canonicalize().ok()).collect()
 }
 
 #[cfg(test)]
@@ -81,8 +81,8 @@ mod tests {
     fn a_path_belongs_to_its_checkout_and_a_link_to_the_checkout_that_has_the_link() {
         let place = tempfile::tempdir().unwrap();
         let root = place.path().canonicalize().unwrap();
-        for folder in ["shop/.git", "shop/deploy/live", "other/.git", "other/deploy", "plain/deploy", "shop/sub"] {
-            std::fs::create_dir_all(root.join(folder)).unwrap();
+        for directory in ["shop/.git", "shop/deploy/live", "other/.git", "other/deploy", "plain/deploy", "shop/sub"] {
+            std::fs::create_dir_all(root.join(directory)).unwrap();
         }
         std::fs::write(root.join("shop/sub/.git"), "gitdir: ../.git/modules/sub").unwrap();
         symlink("../other", root.join("shop/planted")).unwrap();

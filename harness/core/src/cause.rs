@@ -16,7 +16,7 @@ pub struct Explanation {
     pub lost: Option<Finding>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub causes: Vec<Cause>,
-    /// The logs of the affected pods that are gone or have crashed, relative to the run's folder.
+    /// The logs of the affected pods that are gone or have crashed, relative to the run's directory.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub logs: Vec<String>,
 }

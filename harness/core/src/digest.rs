@@ -19,7 +19,7 @@ const MIN_DIGITS: usize = 8;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Digest {
-    /// Digest of the files in the system's folder.
+    /// Digest of the files in the system's directory.
     pub system: String,
     /// Digest of the overlay's rendered objects, before a provider adapts them.
     pub overlay: String,
@@ -54,7 +54,7 @@ impl Expected {
     pub fn differences(&self, found: &Digest) -> Vec<String> {
         let images = found.images.clone().unwrap_or_else(|| "none".to_owned());
         let parts = [
-            ("the system's folder", &self.system, &found.system),
+            ("the system's directory", &self.system, &found.system),
             ("the rendered overlay", &self.overlay, &found.overlay),
             ("an image", &self.images, &images),
         ];

@@ -420,7 +420,7 @@ pub enum Event {
         took_ms: u64,
         /// The command that repeats this scenario with the same seed.
         rerun: String,
-        /// Folder of the diagnostics, relative to the run's folder.
+        /// Directory of the diagnostics, relative to the run's directory.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         diagnostics: Option<String>,
     },

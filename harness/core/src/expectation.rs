@@ -287,7 +287,7 @@ pub const OUTLASTS_FULL_VOLUME: Expectation = Expectation {
 pub const USES_CLAIMS: Expectation = Expectation {
     id: "kubernetes.uses-claims",
     says: "A program that writes files uses its volume claim",
-    reason: "A claim that is mounted beside the data folder stays empty, and the data is deleted with the pod",
+    reason: "A claim that is mounted beside the data directory stays empty, and the data is deleted with the pod",
     reference: "Kubernetes documentation, Volumes",
     page: "concepts/storage/volumes/",
 };

@@ -22,7 +22,7 @@ pub struct Status {
 pub struct Found {
     /// The faults and their consequence, as in `while db is down for 5 s, web is killed: 13 records are lost`.
     pub sentence: String,
-    /// The file with the schedule, relative to the run's folder.
+    /// The file with the schedule, relative to the run's directory.
     pub file: String,
     /// Tells findings apart: the check that broke, and its subject.
     pub symptom: String,

@@ -74,24 +74,26 @@ pub struct Whole {
 /// What a shard was given, by name. A shard may lack an entry, such as the images if it has started no cluster.
 pub type Inputs = BTreeMap<String, String>;
 
-/// Checks that these are all the shards of one whole. Each comes with its folder, for messages.
+/// Checks that these are all the shards of one whole. Each comes with its directory, for messages.
 ///
 /// # Errors
 /// Which inputs differ, or which shards are missing or there twice.
 pub fn check_complete(shards: &[(String, Shard, Inputs)]) -> Result<(), String> {
-    let Some((first_folder, first, _)) = shards.first() else { return Err("there is no shard".to_owned()) };
+    let Some((first_directory, first, _)) = shards.first() else { return Err("there is no shard".to_owned()) };
     let mut known: BTreeMap<&String, (&String, &String)> = BTreeMap::new();
-    for (at, (folder, shard, inputs)) in shards.iter().enumerate() {
+    for (at, (directory, shard, inputs)) in shards.iter().enumerate() {
         if shard.of != first.of {
-            return Err(format!("{first_folder} is shard {first}, but {folder} is shard {shard}"));
+            return Err(format!("{first_directory} is shard {first}, but {directory} is shard {shard}"));
         }
         if let Some((other, ..)) = shards[..at].iter().find(|(_, other, _)| other == shard) {
-            return Err(format!("shard {shard} is there twice: {other} and {folder}"));
+            return Err(format!("shard {shard} is there twice: {other} and {directory}"));
         }
         for (name, value) in inputs {
-            let (other_folder, other) = *known.entry(name).or_insert((folder, value));
+            let (other_directory, other) = *known.entry(name).or_insert((directory, value));
             if other != value {
-                return Err(format!("the shards differ in {name}: {other} in {other_folder}, and {value} in {folder}"));
+                return Err(format!(
+                    "the shards differ in {name}: {other} in {other_directory}, and {value} in {directory}"
+                ));
             }
         }
     }
@@ -126,9 +128,9 @@ mod tests {
     #[test]
     fn shards_must_be_complete_and_have_the_same_inputs() {
         let check = |shards: &[(&str, Option<&str>)]| {
-            let shard = |((shard, image), folder): (&(&str, Option<&str>), char)| {
+            let shard = |((shard, image), directory): (&(&str, Option<&str>), char)| {
                 (
-                    folder.to_string(),
+                    directory.to_string(),
                     shard.parse().unwrap(),
                     image.map(|it| ("the image".into(), it.into())).into_iter().collect(),
                 )

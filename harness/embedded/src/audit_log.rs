@@ -26,9 +26,9 @@ pub(crate) struct AuditLog {
 }
 
 impl AuditLog {
-    /// The log in the folder of the control plane.
-    pub fn new(folder: &Path) -> Self {
-        Self { path: folder.join(FILE), skipped: AtomicU64::new(0) }
+    /// The log in the directory of the control plane.
+    pub fn new(directory: &Path) -> Self {
+        Self { path: directory.join(FILE), skipped: AtomicU64::new(0) }
     }
 
     pub async fn denied(&self) -> io::Result<BTreeSet<(IpAddr, String)>> {

@@ -91,7 +91,7 @@ pub struct Config {
     pub pulled: BTreeMap<String, Option<Image>>,
     /// Where further images come from. Without it, only recipes run for them.
     pub pulls: Option<Settings>,
-    /// The folder of the cache. Set by the launcher.
+    /// The directory of the cache. Set by the launcher.
     pub image_cache: PathBuf,
     /// Hosts outside of the cluster that pods may reach.
     pub allowed_hosts: Vec<AllowedHost>,

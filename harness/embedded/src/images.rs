@@ -19,31 +19,31 @@ use crate::protocol::{LAYERS, PULL, SUBCOMMAND};
 use crate::{rootless, user_namespace};
 
 /// The cache whose files have the ids of a user namespace, and the one for clusters with the machine's own ids.
-const FOLDERS: [&str; 2] = ["images", "host-images"];
+const DIRECTORIES: [&str; 2] = ["images", "host-images"];
 
 /// Tells a worker that it has to enter the user namespace of root's clusters.
 const MAPPED: &str = "mapped";
 
-/// The folder of the cache that such clusters of this user share.
-pub(crate) fn folder(state_dir: &Path, host_access: bool) -> Result<PathBuf> {
+/// The directory of the cache that such clusters of this user share.
+pub(crate) fn directory(state_dir: &Path, host_access: bool) -> Result<PathBuf> {
     let has_own_ids = rootless::is_needed() || user_namespace::is_wanted(host_access);
     fs::create_dir_all(state_dir)
         .map_err(|error| Error::StateDir { path: state_dir.into(), reason: error.to_string() })?;
-    Ok(fs::canonicalize(state_dir).doing(|| "find the state directory")?.join(FOLDERS[usize::from(!has_own_ids)]))
+    Ok(fs::canonicalize(state_dir).doing(|| "find the state directory")?.join(DIRECTORIES[usize::from(!has_own_ids)]))
 }
 
 /// Opens the cache, and creates it if there is none.
 pub fn cache(state_dir: &Path, host_access: bool) -> Result<Cache> {
-    let folder = folder(state_dir, host_access)?;
-    let layers = cache::layers_in(&folder);
+    let directory = directory(state_dir, host_access)?;
+    let layers = cache::layers_in(&directory);
     let doing = || format!("create the cache of images in {}", state_dir.display());
     let is_rootless = rootless::is_needed();
     let program = match is_rootless {
         true => rootless::prepare(state_dir)?,
         false => std::env::current_exe().doing(|| "find this program")?,
     };
-    fs::create_dir_all(&folder)
-        .and_then(|()| fs::set_permissions(&folder, Permissions::from_mode(0o711)))
+    fs::create_dir_all(&directory)
+        .and_then(|()| fs::set_permissions(&directory, Permissions::from_mode(0o711)))
         .doing(doing)?;
     let is_mapped = user_namespace::is_wanted(host_access);
     if is_rootless {
@@ -60,13 +60,13 @@ pub fn cache(state_dir: &Path, host_access: bool) -> Result<Cache> {
         command.args([SUBCOMMAND, LAYERS, if is_mapped { MAPPED } else { "" }]).arg(&layers);
         command
     };
-    Cache::open(folder, Box::new(worker)).doing(doing)
+    Cache::open(directory, Box::new(worker)).doing(doing)
 }
 
 /// Removes the layers that no cluster or run uses. Returns the bytes that were removed and that remain.
 pub fn clean(state_dir: &Path) -> Result<(u64, u64)> {
     let mut sums = (0, 0);
-    for (name, host_access) in FOLDERS.into_iter().zip([false, true]) {
+    for (name, host_access) in DIRECTORIES.into_iter().zip([false, true]) {
         if state_dir.join(name).exists() {
             let (removed, left) = cache(state_dir, host_access)?.shrink(0).doing(|| "empty the cache of images")?;
             sums = (sums.0 + removed, sums.1 + left);

@@ -27,7 +27,7 @@ async fn start(mut config: Config, deadline: Duration) -> Result<Handle> {
     config.check()?;
     let until = Instant::now() + deadline;
     config.state_dir = std::path::absolute(&config.state_dir).doing(|| "find the state directory")?;
-    config.image_cache = images::folder(&config.state_dir, config.host_access)?;
+    config.image_cache = images::directory(&config.state_dir, config.host_access)?;
     let mut command = if rootless::is_needed() {
         rootless::supervisor(&mut config)?
     } else {

@@ -25,14 +25,14 @@ fn reachable(program: &Path, state_dir: &Path) -> io::Result<PathBuf> {
         return Ok(program);
     }
     let original = fs::metadata(&program)?;
-    let folder = state_dir.join("programs");
-    fs::create_dir_all(&folder)?;
-    fs::set_permissions(&folder, Permissions::from_mode(0o755))?;
+    let directory = state_dir.join("programs");
+    fs::create_dir_all(&directory)?;
+    fs::set_permissions(&directory, Permissions::from_mode(0o755))?;
     let name = format!("{}-{}-{}", program.file_name().unwrap_or_default().display(), original.len(), original.mtime());
-    let copy = fs::canonicalize(&folder)?.join(name);
+    let copy = fs::canonicalize(&directory)?.join(name);
     let is_linked = || is_open(&program) && fs::hard_link(&program, &copy).is_ok();
     if !copy.exists() && !is_linked() {
-        let partial = tempfile::NamedTempFile::new_in(&folder)?.into_temp_path();
+        let partial = tempfile::NamedTempFile::new_in(&directory)?.into_temp_path();
         fs::copy(&program, &partial)?;
         fs::set_permissions(&partial, Permissions::from_mode(0o755))?;
         partial.persist(&copy)?;
@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_program_in_a_closed_folder_is_copied() {
+    fn only_a_program_in_a_closed_directory_is_copied() {
         let [home, state] = [(); 2].map(|()| tempfile::tempdir().unwrap());
         fs::set_permissions(&home, Permissions::from_mode(0o700)).unwrap();
         fs::write(home.path().join("etcd"), "program").unwrap();

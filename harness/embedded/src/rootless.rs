@@ -117,17 +117,17 @@ pub(crate) fn prepare(state_dir: &Path) -> Result<PathBuf> {
     Ok(program)
 }
 
-/// Creates a folder that only the clusters' root may enter.
-pub(crate) fn give(folder: &Path) -> Result<()> {
-    let parent = folder.parent().unwrap_or(folder);
-    let name = folder.file_name().unwrap_or_default().display();
+/// Creates a directory that only the clusters' root may enter.
+pub(crate) fn give(directory: &Path) -> Result<()> {
+    let parent = directory.parent().unwrap_or(directory);
+    let name = directory.file_name().unwrap_or_default().display();
     let given = with_both_roots(&format!("mkdir -p -m 700 {name} && chown 1:1 {name}"), parent);
-    given.map_err(|reason| Error::StateDir { path: folder.to_owned(), reason })
+    given.map_err(|reason| Error::StateDir { path: directory.to_owned(), reason })
 }
 
 /// Runs a script with the user as root and the clusters' root as 1, so that files can be given from one to the other.
-fn with_both_roots(script: &str, folder: &Path) -> Result<(), String> {
-    succeeds(unshare().args(["--map-root-user", "--map-auto", "--", "sh", "-c", script]).current_dir(folder))
+fn with_both_roots(script: &str, directory: &Path) -> Result<(), String> {
+    succeeds(unshare().args(["--map-root-user", "--map-auto", "--", "sh", "-c", script]).current_dir(directory))
 }
 
 fn own_program() -> Result<PathBuf> {

@@ -171,8 +171,8 @@ mod tests {
 
     #[test]
     fn file_and_consumers_see_the_same_events_in_the_same_order() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("events.jsonl");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("events.jsonl");
         let seen = Arc::new(Mutex::new(vec![]));
         let bus = Bus::start(&path, vec![Box::new(Remember(seen.clone()))], Redactor::default()).unwrap();
         let events: Vec<Event> = (0..50).map(|n| note(&n.to_string())).collect();
@@ -185,8 +185,8 @@ mod tests {
 
     #[test]
     fn neither_the_file_nor_consumers_see_a_secret() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("events.jsonl");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("events.jsonl");
         let seen = Arc::new(Mutex::new(vec![]));
         let redactor = Redactor::default();
         let bus = Bus::start(&path, vec![Box::new(Remember(seen.clone()))], redactor.clone()).unwrap();

@@ -1,6 +1,6 @@
 //! Cleanup after dead runs: deletes their clusters, and heals their faults in clusters that outlive them.
 
-use crate::folder::RunRecord;
+use crate::directory::RunRecord;
 use crate::retained;
 use gauntlet_chaos::Journal;
 use gauntlet_chaos::open_faults::{Open, ReadableJournal, heal_listed, readable};

@@ -1,6 +1,6 @@
 //! Carries out what a scenario decides about its [trials](crate::trials).
 
-use crate::folder::Folder;
+use crate::directory::Directory;
 use crate::plan::Planned;
 use crate::shared::Shared;
 use crate::trials::{Decision, Trial, Trials};
@@ -20,9 +20,9 @@ pub(crate) fn hand_over(shared: &Shared, planned: &Planned, trials: &dyn Trials,
 pub(crate) fn carry_out(shared: &Shared, planned: &Planned, decision: Decision) {
     match decision {
         Decision::Discard(scenario) => {
-            shared.collector.discard(&Folder::diagnostics(&scenario));
+            shared.collector.discard(&Directory::diagnostics(&scenario));
             // It does not exist if the deployment did not start.
-            let _ = std::fs::remove_dir_all(shared.options.folder.scenario(&scenario));
+            let _ = std::fs::remove_dir_all(shared.options.directory.scenario(&scenario));
             shared.emitter.emit(Event::TrialDiscarded { scenario });
         }
         Decision::Report { trial, schedule } => report(shared, planned, *trial, schedule),
@@ -34,7 +34,7 @@ fn report(shared: &Shared, planned: &Planned, trial: Trial, schedule: Option<Str
     let options = &shared.options;
     let mut rerun = options.rerun.run(options.seed);
     if let Some((found, text)) = observations.found.as_ref().zip(schedule) {
-        let path = options.folder.path().join(&found.file);
+        let path = options.directory.path().join(&found.file);
         match std::fs::write(&path, options.redactor.lines(&text)) {
             Ok(()) => rerun = options.rerun.schedule(&path, planned.repetition_seed(options.seed)),
             Err(error) => observations.errors.push(format!("cannot write {}: {error}", path.display())),

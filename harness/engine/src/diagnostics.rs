@@ -28,14 +28,14 @@ const MAX_BYTES: usize = 64 << 20;
 /// The timeout for listing namespaces. Counts towards the overall time limit.
 const LIST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Collects diagnostics into a run's folder.
+/// Collects diagnostics into a run's directory.
 #[derive(Clone)]
 pub struct Collector {
     emitter: Emitter,
     redactor: Redactor,
     system: System,
-    /// The run's folder.
-    folder: PathBuf,
+    /// The run's directory.
+    directory: PathBuf,
     /// Files already reported in events.
     reported: Arc<Mutex<Vec<DiagnosticsFile>>>,
     versions: BTreeMap<String, String>,
@@ -44,18 +44,18 @@ pub struct Collector {
 
 /// The destination and limits of one collection.
 pub struct Target<'a> {
-    /// Relative to the run's folder.
-    pub folder: &'a Path,
+    /// Relative to the run's directory.
+    pub directory: &'a Path,
     pub scenario: Option<&'a str>,
     pub bounds: Bounds,
 }
 
 impl Collector {
-    /// A collector that writes to a run's folder.
-    pub fn new(emitter: Emitter, redactor: Redactor, system: System, folder: PathBuf) -> Self {
+    /// A collector that writes to a run's directory.
+    pub fn new(emitter: Emitter, redactor: Redactor, system: System, directory: PathBuf) -> Self {
         let versions = BTreeMap::new();
         let confirmed = Arc::default();
-        Self { emitter, redactor, system, folder, reported: Arc::default(), versions, confirmed }
+        Self { emitter, redactor, system, directory, reported: Arc::default(), versions, confirmed }
     }
 
     /// The collector for one cluster, whose stores are asked with their logins once they are confirmed.
@@ -77,9 +77,9 @@ impl Collector {
         Bounds::from_total_bytes(MAX_BYTES)
     }
 
-    /// Resolves a path relative to the run's folder.
+    /// Resolves a path relative to the run's directory.
     pub(crate) fn path(&self, within: &Path) -> PathBuf {
-        self.folder.join(within)
+        self.directory.join(within)
     }
 
     /// Collects diagnostics and returns the number of bytes written. Missing data and other errors become notes:
@@ -91,7 +91,7 @@ impl Collector {
     }
 
     async fn collected(&self, cluster: &dyn Cluster, target: Target<'_>) -> usize {
-        let Target { folder, scenario, bounds } = target;
+        let Target { directory, scenario, bounds } = target;
         let stages = Stages { emitter: &self.emitter };
         let work = async {
             let Some(deployment) = self.system.deployment() else { return Err(Error::harness("no such overlay")) };
@@ -115,48 +115,48 @@ impl Collector {
                 redactor: &self.redactor,
                 versions: &self.versions,
             };
-            let collected = diagnostics::collect(scope, &self.folder.join(folder), bounds).await;
+            let collected = diagnostics::collect(scope, &self.directory.join(directory), bounds).await;
             problems.extend(collected.missing);
-            self.report(folder, scenario, &problems);
+            self.report(directory, scenario, &problems);
             Ok(collected.bytes)
         };
         // The stage reports the error.
-        stages.stage(Stage::Diagnostics, folder.display().to_string(), work).await.unwrap_or(0)
+        stages.stage(Stage::Diagnostics, directory.display().to_string(), work).await.unwrap_or(0)
     }
 
     /// Saves the deployed system: the contract, the objects as applied, and the list of the system's files.
     pub fn system(&self, objects: &[Value], listing: &str) {
-        const FOLDER: &str = "system";
-        let folder = self.folder.join(FOLDER);
+        const DIRECTORY: &str = "system";
+        let directory = self.directory.join(DIRECTORY);
         let objects: Vec<Value> = objects.iter().map(|object| self.redactor.object(object.clone())).collect();
-        let contract = gauntlet_confinement::text_of(&self.system.folder.join("system.yaml")).unwrap_or_default();
-        let written = std::fs::create_dir_all(&folder).and_then(|()| {
-            std::fs::write(folder.join("objects.json"), serde_json::to_string_pretty(&objects)?)?;
-            std::fs::write(folder.join("system.yaml"), self.redactor.text(&contract))?;
-            std::fs::write(folder.join("files.sha256"), listing)
+        let contract = gauntlet_confinement::text_of(&self.system.directory.join("system.yaml")).unwrap_or_default();
+        let written = std::fs::create_dir_all(&directory).and_then(|()| {
+            std::fs::write(directory.join("objects.json"), serde_json::to_string_pretty(&objects)?)?;
+            std::fs::write(directory.join("system.yaml"), self.redactor.text(&contract))?;
+            std::fs::write(directory.join("files.sha256"), listing)
         });
-        let problem = written.err().map(|error| Missing::new(format!("cannot write {}", folder.display()), error));
-        self.report(Path::new(FOLDER), None, problem.as_slice());
+        let problem = written.err().map(|error| Missing::new(format!("cannot write {}", directory.display()), error));
+        self.report(Path::new(DIRECTORY), None, problem.as_slice());
     }
 
-    /// The files that were collected below a folder, which is relative to the run's.
-    pub(crate) fn files(&self, folder: &Path) -> Vec<DiagnosticsFile> {
+    /// The files that were collected below a directory, which is relative to the run's.
+    pub(crate) fn files(&self, directory: &Path) -> Vec<DiagnosticsFile> {
         let reported = self.reported.lock();
-        reported.iter().filter(|file| Path::new(&file.path).starts_with(folder)).cloned().collect()
+        reported.iter().filter(|file| Path::new(&file.path).starts_with(directory)).cloned().collect()
     }
 
-    /// Removes what was collected below a folder, so that it can be collected anew.
-    pub(crate) fn discard(&self, folder: &Path) {
-        self.reported.lock().retain(|file| !Path::new(&file.path).starts_with(folder));
+    /// Removes what was collected below a directory, so that it can be collected anew.
+    pub(crate) fn discard(&self, directory: &Path) {
+        self.reported.lock().retain(|file| !Path::new(&file.path).starts_with(directory));
         // Nothing may have been collected.
-        let _ = std::fs::remove_dir_all(self.path(folder));
+        let _ = std::fs::remove_dir_all(self.path(directory));
     }
 
-    fn report(&self, folder: &Path, scenario: Option<&str>, problems: &[Missing]) {
+    fn report(&self, directory: &Path, scenario: Option<&str>, problems: &[Missing]) {
         let scenario = scenario.map(str::to_owned);
         let mut reported = self.reported.lock();
         let mut known = reported.iter().map(|file| file.path.clone()).collect();
-        for file in excerpt::files(&self.folder, folder, &mut known) {
+        for file in excerpt::files(&self.directory, directory, &mut known) {
             reported.push(file.clone());
             self.emitter.emit(Event::DiagnosticsCollected { scenario: scenario.clone(), file });
         }

@@ -2,7 +2,7 @@
 //! share one size limit.
 
 use crate::diagnostics::{Collector, Target};
-use crate::folder::Folder;
+use crate::directory::Directory;
 use gauntlet_cluster::diagnostics::{Bounds, discard_logs, keep_logs};
 use gauntlet_cluster::{Access, Cluster};
 use k8s_openapi::api::core::v1::Pod;
@@ -16,12 +16,12 @@ const DURING_A_FAULT: Duration = Duration::from_secs(20);
 
 const LOGS_WITHIN: Duration = Duration::from_secs(10);
 
-/// The folder for logs of pods deleted during the scenario.
+/// The directory for logs of pods deleted during the scenario.
 const DELETED_POD_LOGS: &str = "logs/gone";
 
 pub(crate) struct DiagnosticsSession {
     scenario: String,
-    folder: PathBuf,
+    directory: PathBuf,
     collector: Collector,
     state: Mutex<State>,
 }
@@ -55,7 +55,7 @@ struct Reasons {
 }
 
 impl Reasons {
-    /// A new folder name if a collection is due.
+    /// A new directory name if a collection is due.
     fn take(&mut self) -> Option<String> {
         self.suspicion.then(|| self.next())
     }
@@ -70,8 +70,8 @@ impl Reasons {
 impl DiagnosticsSession {
     pub fn new(scenario: &str, collector: Collector) -> Self {
         let state = State { reasons: Reasons::default(), room: ByteBudget(collector.bounds().all) };
-        let folder = Folder::diagnostics(scenario);
-        Self { scenario: scenario.to_owned(), folder, collector, state: Mutex::new(state) }
+        let directory = Directory::diagnostics(scenario);
+        Self { scenario: scenario.to_owned(), directory, collector, state: Mutex::new(state) }
     }
 
     /// Marks a suspected failure, so that diagnostics are collected before the next fault is healed.
@@ -96,19 +96,19 @@ impl DiagnosticsSession {
     async fn during(&self, cluster: &dyn Cluster, part: &str) {
         // Leave half of the budget for later collections.
         let bounds = Bounds { within: DURING_A_FAULT, ..self.bounds(2) };
-        self.collect(cluster, &self.folder.join(part), bounds).await;
+        self.collect(cluster, &self.directory.join(part), bounds).await;
     }
 
-    /// Collects diagnostics after the scenario, which has left these `pods`. Returns the folder of all collections.
+    /// Collects diagnostics after the scenario, which has left these `pods`. Returns the directory of all collections.
     pub async fn collect_after_scenario(&self, cluster: &dyn Cluster, pods: &[Arc<Pod>]) -> String {
-        let gone = self.collector.path(&self.folder.join(DELETED_POD_LOGS));
+        let gone = self.collector.path(&self.directory.join(DELETED_POD_LOGS));
         pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none()).for_each(|pod| discard_logs(pod, &gone));
-        self.collect(cluster, &self.folder, self.bounds(1)).await;
-        self.folder.display().to_string()
+        self.collect(cluster, &self.directory, self.bounds(1)).await;
+        self.directory.display().to_string()
     }
 
-    async fn collect(&self, cluster: &dyn Cluster, folder: &Path, bounds: Bounds) {
-        let target = Target { folder, scenario: Some(&self.scenario), bounds };
+    async fn collect(&self, cluster: &dyn Cluster, directory: &Path, bounds: Bounds) {
+        let target = Target { directory, scenario: Some(&self.scenario), bounds };
         let taken = self.collector.collect(cluster, target).await;
         self.took(taken);
     }
@@ -124,23 +124,24 @@ impl DiagnosticsSession {
 
     /// Saves the logs of a pod that is about to go.
     pub async fn save_pod_logs(&self, access: &Access, pod: &Pod) {
-        let folder = self.collector.path(&self.folder.join(DELETED_POD_LOGS));
+        let directory = self.collector.path(&self.directory.join(DELETED_POD_LOGS));
         let room = self.bounds(8).file;
         // A node that is down does not answer.
         let taken =
-            tokio::time::timeout(LOGS_WITHIN, keep_logs(access, pod, &folder, self.collector.redactor(), room)).await;
+            tokio::time::timeout(LOGS_WITHIN, keep_logs(access, pod, &directory, self.collector.redactor(), room))
+                .await;
         self.took(taken.unwrap_or(0));
     }
 
-    /// Removes the precautionary logs after a successful scenario. Returns the folder if a collection has already been
-    /// reported.
+    /// Removes the precautionary logs after a successful scenario. Returns the directory if a collection has already
+    /// been reported.
     pub fn forget(&self) -> Option<String> {
-        let folder = self.collector.path(&self.folder);
-        // Errors are expected: a folder may not exist, or may hold other files and must stay.
-        let _ = std::fs::remove_dir_all(folder.join(DELETED_POD_LOGS));
-        let _ = std::fs::remove_dir(folder.join("logs"));
-        let _ = std::fs::remove_dir(&folder);
-        (self.state.lock().reasons.collected > 0).then(|| self.folder.display().to_string())
+        let directory = self.collector.path(&self.directory);
+        // Errors are expected: a directory may not exist, or may hold other files and must stay.
+        let _ = std::fs::remove_dir_all(directory.join(DELETED_POD_LOGS));
+        let _ = std::fs::remove_dir(directory.join("logs"));
+        let _ = std::fs::remove_dir(&directory);
+        (self.state.lock().reasons.collected > 0).then(|| self.directory.display().to_string())
     }
 }
 

@@ -1,4 +1,4 @@
-//! Excerpts of diagnostics files for events: just enough to read a report without the run's folder. Files of whole
+//! Excerpts of diagnostics files for events: just enough to read a report without the run's directory. Files of whole
 //! objects have none: pages are passed on, and no redaction recognises every secret in a manifest.
 
 use gauntlet_core::timeline::DiagnosticsFile;
@@ -16,14 +16,14 @@ const IMPORTANT_FILE_LIMIT: u64 = 128 * 1024;
 /// The total excerpt limit for one scenario.
 const TOTAL_LIMIT: u64 = 1536 * 1024;
 
-/// The files below `folder` (relative to `run`) that are not yet in `known`, sorted by name. Adds them to `known`. An
-/// unreadable file is listed without an excerpt.
-pub(crate) fn files(run: &Path, folder: &Path, known: &mut BTreeSet<String>) -> Vec<DiagnosticsFile> {
+/// The files below `directory` (relative to `run`) that are not yet in `known`, sorted by name. Adds them to `known`.
+/// An unreadable file is listed without an excerpt.
+pub(crate) fn files(run: &Path, directory: &Path, known: &mut BTreeSet<String>) -> Vec<DiagnosticsFile> {
     let sized = |path: PathBuf| {
         let bytes = run.join(&path).metadata().map_or(0, |metadata| metadata.len());
         (path, bytes)
     };
-    let news = below(run, folder).into_iter().filter(|path| known.insert(path.display().to_string()));
+    let news = below(run, directory).into_iter().filter(|path| known.insert(path.display().to_string()));
     let files: Vec<(PathBuf, u64)> = news.map(sized).collect();
     let shares = shares(&files);
     let with_excerpt = |((path, bytes), share): ((PathBuf, u64), u64)| {
@@ -60,13 +60,13 @@ fn has_objects(path: &Path) -> bool {
     is_in(path, "objects") || path.ends_with("objects.json")
 }
 
-fn is_in(path: &Path, folder: &str) -> bool {
-    path.parent().is_some_and(|parent| parent.ends_with(folder))
+fn is_in(path: &Path, directory: &str) -> bool {
+    path.parent().is_some_and(|parent| parent.ends_with(directory))
 }
 
-fn below(run: &Path, folder: &Path) -> Vec<PathBuf> {
-    let Ok(entries) = std::fs::read_dir(run.join(folder)) else { return vec![] };
-    let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| folder.join(entry.file_name())).collect();
+fn below(run: &Path, directory: &Path) -> Vec<PathBuf> {
+    let Ok(entries) = std::fs::read_dir(run.join(directory)) else { return vec![] };
+    let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| directory.join(entry.file_name())).collect();
     paths.sort();
     paths.into_iter().flat_map(|path| if run.join(&path).is_dir() { below(run, &path) } else { vec![path] }).collect()
 }
@@ -100,11 +100,11 @@ mod tests {
     #[test]
     fn a_log_shows_its_end_and_other_files_their_beginning() {
         let run = tempfile::tempdir().unwrap();
-        let folder = run.path().join("diagnostics/a/logs");
-        std::fs::create_dir_all(&folder).unwrap();
+        let directory = run.path().join("diagnostics/a/logs");
+        std::fs::create_dir_all(&directory).unwrap();
         let lines: String = (0..10_000).map(|n| format!("line {n}\n")).collect();
         for name in ["a.log", "b.json", "c.txt"] {
-            std::fs::write(folder.join(name), if name == "c.txt" { "short" } else { &lines }).unwrap();
+            std::fs::write(directory.join(name), if name == "c.txt" { "short" } else { &lines }).unwrap();
         }
         let files = files(run.path(), Path::new("diagnostics/a"), &mut BTreeSet::new());
         let paths: Vec<&str> = files.iter().map(|file| file.path.as_str()).collect();
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn files_in_subfolders_are_reported_once() {
+    fn files_in_subdirectories_are_reported_once() {
         let run = tempfile::tempdir().unwrap();
         std::fs::create_dir_all(run.path().join("e/during")).unwrap();
         std::fs::write(run.path().join("e/during/a.txt"), "a").unwrap();

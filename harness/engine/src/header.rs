@@ -63,9 +63,9 @@ pub(crate) fn contents(options: &Options, objects: &[Value]) -> Contents {
     }
 }
 
-/// The `--mutant` name of a folder: `<scenario>/<mutant>`.
-fn mutant(folder: &Path) -> String {
-    let names: Vec<_> = folder.iter().map(|part| part.to_string_lossy()).collect();
+/// The `--mutant` name of a directory: `<scenario>/<mutant>`.
+fn mutant(directory: &Path) -> String {
+    let names: Vec<_> = directory.iter().map(|part| part.to_string_lossy()).collect();
     names[names.len().saturating_sub(2)..].join("/")
 }
 
@@ -227,12 +227,12 @@ mod tests {
 
     #[test]
     fn a_mutant_has_the_name_that_the_command_line_knows() {
-        for (folder, name) in [
+        for (directory, name) in [
             ("/s/cordum/mutants/redis.failover/no-replicas", "redis.failover/no-replicas"),
             ("/s/cordum/mutants/redis.failover/no-replicas/", "redis.failover/no-replicas"),
             ("mine", "mine"),
         ] {
-            assert_eq!(mutant(Path::new(folder)), name);
+            assert_eq!(mutant(Path::new(directory)), name);
         }
     }
 }

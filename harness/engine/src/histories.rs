@@ -1,4 +1,4 @@
-//! Client histories and check inputs as files in a scenario's folder. They are compressed, since they are long and
+//! Client histories and check inputs as files in a scenario's directory. They are compressed, since they are long and
 //! repetitive.
 
 use flate2::Compression;
@@ -16,16 +16,16 @@ use std::path::Path;
 /// The file of check inputs, and its name in schema version 1.
 const INPUTS: &str = "check-inputs.jsonl.gz";
 
-/// Histories by client, each with its file name in the scenario's folder.
+/// Histories by client, each with its file name in the scenario's directory.
 pub type ClientHistories = BTreeMap<String, (String, History)>;
 
 /// Writes a history and returns the file name.
 ///
 /// # Errors
 /// The file cannot be written.
-pub fn write(folder: &Path, client: &str, text: &str) -> Result<String, Error> {
+pub fn write(directory: &Path, client: &str, text: &str) -> Result<String, Error> {
     let name = format!("{client}.jsonl.gz");
-    let path = folder.join(&name);
+    let path = directory.join(&name);
     let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
     let compressed = encoder.write_all(text.as_bytes()).and_then(|()| encoder.finish());
     let written = compressed.and_then(|bytes| std::fs::write(&path, bytes));
@@ -37,11 +37,11 @@ pub fn write(folder: &Path, client: &str, text: &str) -> Result<String, Error> {
 ///
 /// # Errors
 /// The file is not there or not a history.
-pub fn read(folder: &Path, name: &str) -> Result<History, Error> {
-    let path = folder.join(name);
+pub fn read(directory: &Path, name: &str) -> Result<History, Error> {
+    let path = directory.join(name);
     let unreadable = |error: String| Error::input(format!("cannot read the history {}: {error}", path.display()));
     if name.contains('/') {
-        return Err(unreadable("it is not in the scenario's folder".to_owned()));
+        return Err(unreadable("it is not in the scenario's directory".to_owned()));
     }
     let text = decompressed(&path).map_err(|error| unreadable(error.to_string()))?;
     History::parse(&text).map_err(|error| unreadable(error.to_string()))
@@ -57,8 +57,8 @@ fn decompressed(path: &Path) -> std::io::Result<String> {
 ///
 /// # Errors
 /// The file cannot be written.
-pub fn save_input(folder: &Path, saved: &SavedInput, redactor: &Redactor) -> Result<(), Error> {
-    let path = folder.join(INPUTS);
+pub fn save_input(directory: &Path, saved: &SavedInput, redactor: &Redactor) -> Result<(), Error> {
+    let path = directory.join(INPUTS);
     let doing = || format!("cannot write {}", path.display());
     let line = redactor.lines(&serde_json::to_string(saved).with_context(doing)?);
     let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
@@ -74,8 +74,8 @@ pub type SavedInputs = (Vec<SavedInput>, BTreeMap<String, History>);
 ///
 /// # Errors
 /// A file cannot be read.
-pub fn saved_inputs(folder: &Path) -> Result<Option<SavedInputs>, Error> {
-    let path = folder.join(INPUTS);
+pub fn saved_inputs(directory: &Path) -> Result<Option<SavedInputs>, Error> {
+    let path = directory.join(INPUTS);
     if !path.exists() {
         return Ok(None);
     }
@@ -89,7 +89,7 @@ pub fn saved_inputs(folder: &Path) -> Result<Option<SavedInputs>, Error> {
     let mut histories = BTreeMap::new();
     for name in inputs.iter().flat_map(|saved: &SavedInput| saved.histories.values()) {
         if !histories.contains_key(name) {
-            histories.insert(name.clone(), read(folder, name)?);
+            histories.insert(name.clone(), read(directory, name)?);
         }
     }
     Ok(Some((inputs, histories)))
@@ -112,38 +112,38 @@ mod tests {
         SavedInput::new([("jobs".to_owned(), file.to_owned())].into(), &input("p"))
     }
 
-    fn inputs(folder: &Path) -> Vec<SavedInput> {
-        saved_inputs(folder).unwrap().unwrap().0
+    fn inputs(directory: &Path) -> Vec<SavedInput> {
+        saved_inputs(directory).unwrap().unwrap().0
     }
 
     #[test]
     fn history_is_compressed_and_read_back() {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let text = format!("{LINE}\n").repeat(1000);
-        let name = write(folder.path(), "jobs", &text).unwrap();
-        assert!(std::fs::metadata(folder.path().join(&name)).unwrap().len() * 20 < text.len() as u64);
+        let name = write(directory.path(), "jobs", &text).unwrap();
+        assert!(std::fs::metadata(directory.path().join(&name)).unwrap().len() * 20 < text.len() as u64);
         let redactor = Redactor::default();
-        save_input(folder.path(), &saved(&name), &redactor).unwrap();
-        save_input(folder.path(), &saved(&name), &redactor).unwrap();
-        let (inputs, histories) = saved_inputs(folder.path()).unwrap().unwrap();
+        save_input(directory.path(), &saved(&name), &redactor).unwrap();
+        save_input(directory.path(), &saved(&name), &redactor).unwrap();
+        let (inputs, histories) = saved_inputs(directory.path()).unwrap().unwrap();
         assert_eq!(inputs, [saved(&name), saved(&name)]);
         assert_eq!(histories[&name], History::parse(&text).unwrap());
     }
 
     #[test]
     fn an_input_keeps_no_secret() {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let redactor = Redactor::default();
         redactor.learn([&serde_json::json!({"kind": "Secret", "stringData": {"a": "pl4nted-value"}})]);
         let secret = SavedInput::new(BTreeMap::new(), &input("pl4nted-value"));
-        save_input(folder.path(), &secret, &redactor).unwrap();
-        let inputs = inputs(folder.path());
+        save_input(directory.path(), &secret, &redactor).unwrap();
+        let inputs = inputs(directory.path());
         assert!(!format!("{inputs:?}").contains("pl4nted-value"), "{inputs:?}");
     }
 
     #[test]
     fn an_input_can_be_read_whatever_a_secret_is() {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let redactor = Redactor::default();
         redactor.learn([&serde_json::json!({"kind": "Secret", "stringData": {"a": "120000000", "b": "promise"}})]);
         let drain = Drain {
@@ -154,26 +154,26 @@ mod tests {
             result: DrainResult::NotEmpty { left: "120000000".into() },
         };
         let saved = SavedInput::new(BTreeMap::new(), &drain);
-        save_input(folder.path(), &saved, &redactor).unwrap();
-        let drain: Drain = serde_json::from_value(inputs(folder.path())[0].input["drain"].clone()).unwrap();
+        save_input(directory.path(), &saved, &redactor).unwrap();
+        let drain: Drain = serde_json::from_value(inputs(directory.path())[0].input["drain"].clone()).unwrap();
         assert_eq!(drain.limit_us, 120_000_000);
         assert_eq!(drain.result, DrainResult::NotEmpty { left: "REDACTED".into() });
     }
 
     #[test]
     fn missing_or_damaged_files_are_named() {
-        let folder = tempfile::tempdir().unwrap();
-        assert!(saved_inputs(folder.path()).unwrap().is_none());
+        let directory = tempfile::tempdir().unwrap();
+        assert!(saved_inputs(directory.path()).unwrap().is_none());
         let redactor = Redactor::default();
-        save_input(folder.path(), &saved("gone.jsonl.gz"), &redactor).unwrap();
-        let says = |folder: &Path| saved_inputs(folder).unwrap_err().message;
-        assert!(says(folder.path()).contains("gone.jsonl.gz"), "{}", says(folder.path()));
-        std::fs::write(folder.path().join("gone.jsonl.gz"), "no gzip").unwrap();
-        assert!(says(folder.path()).contains("cannot read the history"), "{}", says(folder.path()));
-        write(folder.path(), "check-inputs", "{}\n").unwrap();
-        assert!(says(folder.path()).contains("line 1"), "{}", says(folder.path()));
+        save_input(directory.path(), &saved("gone.jsonl.gz"), &redactor).unwrap();
+        let says = |directory: &Path| saved_inputs(directory).unwrap_err().message;
+        assert!(says(directory.path()).contains("gone.jsonl.gz"), "{}", says(directory.path()));
+        std::fs::write(directory.path().join("gone.jsonl.gz"), "no gzip").unwrap();
+        assert!(says(directory.path()).contains("cannot read the history"), "{}", says(directory.path()));
+        write(directory.path(), "check-inputs", "{}\n").unwrap();
+        assert!(says(directory.path()).contains("line 1"), "{}", says(directory.path()));
         let outside = tempfile::tempdir().unwrap();
         save_input(outside.path(), &saved("../../etc/passwd"), &redactor).unwrap();
-        assert!(says(outside.path()).contains("not in the scenario's folder"), "{}", says(outside.path()));
+        assert!(says(outside.path()).contains("not in the scenario's directory"), "{}", says(outside.path()));
     }
 }

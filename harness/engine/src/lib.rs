@@ -10,7 +10,7 @@
 //! - [`diagnostics_session`]: when a scenario's diagnostics are collected
 //! - [`diagnostics`]: collecting them; [`excerpt`]: excerpts of their files for events
 //! - [`retained`]: why a cluster is retained; `reuse`: one cluster for run after run
-//! - [`folder`]: the run's folder of reports, and its record for `gauntlet clean`
+//! - [`directory`]: the run's directory of reports, and its record for `gauntlet clean`
 //! - [`plan`]: which scenarios run, and which are skipped and why
 //! - [`release`]: the deployed release of a system, and the one to upgrade to; `updates`: what an upgrade deletes
 //! - [`setup`]: from an overlay to a system in its steady state
@@ -49,10 +49,10 @@ mod coverage;
 mod decisions;
 pub mod diagnostics;
 mod diagnostics_session;
+pub mod directory;
 mod excerpt;
 pub mod experiment;
 pub mod failure;
-pub mod folder;
 mod header;
 pub mod histories;
 pub mod invented;

@@ -9,24 +9,24 @@ use std::path::Path;
 /// Mutants are not part of the system; the digest of the rendered manifests identifies the one that was used.
 const MUTANTS: &str = "mutants";
 
-/// The list of the files in a system's folder, in the form of `sha256sum`.
-/// Hidden files, mutants and folders of runs are left out.
+/// The list of the files in a system's directory, in the form of `sha256sum`.
+/// Hidden files, mutants and directories of runs are left out.
 ///
 /// # Errors
-/// The folder cannot be read.
+/// The directory cannot be read.
 pub fn checksums(system: &Path) -> Result<String, Error> {
     let mut files = BTreeMap::new();
     if system.as_os_str().is_empty() {
-        // A deployment without a contract has no folder: the digest of the rendered manifests suffices.
+        // A deployment without a contract has no directory: the digest of the rendered manifests suffices.
         return Ok(digest::listing(&files));
     }
     collect(system, "", &mut files)?;
     Ok(digest::listing(&files))
 }
 
-fn collect(folder: &Path, within: &str, files: &mut BTreeMap<String, String>) -> Result<(), Error> {
-    let doing = || format!("cannot read {}", folder.display());
-    for entry in std::fs::read_dir(folder).with_context(doing)? {
+fn collect(directory: &Path, within: &str, files: &mut BTreeMap<String, String>) -> Result<(), Error> {
+    let doing = || format!("cannot read {}", directory.display());
+    for entry in std::fs::read_dir(directory).with_context(doing)? {
         let entry = entry.with_context(doing)?;
         let name = entry.file_name().to_string_lossy().into_owned();
         let path = entry.path();
@@ -40,7 +40,7 @@ fn collect(folder: &Path, within: &str, files: &mut BTreeMap<String, String>) ->
                 collect(&path, &format!("{relative}/"), files)?;
             }
         } else if kind.is_symlink() && !gauntlet_confinement::resolve(&path).is_ok_and(|target| target.is_file()) {
-            // A link to a folder, to nothing or out of the repository: the rendered manifests have what matters.
+            // A link to a directory, to nothing or out of the repository: the rendered manifests have what matters.
             let target = std::fs::read_link(&path).with_context(|| format!("cannot read {}", path.display()))?;
             files.insert(relative, digest::hash_bytes(target.to_string_lossy().as_bytes()));
         } else if path.is_file() {
@@ -58,27 +58,27 @@ mod tests {
 
     #[test]
     fn files_count_wherever_they_are_and_runs_mutants_and_hidden_files_do_not() {
-        let folder = tempfile::tempdir().unwrap();
-        let at = |name: &str| folder.path().join(name);
+        let directory = tempfile::tempdir().unwrap();
+        let at = |name: &str| directory.path().join(name);
         for name in ["deploy/production", "mutants/a", "reports/r1", ".git"] {
             fs::create_dir_all(at(name)).unwrap();
         }
         fs::write(at("system.yaml"), "a").unwrap();
         fs::write(at("deploy/production/kustomization.yaml"), "b").unwrap();
         std::os::unix::fs::symlink("nowhere", at("link")).unwrap();
-        let before = checksums(folder.path()).unwrap();
+        let before = checksums(directory.path()).unwrap();
         let names: Vec<&str> = before.lines().filter_map(|line| line.split("  ").nth(1)).collect();
         assert_eq!(names, ["deploy/production/kustomization.yaml", "link", "system.yaml"]);
         for name in ["mutants/a/kustomization.yaml", "reports/r1/events.jsonl", "reports/r1/index.html", ".git/HEAD"] {
             fs::write(at(name), "c").unwrap();
         }
-        assert_eq!(checksums(folder.path()).unwrap(), before);
+        assert_eq!(checksums(directory.path()).unwrap(), before);
         fs::write(at("deploy/production/kustomization.yaml"), "c").unwrap();
-        assert_ne!(checksums(folder.path()).unwrap(), before);
+        assert_ne!(checksums(directory.path()).unwrap(), before);
     }
 
     #[test]
-    fn a_folder_that_is_not_there_is_named() {
+    fn a_directory_that_is_not_there_is_named() {
         let error = checksums(Path::new("/no/such/system")).unwrap_err();
         assert!(error.message.contains("/no/such/system"), "{error}");
     }

@@ -1,7 +1,7 @@
 //! The configuration of a run.
 
+use crate::directory::Directory;
 use crate::failure::Explain;
-use crate::folder::Folder;
 use crate::plan::Planned;
 use crate::rerun::RerunCommand;
 use crate::retained::Keep;
@@ -44,7 +44,7 @@ pub struct Options {
     pub allow_empty: bool,
     /// Scenarios with exactly these names are inconclusive where others are skipped.
     pub required: Vec<String>,
-    pub folder: Folder,
+    pub directory: Directory,
     /// Removes secrets from all output.
     pub redactor: Redactor,
     pub state_dir: PathBuf,

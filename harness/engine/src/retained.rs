@@ -51,10 +51,10 @@ pub fn why(state_dir: &Path, cluster: &str) -> Option<String> {
 /// # Errors
 /// The notes cannot be listed.
 pub fn all(state_dir: &Path) -> Result<BTreeMap<String, String>, Error> {
-    let folder = state_dir.join("kept");
-    let entries = match std::fs::read_dir(&folder) {
+    let directory = state_dir.join("kept");
+    let entries = match std::fs::read_dir(&directory) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(BTreeMap::new()),
-        entries => entries.with_context(|| format!("cannot list {}", folder.display()))?,
+        entries => entries.with_context(|| format!("cannot list {}", directory.display()))?,
     };
     let ids = entries.flatten().filter_map(|entry| entry.file_name().into_string().ok());
     Ok(ids.filter_map(|id| why(state_dir, &id).map(|why| (id, why))).collect())

@@ -3,7 +3,7 @@
 use crate::bus::{Bus, Emitter};
 use crate::capacity::Capacity;
 use crate::diagnostics::Collector;
-use crate::folder::RunRecord;
+use crate::directory::RunRecord;
 use crate::header::{contents, header};
 use crate::listing;
 use crate::options::Options;
@@ -63,7 +63,7 @@ pub async fn run(
     let record =
         RunRecord::create(&options.state_dir, &options.run, &options.provider.key(), options.keep == Keep::Always)?;
     let journal = Arc::new(record.journal()?);
-    let bus = Bus::start(&options.folder.events(), consumers, options.redactor.clone())?;
+    let bus = Bus::start(&options.directory.events(), consumers, options.redactor.clone())?;
     let emitter = bus.emitter();
     emitter.emit(Event::RunStarted(header(&options)));
     let exit = execute(options, &emitter, journal, interrupted.clone()).await;
@@ -157,7 +157,7 @@ async fn execute(
     interrupted: CancellationToken,
 ) -> ExitCode {
     let stages = Stages { emitter };
-    let listing = listing::checksums(&options.system.folder);
+    let listing = listing::checksums(&options.system.directory);
     let supplied = options.provider.supplies().await;
     let render = stages.stage(Stage::Render, options.system.overlay.clone(), options.system.render());
     let (objects, rendered, setup_error) = match render.await {
@@ -185,8 +185,8 @@ async fn execute(
     if setup_error.is_none() {
         emitter.emit(Event::Contents(contents(&options, &rendered)));
     }
-    let folder = options.folder.path().to_owned();
-    let collector = Collector::new(emitter.clone(), options.redactor.clone(), options.system.clone(), folder);
+    let directory = options.directory.path().to_owned();
+    let collector = Collector::new(emitter.clone(), options.redactor.clone(), options.system.clone(), directory);
     let collector = collector.with_versions(options.versions.clone());
     collector.system(&objects, listing.as_deref().unwrap_or_default());
     let deployment = options.system.deployment();

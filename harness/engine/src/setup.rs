@@ -95,7 +95,7 @@ pub struct Deployer<'a> {
     pub run: &'a str,
     pub emitter: &'a Emitter,
     pub collector: &'a Collector,
-    /// Folder for diagnostics if something fails after the cluster is up, relative to the run's folder.
+    /// Directory for diagnostics if something fails after the cluster is up, relative to the run's directory.
     pub diagnostics: &'a Path,
     pub interrupted: &'a CancellationToken,
     /// Cancelled if the run no longer needs the cluster, which is then deleted without diagnostics.
@@ -212,7 +212,7 @@ impl Deployer<'_> {
         if self.interrupted.is_cancelled() {
             bounds.within = bounds.within.min(COLLECTED_AFTER_INTERRUPT);
         }
-        self.collector.collect(cluster, Target { folder: self.diagnostics, scenario: None, bounds }).await;
+        self.collector.collect(cluster, Target { directory: self.diagnostics, scenario: None, bounds }).await;
         let events = async {
             let mut namespaces = self.release.namespaces();
             // The collector has reported it if they cannot be listed.
@@ -250,7 +250,7 @@ impl Deployer<'_> {
         if self.has_zones && !access.is_shared {
             node_loss::group_into_zones(access, cluster.workers()).await?;
         }
-        let first = prerequisites::create(access, self.run, deployment, &system.folder);
+        let first = prerequisites::create(access, self.run, deployment, &system.directory);
         stages.stage(Stage::Prerequisites, "namespaces, kinds, certificates, secrets", first).await
     }
 

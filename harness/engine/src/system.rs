@@ -35,8 +35,8 @@ pub struct System {
     pub contract: Arc<Contract>,
     /// The contract as its file has it.
     written: Arc<Contract>,
-    /// The folder of the contract; paths in it are relative to this.
-    pub folder: PathBuf,
+    /// The directory of the contract; paths in it are relative to this.
+    pub directory: PathBuf,
     pub overlay: String,
     /// A kustomization or a chart to deploy in place of the overlay's own: the overlay broken in one way.
     pub mutant: Option<PathBuf>,
@@ -74,7 +74,7 @@ pub struct System {
 }
 
 impl System {
-    pub fn new(contract: Contract, folder: PathBuf, overlay: String, mutant: Option<PathBuf>) -> Self {
+    pub fn new(contract: Contract, directory: PathBuf, overlay: String, mutant: Option<PathBuf>) -> Self {
         let text = contract.overlays.get(&overlay).and_then(|overlay| overlay.remark.clone());
         let remarks = text.into_iter().map(|text| Finding::from(OverlayNote { text })).collect();
         let left_out = vec![];
@@ -85,7 +85,7 @@ impl System {
             written: Arc::clone(&contract),
             chart_settings: chart::Settings::default(),
             contract,
-            folder,
+            directory,
             overlay,
             mutant,
             restrictor: LoadRestrictor::default(),
@@ -282,7 +282,7 @@ impl System {
     }
 
     /// Renders the overlay. The result is cached, so that exactly what the user confirmed is deployed even if the
-    /// folder changes.
+    /// directory changes.
     ///
     /// # Errors
     /// Rendering failed, or an object has no name.
@@ -306,7 +306,7 @@ impl System {
             Some(mutant) => {
                 render::mutant(mutant, self.restrictor_of_overlay()).await.map(|it| overlay::in_namespace(it, overlay))
             }
-            None => overlay::render(&self.folder, overlay, self.restrictor, &self.chart_settings).await,
+            None => overlay::render(&self.directory, overlay, self.restrictor, &self.chart_settings).await,
         };
         with_objects(&self.overlay, rendered?)
     }
@@ -316,7 +316,7 @@ impl System {
 fn with_objects(overlay: &str, rendered: Rendered) -> Result<Rendered, Error> {
     if rendered.objects.is_empty() {
         let error = Error::input(format!("the overlay {overlay} has no objects ({})", rendered.by));
-        return Err(error.hint("set the overlay's `path` in the contract to the folder of the manifests"));
+        return Err(error.hint("set the overlay's `path` in the contract to the directory of the manifests"));
     }
     Ok(rendered)
 }

@@ -29,7 +29,7 @@ pub struct Trial {
     pub verdict: Verdict,
     pub observations: Observations,
     pub took_ms: u64,
-    /// Folder of the diagnostics, relative to the run's folder.
+    /// Directory of the diagnostics, relative to the run's directory.
     pub diagnostics: Option<String>,
 }
 

@@ -4,8 +4,8 @@ use crate::context::inspection::noticed::Noticed;
 use crate::context::results::Grading;
 use crate::context::{DeploymentContext, InspectionContext, ResultContext, ScenarioContext};
 use crate::diagnostics_session::DiagnosticsSession;
+use crate::directory::Directory;
 use crate::failure::{self, Facts};
-use crate::folder::Folder;
 use crate::overload::{LateRules, Processors};
 use crate::placement;
 use crate::plan::{Planned, awaits_helm, skip_reason, too_few_nodes};
@@ -225,10 +225,10 @@ fn is_settled(shared: &Shared, planned: &Planned) -> bool {
 fn postpone(shared: &Shared, queued: Queued, verdict: String) {
     let planned = &shared.planned(queued);
     let scenario = planned.name();
-    shared.collector.discard(&Folder::diagnostics(&scenario));
+    shared.collector.discard(&Directory::diagnostics(&scenario));
     shared.collector.discard(&setup_diagnostics(planned));
     // It does not exist if the deployment did not start.
-    let _ = std::fs::remove_dir_all(shared.options.folder.scenario(&scenario));
+    let _ = std::fs::remove_dir_all(shared.options.directory.scenario(&scenario));
     shared.emitter.emit(Event::ScenarioPostponed { scenario: scenario.clone() });
     shared.emitter.emit(Event::Remark { remark: Postponed { scenario, verdict }.into() });
     shared.capacity.shrink();
@@ -359,13 +359,13 @@ fn finish_with(
 }
 
 fn setup_diagnostics(planned: &Planned) -> PathBuf {
-    Folder::diagnostics(&format!("setup-{}", planned.name()))
+    Directory::diagnostics(&format!("setup-{}", planned.name()))
 }
 
-/// The folder with the diagnostics of a failed setup, if it got as far as a cluster.
+/// The directory with the diagnostics of a failed setup, if it got as far as a cluster.
 fn collected(shared: &Shared, planned: &Planned) -> Option<String> {
-    let folder = setup_diagnostics(planned);
-    shared.collector.path(&folder).is_dir().then(|| folder.display().to_string())
+    let directory = setup_diagnostics(planned);
+    shared.collector.path(&directory).is_dir().then(|| directory.display().to_string())
 }
 
 async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deployed, Failed> {
@@ -396,7 +396,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         interrupted: shared.interrupted.clone(),
     };
     for release in next.into_iter().chain([release]) {
-        let System { contract, folder, .. } = &release.system;
+        let System { contract, directory, .. } = &release.system;
         wanted.namespaces.extend(contract.prerequisites.namespaces.iter().map(|namespace| namespace.value.clone()));
         wanted.objects.extend_from_slice(&release.objects);
         wanted.objects.extend(release::adapted(
@@ -404,14 +404,14 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
             release.system.later_hooks(),
             &release.system,
         ));
-        wanted.beforehand.extend(prerequisites::crds_and_claims(release.system.known_deployment()?, folder)?);
+        wanted.beforehand.extend(prerequisites::crds_and_claims(release.system.known_deployment()?, directory)?);
         let is_new = |image: &&Image| {
             !wanted.images.iter().any(|known| (&known.name.value, &known.runs) == (&image.name.value, &image.runs))
         };
         let images: Vec<Image> = contract.images.iter().filter(is_new).cloned().collect();
         wanted.images.extend(images);
     }
-    let folder = setup_diagnostics(planned);
+    let directory = setup_diagnostics(planned);
     let deployer = Deployer {
         scenario: if next.is_some() { planned.scenario.info().name } else { startup::SCENARIO },
         provider: options.provider.as_ref(),
@@ -422,7 +422,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         run: options.run.as_str(),
         emitter: &shared.emitter,
         collector: &shared.collector,
-        diagnostics: &folder,
+        diagnostics: &directory,
         interrupted: &shared.interrupted,
         abandoned: &shared.abandoned(),
     };
@@ -497,7 +497,7 @@ fn kept(shared: &Shared, cluster: &dyn Cluster, why: &str) {
     let id = cluster.id();
     let kubeconfig = cluster.access().kubeconfig.display();
     let end = cluster.ended_by();
-    let note = format!("{why}; report {}; end it with `{end}`", shared.options.folder.path().display());
+    let note = format!("{why}; report {}; end it with `{end}`", shared.options.directory.path().display());
     if let Err(error) = retained::note(&shared.options.state_dir, id, &note) {
         shared.emitter.emit(Event::Note { scenario: None, text: error.to_string() });
     }
@@ -626,7 +626,7 @@ fn check_runtime(ctx: &ScenarioContext, observations: &Observations) -> Result<(
     current.find_map(|pod| runtime_error::of_node_since(pod, ctx.noticed.begun)).map_or(Ok(()), Err)
 }
 
-/// Collects diagnostics after a scenario, if they are due. Returns their folder, and what may explain a failure.
+/// Collects diagnostics after a scenario, if they are due. Returns their directory, and what may explain a failure.
 async fn diagnose(
     shared: &Shared,
     ctx: &ScenarioContext,
@@ -638,10 +638,10 @@ async fn diagnose(
         return (ctx.diagnostics.forget(), Facts::default());
     }
     let after = ctx.view().snapshot().pods;
-    let folder = ctx.diagnostics.collect_after_scenario(ctx.cluster(), &after).await;
+    let directory = ctx.diagnostics.collect_after_scenario(ctx.cluster(), &after).await;
     let events = failure::events(ctx.access(), &namespaces(shared, ctx), ctx.noticed.begun).await;
-    let files = shared.collector.files(Path::new(&folder));
-    (Some(folder), Facts { before, after, events, calls: calls.unwrap_or_default(), files })
+    let files = shared.collector.files(Path::new(&directory));
+    (Some(directory), Facts { before, after, events, calls: calls.unwrap_or_default(), files })
 }
 
 /// Why a scenario cannot run on this cluster; `None` when it can.
@@ -734,7 +734,7 @@ fn result_context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> Re
         emitter: shared.emitter.clone(),
         omitted_phases: &[],
         is_muted: false,
-        folder: shared.options.folder.scenario(&name),
+        directory: shared.options.directory.scenario(&name),
         redactor: shared.collector.redactor().clone(),
         name,
     }
@@ -766,8 +766,8 @@ fn deployment_context(shared: &Shared, planned: &Planned, deployed: &Deployed) -
 
 /// Runs the scenario's code within its deadline. A panic becomes an ordinary error.
 async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> Result<(), Broken> {
-    std::fs::create_dir_all(&ctx.folder)
-        .map_err(|error| Broken::Off(Error::harness(format!("cannot create {}: {error}", ctx.folder.display()))))?;
+    std::fs::create_dir_all(&ctx.directory)
+        .map_err(|error| Broken::Off(Error::harness(format!("cannot create {}: {error}", ctx.directory.display()))))?;
     let scenario = planned.scenario;
     let mut task = tokio::spawn(subjects::run(scenario, ctx.clone(), shared.options.confirm_stores));
     let contract = ctx.confirmed.get().map_or(&ctx.contract, |confirmed| &confirmed.contract);

@@ -8,22 +8,22 @@ use std::path::{Component, Path, PathBuf};
 pub trait Checkout: Sync {
     fn exists(&self, path: &Path) -> bool;
 
-    /// Whether the top is a guess, and a folder above it has the path.
+    /// Whether the top is a guess, and a directory above it has the path.
     fn may_be_above(&self, path: &Path) -> bool;
 
-    /// The files in and below a folder, sorted.
+    /// The files in and below a directory, sorted.
     ///
     /// # Errors
     /// It cannot be read, or a link leads out of the repository.
-    fn files(&self, folder: &Path) -> Result<Vec<PathBuf>, Error>;
+    fn files(&self, directory: &Path) -> Result<Vec<PathBuf>, Error>;
 
     /// # Errors
     /// As [`Self::files`].
     fn text(&self, file: &Path) -> Result<String, Error>;
 
-    /// The file that makes a folder a kustomization.
-    fn kustomization(&self, folder: &Path) -> Option<PathBuf> {
-        let files = ["kustomization.yaml", "kustomization.yml", "Kustomization"].map(|name| folder.join(name));
+    /// The file that makes a directory a kustomization.
+    fn kustomization(&self, directory: &Path) -> Option<PathBuf> {
+        let files = ["kustomization.yaml", "kustomization.yml", "Kustomization"].map(|name| directory.join(name));
         files.into_iter().find(|file| self.exists(file))
     }
 
@@ -43,9 +43,9 @@ pub(crate) fn mapping(name: &str, text: &str) -> Result<Value, Error> {
     if first.is_object() { Ok(first) } else { Err(Error::input(format!("{name} is not a YAML mapping"))) }
 }
 
-/// A path that is written in `folder`, from the top. One with a leading slash begins at the top.
-pub(crate) fn inside(folder: &Path, path: &str) -> Result<PathBuf, Error> {
-    let mut joined = folder.to_owned();
+/// A path that is written in `directory`, from the top. One with a leading slash begins at the top.
+pub(crate) fn inside(directory: &Path, path: &str) -> Result<PathBuf, Error> {
+    let mut joined = directory.to_owned();
     for component in Path::new(path).components() {
         match component {
             Component::Normal(name) => joined.push(name),

@@ -6,7 +6,7 @@ use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::workload::Workload;
 use std::collections::BTreeSet;
 
-/// Folders whose subfolders are environments.
+/// Directories whose subdirectories are environments.
 const PARENTS: [&str; 4] = ["clusters", "overlays", "environments", "envs"];
 
 /// What environments are often called.

@@ -18,8 +18,8 @@ impl Checkout for Files<'_> {
         false
     }
 
-    fn files(&self, folder: &Path) -> Result<Vec<PathBuf>, Error> {
-        Ok(self.0.iter().map(|(file, _)| PathBuf::from(file)).filter(|file| file.starts_with(folder)).collect())
+    fn files(&self, directory: &Path) -> Result<Vec<PathBuf>, Error> {
+        Ok(self.0.iter().map(|(file, _)| PathBuf::from(file)).filter(|file| file.starts_with(directory)).collect())
     }
 
     fn text(&self, file: &Path) -> Result<String, Error> {

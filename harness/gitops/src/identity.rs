@@ -31,7 +31,7 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// From the URLs of the checkout's remotes. Folders of this machine say nothing.
+    /// From the URLs of the checkout's remotes. Directories of this machine say nothing.
     pub fn from_remotes<'a>(urls: impl Iterator<Item = &'a str>) -> Self {
         let urls = urls.filter(|url| url.contains(':') && !url.starts_with("file:"));
         Self { certain: urls.map(address).collect(), assumed: BTreeSet::new() }

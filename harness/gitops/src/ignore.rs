@@ -14,32 +14,32 @@ pub struct Ignore(Vec<Rule>);
 
 #[derive(Debug, Clone, PartialEq)]
 struct Rule {
-    folder: PathBuf,
+    directory: PathBuf,
     pattern: Pattern,
-    is_for_folders: bool,
+    is_for_directories: bool,
     excludes: bool,
 }
 
 impl Ignore {
-    /// Adds the rules of a file in `folder`. As in Git, a malformed pattern matches nothing.
-    pub(crate) fn add(&mut self, folder: &Path, rules: &str) {
+    /// Adds the rules of a file in `directory`. As in Git, a malformed pattern matches nothing.
+    pub(crate) fn add(&mut self, directory: &Path, rules: &str) {
         for line in rules.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
             let path = line.trim_start_matches('!').trim_end_matches('/');
             let path = if path.contains('/') { path.trim_start_matches('/').to_owned() } else { format!("**/{path}") };
             self.0.extend(Pattern::new(&path).map(|pattern| Rule {
-                folder: folder.to_owned(),
+                directory: directory.to_owned(),
                 pattern,
-                is_for_folders: line.ends_with('/'),
+                is_for_directories: line.ends_with('/'),
                 excludes: !line.starts_with('!'),
             }));
         }
     }
 
-    /// The last rule that matches the file or a folder above it decides.
+    /// The last rule that matches the file or a directory above it decides.
     pub fn excludes(&self, file: &Path) -> bool {
         let matches = |rule: &&Rule| {
-            let paths = file.strip_prefix(&rule.folder).into_iter().flat_map(Path::ancestors);
-            let mut paths = paths.skip(rule.is_for_folders.into()).filter(|path| path.file_name().is_some());
+            let paths = file.strip_prefix(&rule.directory).into_iter().flat_map(Path::ancestors);
+            let mut paths = paths.skip(rule.is_for_directories.into()).filter(|path| path.file_name().is_some());
             paths.any(|path| rule.pattern.matches_path_with(path, BY_SEGMENT))
         };
         self.0.iter().rfind(matches).is_some_and(|rule| rule.excludes)

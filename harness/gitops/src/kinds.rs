@@ -5,7 +5,7 @@ use gauntlet_core::manifests::Manifest;
 /// What deploys an application.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display)]
 pub enum Tool {
-    /// A kustomization, a chart or a folder that no object declares.
+    /// A kustomization, a chart or a directory that no object declares.
     #[strum(to_string = "overlay")]
     Overlay,
     #[strum(to_string = "Flux Kustomization")]

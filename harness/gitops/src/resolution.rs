@@ -65,10 +65,10 @@ impl Context<'_> {
     }
 
     /// The `components` of these settings, which both controllers name alike.
-    pub(crate) fn components(&self, folder: &Path, settings: &Value) -> Result<Vec<Value>, Error> {
+    pub(crate) fn components(&self, directory: &Path, settings: &Value) -> Result<Vec<Value>, Error> {
         let mut components = Vec::new();
         for component in list(settings, "components") {
-            let exists = self.checkout.exists(&inside(folder, &text(component))?);
+            let exists = self.checkout.exists(&inside(directory, &text(component))?);
             components.extend((exists || settings["ignoreMissingComponents"] != true).then(|| component.clone()));
         }
         Ok(components)
@@ -78,22 +78,22 @@ impl Context<'_> {
 /// One thing to render. Paths are relative to the top of the repository.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Source {
-    /// A folder, as if its kustomization had this content.
+    /// A directory, as if its kustomization had this content.
     Kustomization {
-        folder: PathBuf,
+        directory: PathBuf,
         content: Value,
         ignore: Ignore,
     },
     /// Files whose documents are manifests, if they look like ones.
     Files {
-        folder: PathBuf,
+        directory: PathBuf,
         files: Vec<PathBuf>,
     },
     Chart(Location, Box<Chart>),
     Jsonnet(PathBuf),
-    /// A folder that a plugin of Argo CD renders for this application.
+    /// A directory that a plugin of Argo CD renders for this application.
     Plugin {
-        folder: PathBuf,
+        directory: PathBuf,
         application: String,
     },
 }
@@ -102,8 +102,8 @@ impl Source {
     /// `None` for a remote chart.
     pub fn path(&self) -> Option<&Path> {
         match self {
-            Self::Kustomization { folder, .. } | Self::Files { folder, .. } | Self::Plugin { folder, .. } => {
-                Some(folder)
+            Self::Kustomization { directory, .. } | Self::Files { directory, .. } | Self::Plugin { directory, .. } => {
+                Some(directory)
             }
             Self::Chart(Location::Local(path), _) | Self::Jsonnet(path) => Some(path),
             Self::Chart(Location::Remote { .. }, _) => None,
@@ -210,8 +210,8 @@ impl Resolution {
         Ok(())
     }
 
-    /// The folder of a source. That the checkout lacks it is no mistake if the real source may have it.
-    pub(crate) fn folder(&self, checkout: &dyn Checkout, path: PathBuf) -> Result<PathBuf, NotRead> {
+    /// The directory of a source. That the checkout lacks it is no mistake if the real source may have it.
+    pub(crate) fn directory(&self, checkout: &dyn Checkout, path: PathBuf) -> Result<PathBuf, NotRead> {
         if self.is_pinned && !checkout.exists(&path) {
             let error =
                 Error::harness(format!("the checkout has no {}, and its revision is not fetched", path.display()));
@@ -223,7 +223,7 @@ impl Resolution {
         }
         let nearest = path.ancestors().find(|it| checkout.exists(it)).unwrap_or(&path);
         if checkout.files(nearest).is_ok_and(|files| files.is_empty()) {
-            let error = Error::harness(format!("the folder {} is empty", nearest.display()));
+            let error = Error::harness(format!("the directory {} is empty", nearest.display()));
             return Err(error.hint("if it is a submodule, check it out").into());
         }
         Ok(existing(checkout, path)?)

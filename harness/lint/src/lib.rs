@@ -87,7 +87,7 @@ fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
         Rule::Workloads(ownership::unwritable),
         Rule::Workloads(leases::without_rights),
         Rule::Workloads(surge::without_place),
-        Rule::Workloads(servers::folders::shared),
+        Rule::Workloads(servers::directories::shared),
         Rule::Workloads(servers::peers::blocked),
         Rule::Workloads(servers::shutdown::cut_short),
         Rule::Objects("PersistentVolumeClaim", unmounted::unused),

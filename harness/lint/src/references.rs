@@ -130,7 +130,8 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// The keys of required Secrets that are mounted by a `subPath`. For a missing one, the kubelet mounts an empty folder.
+/// The keys of required Secrets that are mounted by a `subPath`. For a missing one, the kubelet mounts an empty
+/// directory.
 pub fn sub_path_keys<'a>(workload: &Workload<'a>) -> Vec<RequiredObject<'a>> {
     let key = |mount: &'a Value| {
         let key = mount["subPath"].as_str().filter(|it| !["", "."].contains(it) && !it.contains('/'))?;

@@ -28,18 +28,18 @@ pub struct OrdinaryUser {
 }
 
 impl OrdinaryUser {
-    /// Uses `folder` as the user's home, and makes it and its parent world-readable.
+    /// Uses `directory` as the user's home, and makes it and its parent world-readable.
     ///
     /// # Errors
-    /// The folder cannot be created.
-    pub fn with_home(folder: &Path) -> io::Result<Self> {
+    /// The directory cannot be created.
+    pub fn with_home(directory: &Path) -> io::Result<Self> {
         use std::os::unix::fs::PermissionsExt;
-        fs::create_dir_all(folder)?;
-        for path in [folder, folder.parent().unwrap_or(folder)] {
+        fs::create_dir_all(directory)?;
+        for path in [directory, directory.parent().unwrap_or(directory)] {
             fs::set_permissions(path, fs::Permissions::from_mode(0o755))?;
         }
-        fs::write(folder.join("subordinate"), format!("{NAME}:{FIRST_SUBORDINATE}:65536\n"))?;
-        Ok(Self { home: folder.to_owned() })
+        fs::write(directory.join("subordinate"), format!("{NAME}:{FIRST_SUBORDINATE}:65536\n"))?;
+        Ok(Self { home: directory.to_owned() })
     }
 
     pub fn home(&self) -> &Path {

@@ -67,7 +67,8 @@ fn install_if_missing(name: &str, package: &str) -> io::Result<()> {
 
 fn is_installed(name: &str) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    // Servers are installed in sbin folders, which an ordinary user's `PATH` may lack.
-    let mut folders = std::env::split_paths(&path).chain(["/usr/local/sbin", "/usr/sbin", "/sbin"].map(PathBuf::from));
-    folders.any(|folder| folder.join(name).is_file())
+    // Servers are installed in sbin directories, which an ordinary user's `PATH` may lack.
+    let mut directories =
+        std::env::split_paths(&path).chain(["/usr/local/sbin", "/usr/sbin", "/sbin"].map(PathBuf::from));
+    directories.any(|directory| directory.join(name).is_file())
 }

@@ -1,4 +1,4 @@
-//! Looks for a release: in the folder that the user names, in the cache, on the machine, and then at its sources.
+//! Looks for a release: in the directory that the user names, in the cache, on the machine, and then at its sources.
 
 use crate::machine::{installed, search_path};
 use crate::notice::notice;
@@ -13,8 +13,8 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// Names a folder with programs: in it, or in folders named as those of the cache, such as `kubernetes-1.34.3`.
-const FOLDER_VARIABLE: &str = "GAUNTLET_PROGRAMS";
+/// Names a directory with programs: in it, or in directories named as those of the cache, such as `kubernetes-1.34.3`.
+const DIRECTORY_VARIABLE: &str = "GAUNTLET_PROGRAMS";
 
 /// Names the cache, in place of root's or the user's.
 const CACHE_VARIABLE: &str = "GAUNTLET_CACHE_DIR";
@@ -39,12 +39,12 @@ pub struct Finder {
 
 impl Default for Finder {
     fn default() -> Self {
-        let folder = |name| std::path::absolute(std::env::var_os(name)?).ok();
-        let of_user = folder("XDG_CACHE_HOME").or_else(|| Some(folder("HOME")?.join(".cache")));
+        let directory = |name| std::path::absolute(std::env::var_os(name)?).ok();
+        let of_user = directory("XDG_CACHE_HOME").or_else(|| Some(directory("HOME")?.join(".cache")));
         let of_user = of_user.filter(|_| !nix::unistd::geteuid().is_root()).map(|cache| cache.join("gauntlet"));
-        let given = folder(CACHE_VARIABLE);
+        let given = directory(CACHE_VARIABLE);
         Self {
-            named: folder(FOLDER_VARIABLE),
+            named: directory(DIRECTORY_VARIABLE),
             shared: given.is_none().then(|| SYSTEM_CACHE.into()),
             cache: given.or(of_user).unwrap_or_else(|| SYSTEM_CACHE.into()),
             search_path: search_path(),
@@ -101,37 +101,38 @@ impl Finder {
 
     /// The release, if this machine has it.
     pub async fn locate(&self, release: &Release) -> Option<Found> {
-        for (folder, is_checked) in self.folders(release) {
-            let found: Found = release.programs.iter().map(|program| (*program, folder.join(program))).collect();
-            if found.values().all(|path| path.is_file()) && (is_checked || is_release(release, &folder).await) {
+        for (directory, is_checked) in self.directories(release) {
+            let found: Found = release.programs.iter().map(|program| (*program, directory.join(program))).collect();
+            if found.values().all(|path| path.is_file()) && (is_checked || is_release(release, &directory).await) {
                 return Some(found);
             }
         }
         None
     }
 
-    /// The folders that may have a release, and whether the version of what they have was checked before.
-    fn folders(&self, release: &Release) -> Vec<(PathBuf, bool)> {
-        let named = self.named.iter().flat_map(|named| [named.join(release.folder()), named.clone()]);
-        let caches = std::iter::once(&self.cache).chain(&self.shared).map(|cache| (cache.join(release.folder()), true));
-        let of_machine = self.search_path.iter().map(|folder| (folder.clone(), false));
-        named.map(|folder| (folder, false)).chain(caches).chain(of_machine).collect()
+    /// The directories that may have a release, and whether the version of what they have was checked before.
+    fn directories(&self, release: &Release) -> Vec<(PathBuf, bool)> {
+        let named = self.named.iter().flat_map(|named| [named.join(release.directory()), named.clone()]);
+        let caches =
+            std::iter::once(&self.cache).chain(&self.shared).map(|cache| (cache.join(release.directory()), true));
+        let of_machine = self.search_path.iter().map(|directory| (directory.clone(), false));
+        named.map(|directory| (directory, false)).chain(caches).chain(of_machine).collect()
     }
 
     async fn lock(&self, release: &Release) -> Result<fs::File, Error> {
         fs::create_dir_all(&self.cache).with_context(|| format!("cannot create {}", self.cache.display()))?;
-        lock::exclusive(&self.cache.join(format!("{}.lock", release.folder()))).await
+        lock::exclusive(&self.cache.join(format!("{}.lock", release.directory()))).await
     }
 
-    /// Fills the release's folder in the cache, which exists only once it is complete. The caller holds its lock.
+    /// Fills the release's directory in the cache, which exists only once it is complete. The caller holds its lock.
     async fn fetch(&self, release: &Release, source: &dyn Source) -> Result<(), NotFetched> {
         let what = format!("{} {} from {}", release.name, release.version, source.name());
         notice(format!("fetching {what}; --no-install turns this off"));
-        let folder = self.cache.join(release.folder());
-        let partial = self.cache.join(release.folder() + ".partial");
-        let doing = || format!("cannot write {}", folder.display());
+        let directory = self.cache.join(release.directory());
+        let partial = self.cache.join(release.directory() + ".partial");
+        let doing = || format!("cannot write {}", directory.display());
         // A process that was killed may have left either.
-        for old in [&folder, &partial].into_iter().filter(|old| old.exists()) {
+        for old in [&directory, &partial].into_iter().filter(|old| old.exists()) {
             fs::remove_dir_all(old).with_context(doing)?;
         }
         fs::create_dir(&partial).with_context(doing)?;
@@ -147,7 +148,7 @@ impl Finder {
             if !is_release(release, &partial).await {
                 return Err(Error::harness("its program does not run here, or has another version").into());
             }
-            Ok(fs::rename(&partial, &folder).with_context(doing)?)
+            Ok(fs::rename(&partial, &directory).with_context(doing)?)
         };
         let fetched = fetched.await;
         // The next attempt removes what stays.
@@ -162,29 +163,29 @@ impl Finder {
             true => "install micromamba, which fetches it from conda-forge; or build it".to_owned(),
             false => format!("download {}", urls.join(" ")),
         };
-        let folder = self.named.as_ref().unwrap_or(&self.cache).join(release.folder());
+        let directory = self.named.as_ref().unwrap_or(&self.cache).join(release.directory());
         Error::input(format!("this machine lacks {name} {version}:\n  {}", failures.join("\n  ")))
             .hint(get)
-            .hint(format!("put {}, unpacked and executable, into {}", programs.join(", "), folder.display()))
-            .hint(format!("{FOLDER_VARIABLE} names a further folder with programs"))
+            .hint(format!("put {}, unpacked and executable, into {}", programs.join(", "), directory.display()))
+            .hint(format!("{DIRECTORY_VARIABLE} names a further directory with programs"))
     }
 }
 
-/// Whether the programs in a folder run and have the right version. They come together, so the first stands for all.
-async fn is_release(release: &Release, folder: &Path) -> bool {
+/// Whether the programs in a directory run and have the right version. They come together, so the first stands for all.
+async fn is_release(release: &Release, directory: &Path) -> bool {
     let Some(program) = release.programs.first() else { return false };
-    version::reported(&folder.join(program)).await.is_some_and(|reported| release.is_met_by(&reported))
+    version::reported(&directory.join(program)).await.is_some_and(|reported| release.is_met_by(&reported))
 }
 
-/// Says from time to time how long `work` has taken, and how much has arrived in `folder`.
-async fn with_progress<T>(what: &str, folder: &Path, work: impl Future<Output = T>) -> T {
+/// Says from time to time how long `work` has taken, and how much has arrived in `directory`.
+async fn with_progress<T>(what: &str, directory: &Path, work: impl Future<Output = T>) -> T {
     let started = Instant::now();
     let mut work = std::pin::pin!(work);
     loop {
         if let Ok(done) = tokio::time::timeout(PROGRESS_INTERVAL, &mut work).await {
             return done;
         }
-        let files = fs::read_dir(folder).into_iter().flatten().flatten().filter_map(|entry| entry.metadata().ok());
+        let files = fs::read_dir(directory).into_iter().flatten().flatten().filter_map(|entry| entry.metadata().ok());
         let megabytes = files.map(|file| file.len()).sum::<u64>() / 1_000_000;
         let arrived = if megabytes > 0 { format!(", {megabytes} MB") } else { String::new() };
         notice(format!("still fetching {what}: {} s{arrived}", started.elapsed().as_secs()));
@@ -192,12 +193,12 @@ async fn with_progress<T>(what: &str, folder: &Path, work: impl Future<Output = 
 }
 
 /// The path of a program, whatever its version. One of the [tools](releases::tools) may be in the named
-/// folder or the cache.
+/// directory or the cache.
 pub fn find(name: &str) -> Option<PathBuf> {
     let tools = releases::tools();
     let Some(release) = tools.iter().find(|release| release.programs.contains(&name)) else { return installed(name) };
-    let folders = Finder::default().folders(release);
-    folders.into_iter().map(|(folder, _)| folder.join(name)).find(|program| program.is_file())
+    let directories = Finder::default().directories(release);
+    directories.into_iter().map(|(directory, _)| directory.join(name)).find(|program| program.is_file())
 }
 
 #[cfg(test)]
@@ -231,7 +232,7 @@ mod tests {
             two_runs_at_once_download_once(file, content).await;
         }
         a_wrong_checksum_leaves_nothing_and_says_what_to_download().await;
-        the_named_folder_comes_first_if_it_has_the_version().await;
+        the_named_directory_comes_first_if_it_has_the_version().await;
         a_busy_site_is_asked_again_and_is_never_invalid_input().await;
     }
 
@@ -265,7 +266,7 @@ mod tests {
         assert_eq!(fs::read_dir(root.path().join("cache")).unwrap().count(), 1, "only the lock");
     }
 
-    async fn the_named_folder_comes_first_if_it_has_the_version() {
+    async fn the_named_directory_comes_first_if_it_has_the_version() {
         for (version, expected) in [("1.2.3", "named/tool"), ("1.2.4", "cache/tool-1.2.3/tool")] {
             let root = tempfile::tempdir().unwrap();
             for path in ["named/tool", "cache/tool-1.2.3/tool"].map(|path| root.path().join(path)) {

@@ -27,7 +27,7 @@ const NAMES: [(&str, [&str; 4]); 16] = [
     ("redis-server", ["redis"; 4]),
     ("redis-tools", ["redis"; 4]),
     ("uidmap", ["shadow-utils", "shadow", "shadow", "shadow-subids"]),
-    // Recipes use the names and folders that only Debian gives to these programs.
+    // Recipes use the names and directories that only Debian gives to these programs.
     ("postgresql", [""; 4]),
     ("prometheus-alertmanager", [""; 4]),
     ("prometheus-redis-exporter", [""; 4]),

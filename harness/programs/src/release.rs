@@ -24,8 +24,8 @@ impl Release {
         }
     }
 
-    /// The name of its folder in the cache.
-    pub fn folder(&self) -> String {
+    /// The name of its directory in the cache.
+    pub fn directory(&self) -> String {
         format!("{}-{}", self.name, self.version)
     }
 }
@@ -53,8 +53,8 @@ pub trait Source: Send + Sync {
     /// Why it cannot be tried on this machine.
     fn unavailable(&self) -> Option<String>;
 
-    /// Puts the release's programs into an empty `folder`, or installs them on the machine.
-    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), NotFetched>;
+    /// Puts the release's programs into an empty `directory`, or installs them on the machine.
+    async fn fetch(&self, release: &Release, directory: &Path) -> Result<(), NotFetched>;
 
     /// The files that a person can download instead.
     fn urls(&self) -> Vec<String> {

@@ -21,8 +21,8 @@ fn kubernetes_upstream(version: Kubernetes, programs: &[&str]) -> Box<Upstream> 
 }
 
 fn on_github(repository: &str, version: &str, file: &str, checksums: &str) -> Box<Upstream> {
-    let folder = format!("https://github.com/{repository}/releases/download/v{version}");
-    Upstream::new([Download { url: format!("{folder}/{file}"), checksums: format!("{folder}/{checksums}") }])
+    let directory = format!("https://github.com/{repository}/releases/download/v{version}");
+    Upstream::new([Download { url: format!("{directory}/{file}"), checksums: format!("{directory}/{checksums}") }])
 }
 
 /// The control plane without etcd.

@@ -73,7 +73,7 @@ pub struct Proposal {
     pub left_out: Vec<LeftOut>,
 }
 
-/// The JSON schema of contracts, which a proposal expects in its folder.
+/// The JSON schema of contracts, which a proposal expects in its directory.
 pub const SCHEMA_FILE: &str = "system.schema.json";
 
 /// The promise that quorums refer to.

@@ -67,7 +67,7 @@ pub struct Audited {
     pub why: String,
     /// Duration of the run that included the scenario.
     pub took: Duration,
-    /// The id of that run, which names its report folder. `None` if it did not start.
+    /// The id of that run, which names its report directory. `None` if it did not start.
     pub run: Option<String>,
 }
 
@@ -77,7 +77,7 @@ impl Audited {
         self.mutant.as_ref().map_or_else(|| self.scenario.clone(), |mutant| format!("{}/{mutant}", self.scenario))
     }
 
-    /// One line for logs. Unless the result is the expected one, a second line names the run's folder in `reports`.
+    /// One line for logs. Unless the result is the expected one, a second line names the run's directory in `reports`.
     pub fn log_entry(&self, reports: &Path) -> String {
         let took = HumanDuration(Duration::from_secs(self.took.as_secs()));
         let line = fitting(format!("{:11} {}  {took}  {}", self.grade.word(), self.name(), self.why).trim_end(), 0);

@@ -39,13 +39,13 @@ impl Reporter for Writer {
     }
 }
 
-/// Renders the XML. `folder` is the run's folder.
+/// Renders the XML. `directory` is the run's directory.
 ///
 /// # Errors
 /// XML serialization failed.
-pub fn render(run: &RunModel, folder: &Path) -> Result<String, String> {
+pub fn render(run: &RunModel, directory: &Path) -> Result<String, String> {
     let project = std::env::var_os("CI_PROJECT_DIR").map_or_else(|| PathBuf::from("."), PathBuf::from);
-    let folder = &attached_from(folder, &project);
+    let directory = &attached_from(directory, &project);
     let system = system(run);
     let mut suite = TestSuite::new(format!("gauntlet.{system}"));
     if let Some(at) = i64::try_from(run.started_ms).ok().and_then(DateTime::from_timestamp_millis) {
@@ -54,7 +54,7 @@ pub fn render(run: &RunModel, folder: &Path) -> Result<String, String> {
     suite.set_time(Duration::from_millis(run.finished.map_or(0, |finished| finished.took_ms)));
     suite.add_properties(run_properties(run));
     suite.add_properties(run.outcomes.iter().flat_map(|outcome| properties(run, outcome)));
-    suite.add_test_cases(run.outcomes.iter().map(|outcome| case(run, outcome, folder)));
+    suite.add_test_cases(run.outcomes.iter().map(|outcome| case(run, outcome, directory)));
     suite.add_test_cases(run.unjudged().into_iter().map(|name| {
         let verdict = Verdict::error("the run ended before this scenario was judged");
         test_case(system, name, &verdict, Duration::ZERO)
@@ -77,13 +77,13 @@ pub fn render(run: &RunModel, folder: &Path) -> Result<String, String> {
     Ok(as_jenkins_allows(&text))
 }
 
-/// The folder as attachments name it: relative to the project if it is inside, as GitLab requires and Jenkins accepts,
-/// and otherwise absolute.
-fn attached_from(folder: &Path, project: &Path) -> PathBuf {
+/// The directory as attachments name it: relative to the project if it is inside, as GitLab requires and Jenkins
+/// accepts, and otherwise absolute.
+fn attached_from(directory: &Path, project: &Path) -> PathBuf {
     let absolute =
         |path: &Path| path.canonicalize().or_else(|_| std::path::absolute(path)).unwrap_or_else(|_| path.to_owned());
-    let folder = absolute(folder);
-    folder.strip_prefix(absolute(project)).unwrap_or(&folder).to_owned()
+    let directory = absolute(directory);
+    directory.strip_prefix(absolute(project)).unwrap_or(&directory).to_owned()
 }
 
 fn system(run: &RunModel) -> &str {
@@ -186,15 +186,16 @@ fn link(run: &RunModel, promise: &str) -> String {
     at.filter(|at| at.starts_with("https://")).map_or(String::new(), |at| format!(" {at}"))
 }
 
-fn case(run: &RunModel, outcome: &ScenarioOutcome, folder: &Path) -> TestCase {
+fn case(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> TestCase {
     let took = Duration::from_millis(outcome.took_ms);
     let reasons = outcome.reasons(run);
     let status = status(&outcome.verdict, &reasons);
     let mut case = named(system(run), &outcome.scenario, status, took);
     if matches!(outcome.verdict, Verdict::Failed | Verdict::Inconclusive { .. }) {
-        let folder = outcome.diagnostics.as_ref().map(|folder| format!("\ndiagnostics: {folder}")).unwrap_or_default();
+        let directory =
+            outcome.diagnostics.as_ref().map(|directory| format!("\ndiagnostics: {directory}")).unwrap_or_default();
         let reasons = reasons.join("\n");
-        case.status.set_description(format!("{reasons}\n\nrun again: {}{folder}", outcome.rerun));
+        case.status.set_description(format!("{reasons}\n\nrun again: {}{directory}", outcome.rerun));
     }
     let observations = &outcome.observations;
     let checks = observations.checks.iter().map(|r| {
@@ -206,7 +207,7 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, folder: &Path) -> TestCase {
     let files = run.timeline(&outcome.scenario).into_iter().flat_map(|timeline| &timeline.diagnostics);
     let attached = files.map(|file| file.path.as_str());
     let page = std::iter::once("index.html");
-    let attached = page.chain(attached).map(|file| format!("[[ATTACHMENT|{}]]", folder.join(file).display()));
+    let attached = page.chain(attached).map(|file| format!("[[ATTACHMENT|{}]]", directory.join(file).display()));
     let out: Vec<String> = faults.chain(checks).chain(attached).collect();
     case.set_system_out(out.join("\n"));
     case
@@ -295,11 +296,11 @@ mod tests {
 
     #[test]
     fn attachments_outside_the_project_have_absolute_paths_on_separate_lines() {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::create_dir(folder.path().join("r")).unwrap();
-        let roundabout = folder.path().join("r/../r");
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::create_dir(directory.path().join("r")).unwrap();
+        let roundabout = directory.path().join("r/../r");
         let xml = render(&every_verdict(), &roundabout).unwrap();
-        let page = folder.path().canonicalize().unwrap().join("r/index.html");
+        let page = directory.path().canonicalize().unwrap().join("r/index.html");
         let line = format!("[[ATTACHMENT|{}]]", page.display());
         assert!(xml.lines().any(|text| text.trim_end_matches("</system-out>") == line), "{line} is not in\n{xml}");
     }
@@ -320,7 +321,7 @@ mod tests {
 
     #[test]
     fn attachments_inside_the_project_are_relative_to_it() {
-        let from = |folder| attached_from(Path::new(folder), Path::new("/builds/shop"));
+        let from = |directory| attached_from(Path::new(directory), Path::new("/builds/shop"));
         assert_eq!(
             [from("/builds/shop/reports/a"), from("/reports/a")],
             ["reports/a", "/reports/a"].map(PathBuf::from)

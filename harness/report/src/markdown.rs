@@ -242,8 +242,8 @@ mod tests {
 
     #[test]
     fn existing_file_content_is_preserved() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("run.md");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("run.md");
         std::fs::write(&path, "before\n").unwrap();
         Writer::open(path.clone()).unwrap().finish(&RunModel::default()).unwrap();
         assert!(std::fs::read_to_string(path).unwrap().starts_with("before\n## Gauntlet"));

@@ -18,9 +18,9 @@ findings! {
         );
 }
 
-/// The events of one shard, with its folder for messages.
+/// The events of one shard, with its directory for messages.
 pub struct Part {
-    pub folder: String,
+    pub directory: String,
     pub records: Vec<Record>,
 }
 
@@ -32,8 +32,8 @@ pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
     let models: Vec<RunModel> = parts.iter().map(|part| RunModel::from_records(&part.records)).collect();
     let mut shards = Vec::new();
     for (part, model) in parts.iter().zip(&models) {
-        let (header, whole) = header_of(model).ok_or_else(|| format!("{} is no shard", part.folder))?;
-        shards.push((part.folder.clone(), whole.shard, inputs(model, header, whole)));
+        let (header, whole) = header_of(model).ok_or_else(|| format!("{} is no shard", part.directory))?;
+        shards.push((part.directory.clone(), whole.shard, inputs(model, header, whole)));
     }
     shard::check_complete(&shards)?;
     let (header, allow_empty) = header(&models, run).ok_or("there is no shard")?;
@@ -92,7 +92,7 @@ fn inputs(run: &RunModel, header: &RunHeader, whole: &Whole) -> Inputs {
             "the version of Kubernetes",
             run.kubernetes.clone().filter(|_| whole.scenarios.iter().all(|name| !name.contains('@'))),
         ),
-        ("the system's folder", digest.map(|it| abbreviated(&it.system).to_owned())),
+        ("the system's directory", digest.map(|it| abbreviated(&it.system).to_owned())),
         ("the rendered overlay", digest.filter(|_| !whole.has_chart).map(|it| abbreviated(&it.overlay).to_owned())),
         ("their objects", objects.map(|all| short(&format!("{all:?}")))),
     ];
@@ -189,7 +189,7 @@ mod tests {
             .into_iter()
             .chain(results)
             .chain(exit.map(|exit| Event::RunFinished { exit, took_ms: 1 }));
-        Part { folder: shard.to_owned(), records: events.map(|event| Record::new(1, event)).collect() }
+        Part { directory: shard.to_owned(), records: events.map(|event| Record::new(1, event)).collect() }
     }
 
     fn merged(parts: Vec<Part>) -> (Vec<String>, ExitCode) {

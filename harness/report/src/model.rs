@@ -58,7 +58,7 @@ pub struct ScenarioOutcome {
     pub metrics: Vec<Metric>,
     pub took_ms: u64,
     pub rerun: String,
-    /// Folder of the diagnostics, relative to the run's folder.
+    /// Directory of the diagnostics, relative to the run's directory.
     pub diagnostics: Option<String>,
 }
 
@@ -322,7 +322,7 @@ impl RunModel {
         if is_of_manifests_only { " (manifests only)" } else { "" }
     }
 
-    /// The file of diagnostics at a path, which is relative to the run's folder.
+    /// The file of diagnostics at a path, which is relative to the run's directory.
     pub fn file(&self, path: &str) -> Option<&DiagnosticsFile> {
         self.timelines
             .iter()

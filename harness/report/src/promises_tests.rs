@@ -118,14 +118,14 @@ fn a_promise_is_partly_judged_until_all_of_its_scenarios_have_a_result() {
 fn a_promise_of_an_absent_program_is_configured_or_broken() {
     let absent = |it: &mut Promised| it.absent_program = Some("shop/web".into());
     let held = run(&["a"], absent, with(Outcome::Held));
-    let folder = std::path::Path::new("r");
+    let directory = std::path::Path::new("r");
     assert_eq!(word_and_reason(&held), ("configured, not proven", "shop/web enforces it, but did not run".to_owned()));
     for report in [
-        crate::table::render(&held, folder, false),
+        crate::table::render(&held, directory, false),
         crate::table::promises(&held),
         crate::markdown::render(&held),
         crate::page::render(&held).unwrap(),
-        crate::junit::render(&held, folder).unwrap(),
+        crate::junit::render(&held, directory).unwrap(),
     ] {
         assert!(report.contains("configured, not proven"), "{report}");
     }
@@ -194,12 +194,12 @@ fn every_promise_is_in_every_report_with_its_reason() {
     assert_eq!(by_result(&many), ["not judged, without an entry: logs", "held: the other 11"]);
     let sections: Vec<(&str, usize)> = by_section(&promises).iter().map(|(name, of)| (*name, of.len())).collect();
     assert_eq!(sections, [("chapter 5", 2), ("Security", 1)]);
-    let folder = std::path::Path::new("r");
+    let directory = std::path::Path::new("r");
     for report in [
         crate::table::promises(&run),
         crate::markdown::render(&run),
         crate::page::render(&run).unwrap(),
-        crate::junit::render(&run, folder).unwrap(),
+        crate::junit::render(&run, directory).unwrap(),
     ] {
         assert!(report.contains("no entry of the contract refers to it") && report.contains("tokens"), "{report}");
     }

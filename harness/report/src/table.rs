@@ -35,7 +35,7 @@ const OF_ONE_LINE: usize = 3;
 const OF_ONE_CAVEAT: usize = 10;
 
 /// Renders the scenarios, the workloads and the report's path, and last the verdict. `colour` highlights the verdicts.
-pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
+pub fn render(run: &RunModel, directory: &Path, colour: bool) -> String {
     let mut rows = String::new();
     let width = run.outcomes.iter().map(|outcome| outcome.scenario.len()).max().unwrap_or(0);
     let (skipped, run_or_tried): (Vec<&ScenarioOutcome>, Vec<&ScenarioOutcome>) =
@@ -67,8 +67,8 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
         let _ = writeln!(text, "time spent: {}", times.join(", "));
     }
     let seed = run.header.as_ref().map_or(String::new(), |header| format!("seed {}, ", header.seed));
-    let _ = writeln!(text, "{seed}report: {}", folder.display());
-    let _ = writeln!(text, "JUnit: {}", folder.join("junit.xml").display());
+    let _ = writeln!(text, "{seed}report: {}", directory.display());
+    let _ = writeln!(text, "JUnit: {}", directory.join("junit.xml").display());
     let _ = writeln!(text, "\n{}", conclusion::line(run));
     notes(run) + &rows + &printable(&text)
 }
@@ -164,8 +164,8 @@ fn line(text: &mut String, run: &RunModel, outcome: &ScenarioOutcome, (width, co
         let _ = writeln!(text, "      {line}");
     }
     if matches!(outcome.verdict, Verdict::Failed | Verdict::Inconclusive { .. }) {
-        if let Some(folder) = &outcome.diagnostics {
-            let _ = writeln!(text, "      diagnostics: {folder}");
+        if let Some(directory) = &outcome.diagnostics {
+            let _ = writeln!(text, "      diagnostics: {directory}");
         }
         let _ = writeln!(text, "      run again: {}", continued(&outcome.rerun));
     }

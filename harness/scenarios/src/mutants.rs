@@ -17,7 +17,7 @@ fn bundled() -> Vec<(Contract, Vec<Mutant>)> {
     assert!(!names.is_empty());
     let read = |name: &String| {
         let found = systems::load(name).unwrap_or_else(|error| panic!("{error}"));
-        let mutants = systems::mutants(&found.folder).unwrap_or_else(|error| panic!("{error}"));
+        let mutants = systems::mutants(&found.directory).unwrap_or_else(|error| panic!("{error}"));
         (found.contract, mutants)
     };
     names.iter().map(read).collect()
@@ -25,7 +25,7 @@ fn bundled() -> Vec<(Contract, Vec<Mutant>)> {
 
 /// The scenarios that are built in, and the tests of this bundled system.
 fn scenarios(contract: &Contract) -> Vec<&'static dyn Scenario> {
-    registry::of_system(&systems::load(&contract.name).unwrap().folder).unwrap()
+    registry::of_system(&systems::load(&contract.name).unwrap().directory).unwrap()
 }
 
 /// Whether no mutant could fail on a promise: no scenario of this system judges it, or all of its failures are
@@ -134,7 +134,7 @@ fn every_accepted_failure_links_to_its_finding() {
     let mut wrong = Vec::new();
     for name in systems::names().unwrap() {
         let found = systems::load(&name).unwrap_or_else(|error| panic!("{error}"));
-        let findings = std::fs::read_to_string(found.folder.join("FINDINGS.md")).unwrap();
+        let findings = std::fs::read_to_string(found.directory.join("FINDINGS.md")).unwrap();
         for entry in &found.contract.accepted {
             let anchor = entry.link.as_deref().and_then(|link| link.strip_prefix("FINDINGS.md#"));
             if anchor.is_none_or(|anchor| !findings.contains(&format!("<a id=\"{anchor}\">"))) {
@@ -146,15 +146,16 @@ fn every_accepted_failure_links_to_its_finding() {
 }
 
 fn recordings() -> Vec<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/tests/recordings");
-    std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()).collect()
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/tests/recordings");
+    std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()).collect()
 }
 
 /// Experiments share many checks, and one recording serves for all of them.
 #[test]
 fn each_check_that_a_mutant_of_the_five_main_experiments_breaks_has_a_recording() {
     const MAIN: [&str; 5] = ["drain.quorum", "redis.failover", "nats.peer-loss", "network.matrix", "backup.redis"];
-    let listed = recordings().into_iter().map(|folder| std::fs::read_to_string(folder.join("not-held.txt")).unwrap());
+    let listed =
+        recordings().into_iter().map(|directory| std::fs::read_to_string(directory.join("not-held.txt")).unwrap());
     let listed: String = listed.collect();
     let is_recorded =
         |name: &str| listed.lines().any(|line| line.starts_with("Broken ") && line.contains(&format!("/{name} ")));
@@ -167,19 +168,19 @@ fn each_check_that_a_mutant_of_the_five_main_experiments_breaks_has_a_recording(
 
 #[test]
 fn recorded_runs_break_the_checks_that_they_list_and_no_others() {
-    for folder in recordings() {
-        let (inputs, histories) = gauntlet_engine::histories::saved_inputs(&folder).unwrap().unwrap();
+    for directory in recordings() {
+        let (inputs, histories) = gauntlet_engine::histories::saved_inputs(&directory).unwrap().unwrap();
         let judged = inputs.iter().map(|saved| saved.judge(&crate::registry::readers(), &histories).unwrap());
         let results: Vec<_> = judged.flat_map(|checked| checked.results).collect();
         let others = results.iter().filter(|result| result.outcome != gauntlet_core::Outcome::Held);
         let found: BTreeSet<String> =
             others.map(|it| format!("{:?} {} {}", it.outcome, it.check.id, it.check.subject_name())).collect();
-        let file = folder.join("not-held.txt");
+        let file = directory.join("not-held.txt");
         if std::env::var_os("GAUNTLET_BLESS").is_some() {
             std::fs::write(&file, found.iter().map(|line| format!("{line}\n")).collect::<String>()).unwrap();
         }
         let listed = std::fs::read_to_string(file).unwrap();
-        assert!(!results.is_empty(), "{}", folder.display());
-        assert_eq!(found, listed.lines().map(str::to_owned).collect(), "{}", folder.display());
+        assert!(!results.is_empty(), "{}", directory.display());
+        assert_eq!(found, listed.lines().map(str::to_owned).collect(), "{}", directory.display());
     }
 }

@@ -44,12 +44,12 @@ pub fn with_tests(tests: &[&'static custom::Test]) -> Vec<&'static dyn Scenario>
     all().into_iter().flat_map(own).collect()
 }
 
-/// As [`with_tests`], for the system in this folder.
+/// As [`with_tests`], for the system in this directory.
 ///
 /// # Errors
 /// One of its tests cannot be read.
-pub fn of_system(folder: &Path) -> Result<Vec<&'static dyn Scenario>, Error> {
-    Ok(with_tests(&custom::files::find(&[folder.to_owned()])?))
+pub fn of_system(directory: &Path) -> Result<Vec<&'static dyn Scenario>, Error> {
+    Ok(with_tests(&custom::files::find(&[directory.to_owned()])?))
 }
 
 /// The sections of the contract beside its kernel.
@@ -124,7 +124,7 @@ mod tests {
         for system in systems::names().unwrap() {
             let found = systems::load(&system).unwrap();
             let contract = &found.contract;
-            let scenarios = of_system(&found.folder).unwrap();
+            let scenarios = of_system(&found.directory).unwrap();
             for deployment in contract.overlays.keys().filter_map(|overlay| contract.deployment(Some(overlay))) {
                 let judges = plan::judges(&scenarios, deployment);
                 for promise in deployment.promises() {
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn every_bundled_system_has_the_name_of_its_folder() {
+    fn every_bundled_system_has_the_name_of_its_directory() {
         let names = systems::names().unwrap();
         assert!(names.iter().any(|name| name == systems::DEFAULT), "{names:?}");
         for name in names {

@@ -1,5 +1,5 @@
 //! Turns the paths of a command line into what its input may read.
-//! The folder of a contract is granted when it is loaded.
+//! The directory of a contract is granted when it is loaded.
 
 use super::{ChartArgs, Command, InitArgs, LintArgs, RenderArgs, RunArgs};
 use gauntlet_confinement::grants::{allow_path, allow_repository, allow_working_directory, check_output};

@@ -90,7 +90,7 @@ const EXAMPLES: &str = "Examples:
   gauntlet run SYSTEM --only redis          a system of `list`: the scenarios whose name contains `redis`
   gauntlet lint deploy/overlays/production  find mistakes without a cluster, for pull requests
   gauntlet init deploy/overlays/production  propose a contract, so that what the deployment promises is judged too
-  gauntlet run ./gauntlet                   a system of your own: the folder with its system.yaml
+  gauntlet run ./gauntlet                   a system of your own: the directory with its system.yaml
   gauntlet cluster up                       only a cluster, to use with kubectl
   gauntlet doctor                           show what this machine lacks, and how to install it";
 
@@ -151,7 +151,7 @@ pub enum Command {
 #[derive(Debug, Args)]
 pub struct RenderArgs {
     /// Let kustomizations read any file of the repository, as with `kubectl kustomize`; the only value is
-    /// LoadRestrictionsNone (default: only files in or below their folder, as with `kubectl apply -k`)
+    /// LoadRestrictionsNone (default: only files in or below their directory, as with `kubectl apply -k`)
     #[arg(
         long,
         value_name = "VALUE",
@@ -190,7 +190,8 @@ impl RenderArgs {
 #[derive(Debug, Args)]
 #[command(after_help = INIT_EXAMPLES)]
 pub struct InitArgs {
-    /// Kustomization, Helm chart, or folder or file of manifests; with --accept, the folder of the proposed contract
+    /// Kustomization, Helm chart, or directory or file of manifests; with --accept, the directory of the proposed
+    /// contract
     #[arg(value_name = "PATH", required_unless_present = "accept")]
     pub manifests: Option<PathBuf>,
 
@@ -209,14 +210,14 @@ pub struct InitArgs {
     #[arg(long)]
     pub no_install: bool,
 
-    /// Folder to write the contract to
+    /// Directory to write the contract to
     #[arg(long, default_value = "gauntlet", value_name = "DIR")]
     pub into: PathBuf,
 }
 
 #[derive(Debug, Args)]
 pub struct LintArgs {
-    /// Top of a repository, kustomization, Helm chart, folder or file of manifests, or `-` for standard input
+    /// Top of a repository, kustomization, Helm chart, directory or file of manifests, or `-` for standard input
     #[arg(value_name = "PATH", required = true)]
     pub manifests: Vec<String>,
 
@@ -224,7 +225,7 @@ pub struct LintArgs {
     #[arg(long = "app", value_name = "NAME", value_delimiter = ',')]
     pub apps: Vec<String>,
 
-    /// Overlay to read, if PATH is the folder of a contract (default: its default one)
+    /// Overlay to read, if PATH is the directory of a contract (default: its default one)
     #[arg(long, value_name = "NAME", hide_short_help = true)]
     pub overlay: Option<String>,
 
@@ -298,7 +299,7 @@ pub struct DoctorArgs {
 
 #[derive(Debug, Args)]
 pub struct AuditArgs {
-    /// Name of a bundled system, or a folder with a system.yaml and mutants/
+    /// Name of a bundled system, or a directory with a system.yaml and mutants/
     #[arg(value_name = "NAME|DIR")]
     pub system: String,
 
@@ -322,7 +323,7 @@ pub struct AuditArgs {
     #[arg(long)]
     pub allow_run: bool,
 
-    /// Directory in which the runs create the folders of their reports
+    /// Directory in which the runs create the directories of their reports
     #[arg(long, default_value = "reports", value_name = "DIR")]
     pub report: PathBuf,
 }

@@ -11,9 +11,9 @@ use std::path::PathBuf;
 #[derive(Debug, Args)]
 #[command(after_help = RUN_EXAMPLES)]
 pub struct RunArgs {
-    /// Repository, kustomization, Helm chart, manifests, or a system with a contract (a folder, or a bundled name)
+    /// Repository, kustomization, Helm chart, manifests, or a system with a contract (a directory, or a bundled name)
     ///
-    /// `-` reads manifests from standard input. The folder of a system has a system.yaml. A chart may also be
+    /// `-` reads manifests from standard input. The directory of a system has a system.yaml. A chart may also be
     /// REPOSITORY/CHART, oci://... or the URL of its archive.
     ///
     /// Several without a contract are deployed in their order, each when those before are up: an operator,
@@ -151,7 +151,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "NAME", help_heading = SYSTEM)]
     pub overlay: Option<String>,
 
-    /// Deploy a mutant, a deliberately broken variant of the overlay: a folder in the system's mutants/
+    /// Deploy a mutant, a deliberately broken variant of the overlay: a directory in the system's mutants/
     #[arg(long, value_name = "NAME", hide_short_help = true, help_heading = SYSTEM)]
     pub mutant: Option<String>,
 
@@ -265,7 +265,7 @@ pub struct RunArgs {
     #[command(flatten)]
     pub kind: KindArgs,
 
-    /// Directory for the folders of reports
+    /// Directory for the directories of reports
     #[arg(long, default_value = "reports", value_name = "DIR", help_heading = REPORTS)]
     pub report: PathBuf,
 

@@ -5,17 +5,17 @@ use std::path::PathBuf;
 
 #[derive(Debug, Args)]
 pub struct ReportArgs {
-    /// Folder of the run, or its ID in reports/
+    /// Directory of the run, or its ID in reports/
     #[arg(value_name = "RUN")]
     pub run: PathBuf,
 }
 
 #[derive(Debug, Args)]
 pub struct MergeArgs {
-    /// Folders of shards, or directories that have them at any depth
+    /// Directories of shards, or directories that have them at any depth
     #[arg(value_name = "PATH", required = true)]
     pub paths: Vec<PathBuf>,
-    /// Directory in which the folder of the whole is created
+    /// Directory in which the directory of the whole is created
     #[arg(long, default_value = "reports", value_name = "DIR")]
     pub report: PathBuf,
     /// Append the verdicts to FILE as Markdown, e.g. $GITHUB_STEP_SUMMARY
@@ -25,7 +25,7 @@ pub struct MergeArgs {
 
 #[derive(Debug, Args)]
 pub struct HistoryArgs {
-    /// Directory that has the folders of runs at any depth; only their events.jsonl is needed
+    /// Directory that has the directories of runs at any depth; only their events.jsonl is needed
     #[arg(default_value = "reports", value_name = "DIR")]
     pub reports: PathBuf,
     /// Directory for history.html, history.md and history.json (default: that of the runs)
@@ -46,7 +46,7 @@ pub struct HistoryArgs {
 
 #[derive(Debug, Args)]
 pub struct CheckArgs {
-    /// Folder of the run, or its ID in reports/
+    /// Directory of the run, or its ID in reports/
     #[arg(value_name = "RUN")]
     pub run: PathBuf,
 
@@ -57,11 +57,11 @@ pub struct CheckArgs {
 
 #[derive(Debug, Args)]
 pub struct DiffArgs {
-    /// Folder of the earlier run, or its ID in reports/
+    /// Directory of the earlier run, or its ID in reports/
     #[arg(value_name = "BEFORE")]
     pub before: PathBuf,
 
-    /// Folder of the later run, or its ID in reports/
+    /// Directory of the later run, or its ID in reports/
     #[arg(value_name = "AFTER")]
     pub after: PathBuf,
 }

@@ -11,9 +11,9 @@ use std::path::Path;
 /// Docker is missing, or the build failed.
 pub async fn build(arguments: &AgentImageArgs) -> Result<ExitCode, Error> {
     let program = std::env::current_exe().with_context(|| "cannot find this program")?;
-    let folder = tempfile::tempdir().with_context(|| "cannot create a folder for the build")?;
+    let directory = tempfile::tempdir().with_context(|| "cannot create a directory for the build")?;
     let name = &arguments.name;
-    load::build(Path::new("docker"), &folder.path().join("context"), &program, name, "none").await?;
+    load::build(Path::new("docker"), &directory.path().join("context"), &program, name, "none").await?;
     print_line(format!("built {name}; push it with `docker push {name}`"));
     Ok(ExitCode::Passed)
 }

@@ -23,7 +23,7 @@ use gauntlet_core::event::Record;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::shard::Inputs;
 use gauntlet_core::{Error, ExitCode, digest};
-use gauntlet_engine::folder::Folder;
+use gauntlet_engine::directory::Directory;
 use gauntlet_engine::{Scenario, listing, plan};
 use gauntlet_provider_embedded::clusters_at_once;
 use gauntlet_report::RunModel;
@@ -42,10 +42,10 @@ use tries::{Effort, Target, Try};
 pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     let found = systems::load(&arguments.system, &gauntlet_scenarios::registry::sections())?;
     let deployment = found.contract.deployment(None);
-    let known = registry::of_system(&found.folder)?;
+    let known = registry::of_system(&found.directory)?;
     let scenario = |name: &str| known.iter().copied().find(|scenario| scenario.info().name == name);
     let effort = |name: &str| scenario(name).and_then(|scenario| effort(scenario, deployment));
-    let mut mutants = systems::mutants(&found.folder)?;
+    let mut mutants = systems::mutants(&found.directory)?;
     mutants.retain(|mutant| is_chosen(&mutant.id(), &arguments.only));
     if mutants.is_empty() {
         return Err(Error::input(format!("{} has no such mutants", arguments.system)).hint(
@@ -98,8 +98,8 @@ fn inputs(arguments: &AuditArgs, found: &Found, tries: &[Try]) -> Result<Inputs,
     let runs = tries.iter().map(|one| format!("{} {:?} {:?}\n", one.overlay, one.scenarios, one.target.mutant_name()));
     let inputs = [
         ("their system", found.contract.name.value.clone()),
-        ("the system's folder", short(listing::checksums(&found.folder)?)),
-        ("their mutants", short(listing::checksums(&found.folder.join("mutants"))?)),
+        ("the system's directory", short(listing::checksums(&found.directory)?)),
+        ("their mutants", short(listing::checksums(&found.directory.join("mutants"))?)),
         ("their runs", short(runs.collect())),
         ("the version of Gauntlet", env!("CARGO_PKG_VERSION").to_owned()),
     ];
@@ -114,15 +114,15 @@ fn missing(one: &Try, all: &[Audited]) -> Vec<Audited> {
     results
 }
 
-/// Writes the folder of a shard.
+/// Writes the directory of a shard.
 fn save(shard: &AuditShard, arguments: &AuditArgs) -> Result<(), Error> {
-    let folder = Folder::create(&arguments.report, &super::run_id::unused(&arguments.report))?;
-    write(&folder.junit(), junit(&shard.system, &shard.results))?;
+    let directory = Directory::create(&arguments.report, &super::run_id::unused(&arguments.report))?;
+    write(&directory.junit(), junit(&shard.system, &shard.results))?;
     write(
-        &folder.path().join(super::merge::AUDIT),
+        &directory.path().join(super::merge::AUDIT),
         serde_json::to_string_pretty(shard).map_err(|error| error.to_string()),
     )?;
-    print_line(format!("shard {}: {}", shard.shard, folder.path().display()));
+    print_line(format!("shard {}: {}", shard.shard, directory.path().display()));
     Ok(())
 }
 

@@ -5,7 +5,7 @@ use crate::console::print_line;
 use gauntlet_core::checks::Checked;
 use gauntlet_core::checks::recheck::{Recheck, recheck};
 use gauntlet_core::{Error, ExitCode, Verdict};
-use gauntlet_engine::folder::Folder;
+use gauntlet_engine::directory::Directory;
 use gauntlet_engine::{bus, histories};
 use gauntlet_report::RunModel;
 use gauntlet_report::model::ScenarioOutcome;
@@ -15,9 +15,9 @@ use gauntlet_report::recheck as report;
 /// The run cannot be read, has no saved inputs, or a scenario's inputs cannot be read. The other scenarios are still
 /// rechecked.
 pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
-    let path = super::run_folder(&arguments.run)?;
+    let path = super::run_directory(&arguments.run)?;
     let run = RunModel::from_records(&bus::read(&path.join("events.jsonl"))?);
-    let folder = Folder::existing(path);
+    let directory = Directory::existing(path);
     let judged = run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. }));
     // A search keeps only the histories of its findings, which are results of their own.
     let judged = judged.filter(|outcome| outcome.observations.searched.is_none());
@@ -25,7 +25,7 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
     let mut rechecked = Vec::<Recheck>::new();
     let mut unreadable = Vec::new();
     for outcome in judged {
-        match recheck_inputs(&folder, outcome) {
+        match recheck_inputs(&directory, outcome) {
             Ok(checked) => {
                 saved |= checked.is_some();
                 let checked = checked.unwrap_or_default();
@@ -35,7 +35,7 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
         }
     }
     if !saved && unreadable.is_empty() {
-        let error = format!("{} contains nothing to recheck", folder.path().display());
+        let error = format!("{} contains nothing to recheck", directory.path().display());
         let hint = "scenarios save the inputs of their checks in scenarios/<name>/check-inputs.jsonl.gz";
         return Err(Error::input(error).hint(hint));
     }
@@ -53,9 +53,9 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
 }
 
 /// Rechecks the saved inputs of a scenario; `None` if it saved none.
-fn recheck_inputs(folder: &Folder, outcome: &ScenarioOutcome) -> Result<Option<Vec<Checked>>, Error> {
+fn recheck_inputs(directory: &Directory, outcome: &ScenarioOutcome) -> Result<Option<Vec<Checked>>, Error> {
     let scenario = &outcome.scenario;
-    let Some((inputs, histories)) = histories::saved_inputs(&folder.scenario(scenario))? else {
+    let Some((inputs, histories)) = histories::saved_inputs(&directory.scenario(scenario))? else {
         return Ok(None);
     };
     let readers = gauntlet_scenarios::registry::readers();

@@ -9,7 +9,7 @@ use gauntlet_cluster::host::{self, programs::Tool};
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_core::{Error, ExitCode};
-use gauntlet_engine::folder::RunRecord;
+use gauntlet_engine::directory::RunRecord;
 use gauntlet_engine::retained;
 use gauntlet_provider_embedded::{ControlPlane, Embedded, RequiredImages};
 use gauntlet_systems as systems;

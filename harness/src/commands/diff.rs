@@ -10,8 +10,8 @@ use gauntlet_report::{RunModel, diff};
 /// One of the runs does not exist, or its events cannot be read.
 pub fn diff(arguments: &DiffArgs) -> Result<ExitCode, Error> {
     let read = |run| -> Result<RunModel, Error> {
-        let folder = super::run_folder(run)?;
-        Ok(RunModel::from_records(&bus::read(&folder.join("events.jsonl"))?))
+        let directory = super::run_directory(run)?;
+        Ok(RunModel::from_records(&bus::read(&directory.join("events.jsonl"))?))
     };
     let before = read(&arguments.before)?;
     let after = read(&arguments.after)?;

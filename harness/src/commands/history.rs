@@ -1,6 +1,6 @@
 //! `gauntlet history DIR`: many runs side by side, from their events alone.
 
-use super::{folders_with, write};
+use super::{directories_with, write};
 use crate::cli::HistoryArgs;
 use crate::console::print_line;
 use crate::deployment::manifests::relative;
@@ -34,20 +34,20 @@ pub fn history(arguments: &HistoryArgs) -> Result<ExitCode, Error> {
     Ok(ExitCode::Passed)
 }
 
-/// The whole runs below `reports`, with links from the folder `into`. One that cannot be read is named and left out,
+/// The whole runs below `reports`, with links from the directory `into`. One that cannot be read is named and left out,
 /// so that an old night does not end the history.
 fn recorded(reports: &Path, into: &Path) -> Result<Vec<Recorded>, Error> {
     let mut runs = Vec::new();
     let mut shards = 0;
-    for folder in folders_with(reports, "events.jsonl")? {
-        let records =
-            bus::read_outline(&folder.join("events.jsonl")).inspect_err(|error| notice(format!("left out: {error}")));
+    for directory in directories_with(reports, "events.jsonl")? {
+        let records = bus::read_outline(&directory.join("events.jsonl"))
+            .inspect_err(|error| notice(format!("left out: {error}")));
         let Ok(run) = records.map(|records| RunModel::from_records(&records)) else { continue };
         if run.header.as_ref().is_some_and(|header| header.part_of.is_some()) {
             shards += 1;
             continue;
         }
-        let page = folder
+        let page = directory
             .join("index.html")
             .canonicalize()
             .ok()

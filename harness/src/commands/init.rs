@@ -94,7 +94,7 @@ fn check_deployed_directly(read: &manifests::Read, path: &Path) -> Result<(), Er
 }
 
 /// The overlay's files of values, relative to the contract. A contract has no `--set`, and names only files below the
-/// folder that has both it and the chart. In other cases the values are merged into a further file.
+/// directory that has both it and the chart. In other cases the values are merged into a further file.
 async fn values(given: &ChartArgs, read: &mut manifests::Read, into: &Path) -> Result<Vec<String>, Error> {
     const MERGED: &str = "deploy/values.yaml";
     let Some(chart) = read.by.chart() else { return Ok(vec![]) };
@@ -113,20 +113,20 @@ async fn values(given: &ChartArgs, read: &mut manifests::Read, into: &Path) -> R
 
 /// Finds the proposal to confirm. A missing one is not created here, since the user cannot have read it.
 fn proposed(arguments: &InitArgs) -> Result<PathBuf, Error> {
-    let folder = arguments.manifests.as_ref().unwrap_or(&arguments.into);
-    let contract = folder.join(CONTRACT);
+    let directory = arguments.manifests.as_ref().unwrap_or(&arguments.into);
+    let contract = directory.join(CONTRACT);
     if contract.is_file() {
         return Ok(contract);
     }
-    let folder = folder.display();
+    let directory = directory.display();
     let into = arguments.into.display();
-    let error = Error::input(format!("{folder} has no {CONTRACT}: --accept confirms a proposal that you have read"));
+    let error = Error::input(format!("{directory} has no {CONTRACT}: --accept confirms a proposal that you have read"));
     Err(match arguments.manifests {
         Some(_) => error.hint(format!(
-            "propose with `gauntlet init {folder} --into {into}`, read it, \
+            "propose with `gauntlet init {directory} --into {into}`, read it, \
              and then accept it with `gauntlet init --accept {into}`"
         )),
-        None => error.hint("name the folder of the proposal: `gauntlet init --accept DIR`"),
+        None => error.hint("name the directory of the proposal: `gauntlet init --accept DIR`"),
     })
 }
 
@@ -180,11 +180,11 @@ fn write(files: &[(PathBuf, impl AsRef<[u8]>)]) -> Result<(), Error> {
     files.iter().try_for_each(|(path, _)| check_output(path))?;
     if let Some((path, _)) = files.iter().find(|(path, _)| path.exists()) {
         return Err(Error::input(format!("{} exists already, and nothing was written", path.display()))
-            .hint("name another folder with --into, or delete the file to propose it again"));
+            .hint("name another directory with --into, or delete the file to propose it again"));
     }
     for (path, text) in files {
-        let folder = path.parent().unwrap_or(Path::new("."));
-        std::fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
+        let directory = path.parent().unwrap_or(Path::new("."));
+        std::fs::create_dir_all(directory).with_context(|| format!("cannot create {}", directory.display()))?;
         std::fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))?;
     }
     Ok(())
@@ -235,7 +235,7 @@ fn absolute(path: &Path) -> Result<PathBuf, Error> {
             ancestor.display(),
             path.display()
         ))
-        .hint("name a folder with --into"));
+        .hint("name a directory with --into"));
     }
     let rest = whole.strip_prefix(ancestor).unwrap_or(Path::new(""));
     Ok(manifests::plain(&resolved.join(rest)))
@@ -257,12 +257,12 @@ mod tests {
 
     #[test]
     fn nothing_is_written_if_one_file_exists() {
-        let folder = tempfile::tempdir().unwrap();
-        let files = ["a", "b"].map(|name| (folder.path().join(name), "new".to_owned()));
-        std::fs::write(folder.path().join("b"), "old").unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        let files = ["a", "b"].map(|name| (directory.path().join(name), "new".to_owned()));
+        std::fs::write(directory.path().join("b"), "old").unwrap();
         let error = write(&files).unwrap_err();
         assert_eq!(error.exit_code(), ExitCode::BadInput);
-        assert!(!folder.path().join("a").exists());
-        assert_eq!(std::fs::read_to_string(folder.path().join("b")).unwrap(), "old");
+        assert!(!directory.path().join("a").exists());
+        assert_eq!(std::fs::read_to_string(directory.path().join("b")).unwrap(), "old");
     }
 }

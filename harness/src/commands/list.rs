@@ -41,9 +41,9 @@ fn explained(expected: Expectation) -> String {
 
 async fn list_system(system: &str) -> Result<(), Error> {
     let found = systems::load(system, &gauntlet_scenarios::registry::sections())?;
-    let scenarios = registry::of_system(&found.folder)?;
+    let scenarios = registry::of_system(&found.directory)?;
     let overlay = deployment::overlay(&found.contract, None)?.overlay_name;
-    let system = System::new(found.contract.clone(), found.folder, overlay.to_owned(), None);
+    let system = System::new(found.contract.clone(), found.directory, overlay.to_owned(), None);
     let system = deployment::overlays::renderable(system, true).await?.modelled(true, &registry::sections()).await?;
     let deployment = deployment::overlay(&system.contract, Some(overlay))?;
     print_line(format!("scenarios for {} {}:", found.contract.name.value, deployment.overlay_name));

@@ -1,45 +1,45 @@
-//! `gauntlet merge PATH...`: one folder of reports and one exit code for the shards of a run or an audit.
+//! `gauntlet merge PATH...`: one directory of reports and one exit code for the shards of a run or an audit.
 
-use super::{folders_with, report, run_id, write};
+use super::{directories_with, report, run_id, write};
 use crate::cli::MergeArgs;
 use crate::console::{self, print_line};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::{Event, Record, RunHeader};
 use gauntlet_core::{Error, ExitCode, shard};
 use gauntlet_engine::bus;
-use gauntlet_engine::folder::Folder;
+use gauntlet_engine::directory::Directory;
 use gauntlet_report::audit::{self, AuditShard, Audited};
 use gauntlet_report::merge::{self, Part};
 use gauntlet_report::{markdown, table};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// The file in the folder of an audit's shard.
+/// The file in the directory of an audit's shard.
 pub const AUDIT: &str = "audit.json";
 
 const HINT: &str =
-    "name the folders of all shards of one run, and no others; each needs the same options, files and images";
+    "name the directories of all shards of one run, and no others; each needs the same options, files and images";
 
 /// # Errors
 /// A shard is missing, there twice or unreadable, or the shards had different inputs. Nothing is written then.
 pub fn merge(arguments: &MergeArgs) -> Result<ExitCode, Error> {
     let found = |file| -> Result<Vec<PathBuf>, Error> {
-        let all = arguments.paths.iter().map(|path| folders_with(path, file)).collect::<Result<Vec<_>, Error>>()?;
+        let all = arguments.paths.iter().map(|path| directories_with(path, file)).collect::<Result<Vec<_>, Error>>()?;
         let mut known = BTreeSet::new();
         Ok(all
             .concat()
             .into_iter()
-            .filter(|folder| known.insert(folder.canonicalize().unwrap_or_else(|_| folder.clone())))
+            .filter(|directory| known.insert(directory.canonicalize().unwrap_or_else(|_| directory.clone())))
             .collect())
     };
     let audits = found(AUDIT)?;
     let mut runs = Vec::new();
-    for folder in found("events.jsonl")? {
-        if is_shard(&bus::read_outline(&folder.join("events.jsonl"))?) {
-            runs.push(folder);
+    for directory in found("events.jsonl")? {
+        if is_shard(&bus::read_outline(&directory.join("events.jsonl"))?) {
+            runs.push(directory);
         }
     }
-    let (exit, folder) = match (audits.first(), runs.first()) {
+    let (exit, directory) = match (audits.first(), runs.first()) {
         (None, None) => {
             return Err(Error::input("no shard was found").hint("`run --shard I/N` and `audit --shard I/N` write them"));
         }
@@ -54,7 +54,7 @@ pub fn merge(arguments: &MergeArgs) -> Result<ExitCode, Error> {
         (Some(_), None) => merge_audit(&audits, arguments)?,
         (None, Some(_)) => merge_run(&runs, arguments)?,
     };
-    print_line(format!("merged: {}", folder.page().display()));
+    print_line(format!("merged: {}", directory.page().display()));
     Ok(exit)
 }
 
@@ -70,9 +70,9 @@ fn open_summary(arguments: &MergeArgs) -> Result<Option<markdown::Writer>, Error
     arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)
 }
 
-fn merge_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Folder), Error> {
-    let part = |folder: &PathBuf| {
-        Ok(Part { folder: folder.display().to_string(), records: bus::read(&folder.join("events.jsonl"))? })
+fn merge_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Directory), Error> {
+    let part = |directory: &PathBuf| {
+        Ok(Part { directory: directory.display().to_string(), records: bus::read(&directory.join("events.jsonl"))? })
     };
     let parts: Vec<Part> = shards.iter().map(part).collect::<Result<_, Error>>()?;
     let schedules: Vec<(&PathBuf, String)> =
@@ -80,27 +80,27 @@ fn merge_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Fol
     let id = run_id::unused(&arguments.report);
     let records = merge::merge(parts, id.clone()).map_err(refused)?;
     let summary = open_summary(arguments)?;
-    let folder = Folder::create(&arguments.report, &id)?;
+    let directory = Directory::create(&arguments.report, &id)?;
     let lines = records.iter().map(|record| record.to_line().map(|line| line + "\n"));
-    write(&folder.events(), lines.collect::<Result<String, _>>().map_err(|error| error.to_string()))?;
+    write(&directory.events(), lines.collect::<Result<String, _>>().map_err(|error| error.to_string()))?;
     for (shard, part) in
         shards.iter().flat_map(|shard| ["scenarios", "diagnostics", "system"].map(|part| (shard.join(part), part)))
     {
         if shard.is_dir() {
-            copy(&shard, &folder.path().join(part)).with_context(|| format!("cannot copy {}", shard.display()))?;
+            copy(&shard, &directory.path().join(part)).with_context(|| format!("cannot copy {}", shard.display()))?;
         }
     }
     for (shard, file) in &schedules {
-        let copied = std::fs::copy(shard.join(file), folder.path().join(file));
+        let copied = std::fs::copy(shard.join(file), directory.path().join(file));
         copied.with_context(|| format!("cannot copy {file} from {}", shard.display()))?;
     }
-    let run = report::write_all(folder.path())?;
+    let run = report::write_all(directory.path())?;
     summary.map(|mut summary| summary.append(&markdown::render(&run))).transpose().map_err(Error::harness)?;
-    console::print_coloured(table::render(&run, folder.path(), console::wants_colour()).trim_end());
-    Ok((run.finished.map_or(ExitCode::Inconclusive, |finished| finished.exit), folder))
+    console::print_coloured(table::render(&run, directory.path(), console::wants_colour()).trim_end());
+    Ok((run.finished.map_or(ExitCode::Inconclusive, |finished| finished.exit), directory))
 }
 
-/// The names of the files with a search's findings. A path would lead out of the shard's folder.
+/// The names of the files with a search's findings. A path would lead out of the shard's directory.
 fn found_files(part: &Part) -> impl Iterator<Item = String> {
     let found = part.records.iter().filter_map(|record| match &record.event {
         Event::ScenarioFinished { observations, .. } => observations.found.as_ref(),
@@ -109,7 +109,7 @@ fn found_files(part: &Part) -> impl Iterator<Item = String> {
     found.map(|found| found.file.clone()).filter(|file| !file.contains('/'))
 }
 
-/// Copies files and folders. Links are left out: a run writes none, and they might lead anywhere.
+/// Copies files and directories. Links are left out: a run writes none, and they might lead anywhere.
 fn copy(from: &Path, to: &Path) -> std::io::Result<()> {
     std::fs::create_dir_all(to)?;
     for entry in std::fs::read_dir(from)? {
@@ -123,25 +123,27 @@ fn copy(from: &Path, to: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
-fn merge_audit(folders: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Folder), Error> {
-    let read = |folder: &PathBuf| {
-        let file = folder.join(AUDIT);
-        let unreadable = |why: String| Error::input(format!("cannot read {}: {why}", folder.join(AUDIT).display()));
+fn merge_audit(directories: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Directory), Error> {
+    let read = |directory: &PathBuf| {
+        let file = directory.join(AUDIT);
+        let unreadable = |why: String| Error::input(format!("cannot read {}: {why}", directory.join(AUDIT).display()));
         let text = std::fs::read_to_string(file).map_err(|error| unreadable(error.to_string()))?;
         serde_json::from_str::<AuditShard>(&text).map_err(|error| unreadable(error.to_string()))
     };
-    let shards: Vec<AuditShard> = folders.iter().map(read).collect::<Result<_, Error>>()?;
-    let described =
-        folders.iter().zip(&shards).map(|(folder, it)| (folder.display().to_string(), it.shard, it.inputs.clone()));
+    let shards: Vec<AuditShard> = directories.iter().map(read).collect::<Result<_, Error>>()?;
+    let described = directories
+        .iter()
+        .zip(&shards)
+        .map(|(directory, it)| (directory.display().to_string(), it.shard, it.inputs.clone()));
     shard::check_complete(&described.collect::<Vec<_>>()).map_err(refused)?;
     let system = shards.first().map(|shard| shard.system.clone()).unwrap_or_default();
     let all: Vec<Audited> = shards.into_iter().flat_map(|shard| shard.results).collect();
     let summary = open_summary(arguments)?;
-    let folder = Folder::create(&arguments.report, &run_id::unused(&arguments.report))?;
-    write(&folder.junit(), audit::junit(&system, &all))?;
-    write(&folder.page(), audit::page(&system, &all))?;
+    let directory = Directory::create(&arguments.report, &run_id::unused(&arguments.report))?;
+    write(&directory.junit(), audit::junit(&system, &all))?;
+    write(&directory.page(), audit::page(&system, &all))?;
     let text = format!("## Gauntlet: audit of {system}\n\n```\n{}\n```\n", audit::matrix(&all));
     summary.map(|mut summary| summary.append(&text)).transpose().map_err(Error::harness)?;
     print_line(audit::matrix(&all));
-    Ok((audit::exit_code(&all), folder))
+    Ok((audit::exit_code(&all), directory))
 }

@@ -55,18 +55,20 @@ pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
     }
 }
 
-/// Resolves `run`, an id in `reports/` or a path, to the run's folder.
-fn run_folder(run: &Path) -> Result<PathBuf, Error> {
+/// Resolves `run`, an id in `reports/` or a path, to the run's directory.
+fn run_directory(run: &Path) -> Result<PathBuf, Error> {
     let reports = Path::new("reports");
-    let found = [reports.join(run), run.to_owned()].into_iter().find(|folder| folder.join("events.jsonl").is_file());
+    let found =
+        [reports.join(run), run.to_owned()].into_iter().find(|directory| directory.join("events.jsonl").is_file());
     found.ok_or_else(|| {
         let message = format!("no run `{}` with an events.jsonl is in {}", run.display(), reports.display());
-        Error::input(message).hint("give the id of a run, or its folder")
+        Error::input(message).hint("give the id of a run, or its directory")
     })
 }
 
-/// The folders at or below `root` that have a file of this name, sorted. Those below them, and links, are not searched.
-fn folders_with(root: &Path, file: &str) -> Result<Vec<PathBuf>, Error> {
+/// The directories at or below `root` that have a file of this name, sorted. Those below them, and links, are not
+/// searched.
+fn directories_with(root: &Path, file: &str) -> Result<Vec<PathBuf>, Error> {
     if root.join(file).is_file() {
         return Ok(vec![root.to_owned()]);
     }
@@ -75,7 +77,7 @@ fn folders_with(root: &Path, file: &str) -> Result<Vec<PathBuf>, Error> {
     for entry in std::fs::read_dir(root).map_err(unreadable)? {
         let entry = entry.map_err(unreadable)?;
         if entry.file_type().map_err(unreadable)?.is_dir() {
-            found.extend(folders_with(&entry.path(), file)?);
+            found.extend(directories_with(&entry.path(), file)?);
         }
     }
     found.sort();

@@ -17,15 +17,15 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
-/// Each folder in these has deployments or a contract.
+/// Each directory in these has deployments or a contract.
 const COLLECTIONS: [&str; 4] =
     ["docs/applications", "harness/tests/defects", "harness/tests/track-record", "scenarios/tests/deployments"];
 
-fn children(folder: &Path) -> BTreeSet<PathBuf> {
-    std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect()
+fn children(directory: &Path) -> BTreeSet<PathBuf> {
+    std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()).collect()
 }
 
-fn folders(collection: &str) -> impl Iterator<Item = PathBuf> {
+fn directories(collection: &str) -> impl Iterator<Item = PathBuf> {
     children(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(collection)).into_iter().filter(|it| it.is_dir())
 }
 
@@ -34,7 +34,7 @@ fn deployments() -> impl Iterator<Item = PathBuf> {
     let is_deployment = |path: &PathBuf| {
         ["before", "after", "deploy"].iter().any(|name| path.file_stem().is_some_and(|stem| stem == *name))
     };
-    COLLECTIONS.into_iter().flat_map(folders).flat_map(|folder| children(&folder)).filter(is_deployment)
+    COLLECTIONS.into_iter().flat_map(directories).flat_map(|directory| children(&directory)).filter(is_deployment)
 }
 
 fn command(path: &Path, options: &str) -> String {
@@ -80,22 +80,22 @@ fn planned_checks(plan: &RunPlan) -> BTreeSet<String> {
     all
 }
 
-/// A deployment as one file, in a folder that takes contracts.
+/// A deployment as one file, in a directory that takes contracts.
 struct Sample {
     origin: PathBuf,
-    folder: TempDir,
+    directory: TempDir,
     objects: Vec<Value>,
 }
 
 impl Sample {
     fn new(origin: &Path, plan: &RunPlan) -> Self {
         let objects = plan.system.given.clone().unwrap();
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let documents: Vec<String> = objects.iter().map(Value::to_string).collect();
-        std::fs::write(folder.path().join("live.yaml"), documents.join("\n---\n")).unwrap();
-        std::fs::write(folder.path().join("other.yaml"), "{apiVersion: v1, kind: Secret, metadata: {name: a}}")
+        std::fs::write(directory.path().join("live.yaml"), documents.join("\n---\n")).unwrap();
+        std::fs::write(directory.path().join("other.yaml"), "{apiVersion: v1, kind: Secret, metadata: {name: a}}")
             .unwrap();
-        Self { origin: origin.to_owned(), folder, objects }
+        Self { origin: origin.to_owned(), directory, objects }
     }
 
     async fn all_files() -> Vec<Self> {
@@ -108,14 +108,14 @@ impl Sample {
     }
 
     fn without_contract(&self) -> String {
-        command(&self.folder.path().join("live.yaml"), "")
+        command(&self.directory.path().join("live.yaml"), "")
     }
 
     /// Writes a contract, in which the deployment is not the default overlay, and returns the command that runs it.
     fn with_contract(&self, mut contract: Value) -> String {
         contract["overlays"] = json!({"live": {"path": "live.yaml"}, "other": {"path": "other.yaml", "default": true}});
-        std::fs::write(self.folder.path().join(gauntlet_systems::CONTRACT), contract.to_string()).unwrap();
-        command(self.folder.path(), "--overlay live")
+        std::fs::write(self.directory.path().join(gauntlet_systems::CONTRACT), contract.to_string()).unwrap();
+        command(self.directory.path(), "--overlay live")
     }
 
     /// Contracts that a user may begin with.
@@ -204,12 +204,12 @@ async fn the_list_is_the_plan() {
 #[ignore = "slow, and needs Helm and kustomize"]
 async fn the_same_holds_for_charts_and_kustomizations() {
     let has_contract = |path: &Path| path.with_file_name(gauntlet_systems::CONTRACT).exists();
-    for folder in deployments().filter(|path| path.is_dir() && !has_contract(path)) {
-        let sample = match try_plan(&command(&folder, "")).await {
-            Ok(plan) => Sample::new(&folder, &plan),
+    for directory in deployments().filter(|path| path.is_dir() && !has_contract(path)) {
+        let sample = match try_plan(&command(&directory, "")).await {
+            Ok(plan) => Sample::new(&directory, &plan),
             // That it does not render may be its defect.
-            Err(_) if folder.ends_with("before") => continue,
-            Err(error) => panic!("{}: {error}", folder.display()),
+            Err(_) if directory.ends_with("before") => continue,
+            Err(error) => panic!("{}: {error}", directory.display()),
         };
         sample.assert_contracts_only_add().await;
         sample.assert_reruns_are_the_same().await;
@@ -220,13 +220,13 @@ async fn the_same_holds_for_charts_and_kustomizations() {
 #[tokio::test]
 #[ignore = "slow, and needs Helm and kustomize"]
 async fn the_contracts_in_this_repository_only_add() {
-    let all = COLLECTIONS.into_iter().chain(["scenarios/systems"]).flat_map(folders);
-    for folder in all.filter(|folder| folder.join(gauntlet_systems::CONTRACT).exists()) {
-        let written = gauntlet_systems::load(folder.to_str().unwrap(), &registry::sections()).unwrap().contract;
-        let text = std::fs::read_to_string(folder.join(gauntlet_systems::CONTRACT)).unwrap();
+    let all = COLLECTIONS.into_iter().chain(["scenarios/systems"]).flat_map(directories);
+    for directory in all.filter(|directory| directory.join(gauntlet_systems::CONTRACT).exists()) {
+        let written = gauntlet_systems::load(directory.to_str().unwrap(), &registry::sections()).unwrap().contract;
+        let text = std::fs::read_to_string(directory.join(gauntlet_systems::CONTRACT)).unwrap();
         for overlay in written.overlays.keys() {
-            let with = plan(&command(&folder, &format!("--overlay {overlay}"))).await;
-            let sample = Sample::new(&folder.join(overlay), &with);
+            let with = plan(&command(&directory, &format!("--overlay {overlay}"))).await;
+            let sample = Sample::new(&directory.join(overlay), &with);
             let mut lost = &planned_checks(&plan(&sample.without_contract()).await) - &planned_checks(&with);
             // An entry under `backups` says that other scenarios take its Job, and restore from it too.
             if text.contains("\nbackups:") {

@@ -13,12 +13,12 @@ use std::path::Path;
 /// # Errors
 /// There is no such run, or its events cannot be read.
 pub fn report(arguments: &ReportArgs, verbose: bool) -> Result<ExitCode, Error> {
-    let folder = &super::run_folder(&arguments.run)?;
-    let run = write_all(folder)?;
+    let directory = &super::run_directory(&arguments.run)?;
+    let run = write_all(directory)?;
     if verbose {
         print_line(table::promises(&run));
     }
-    console::print_coloured(table::render(&run, folder, console::wants_colour()).trim_end());
+    console::print_coloured(table::render(&run, directory, console::wants_colour()).trim_end());
     Ok(ExitCode::Passed)
 }
 
@@ -26,9 +26,9 @@ pub fn report(arguments: &ReportArgs, verbose: bool) -> Result<ExitCode, Error> 
 ///
 /// # Errors
 /// Its events cannot be read, or a report not be written.
-pub fn write_all(folder: &Path) -> Result<RunModel, Error> {
-    let run = RunModel::from_records(&bus::read(&folder.join("events.jsonl"))?);
-    write(&folder.join("junit.xml"), junit::render(&run, folder))?;
-    write(&folder.join("index.html"), page::render(&run))?;
+pub fn write_all(directory: &Path) -> Result<RunModel, Error> {
+    let run = RunModel::from_records(&bus::read(&directory.join("events.jsonl"))?);
+    write(&directory.join("junit.xml"), junit::render(&run, directory))?;
+    write(&directory.join("index.html"), page::render(&run))?;
     Ok(run)
 }

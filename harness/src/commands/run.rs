@@ -10,7 +10,7 @@ use crate::{console, deployment, interrupt};
 use gauntlet_cluster::Kubernetes;
 use gauntlet_core::shard::Whole;
 use gauntlet_core::{Error, ExitCode, Seed};
-use gauntlet_engine::folder::Folder;
+use gauntlet_engine::directory::Directory;
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
 use gauntlet_engine::{Options, RerunCommand, run as engine_run};
@@ -86,8 +86,8 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     let id = super::run_id::unused(&arguments.report);
     let seed = arguments.seed.map_or_else(|| Seed::short(uuid::Uuid::new_v4().as_u64_pair().1), Seed);
     let system = system.accepting(accepted);
-    let folder = Folder::create(&arguments.report, &id)?;
-    let reporters = Reporters::new(reporters(&arguments, &folder, summary, verbose));
+    let directory = Directory::create(&arguments.report, &id)?;
+    let reporters = Reporters::new(reporters(&arguments, &directory, summary, verbose));
     let rendered = system.charts().into_iter().flat_map(|chart| chart.objects.iter().chain(&chart.later_hooks));
     redact(&mut arguments.chart.set, rendered);
     let rerun = rerun_command(&arguments, system.overlay_of_contract());
@@ -128,7 +128,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         // `gauntlet merge` sees whether all shards together are empty.
         allow_empty: arguments.allow_empty || arguments.shard.is_some(),
         required: if arguments.allow_empty { vec![] } else { arguments.only.clone() },
-        folder,
+        directory,
         redactor,
         state_dir: gauntlet_provider_embedded::default_state_dir(),
     };
@@ -138,16 +138,16 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
 /// Creates the run's reporters.
 fn reporters(
     arguments: &RunArgs,
-    folder: &Folder,
+    directory: &Directory,
     summary: Option<markdown::Writer>,
     verbose: bool,
 ) -> Vec<Box<dyn Reporter>> {
     let streams = arguments.events.is_some();
     let style = Style { live: console::is_watched(), colour: console::wants_colour(), verbose };
-    let terminal = Terminal::new(style, folder.path().to_owned(), streams);
+    let terminal = Terminal::new(style, directory.path().to_owned(), streams);
     let mut reporters: Vec<Box<dyn Reporter>> = vec![
-        Box::new(junit::Writer::new(folder.junit())),
-        Box::new(page::Writer::new(folder.page())),
+        Box::new(junit::Writer::new(directory.junit())),
+        Box::new(page::Writer::new(directory.page())),
         Box::new(terminal),
     ];
     reporters.extend(summary.map(|writer| Box::new(writer) as Box<dyn Reporter>));

@@ -9,7 +9,7 @@ pub fn any() -> RunId {
     RunId::new(now_seconds(), entropy())
 }
 
-/// One that no folder in `reports` has.
+/// One that no directory in `reports` has.
 pub fn unused(reports: &Path) -> RunId {
     first_unused(reports, now_seconds(), entropy())
 }

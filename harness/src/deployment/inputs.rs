@@ -83,10 +83,10 @@ impl Found {
     /// Whether it is built upon another input, and their pods would answer for each other.
     fn replaces_base(&self, base: &Self) -> bool {
         let [own, other] = [self, base].map(|it| Some((it.read.as_ref()?, Path::new(&it.path).canonicalize().ok()?)));
-        own.zip(other).is_some_and(|((own, folder), (other, base))| {
-            folder != base
+        own.zip(other).is_some_and(|((own, directory), (other, base))| {
+            directory != base
                 && shared_service(&own.manifests, &other.manifests).is_some()
-                && references::local_paths(&folder).contains(&base)
+                && references::local_paths(&directory).contains(&base)
         })
     }
 
@@ -102,7 +102,7 @@ impl Found {
         }
     }
 
-    /// The files and folders that it is rendered from.
+    /// The files and directories that it is rendered from.
     fn sources(&self, deployed: &[Manifest]) -> Vec<PathBuf> {
         let is_deployed = |own: &Manifest| deployed.iter().any(|it| it.object == own.object);
         let used =

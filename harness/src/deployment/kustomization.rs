@@ -1,4 +1,4 @@
-//! The files and folders that a kustomization names.
+//! The files and directories that a kustomization names.
 
 use super::manifests::plain;
 use gauntlet_cluster::render::kustomization_of;
@@ -16,18 +16,18 @@ pub struct Kustomization {
 }
 
 impl Kustomization {
-    /// `None` if the folder has none that can be read.
-    pub fn read(folder: &Path) -> Option<Self> {
-        let file = kustomization_of(folder)?;
+    /// `None` if the directory has none that can be read.
+    pub fn read(directory: &Path) -> Option<Self> {
+        let file = kustomization_of(directory)?;
         let text: Value = yaml::parse("kustomization", &gauntlet_confinement::text_of(&file).ok()?).ok()?;
         let list = |keys: &'static [&str]| keys.iter().flat_map(|key| text[*key].as_array().into_iter().flatten());
-        let paths = |keys| list(keys).filter_map(Value::as_str).map(|path| plain(&folder.join(path))).collect();
+        let paths = |keys| list(keys).filter_map(Value::as_str).map(|path| plain(&directory.join(path))).collect();
         let patches = list(&["patches", "patchesStrategicMerge", "patchesJson6902"]);
         let patches = patches.filter_map(|patch| patch["path"].as_str().or_else(|| patch.as_str()));
         Some(Self {
             resources: paths(&["resources", "bases"]),
             components: paths(&["components"]),
-            patches: patches.map(|path| folder.join(path)).filter(|path| path.is_file()).collect(),
+            patches: patches.map(|path| directory.join(path)).filter(|path| path.is_file()).collect(),
             renames: ["namePrefix", "nameSuffix"].iter().any(|key| text[*key].is_string()),
             file,
         })

@@ -1,4 +1,4 @@
-//! Reads manifests from a kustomization, a Helm chart, a folder, a file or stdin, and records each object's source
+//! Reads manifests from a kustomization, a Helm chart, a directory, a file or stdin, and records each object's source
 //! file.
 
 use gauntlet_cluster::chart::{self, Chart, Settings};
@@ -10,7 +10,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::with_default_namespace;
 use gauntlet_core::{Error, yaml};
-use gauntlet_experiments::custom::files::FOLDER as TESTS;
+use gauntlet_experiments::custom::files::DIRECTORY as TESTS;
 use gauntlet_lint::twins;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -32,7 +32,7 @@ pub struct Read {
     pub further: Vec<(PathBuf, String)>,
 }
 
-const IS_OF_CHART: &str = "Helm templates are rendered with their whole chart: name its folder";
+const IS_OF_CHART: &str = "Helm templates are rendered with their whole chart: name its directory";
 
 /// The annotation in which kustomize records an object's source file.
 const ORIGIN: &str = "config.kubernetes.io/origin";
@@ -66,7 +66,8 @@ pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Er
     Ok((Read { manifests, replaced, by, overlay, path, restrictor, further: vec![] }, text))
 }
 
-/// Reads manifests for a contract in the folder `into`, which need not exist. A chart is rendered with these settings.
+/// Reads manifests for a contract in the directory `into`, which need not exist. A chart is rendered with these
+/// settings.
 /// `namespace` is for objects that name none, and that of a chart's release.
 ///
 /// # Errors
@@ -85,7 +86,7 @@ pub async fn read(
     }
     let found = gauntlet_confinement::resolve(from).map_err(|error| match from.exists() {
         true => error,
-        false => error.hint("name a folder with a kustomization.yaml or with manifests, or one file of manifests"),
+        false => error.hint("name a directory with a kustomization.yaml or with manifests, or one file of manifests"),
     })?;
     if chart::is_chart(&found) {
         return Ok(from_chart(chart::render(&found, settings, namespace).await?, &found, into));
@@ -119,7 +120,7 @@ pub async fn read(
     let resources = files.iter().map(|file| format!("  - {}\n", Value::from(relative(file, &into.join(&beside)))));
     let text = format!("resources:\n{}", resources.collect::<String>());
     let path = beside.display().to_string();
-    // The files stay where they are, outside of the folder of this kustomization.
+    // The files stay where they are, outside of the directory of this kustomization.
     read(
         manifests,
         Renderer::File(from.to_owned()),
@@ -153,36 +154,36 @@ fn from_chart(Chart { package, documents, by }: Chart, found: &Path, into: &Path
     }
 }
 
-/// The manifest files of a folder, as `kubectl apply -f` reads it, or those of its subfolders if it has none. Sorted by
-/// path.
-fn manifests_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
-    let mut found = files_in(folder)?;
+/// The manifest files of a directory, as `kubectl apply -f` reads it, or those of its subdirectories if it has none.
+/// Sorted by path.
+fn manifests_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
+    let mut found = files_in(directory)?;
     found.retain(|file| !is_contract(file));
     let named = |names: &[&str]| {
         let is_named = |path: &&PathBuf| path.file_name().is_some_and(|name| names.iter().any(|known| name == *known));
         found.iter().find(is_named)
     };
     if let Some(file) = named(&[chart::CHART]) {
-        let folder = file.parent().unwrap_or(folder).display().to_string();
+        let directory = file.parent().unwrap_or(directory).display().to_string();
         return Err(Error::input(format!("{} belongs to a Helm chart, not to manifests", file.display()))
-            .hint(format!("name the chart's folder: {folder}")));
+            .hint(format!("name the chart's directory: {directory}")));
     }
     let is_manifest = |path: &&PathBuf| {
         path.extension().is_some_and(|extension| ["yaml", "yml", "json"].iter().any(|known| extension == *known))
     };
     let own: Vec<PathBuf> =
-        found.iter().filter(|path| path.parent() == Some(folder)).filter(is_manifest).cloned().collect();
+        found.iter().filter(|path| path.parent() == Some(directory)).filter(is_manifest).cloned().collect();
     if !own.is_empty() {
         return Ok(own);
     }
     if let Some(overlay) = named(&KUSTOMIZATIONS).and_then(|file| file.parent()) {
-        return Err(Error::input(format!("{} contains overlays, but is not one itself", folder.display()))
+        return Err(Error::input(format!("{} contains overlays, but is not one itself", directory.display()))
             .hint(format!("name one of them: {} is the first", overlay.display())));
     }
     let files: Vec<PathBuf> = found.iter().filter(is_manifest).cloned().collect();
     match files.is_empty() {
-        true => Err(Error::input(format!("{} has no kustomization.yaml and no manifests", folder.display()))
-            .hint("name the folder of an overlay, or render it into a file and name that")),
+        true => Err(Error::input(format!("{} has no kustomization.yaml and no manifests", directory.display()))
+            .hint("name the directory of an overlay, or render it into a file and name that")),
         false => Ok(files),
     }
 }
@@ -193,12 +194,12 @@ pub fn is_contract(file: &Path) -> bool {
     file.ends_with(gauntlet_systems::CONTRACT) && gauntlet_confinement::text_of(file).is_ok_and(has_overlays)
 }
 
-/// Lists files recursively, without hidden ones and tests. Symlinks to folders are not followed, since they may
+/// Lists files recursively, without hidden ones and tests. Symlinks to directories are not followed, since they may
 /// form cycles.
-pub(super) fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
+pub(super) fn files_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     let is_hidden = |path: &Path| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'));
     let mut files = Vec::new();
-    for path in gauntlet_confinement::entries(folder)?.into_iter().filter(|path| !is_hidden(path)) {
+    for path in gauntlet_confinement::entries(directory)?.into_iter().filter(|path| !is_hidden(path)) {
         if path.is_file() {
             files.push(path);
         } else if path.is_dir() && !path.is_symlink() && !path.ends_with(TESTS) {
@@ -224,22 +225,22 @@ fn is_template(path: &Path) -> bool {
 
 /// Renders a kustomization with the source file of each object.
 async fn kustomization(
-    folder: &Path,
+    directory: &Path,
     into: &Path,
     restrictor: LoadRestrictor,
     api_versions: &[String],
 ) -> Result<(Vec<Manifest>, Renderer), NotRendered> {
-    let result = origins(&[folder.to_owned()], &[], restrictor, api_versions).await;
-    let shown = relative(folder, into);
+    let result = origins(&[directory.to_owned()], &[], restrictor, api_versions).await;
+    let shown = relative(directory, into);
     if let Err(NotRendered::Exceeded { limit, .. }) = result {
-        return Err(NotRendered::Exceeded { overlay: folder.to_owned(), limit });
+        return Err(NotRendered::Exceeded { overlay: directory.to_owned(), limit });
     }
     if let Err(why @ NotRendered::Unavailable(_)) = result {
         return Err(why);
     }
     let Ok((asked, Rendered { objects, by })) = result else {
         // Render it directly, so that an error refers to the user's kustomization.
-        let Rendered { objects, by } = render::render(folder, None, restrictor, api_versions).await?;
+        let Rendered { objects, by } = render::render(directory, None, restrictor, api_versions).await?;
         return Ok((objects.into_iter().map(|object| Manifest { object, file: shown.clone() }).collect(), by));
     };
     let manifest = |mut object: Value| {
@@ -259,7 +260,7 @@ pub async fn without_patches(
     components: &[PathBuf],
     namespace: Option<&str>,
 ) -> Result<Vec<Manifest>, Error> {
-    // The kustomization has rendered with its restrictor, and its files are outside of the scratch folder.
+    // The kustomization has rendered with its restrictor, and its files are outside of the scratch directory.
     let (_, Rendered { objects, .. }) = origins(resources, components, LoadRestrictor::Off, &[]).await?;
     let manifest = |mut object: Value| {
         taken_origin(&mut object);
@@ -268,15 +269,15 @@ pub async fn without_patches(
     Ok(with_default_namespace(objects.into_iter().map(manifest).collect(), namespace))
 }
 
-/// Renders resources with origin annotations. Also returns the folder that the origins are relative to.
+/// Renders resources with origin annotations. Also returns the directory that the origins are relative to.
 async fn origins(
     resources: &[PathBuf],
     components: &[PathBuf],
     restrictor: LoadRestrictor,
     api_versions: &[String],
 ) -> Result<(PathBuf, Rendered), NotRendered> {
-    let folder = Scratch::new()?;
-    let scratch = folder.path().to_owned();
+    let directory = Scratch::new()?;
+    let scratch = directory.path().to_owned();
     let doing = || format!("cannot use {}", scratch.display());
     let [resources, components] =
         [resources, components].map(|paths| paths.iter().map(|path| relative(path, &scratch)).collect::<Vec<String>>());
@@ -300,7 +301,7 @@ pub(super) fn taken_origin(object: &mut Value) -> Option<String> {
     ["path", "configuredIn"].iter().find_map(|key| origin[*key].as_str()).filter(|_| local).map(str::to_owned)
 }
 
-/// `path` relative to the folder `from`; both must be absolute.
+/// `path` relative to the directory `from`; both must be absolute.
 pub fn relative(path: &Path, from: &Path) -> String {
     let path = plain(path);
     let from = plain(from);
@@ -342,18 +343,18 @@ mod tests {
     }
 
     #[test]
-    fn manifests_of_a_folder_come_before_those_of_folders_in_it() {
-        let folder = Scratch::new().unwrap();
+    fn manifests_of_a_directory_come_before_those_of_directories_in_it() {
+        let directory = Scratch::new().unwrap();
         let write = |name: &str| {
-            let path = folder.path().join(name);
+            let path = directory.path().join(name);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, "").unwrap();
         };
         let found = || -> Vec<String> {
-            manifests_in(folder.path()).unwrap().iter().map(|path| relative(path, folder.path())).collect()
+            manifests_in(directory.path()).unwrap().iter().map(|path| relative(path, directory.path())).collect()
         };
         ["shop/deploy/b.yaml", "shop/deploy/a.yaml", ".git/c.yaml", "shop/notes.txt"].into_iter().for_each(write);
-        std::os::unix::fs::symlink(folder.path(), folder.path().join("shop/back")).unwrap();
+        std::os::unix::fs::symlink(directory.path(), directory.path().join("shop/back")).unwrap();
         assert_eq!(found(), ["shop/deploy/a.yaml", "shop/deploy/b.yaml"]);
         ["z.yml", "y.json"].into_iter().for_each(write);
         assert_eq!(found(), ["y.json", "z.yml"]);
@@ -393,37 +394,37 @@ mod tests {
     }
 
     #[test]
-    fn a_tree_of_overlays_or_a_chart_is_no_folder_of_manifests() {
+    fn a_tree_of_overlays_or_a_chart_is_no_directory_of_manifests() {
         for (name, hint) in
-            [("live/kustomization.yaml", "name one of them: "), ("web/Chart.yaml", "name the chart's folder: ")]
+            [("live/kustomization.yaml", "name one of them: "), ("web/Chart.yaml", "name the chart's directory: ")]
         {
-            let folder = Scratch::new().unwrap();
-            let path = folder.path().join(name);
+            let directory = Scratch::new().unwrap();
+            let path = directory.path().join(name);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, "").unwrap();
-            let error = manifests_in(folder.path()).unwrap_err();
+            let error = manifests_in(directory.path()).unwrap_err();
             assert!(error.hints[0].contains(hint), "{error}");
         }
     }
 
     #[tokio::test]
-    async fn a_folder_of_manifests_has_no_links_to_files_outside() {
-        let folder = Scratch::new().unwrap();
+    async fn a_directory_of_manifests_has_no_links_to_files_outside() {
+        let directory = Scratch::new().unwrap();
         let private = tempfile::NamedTempFile::new().unwrap();
-        std::os::unix::fs::symlink(private.path(), folder.path().join("a.yaml")).unwrap();
-        let read = read(folder.path(), folder.path(), &Settings::default(), None, LoadRestrictor::RootOnly).await;
+        std::os::unix::fs::symlink(private.path(), directory.path().join("a.yaml")).unwrap();
+        let read = read(directory.path(), directory.path(), &Settings::default(), None, LoadRestrictor::RootOnly).await;
         let error = Error::from(read.map(|_| ()).unwrap_err());
         assert!(error.message.contains("a.yaml: it leads outside"), "{error}");
     }
 
     #[test]
     fn a_template_is_to_be_rendered_first() {
-        let folder = Scratch::new().unwrap();
+        let directory = Scratch::new().unwrap();
         for (text, hints) in [("metadata:\n  name: {{ .Release.Name }}\n", 1), ("metadata: [\n", 0)] {
-            let path = folder.path().join("a.yaml");
+            let path = directory.path().join("a.yaml");
             std::fs::write(&path, text).unwrap();
-            let error = file(&path, folder.path()).map(|_| ()).unwrap_err();
-            assert_eq!(error.hints.iter().filter(|hint| hint.contains("name its folder")).count(), hints, "{error}");
+            let error = file(&path, directory.path()).map(|_| ()).unwrap_err();
+            assert_eq!(error.hints.iter().filter(|hint| hint.contains("name its directory")).count(), hints, "{error}");
         }
     }
 

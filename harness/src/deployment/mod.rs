@@ -1,4 +1,4 @@
-//! Resolves what a run deploys: a bundled system, a folder with a contract, or manifests without one.
+//! Resolves what a run deploys: a bundled system, a directory with a contract, or manifests without one.
 //! They differ only in how they are read. Each then gets its model in the same way.
 //!
 //! - [`images`]: images and stand-ins that the command line chooses
@@ -74,7 +74,7 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     requests::check(&system, &arguments.get).await?;
     let system = requests::with_urls(system, &arguments.get)?;
     let overlays = [Some(&system), system.previous.as_deref()].into_iter().flatten();
-    let overlays = overlays.filter_map(|it| Some(it.folder.join(&it.deployment()?.overlay.path.value)));
+    let overlays = overlays.filter_map(|it| Some(it.directory.join(&it.deployment()?.overlay.path.value)));
     // The overlays of a repository are among its sources.
     let overlays = overlays.chain(
         system.sources.iter().filter_map(|it| Some(Path::new(&it.file).parent()?.into()).filter(|_| it.has_patches)),
@@ -119,7 +119,7 @@ async fn named(arguments: &RunArgs) -> Result<System, Error> {
         }
         if !arguments.apps.is_empty() {
             return Err(Error::input(format!("--app is for a repository, and {named} is a system with a contract"))
-                .hint("name the folder of the repository, or choose a variant of the system with --overlay"));
+                .hint("name the directory of the repository, or choose a variant of the system with --overlay"));
         }
         return overlays::load(named, arguments).await;
     }
@@ -130,7 +130,7 @@ async fn named(arguments: &RunArgs) -> Result<System, Error> {
     for (option, is_given) in [("--overlay", arguments.overlay.is_some()), ("--mutant", arguments.mutant.is_some())] {
         if is_given {
             return Err(Error::input(format!("{option} is for systems with a contract, and {named} has none"))
-                .hint("name the folder of the overlay itself"));
+                .hint("name the directory of the overlay itself"));
         }
     }
     arguments.chart.check(&arguments.deployments)?;
@@ -199,7 +199,7 @@ pub async fn ensure_renderer(manifests: &Path, no_install: bool) -> Result<(), E
     if is_kustomization(manifests) {
         host::ensure_renderer(no_install).await?;
     }
-    if References::from_folder(manifests).has_charts() || is_chart(manifests) {
+    if References::from_directory(manifests).has_charts() || is_chart(manifests) {
         host::ensure_helm(no_install).await?;
     }
     Ok(())
@@ -207,7 +207,7 @@ pub async fn ensure_renderer(manifests: &Path, no_install: bool) -> Result<(), E
 
 /// The error for an unknown deployment. Suggests `--only` if the name matches a scenario.
 fn unknown(named: &str) -> Error {
-    let error = Error::input(format!("`{named}` is not a folder, a file or a bundled system"));
+    let error = Error::input(format!("`{named}` is not a directory, a file or a bundled system"));
     if registry::all().iter().any(|scenario| scenario.info().name.contains(named)) {
         return error.hint(format!("to run only the scenarios of that name: --only {named}"));
     }

@@ -19,10 +19,10 @@ use std::sync::Arc;
 /// The system with the contract of that name, at the overlay or the mutant that the arguments select.
 pub async fn load(name: &str, arguments: &RunArgs) -> Result<System, Error> {
     let found = systems::load(name, &gauntlet_scenarios::registry::sections())?;
-    let mutant = arguments.mutant.as_deref().map(|id| systems::mutant(&found.folder, id)).transpose()?;
+    let mutant = arguments.mutant.as_deref().map(|id| systems::mutant(&found.directory, id)).transpose()?;
     let of_mutant = mutant.as_ref().and_then(|mutant| mutant.overlay.as_deref());
     let overlay = overlay(&found.contract, arguments.overlay.as_deref().or(of_mutant))?.overlay_name.to_owned();
-    let mut system = System::new(found.contract, found.folder, overlay, mutant.map(|mutant| mutant.folder));
+    let mut system = System::new(found.contract, found.directory, overlay, mutant.map(|mutant| mutant.directory));
     arguments.chart.check(&[path(&system)?])?;
     system.chart_settings = arguments.chart.settings();
     system.restrictor = arguments.render.restrictor();
@@ -35,7 +35,7 @@ pub async fn load(name: &str, arguments: &RunArgs) -> Result<System, Error> {
 /// The system, once this machine has what renders its overlay.
 ///
 /// # Errors
-/// A program is missing, and cannot or must not be installed; or a folder of plain manifests cannot be read.
+/// A program is missing, and cannot or must not be installed; or a directory of plain manifests cannot be read.
 pub async fn renderable(mut system: System, no_install: bool) -> Result<System, Error> {
     let overlay = overlay(&system.contract, Some(&system.overlay))?.overlay;
     let path = path(&system)?;
@@ -72,12 +72,12 @@ pub(super) async fn read(system: &System, path: &Path, settings: &Settings) -> R
 /// The values of the system's overlay and of the command line.
 pub(super) fn settings(system: &System) -> Result<Settings, Error> {
     let overlay = overlay(&system.contract, Some(&system.overlay))?.overlay;
-    Ok(chart_settings(&system.folder, overlay, &system.chart_settings))
+    Ok(chart_settings(&system.directory, overlay, &system.chart_settings))
 }
 
 fn path(system: &System) -> Result<PathBuf, Error> {
     let overlay = overlay(&system.contract, Some(&system.overlay))?.overlay;
-    Ok(system.mutant.clone().unwrap_or_else(|| system.folder.join(&overlay.path.value)))
+    Ok(system.mutant.clone().unwrap_or_else(|| system.directory.join(&overlay.path.value)))
 }
 
 async fn source_files(system: &System) -> Result<Vec<lines::Source>, Error> {

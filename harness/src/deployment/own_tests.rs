@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 pub async fn load(system: &System, arguments: &RunArgs) -> Result<Vec<&'static Test>, Error> {
     let tests = match &arguments.schedule {
         Some(file) => vec![files::read(file).map_err(|error| error.doing("--schedule"))?],
-        None => files::find(&folders(system, arguments))?,
+        None => files::find(&directories(system, arguments))?,
     };
     let built_in = registry::all().into_iter().map(|scenario| scenario.info().name);
     let mut names: BTreeSet<&str> = built_in.filter(|_| arguments.schedule.is_none()).collect();
@@ -42,7 +42,7 @@ pub async fn load(system: &System, arguments: &RunArgs) -> Result<Vec<&'static T
 /// # Errors
 /// One cannot be read, or has a mistake.
 pub async fn check_beside_contract(system: &System) -> Result<(), Error> {
-    for test in files::find(std::slice::from_ref(&system.folder))? {
+    for test in files::find(std::slice::from_ref(&system.directory))? {
         check(system, test).await?;
     }
     Ok(())
@@ -57,13 +57,14 @@ async fn check(system: &System, test: &Test) -> Result<(), Error> {
 }
 
 /// The directory of the contract; or each directory that the command line names, and the one that has it or its file.
-fn folders(system: &System, arguments: &RunArgs) -> Vec<PathBuf> {
+fn directories(system: &System, arguments: &RunArgs) -> Vec<PathBuf> {
     if system.contract.origin.file.is_some() {
-        return vec![system.folder.clone()];
+        return vec![system.directory.clone()];
     }
     let inputs = arguments.deployments.iter().filter(|input| *input != STANDARD_INPUT).map(Path::new);
     let around = |input: &Path| [Some(input.to_owned()), input.parent().map(Path::to_owned)];
     let mut seen = BTreeSet::new();
-    let is_new = |folder: &PathBuf| folder.join(files::FOLDER).canonicalize().is_ok_and(|found| seen.insert(found));
+    let is_new =
+        |directory: &PathBuf| directory.join(files::DIRECTORY).canonicalize().is_ok_and(|found| seen.insert(found));
     inputs.filter(|input| input.exists()).flat_map(around).flatten().filter(is_new).collect()
 }

@@ -32,10 +32,10 @@ pub async fn load(from: &str, system: &System, arguments: &RunArgs) -> Result<Sy
 
 /// The same inputs and files of values, as a git revision has them.
 async fn at_revision(from: &str, system: &System, arguments: &RunArgs) -> Result<System, Error> {
-    let path = system.folder.join(&overlay(&system.contract, Some(&system.overlay))?.overlay.path.value);
+    let path = system.directory.join(&overlay(&system.contract, Some(&system.overlay))?.overlay.path.value);
     let checkout = Checkout::create(from, &path)?.map_err(|why| {
         let overlays = system.contract.overlays.keys().map(String::as_str).filter(|_| system.contract.is_written());
-        let error = Error::input(format!("--from: `{from}` is not a folder, a file, an overlay or a git revision"));
+        let error = Error::input(format!("--from: `{from}` is not a directory, a file, an overlay or a git revision"));
         suggest::sentence(from, overlays).into_iter().fold(error, Error::hint).hint(why)
     })?;
     let old = checkout.version_of(&path)?;

@@ -1,4 +1,4 @@
-//! The files of a git revision in a temporary folder. The repository is only read: its index,
+//! The files of a git revision in a temporary directory. The repository is only read: its index,
 //! work tree and references stay as they are, and none of its hooks runs.
 
 use gauntlet_confinement::grants::Scratch;
@@ -18,7 +18,7 @@ const SWITCHED_OFF: [&str; 6] = [
     "submodule.recurse=false",
 ];
 
-/// A whole revision, since overlays and charts refer to folders beside them. It is deleted when this is dropped.
+/// A whole revision, since overlays and charts refer to directories beside them. It is deleted when this is dropped.
 pub struct Checkout {
     revision: String,
     repository: PathBuf,
@@ -27,7 +27,7 @@ pub struct Checkout {
 }
 
 impl Checkout {
-    /// Checks out a revision of the repository that has the file or folder `inside`.
+    /// Checks out a revision of the repository that has the file or directory `inside`.
     /// The inner error says why there is none.
     ///
     /// # Errors
@@ -39,7 +39,7 @@ impl Checkout {
         };
         let doing = || format!("--from: cannot check out {revision} of {}", repository.display());
         let scratch = Scratch::new()?;
-        // A deployment may be named after the repository's folder.
+        // A deployment may be named after the repository's directory.
         let files = scratch.path().join("files").join(repository.file_name().unwrap_or_default());
         std::fs::create_dir_all(&files).with_context(doing)?;
         for words in [["read-tree", commit.as_str()], ["checkout-index", "--all"]] {
@@ -58,14 +58,14 @@ impl Checkout {
         then.exists().then_some(then)
     }
 
-    /// The revision's version of a file or folder.
+    /// The revision's version of a file or directory.
     ///
     /// # Errors
     /// It has none.
     pub fn version_of(&self, path: &Path) -> Result<PathBuf, Error> {
         self.find(path).ok_or_else(|| {
             Error::input(format!("--from: the revision {} has no {}", self.revision, path.display()))
-                .hint("if the manifests have moved, check out that revision and name their folder")
+                .hint("if the manifests have moved, check out that revision and name their directory")
         })
     }
 
@@ -75,7 +75,7 @@ impl Checkout {
     }
 }
 
-/// The commit that is checked out where this file or folder is. `None` outside of a repository,
+/// The commit that is checked out where this file or directory is. `None` outside of a repository,
 /// and for a name that is no path.
 pub fn head(inside: &Path) -> Option<Commit> {
     let (repository, id) = resolve("HEAD", inside).ok()?;
@@ -86,7 +86,7 @@ pub fn head(inside: &Path) -> Option<Commit> {
 
 /// The root of the repository, and the commit's id.
 fn resolve(revision: &str, inside: &Path) -> Result<(PathBuf, String), String> {
-    // Left to itself, git would take a committed folder for a bare repository, and run the programs of its `config`.
+    // Left to itself, git would take a committed directory for a bare repository, and run the programs of its `config`.
     let root = gauntlet_confinement::checkout_of(inside);
     let root = root.ok_or_else(|| format!("no git repository was found for {}", inside.display()))?;
     // This reports a repository that git refuses, such as that of another user.
@@ -99,9 +99,9 @@ fn resolve(revision: &str, inside: &Path) -> Result<(PathBuf, String), String> {
     Ok((root, commit))
 }
 
-fn git(folder: &Path) -> Command {
+fn git(directory: &Path) -> Command {
     let mut command = Command::new("git");
-    command.current_dir(folder).args(SWITCHED_OFF.iter().flat_map(|setting| ["-c", *setting])).stdin(Stdio::null());
+    command.current_dir(directory).args(SWITCHED_OFF.iter().flat_map(|setting| ["-c", *setting])).stdin(Stdio::null());
     // Git sets the first two for its hooks, which may start a run.
     command
         .env_remove("GIT_DIR")
@@ -125,9 +125,10 @@ mod tests {
     #[test]
     fn a_revision_is_read_without_a_change_to_the_repository() {
         live_test::programs::ensure("git").unwrap();
-        let folder = tempfile::tempdir().unwrap();
-        let run = |line: &str| output(git(folder.path()).env_remove("GIT_INDEX_FILE").args(line.split(' '))).unwrap();
-        let [web, values, index] = ["web.yaml", "values.yaml", ".git/index"].map(|name| folder.path().join(name));
+        let directory = tempfile::tempdir().unwrap();
+        let run =
+            |line: &str| output(git(directory.path()).env_remove("GIT_INDEX_FILE").args(line.split(' '))).unwrap();
+        let [web, values, index] = ["web.yaml", "values.yaml", ".git/index"].map(|name| directory.path().join(name));
         write(&web, "old").unwrap();
         run("init");
         run("add .");

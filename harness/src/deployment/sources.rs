@@ -8,7 +8,7 @@ use gauntlet_core::manifests::lines::Source;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// The sources of these kustomizations, charts, folders and files, with patches before what they patch.
+/// The sources of these kustomizations, charts, directories and files, with patches before what they patch.
 /// `known` are manifests whose files, relative to the working directory, are known.
 pub fn from_inputs(inputs: &[PathBuf], known: &[Manifest]) -> Vec<Source> {
     let Ok(here) = std::env::current_dir() else { return vec![] };

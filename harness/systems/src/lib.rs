@@ -1,4 +1,4 @@
-//! Finds systems under test: bundled ones by name, others by the folder of their contract.
+//! Finds systems under test: bundled ones by name, others by the directory of their contract.
 //!
 //! The bundled systems are compiled into the program ([`bundled`]), which needs nothing beside it. A program that was
 //! built in a checkout and runs there uses the files of that checkout, so that errors name the file to edit.
@@ -14,7 +14,7 @@ use gauntlet_core::{Contract, Error, suggest};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-/// The file that makes a folder a system.
+/// The file that makes a directory a system.
 pub const CONTRACT: &str = "system.yaml";
 
 /// The JSON schema of a contract, with which editors complete and check it.
@@ -23,29 +23,29 @@ pub const SCHEMA: &str = include_str!("../../../scenarios/systems/system.schema.
 /// The bundled system that commands use if none is named.
 pub const DEFAULT: &str = include_str!("../../../scenarios/systems/default.txt").trim_ascii();
 
-/// A system under test and its folder.
+/// A system under test and its directory.
 #[derive(Debug)]
 pub struct Found {
     pub contract: Contract,
-    pub folder: PathBuf,
+    pub directory: PathBuf,
 }
 
-/// The folder of the bundled systems.
-fn folder() -> Result<PathBuf, Error> {
-    if let Some(folder) = std::env::current_exe().ok().and_then(|program| in_checkout(&program)) {
-        return Ok(folder);
+/// The directory of the bundled systems.
+fn directory() -> Result<PathBuf, Error> {
+    if let Some(directory) = std::env::current_exe().ok().and_then(|program| in_checkout(&program)) {
+        return Ok(directory);
     }
     let cache = bundled::cache(|name| std::env::var_os(name).map(PathBuf::from));
     bundled::unpack(&cache).map_err(|error| {
         Error::input(format!("cannot write the bundled systems to {}: {error}", cache.display()))
-            .hint("set XDG_CACHE_HOME to a folder that can be written")
+            .hint("set XDG_CACHE_HOME to a directory that can be written")
     })
 }
 
 /// The systems of the checkout that a program was built in.
 fn in_checkout(program: &Path) -> Option<PathBuf> {
-    let above = program.ancestors().filter(|folder| folder.join("harness/systems/Cargo.toml").is_file());
-    above.map(|root| root.join("scenarios/systems")).find(|folder| folder.is_dir())
+    let above = program.ancestors().filter(|directory| directory.join("harness/systems/Cargo.toml").is_file());
+    above.map(|root| root.join("scenarios/systems")).find(|directory| directory.is_dir())
 }
 
 /// Names of the bundled systems.
@@ -53,11 +53,11 @@ fn in_checkout(program: &Path) -> Option<PathBuf> {
 /// # Errors
 /// They cannot be written to the user's cache.
 pub fn names() -> Result<Vec<String>, Error> {
-    folder().map(|folder| names_in(&folder))
+    directory().map(|directory| names_in(&directory))
 }
 
-fn names_in(folder: &Path) -> Vec<String> {
-    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+fn names_in(directory: &Path) -> Vec<String> {
+    let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
     let mut names: Vec<String> = entries
         .filter(|entry| entry.path().join(CONTRACT).is_file())
         .filter_map(|entry| entry.file_name().into_string().ok())
@@ -66,33 +66,33 @@ fn names_in(folder: &Path) -> Vec<String> {
     names
 }
 
-/// Loads a system that the caller has named: a bundled one, or the one whose contract lies in a folder.
+/// Loads a system that the caller has named: a bundled one, or the one whose contract lies in a directory.
 /// From then on its repository may be read.
 ///
 /// # Errors
 /// There is no such system, or its contract is invalid; the error lists every problem with its position.
 pub fn load(system: &str, sections: &[Section]) -> Result<Found, Error> {
-    let bundled = folder();
-    let Some(folder) = find(system, bundled.as_deref().ok()) else { return Err(unknown(system, &bundled?)) };
+    let bundled = directory();
+    let Some(directory) = find(system, bundled.as_deref().ok()) else { return Err(unknown(system, &bundled?)) };
     match bundled {
-        Ok(bundled) if folder.starts_with(&bundled) => grants::allow_path(&bundled),
-        _ => grants::allow_repository(&folder),
+        Ok(bundled) if directory.starts_with(&bundled) => grants::allow_path(&bundled),
+        _ => grants::allow_repository(&directory),
     }
-    let file = folder.join(CONTRACT);
+    let file = directory.join(CONTRACT);
     let text = gauntlet_confinement::text_of(&file)?;
     let mut contract = Contract::parse_with(&file.display().to_string(), &text, sections)
         .map_err(|problems| Error::input(format!("the contract cannot be used:\n{problems}")))?;
     if !contract.name.is_written()
-        && let Ok(absolute) = folder.canonicalize()
+        && let Ok(absolute) = directory.canonicalize()
         && let Some(name) = absolute.file_name()
     {
         contract.name.value = name.to_string_lossy().into_owned();
     }
     for overlay in contract.overlays.values_mut() {
         let path = &overlay.path.value;
-        overlay.has_chart = folder.join(path).join("Chart.yaml").is_file() || path.ends_with(".tgz");
+        overlay.has_chart = directory.join(path).join("Chart.yaml").is_file() || path.ends_with(".tgz");
     }
-    Ok(Found { contract, folder })
+    Ok(Found { contract, directory })
 }
 
 /// As [`load`], but passes over all other sections. It is for the tests of crates that know only some.
@@ -106,24 +106,24 @@ pub fn load_only(system: &str, sections: &[Section]) -> Result<Found, Error> {
 /// Whether this file belongs to a bundled system, and so is as trusted as the program.
 pub fn is_bundled(file: &Path) -> bool {
     let real = |path: &Path| path.canonicalize().ok();
-    let bundled = folder().ok().and_then(|bundled| real(&bundled));
+    let bundled = directory().ok().and_then(|bundled| real(&bundled));
     real(file).zip(bundled).is_some_and(|(file, bundled)| file.starts_with(bundled))
 }
 
-/// Whether there is a system of that name, or one whose contract lies in that folder.
+/// Whether there is a system of that name, or one whose contract lies in that directory.
 pub fn is_known(system: &str) -> bool {
-    find(system, folder().as_deref().ok()).is_some()
+    find(system, directory().as_deref().ok()).is_some()
 }
 
 fn find(system: &str, bundled: Option<&Path>) -> Option<PathBuf> {
     let is_name = !system.contains('/') && !system.is_empty();
     let named = bundled.filter(|_| is_name).map(|bundled| bundled.join(system));
-    let mut folders = named.into_iter().chain([PathBuf::from(system)]);
-    folders.find(|folder| folder.join(CONTRACT).is_file())
+    let mut directories = named.into_iter().chain([PathBuf::from(system)]);
+    directories.find(|directory| directory.join(CONTRACT).is_file())
 }
 
 fn unknown(system: &str, bundled: &Path) -> Error {
-    let error = Error::input(format!("no system is called `{system}`, and no folder of that name has a {CONTRACT}"));
+    let error = Error::input(format!("no system is called `{system}`, and no directory of that name has a {CONTRACT}"));
     let names = names_in(bundled);
     suggest::sentence(system, names.iter().map(String::as_str)).into_iter().fold(error, Error::hint)
 }
@@ -137,8 +137,8 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let program = root.path().join("target/debug/gauntlet");
         assert_eq!(in_checkout(&program), None);
-        for folder in ["harness/systems", "scenarios/systems"] {
-            std::fs::create_dir_all(root.path().join(folder)).unwrap();
+        for directory in ["harness/systems", "scenarios/systems"] {
+            std::fs::create_dir_all(root.path().join(directory)).unwrap();
         }
         std::fs::write(root.path().join("harness/systems/Cargo.toml"), "").unwrap();
         assert_eq!(in_checkout(&program), Some(root.path().join("scenarios/systems")));

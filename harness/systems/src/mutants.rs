@@ -5,7 +5,7 @@
 //! - `gauntlet.test/breaks`: the promise that it breaks
 //! - `gauntlet.test/check`: the check that has to notice it, such as `redis.failover/replica-takeover`
 //! - `gauntlet.test/overlay`: the overlay that it is a variant of, where that is not the default one
-//! - `gauntlet.test/load-restrictor`: `LoadRestrictionsNone` if it reads files outside of its folder and
+//! - `gauntlet.test/load-restrictor`: `LoadRestrictionsNone` if it reads files outside of its directory and
 //!   its overlay may not
 
 use gauntlet_core::checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, WORKLOAD_STARTS};
@@ -25,7 +25,7 @@ pub struct Mutant {
     /// Unique among the mutants of that scenario.
     pub name: String,
     /// The kustomization to deploy in place of the overlay's own.
-    pub folder: PathBuf,
+    pub directory: PathBuf,
     /// The promise that it breaks. Without one, any check of the scenario may notice it.
     pub promise: Option<String>,
     /// The id of the check that has to notice it. Without one, any check of the promise may.
@@ -52,9 +52,9 @@ impl Mutant {
     }
 
     fn read(root: &Path, scenario: &str, name: &str) -> Result<Self, Error> {
-        let folder = root.join(scenario).join(name);
-        let is_chart = folder.join("Chart.yaml").is_file();
-        let file = folder.join(if is_chart { "Chart.yaml" } else { "kustomization.yaml" });
+        let directory = root.join(scenario).join(name);
+        let is_chart = directory.join("Chart.yaml").is_file();
+        let file = directory.join(if is_chart { "Chart.yaml" } else { "kustomization.yaml" });
         let text = gauntlet_confinement::text_of(&file)?;
         let parsed: Value =
             yaml::parse(&file.display().to_string(), &text).map_err(|problem| Error::input(problem.to_string()))?;
@@ -63,16 +63,16 @@ impl Mutant {
         let promise = annotation_of(BREAKS);
         let check = annotation_of(CHECK);
         let overlay = annotation_of(OVERLAY);
-        Ok(Self { scenario: scenario.to_owned(), name: name.to_owned(), folder, promise, check, overlay })
+        Ok(Self { scenario: scenario.to_owned(), name: name.to_owned(), directory, promise, check, overlay })
     }
 }
 
-/// Every mutant of the system in a folder, by scenario and name.
+/// Every mutant of the system in a directory, by scenario and name.
 ///
 /// # Errors
 /// A mutant's kustomization is missing or is not valid YAML.
-pub fn mutants(folder: &Path) -> Result<Vec<Mutant>, Error> {
-    let root = folder.join("mutants");
+pub fn mutants(directory: &Path) -> Result<Vec<Mutant>, Error> {
+    let root = directory.join("mutants");
     names(&root).iter().map(|(scenario, name)| Mutant::read(&root, scenario, name)).collect()
 }
 
@@ -80,8 +80,8 @@ pub fn mutants(folder: &Path) -> Result<Vec<Mutant>, Error> {
 ///
 /// # Errors
 /// There is no such mutant, or its kustomization is not valid YAML.
-pub fn mutant(folder: &Path, id: &str) -> Result<Mutant, Error> {
-    let root = folder.join("mutants");
+pub fn mutant(directory: &Path, id: &str) -> Result<Mutant, Error> {
+    let root = directory.join("mutants");
     let known = names(&root);
     if let Some((scenario, name)) = known.iter().find(|(scenario, name)| format!("{scenario}/{name}") == id) {
         return Mutant::read(&root, scenario, name);
@@ -111,9 +111,9 @@ mod tests {
     fn system(mutants: &[(&str, &str)]) -> Scratch {
         let root = Scratch::new().unwrap();
         for (id, text) in mutants {
-            let folder = root.path().join("mutants").join(id);
-            std::fs::create_dir_all(&folder).unwrap();
-            std::fs::write(folder.join("kustomization.yaml"), text).unwrap();
+            let directory = root.path().join("mutants").join(id);
+            std::fs::create_dir_all(&directory).unwrap();
+            std::fs::write(directory.join("kustomization.yaml"), text).unwrap();
         }
         root
     }
@@ -151,9 +151,9 @@ mod tests {
             ("deployment.ready", None, WORKLOAD_STARTS, true),
         ] {
             let name = String::new();
-            let folder = PathBuf::new();
+            let directory = PathBuf::new();
             let check = named.map(str::to_owned);
-            let mutant = Mutant { scenario: scenario.to_owned(), name, folder, promise: None, check, overlay: None };
+            let mutant = Mutant { scenario: scenario.to_owned(), name, directory, promise: None, check, overlay: None };
             let check = Check::new(scenario, broken, "p").when(Situation::NoFault);
             assert_eq!(mutant.is_noticed_by(&check), expected, "{scenario} {named:?} {broken:?}");
         }

@@ -27,10 +27,10 @@ impl Agent {
 
     /// Starts a client of a kind, and its workers once the system answers.
     pub fn client(self, kind: &str, env: &[(String, String)], extra: Value) -> Client {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let port = free_port();
         let mut config = json!({
-            "client": kind, "history_dir": folder.path().join("history"), "control": format!("127.0.0.1:{port}"),
+            "client": kind, "history_dir": directory.path().join("history"), "control": format!("127.0.0.1:{port}"),
             "pause_ms": 5, "op_timeout_ms": 1000, "start_timeout_ms": 30_000, "verify_timeout_ms": 40_000,
         });
         for (key, value) in extra.as_object().unwrap() {
@@ -38,8 +38,8 @@ impl Agent {
         }
         let mut env = env.to_vec();
         env.push(("GAUNTLET_CLIENT_CONFIG".into(), config.to_string()));
-        let process = Process::start(kind, folder.path(), self.0, &strings(&["agent", "client", kind]), &env);
-        let mut client = Client { agent: self, port, _folder: folder, process };
+        let process = Process::start(kind, directory.path(), self.0, &strings(&["agent", "client", kind]), &env);
+        let mut client = Client { agent: self, port, _directory: directory, process };
         wait_until("the client listens", Duration::from_secs(10), || {
             client.process.assert_running();
             client.send_command("status").map(drop)
@@ -54,7 +54,7 @@ pub struct Client {
     agent: Agent,
     port: u16,
     pub process: Process,
-    _folder: TempDir,
+    _directory: TempDir,
 }
 
 impl Client {

@@ -159,8 +159,8 @@ impl Drop for Server {
 /// Built without the cache: cached intermediate images are shared, and a test that removes its image would remove them
 /// under another test's build ("failed to get digest").
 fn build(runtime: &Runtime, image: &str, program: &str) -> GenericImage {
-    let folder = tempfile::tempdir().unwrap();
-    let root = folder.path().join("root");
+    let directory = tempfile::tempdir().unwrap();
+    let root = directory.path().join("root");
     let path = programs::find(program).expect("the program is installed");
     copy(&path, &root.join("usr/bin").join(program));
     for library in libraries(&path) {

@@ -18,23 +18,23 @@ struct Member {
 pub struct Cluster {
     members: Vec<Member>,
     initial: String,
-    folder: TempDir,
+    directory: TempDir,
 }
 
 impl Cluster {
     /// Starts a cluster of `members` members and waits until it is healthy.
     pub fn start(members: usize) -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let ports: Vec<(String, u16, u16)> =
             (0..members).map(|number| (format!("m{number}"), free_port(), free_port())).collect();
         let peers: Vec<String> = ports.iter().map(|(name, _, peer)| format!("{name}={}", url(*peer))).collect();
         let initial = peers.join(",");
         let member = |(name, client_port, peer_port): (String, u16, u16)| {
-            let process = launch(folder.path(), &initial, &name, (client_port, peer_port));
+            let process = launch(directory.path(), &initial, &name, (client_port, peer_port));
             Member { name, client_port, peer_port, process }
         };
         let members = ports.into_iter().map(member).collect();
-        let cluster = Self { members, initial, folder };
+        let cluster = Self { members, initial, directory };
         cluster.await_health();
         cluster
     }
@@ -61,7 +61,7 @@ impl Cluster {
     /// Starts a member that was killed, with the data that it had.
     pub fn restart(&mut self, member: usize) {
         let Member { name, client_port, peer_port, .. } = &self.members[member];
-        let process = launch(self.folder.path(), &self.initial, name, (*client_port, *peer_port));
+        let process = launch(self.directory.path(), &self.initial, name, (*client_port, *peer_port));
         self.members[member].process = process;
     }
 
@@ -76,7 +76,7 @@ impl Cluster {
         assert_eq!(self.members.len(), 1, "each member has data of its own");
         self.kill(0);
         let Member { name, peer_port, .. } = &self.members[0];
-        let data = self.folder.path().join(name);
+        let data = self.directory.path().join(name);
         std::fs::remove_dir_all(&data).unwrap();
         let options = [
             format!("--name={name}"),
@@ -100,17 +100,17 @@ fn etcdctl(words: &[&str]) {
     stdout_of(Command::new("etcdctl").args(words).env("ETCDCTL_API", "3"));
 }
 
-fn launch(folder: &Path, initial: &str, name: &str, (client_port, peer_port): (u16, u16)) -> Process {
+fn launch(directory: &Path, initial: &str, name: &str, (client_port, peer_port): (u16, u16)) -> Process {
     let client = url(client_port);
     let peer = url(peer_port);
     let options = [
         format!("--name={name}"),
-        format!("--data-dir={}", folder.join(name).display()),
+        format!("--data-dir={}", directory.join(name).display()),
         format!("--listen-client-urls={client}"),
         format!("--advertise-client-urls={client}"),
         format!("--listen-peer-urls={peer}"),
         format!("--initial-advertise-peer-urls={peer}"),
         format!("--initial-cluster={initial}"),
     ];
-    Process::start(name, folder, "etcd", &options, &[])
+    Process::start(name, directory, "etcd", &options, &[])
 }

@@ -1,5 +1,5 @@
 //! For tests only: real Redis, NATS, PostgreSQL and etcd servers on loopback, and the agent's clients that use them.
-//! They are on free ports, in temporary folders, and end with the test, also with one that panics.
+//! They are on free ports, in temporary directories, and end with the test, also with one that panics.
 
 pub mod agent;
 #[cfg(feature = "containers")]
@@ -68,9 +68,9 @@ pub struct Process {
 }
 
 impl Process {
-    /// Starts the program with its output logged in `folder`. It is also killed when the calling thread exits.
-    pub fn start(name: &str, folder: &Path, program: &str, args: &[String], env: &[(String, String)]) -> Self {
-        let log = folder.join(format!("{name}.log"));
+    /// Starts the program with its output logged in `directory`. It is also killed when the calling thread exits.
+    pub fn start(name: &str, directory: &Path, program: &str, args: &[String], env: &[(String, String)]) -> Self {
+        let log = directory.join(format!("{name}.log"));
         let output = File::options().create(true).append(true).open(&log).unwrap();
         let child = Command::new("setpriv")
             .args(["--pdeathsig", "KILL"])
@@ -164,33 +164,33 @@ pub fn wait_until<T>(what: &str, deadline: Duration, mut ask: impl FnMut() -> Re
 
 /// A CA and identities for servers and for clients, as PEM files.
 pub struct Pki {
-    folder: TempDir,
+    directory: TempDir,
 }
 
 impl Pki {
     pub fn generate() -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let ca_key = KeyPair::generate().unwrap();
         let mut ca = CertificateParams::new(vec![]).unwrap();
         ca.distinguished_name.push(DnType::CommonName, "test CA");
         ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let pem = ca.self_signed(&ca_key).unwrap().pem();
         let issuer = Issuer::new(ca, ca_key);
-        std::fs::write(folder.path().join("ca.crt"), pem).unwrap();
+        std::fs::write(directory.path().join("ca.crt"), pem).unwrap();
         // The address is there for redis-cli, which does not verify names, and for routes between NATS servers.
         for (name, names) in [("server", vec!["localhost".into(), "127.0.0.1".into()]), ("client", vec![])] {
             let key = KeyPair::generate().unwrap();
             let mut certificate = CertificateParams::new(names).unwrap();
             certificate.distinguished_name.push(DnType::CommonName, name);
             let certificate = certificate.signed_by(&key, &issuer).unwrap();
-            std::fs::write(folder.path().join(format!("{name}.crt")), certificate.pem()).unwrap();
-            std::fs::write(folder.path().join(format!("{name}.key")), key.serialize_pem()).unwrap();
+            std::fs::write(directory.path().join(format!("{name}.crt")), certificate.pem()).unwrap();
+            std::fs::write(directory.path().join(format!("{name}.key")), key.serialize_pem()).unwrap();
         }
-        Self { folder }
+        Self { directory }
     }
 
     pub fn file(&self, name: &str) -> String {
-        self.folder.path().join(name).display().to_string()
+        self.directory.path().join(name).display().to_string()
     }
 
     /// The client's side, as environment for the agent.

@@ -10,7 +10,7 @@ struct Node {
     client: u16,
     monitor: u16,
     process: Process,
-    folder: TempDir,
+    directory: TempDir,
 }
 
 /// One server, or a cluster with TLS.
@@ -22,15 +22,15 @@ pub struct Nats {
 impl Nats {
     /// One server without TLS, as in a system's base overlay.
     pub fn single() -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let client = free_port();
         let monitor = free_port();
         let config = format!(
             "listen: 127.0.0.1:{client}\nhttp: 127.0.0.1:{monitor}\njetstream {{ store_dir: \"{}\" }}\n",
-            folder.path().join("js").display()
+            directory.path().join("js").display()
         );
-        let process = launch(0, &folder, &config);
-        let nats = Self { nodes: vec![Node { client, monitor, folder, process }], pki: None };
+        let process = launch(0, &directory, &config);
+        let nats = Self { nodes: vec![Node { client, monitor, directory, process }], pki: None };
         nats.await_health();
         nats
     }
@@ -75,9 +75,9 @@ impl Nats {
     }
 
     pub fn restart(&mut self, node: usize) {
-        let folder = &self.nodes[node].folder;
-        let config = std::fs::read_to_string(folder.path().join("nats.conf")).unwrap();
-        self.nodes[node].process = launch(node, folder, &config);
+        let directory = &self.nodes[node].directory;
+        let config = std::fs::read_to_string(directory.path().join("nats.conf")).unwrap();
+        self.nodes[node].process = launch(node, directory, &config);
     }
 
     /// The leader of a stream, according to the first server's monitoring endpoint.
@@ -104,7 +104,7 @@ impl Nats {
 }
 
 fn start_node(number: usize, routes: &[u16], pki: &Pki) -> Node {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let client = free_port();
     let monitor = free_port();
     let tls = format!(
@@ -118,17 +118,17 @@ fn start_node(number: usize, routes: &[u16], pki: &Pki) -> Node {
         "server_name: n{number}\nlisten: 127.0.0.1:{client}\nhttp: 127.0.0.1:{monitor}\n\
          jetstream {{ store_dir: \"{}\" }}\n{tls}\n\
          cluster {{ name: test, listen: 127.0.0.1:{}, routes: [{}], {tls} }}\n",
-        folder.path().join("js").display(),
+        directory.path().join("js").display(),
         routes[number],
         urls.join(", ")
     );
-    let process = launch(number, &folder, &config);
-    Node { client, monitor, folder, process }
+    let process = launch(number, &directory, &config);
+    Node { client, monitor, directory, process }
 }
 
-fn launch(number: usize, folder: &TempDir, config: &str) -> Process {
-    let path = folder.path().join("nats.conf");
+fn launch(number: usize, directory: &TempDir, config: &str) -> Process {
+    let path = directory.path().join("nats.conf");
     std::fs::write(&path, config).unwrap();
     let args = strings(&["-c", &path.display().to_string()]);
-    Process::start(&format!("nats-{number}"), folder.path(), "nats-server", &args, &[])
+    Process::start(&format!("nats-{number}"), directory.path(), "nats-server", &args, &[])
 }

@@ -18,10 +18,10 @@ const AS_USER: [&str; 5] = ["--reuid=postgres", "--regid=postgres", "--clear-gro
 pub struct Server {
     pub port: u16,
     process: Process,
-    folder: TempDir,
+    directory: TempDir,
 }
 
-/// Each release has its programs in a folder of its own.
+/// Each release has its programs in a directory of its own.
 fn program(name: &str) -> String {
     let releases = std::fs::read_dir("/usr/lib/postgresql").expect("PostgreSQL is installed").flatten();
     let programs = releases.map(|release| release.path().join("bin").join(name)).filter(|path| path.is_file());
@@ -31,20 +31,20 @@ fn program(name: &str) -> String {
 impl Server {
     /// A server with an empty database.
     pub fn start() -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let port = free_port();
         let user = User::from_name(USER).unwrap().expect("its package makes the user");
-        chown(folder.path(), Some(user.uid.as_raw()), Some(user.gid.as_raw())).unwrap();
-        make_database(&folder);
-        let server = Self { port, process: launch(&folder, port), folder };
+        chown(directory.path(), Some(user.uid.as_raw()), Some(user.gid.as_raw())).unwrap();
+        make_database(&directory);
+        let server = Self { port, process: launch(&directory, port), directory };
         wait_until("PostgreSQL accepts connections", Duration::from_secs(20), || {
             if is_ready(port) { Ok(()) } else { Err(server.process.log()) }
         });
         server
     }
 
-    fn data(folder: &TempDir) -> PathBuf {
-        folder.path().join("data")
+    fn data(directory: &TempDir) -> PathBuf {
+        directory.path().join("data")
     }
 
     pub fn env(&self) -> Vec<(String, String)> {
@@ -67,14 +67,14 @@ impl Server {
     pub fn crash(&mut self, loses_data: bool) {
         self.process.kill();
         if loses_data {
-            std::fs::remove_dir_all(Self::data(&self.folder)).unwrap();
-            make_database(&self.folder);
+            std::fs::remove_dir_all(Self::data(&self.directory)).unwrap();
+            make_database(&self.directory);
         }
-        let folder = &self.folder;
+        let directory = &self.directory;
         let port = self.port;
         // Old backends hold the shared memory until they notice the crash, and no new server starts until then.
         self.process = wait_until("the server starts again", Duration::from_secs(20), || {
-            let mut process = launch(folder, port);
+            let mut process = launch(directory, port);
             loop {
                 if is_ready(port) {
                     return Ok(process);
@@ -93,18 +93,18 @@ fn is_ready(port: u16) -> bool {
     Command::new(program("pg_isready")).args(arguments).output().unwrap().status.success()
 }
 
-fn make_database(folder: &TempDir) {
-    let data = Server::data(folder).display().to_string();
+fn make_database(directory: &TempDir) {
+    let data = Server::data(directory).display().to_string();
     let initdb = [program("initdb"), "--auth=trust".into(), "--no-sync".into(), "--pgdata".into(), data];
     stdout_of(Command::new("setpriv").args(AS_USER).args(initdb));
 }
 
-fn launch(folder: &TempDir, port: u16) -> Process {
-    let data = Server::data(folder).display().to_string();
-    let sockets = folder.path().display().to_string();
+fn launch(directory: &TempDir, port: u16) -> Process {
+    let data = Server::data(directory).display().to_string();
+    let sockets = directory.path().display().to_string();
     let port = port.to_string();
     let mut args = strings(&AS_USER);
     args.push(program("postgres"));
     args.extend(strings(&["-D", &data, "-h", "127.0.0.1", "-p", &port, "-k", &sockets]));
-    Process::start("postgres", folder.path(), "setpriv", &args, &[])
+    Process::start("postgres", directory.path(), "setpriv", &args, &[])
 }

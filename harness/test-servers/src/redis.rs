@@ -23,7 +23,7 @@ pub struct Node {
     pub port: u16,
     pub bus: u16,
     pub process: Process,
-    folder: TempDir,
+    directory: TempDir,
 }
 
 /// A cluster with TLS and a password, of nodes called `localhost`.
@@ -82,7 +82,7 @@ impl Cluster {
     pub fn restart(&mut self, node: usize) {
         let process = launch(
             node,
-            &self.nodes[node].folder,
+            &self.nodes[node].directory,
             self.nodes[node].port,
             self.nodes[node].bus,
             &self.pki,
@@ -122,15 +122,15 @@ impl Cluster {
 }
 
 fn start_node(number: usize, pki: &Pki, persistent: bool) -> Node {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let port = free_port();
     let bus = free_port();
-    let process = launch(number, &folder, port, bus, pki, persistent);
-    Node { port, bus, folder, process }
+    let process = launch(number, &directory, port, bus, pki, persistent);
+    Node { port, bus, directory, process }
 }
 
-fn launch(number: usize, folder: &TempDir, port: u16, bus: u16, pki: &Pki, persistent: bool) -> Process {
-    let dir = folder.path().display().to_string();
+fn launch(number: usize, directory: &TempDir, port: u16, bus: u16, pki: &Pki, persistent: bool) -> Process {
+    let dir = directory.path().display().to_string();
     let appendonly = if persistent { "yes" } else { "no" };
     let port = port.to_string();
     let bus = bus.to_string();
@@ -177,27 +177,27 @@ fn launch(number: usize, folder: &TempDir, port: u16, bus: u16, pki: &Pki, persi
         "--repl-diskless-sync-delay",
         "0",
     ]);
-    Process::start(&format!("redis-{number}"), folder.path(), "redis-server", &args, &[])
+    Process::start(&format!("redis-{number}"), directory.path(), "redis-server", &args, &[])
 }
 
 /// One server without TLS, as in a system's base overlay.
 pub struct Single {
     pub port: u16,
     pub process: Process,
-    _folder: TempDir,
+    _directory: TempDir,
 }
 
 impl Single {
     pub fn start() -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let port = free_port();
-        let dir = folder.path().display().to_string();
+        let dir = directory.path().display().to_string();
         let args = strings(&["--bind", "127.0.0.1", "--port", &port.to_string(), "--dir", &dir, "--save", ""]);
-        let process = Process::start("redis", folder.path(), "redis-server", &args, &[]);
+        let process = Process::start("redis", directory.path(), "redis-server", &args, &[]);
         wait_until("redis listens", Duration::from_secs(10), || {
             std::net::TcpStream::connect(("127.0.0.1", port)).map(drop).map_err(|error| error.to_string())
         });
-        Self { port, _folder: folder, process }
+        Self { port, _directory: directory, process }
     }
 
     pub fn cli(&self, args: &[&str]) -> String {

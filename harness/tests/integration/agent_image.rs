@@ -21,8 +21,8 @@ fn require_docker() {
 }
 
 /// The size of a program without debug symbols.
-fn stripped_size(program: &Path, folder: &Path) -> u64 {
-    let copy = folder.join("stripped");
+fn stripped_size(program: &Path, directory: &Path) -> u64 {
+    let copy = directory.join("stripped");
     stdout_of(Command::new("strip").arg("-o").arg(&copy).arg(program));
     std::fs::metadata(copy).unwrap().len()
 }
@@ -42,17 +42,17 @@ fn the_agents_image_is_small_and_runs_as_non_root() {
     live_test::require_program("nft");
     let tag = "gauntlet-test/agent:built";
     let program = Path::new(env!("CARGO_BIN_EXE_gauntlet"));
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let directory = tempfile::tempdir().expect("a temporary directory");
     let built = Built;
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    let context = folder.path().join("image");
+    let context = directory.path().join("image");
     let build = load::build(Path::new("docker"), &context, program, tag, RUN);
     runtime.block_on(build).expect("the image is built");
 
     let inspect = |format: &str| docker(&["image", "inspect", "--format", format, tag]);
     assert_eq!(inspect("{{.Config.User}}"), "65532:65532");
     let size: u64 = inspect("{{.Size}}").parse().unwrap();
-    let stripped = stripped_size(program, folder.path());
+    let stripped = stripped_size(program, directory.path());
     assert!(size < stripped + LIBRARIES, "{size} bytes for a program of {stripped} without debug symbols");
 
     let pod = ["run", "--rm", "--network", "none", "--read-only", "--cap-drop", "ALL", tag];

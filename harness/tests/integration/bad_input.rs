@@ -39,16 +39,16 @@ fn an_unknown_scenario_gets_the_likely_name() {
 }
 
 fn a_scenario_in_the_place_of_the_deployment_gets_the_option_for_scenarios() {
-    let says = ["`redis.failover` is not a folder, a file or a bundled system", "--only redis.failover"];
+    let says = ["`redis.failover` is not a directory, a file or a bundled system", "--only redis.failover"];
     refused(&["run", "redis.failover"], &says);
-    refused(&["run", "nexuss"], &["`nexuss` is not a folder", "hint: did you mean `nexus`?"]);
+    refused(&["run", "nexuss"], &["`nexuss` is not a directory", "hint: did you mean `nexus`?"]);
 }
 
 fn manifests_without_a_contract_have_no_overlays_and_must_be_objects() {
     let place = Place::with_files(&[("shop.yaml", "a: 1\n")]);
     let file = place.path("shop.yaml").display().to_string();
     assert_refused(&place, &place.gauntlet(&["run", &file]), &["document 1 is not a Kubernetes object"]);
-    let says = ["--overlay is for systems with a contract", "hint: name the folder of the overlay itself"];
+    let says = ["--overlay is for systems with a contract", "hint: name the directory of the overlay itself"];
     assert_refused(&place, &place.gauntlet(&["run", &file, "--overlay", "production"]), &says);
 }
 

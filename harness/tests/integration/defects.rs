@@ -1,8 +1,8 @@
 //! Deployments with a known defect, each before and after its fix. `tests/track-record` has those of
 //! `docs/track-record.md`, and `tests/defects` has others.
 //!
-//! A line of a folder's `index.tsv` has these columns:
-//! 1. the name of a subfolder
+//! A line of a directory's `index.tsv` has these columns:
+//! 1. the name of a subdirectory
 //! 2. the arguments, with `{}` for `before` or `after`
 //! 3. a pattern that names the defect in the output
 //! 4. `found` or `missed`; the fixed version must pass in either case
@@ -15,7 +15,7 @@ use regex::Regex;
 use std::path::PathBuf;
 
 struct Defect {
-    folder: PathBuf,
+    directory: PathBuf,
     arguments: String,
     pattern: Regex,
     expected: Expected,
@@ -31,7 +31,7 @@ impl Defect {
         let place = Place::new();
         let arguments = self.arguments.replace("{}", version);
         let mut command = place.command(&[]);
-        command.args(arguments.split(' ')).current_dir(&self.folder);
+        command.args(arguments.split(' ')).current_dir(&self.directory);
         if arguments.starts_with("run") {
             command.arg("--report").arg(place.path("reports"));
         }
@@ -64,7 +64,7 @@ impl Defect {
     }
 }
 
-fn folder(collection: &str) -> PathBuf {
+fn directory(collection: &str) -> PathBuf {
     in_harness("tests").join(collection)
 }
 
@@ -79,7 +79,7 @@ fn test_from_line(collection: &str, line: &str) -> Test {
         _ => panic!("{collection}/index.tsv: expected `found`, or `missed` with a verdict and a reason: {line}"),
     };
     let defect = Defect {
-        folder: folder(collection).join(name),
+        directory: directory(collection).join(name),
         arguments: arguments.to_owned(),
         pattern: Regex::new(pattern).expect("a regular expression"),
         expected,
@@ -93,7 +93,7 @@ fn test_from_line(collection: &str, line: &str) -> Test {
 
 pub fn tests() -> Vec<Test> {
     live_test::concat(["defects", "track-record"].map(|collection| {
-        let index = std::fs::read_to_string(folder(collection).join("index.tsv")).expect("the index is there");
+        let index = std::fs::read_to_string(directory(collection).join("index.tsv")).expect("the index is there");
         index.lines().map(|line| test_from_line(collection, line)).collect()
     }))
 }

@@ -17,7 +17,7 @@ fn flux(name: &str, spec: &str) -> String {
     object("kustomize.toolkit.fluxcd.io", "Kustomization", name, &format!("{OWN}, {spec}"))
 }
 
-/// A repository without `.git` in the folder `shop`, whose cluster has these objects.
+/// A repository without `.git` in the directory `shop`, whose cluster has these objects.
 fn repository(cluster: &str) -> Place {
     Place::with_files(&[
         ("private/web.yaml", WEB),

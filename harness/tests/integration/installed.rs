@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-/// A copy of the program alone in a folder, and a home directory of its own.
+/// A copy of the program alone in a directory, and a home directory of its own.
 struct Installed {
     root: tempfile::TempDir,
     program: PathBuf,
@@ -49,7 +49,7 @@ fn an_installed_program_has_the_bundled_systems_whole() {
 
 fn an_installed_program_that_cannot_write_its_systems_says_where_and_what_to_do() {
     let installed = Installed::new();
-    std::fs::write(installed.root.path().join(".cache"), "no folder").unwrap();
+    std::fs::write(installed.root.path().join(".cache"), "no directory").unwrap();
     let listed = installed.run(&["list"]);
     let output = String::from_utf8_lossy(&listed.stderr);
     assert_eq!(listed.status.code(), Some(2), "{output}");
@@ -58,10 +58,10 @@ fn an_installed_program_that_cannot_write_its_systems_says_where_and_what_to_do(
 
 /// Needs no toolchain for those systems, since nothing may be compiled for them.
 fn a_build_for_another_system_only_points_to_the_container_image() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     for target in ["aarch64-apple-darwin", "x86_64-pc-windows-msvc"] {
         let mut cargo = Command::new(env!("CARGO"));
-        cargo.args(["build", "--locked", "--color=never", "--target", target, "--target-dir"]).arg(folder.path());
+        cargo.args(["build", "--locked", "--color=never", "--target", target, "--target-dir"]).arg(directory.path());
         let built = cargo.current_dir(env!("CARGO_MANIFEST_DIR")).output().expect("cargo starts");
         let output = String::from_utf8_lossy(&built.stderr);
         assert!(!built.status.success() && output.contains("use its container image"), "{output}");

@@ -11,8 +11,8 @@ fn needing(names: &[&str]) -> String {
     WEB.replace("image:", &format!("envFrom: [{}], image:", sources.join(", ")))
 }
 
-/// A Kustomization of Flux for each of these folders.
-fn flux(folders: &[&str]) -> String {
+/// A Kustomization of Flux for each of these directories.
+fn flux(directories: &[&str]) -> String {
     let declaration = |name: &&str| {
         format!(
             "apiVersion: kustomize.toolkit.fluxcd.io/v1
@@ -22,7 +22,7 @@ spec: {{path: ./{name}, targetNamespace: shop, sourceRef: {{kind: GitRepository,
 "
         )
     };
-    folders.iter().map(declaration).collect::<Vec<String>>().join("---\n")
+    directories.iter().map(declaration).collect::<Vec<String>>().join("---\n")
 }
 
 fn a_base_and_its_overlay_have_one_report_with_each_cause_once() {

@@ -25,12 +25,12 @@ pub fn ends(place: &Place, command: &str, code: i32, says: &str) -> String {
     output
 }
 
-fn a_kustomization_reads_outside_of_its_folder_only_where_that_is_allowed() {
+fn a_kustomization_reads_outside_of_its_directory_only_where_that_is_allowed() {
     let place =
         Place::with_files(&[("web.yaml", WEB), ("live/kustomization.yaml", "# live\nresources: [../web.yaml]")]);
     ends(&place, "lint live", 1, "live/kustomization.yaml:2: Kustomization: it reads ../web.yaml, outside");
     for command in ["init live", "run live", "run web.yaml --from live --list"] {
-        ends(&place, command, 2, "outside of its folder");
+        ends(&place, command, 2, "outside of its directory");
     }
     ends(&place, &format!("lint live {OFF}"), 0, "no mistakes");
     ends(&place, &format!("run web.yaml --from live {OFF} --list"), 0, "deployment.manifests");
@@ -45,12 +45,12 @@ fn a_mutant_has_the_load_restrictor_of_its_overlay_or_its_own() {
     let [plain, annotated] = ["plain", "own"].map(|name| format!("gauntlet/mutants/a.b/{name}/kustomization.yaml"));
     let place = Place::with_files(&[("web.yaml", WEB), (&plain, resources), (&annotated, &own)]);
     ends(&place, "init web.yaml", 0, "wrote");
-    ends(&place, &format!("run gauntlet --mutant a.b/plain {ONLY}"), 2, "outside of its folder");
+    ends(&place, &format!("run gauntlet --mutant a.b/plain {ONLY}"), 2, "outside of its directory");
     ends(&place, &format!("run gauntlet --mutant a.b/plain {OFF} {ONLY}"), 0, "1 passed");
     ends(&place, &format!("run gauntlet --mutant a.b/own {ONLY}"), 0, "1 passed");
 }
 
-fn the_contract_that_is_proposed_for_a_folder_of_manifests_renders() {
+fn the_contract_that_is_proposed_for_a_directory_of_manifests_renders() {
     let place = Place::with_files(&[("all/web.yaml", WEB)]);
     ends(&place, "init all", 0, "wrote");
     ends(&place, &format!("run gauntlet {ONLY}"), 0, "1 passed");
@@ -141,9 +141,9 @@ pub fn tests() -> Vec<live_test::Test> {
         a_fault_on_something_that_its_workload_lacks_is_bad_input,
         a_contract_needs_only_an_overlay_and_takes_the_options_of_its_manifests,
         lint_does_not_take_a_contract_for_a_manifest,
-        a_kustomization_reads_outside_of_its_folder_only_where_that_is_allowed,
+        a_kustomization_reads_outside_of_its_directory_only_where_that_is_allowed,
         a_mutant_has_the_load_restrictor_of_its_overlay_or_its_own,
-        the_contract_that_is_proposed_for_a_folder_of_manifests_renders,
+        the_contract_that_is_proposed_for_a_directory_of_manifests_renders,
         the_load_restrictor_is_invalid_input_without_a_kustomization,
         lint_and_the_scenario_have_the_same_result,
         control_characters_of_the_input_are_escaped,

@@ -16,15 +16,15 @@ struct Image(String);
 
 impl Image {
     fn build(place: &Place, tag: &str, patch: Option<&Path>) -> Self {
-        let folder = place.path("example");
-        stdout_of(Command::new("cp").arg("-r").arg(in_harness("../docs/example")).arg(&folder));
+        let directory = place.path("example");
+        stdout_of(Command::new("cp").arg("-r").arg(in_harness("../docs/example")).arg(&directory));
         if let Some(patch) = patch {
-            stdout_of(Command::new("patch").args(["--strip=1", "--input"]).arg(patch).current_dir(&folder));
+            stdout_of(Command::new("patch").args(["--strip=1", "--input"]).arg(patch).current_dir(&directory));
         }
         let compile = "--edition 2024 -C target-feature=+crt-static -o visits main.rs";
         let name = format!("visits:{tag}");
-        stdout_of(Command::new("rustc").args(compile.split(' ')).current_dir(&folder));
-        stdout_of(Command::new("docker").args(["build", "--tag", &name]).arg(&folder));
+        stdout_of(Command::new("rustc").args(compile.split(' ')).current_dir(&directory));
+        stdout_of(Command::new("docker").args(["build", "--tag", &name]).arg(&directory));
         Self(name)
     }
 }
@@ -82,8 +82,8 @@ fn the_correct_service_passes() {
 
 /// They run alone, since Docker's builds change the network of the machine, which other tests watch.
 pub fn tests() -> Vec<Test> {
-    let entries = std::fs::read_dir(in_harness("tests/programs/defects")).expect("the folder is there");
-    let mut patches: Vec<PathBuf> = entries.map(|entry| entry.expect("the folder is readable").path()).collect();
+    let entries = std::fs::read_dir(in_harness("tests/programs/defects")).expect("the directory is there");
+    let mut patches: Vec<PathBuf> = entries.map(|entry| entry.expect("the directory is readable").path()).collect();
     patches.sort();
     let correct = live_test::tests![the_correct_service_passes];
     patches.into_iter().map(planted).chain(correct).map(|test| test.slow().alone()).collect()

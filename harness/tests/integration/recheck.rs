@@ -1,4 +1,4 @@
-//! Rechecking a run's histories: an untouched folder gives the same results, a planted violation is found, and an
+//! Rechecking a run's histories: an untouched directory gives the same results, a planted violation is found, and an
 //! unreadable file is invalid input that does not stop the other checks.
 
 use crate::support::{Ended, Place};
@@ -57,13 +57,13 @@ fn inputs() -> [SavedInput; 2] {
 /// A saved run, with its original check results.
 struct Run {
     place: Place,
-    folder: PathBuf,
+    directory: PathBuf,
 }
 
 impl Run {
     fn new() -> Self {
         let place = Place::new();
-        let run = Self { folder: place.path("reports").join("r1"), place };
+        let run = Self { directory: place.path("reports").join("r1"), place };
         let scenario = run.scenario();
         std::fs::create_dir_all(&scenario).unwrap();
         let whole = entries(None);
@@ -75,12 +75,12 @@ impl Run {
             checked.push(saved.judge(READERS, &[(file, history.clone())].into()).unwrap());
             histories::save_input(&scenario, &saved, &Redactor::default()).unwrap();
         }
-        std::fs::write(run.folder.join("events.jsonl"), events(&checked)).unwrap();
+        std::fs::write(run.directory.join("events.jsonl"), events(&checked)).unwrap();
         run
     }
 
     fn scenario(&self) -> PathBuf {
-        self.folder.join("scenarios").join(SCENARIO)
+        self.directory.join("scenarios").join(SCENARIO)
     }
 
     /// Replaces the history of `part` by one that has lost write `missing`.

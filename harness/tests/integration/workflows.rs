@@ -15,20 +15,20 @@ fn parsed(file: &str) -> Value {
     yaml::parse(file, &text(file)).unwrap_or_else(|problem| panic!("{problem}"))
 }
 
-/// A folder in which the action finds a `gauntlet` that prints its arguments, and a `sudo` that refuses.
+/// A directory in which the action finds a `gauntlet` that prints its arguments, and a `sudo` that refuses.
 fn runner() -> Place {
     let place = Place::new();
     // A child writes them: a file that this process has had open for writing may be busy when it is executed.
     let script = r#"mkdir -p gauntlet/bin && cd gauntlet/bin && ln -s /bin/false sudo
         printf '%s\n' '#!/bin/sh' 'printf "%s|" "$@"' > gauntlet && chmod +x gauntlet"#;
-    assert!(Command::new("sh").args(["-ec", script]).current_dir(place.folder.path()).status().unwrap().success());
+    assert!(Command::new("sh").args(["-ec", script]).current_dir(place.directory.path()).status().unwrap().success());
     place
 }
 
 /// Runs a shell step of the action, with the defaults for the other inputs.
 fn action_step(place: &Place, step: &str, inputs: &[(&str, &str)]) -> Ended {
     let mut command = Command::new("bash");
-    command.arg(root().join(".github/actions/run/steps.sh")).arg(step).current_dir(place.folder.path());
+    command.arg(root().join(".github/actions/run/steps.sh")).arg(step).current_dir(place.directory.path());
     for (name, input) in parsed(ACTION)["inputs"].as_object().expect("the action has inputs") {
         let value = inputs.iter().find(|it| it.0 == name.as_str()).map(|it| it.1);
         command.env(format!("INPUT_{}", name.to_uppercase()), value.or(input["default"].as_str()).unwrap_or_default());
@@ -77,11 +77,13 @@ fn the_action_refuses_invalid_inputs() {
     }
 }
 
-fn the_action_refuses_a_report_folder_that_the_repository_has_prepared() {
+fn the_action_refuses_a_report_directory_that_the_repository_has_prepared() {
     live_test::require_program("git");
     for script in ["ln -s /etc out", "mkdir -p out/reports && ln -s /etc out/reports/a && git init -q && git add out"] {
         let place = runner();
-        assert!(Command::new("sh").args(["-ec", script]).current_dir(place.folder.path()).status().unwrap().success());
+        assert!(
+            Command::new("sh").args(["-ec", script]).current_dir(place.directory.path()).status().unwrap().success()
+        );
         assert_eq!(action_step(&place, "plan", &[("args", "app"), ("report", "out/reports")]).code, 2, "{script}");
     }
 }
@@ -89,9 +91,9 @@ fn the_action_refuses_a_report_folder_that_the_repository_has_prepared() {
 fn the_history_of_the_action_drops_its_oldest_run() {
     let place = runner();
     let earlier = (0..30).map(|night| format!("gauntlet/history/{night}"));
-    for (folder, second) in earlier.chain(["gauntlet-reports/new".to_owned()]).zip(1..) {
-        std::fs::create_dir_all(place.path(&folder)).unwrap();
-        let events = std::fs::File::create(place.path(&folder).join("events.jsonl")).unwrap();
+    for (directory, second) in earlier.chain(["gauntlet-reports/new".to_owned()]).zip(1..) {
+        std::fs::create_dir_all(place.path(&directory)).unwrap();
+        let events = std::fs::File::create(place.path(&directory).join("events.jsonl")).unwrap();
         events.set_modified(std::time::UNIX_EPOCH + std::time::Duration::from_secs(second)).unwrap();
     }
     let added = action_step(&place, "add_to_history", &[]);
@@ -105,7 +107,7 @@ pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         the_action_passes_its_arguments_unexpanded,
         the_action_refuses_invalid_inputs,
-        the_action_refuses_a_report_folder_that_the_repository_has_prepared,
+        the_action_refuses_a_report_directory_that_the_repository_has_prepared,
         the_history_of_the_action_drops_its_oldest_run,
     ]
 }

@@ -875,7 +875,7 @@ accepted:
     promise: updates
     check: runbook/step-passes
     subject: run kubectl apply -k ../deploy/k8s/production
-    reason: kubectl does not build an overlay that refers to files above its own folder (finding 14)
+    reason: kubectl does not build an overlay that refers to files above its own directory (finding 14)
     link: FINDINGS.md#finding-14
   - {<<: *overlay-does-not-build, promise: redis.init}
   - promise: settings.reload

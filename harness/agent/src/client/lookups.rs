@@ -46,8 +46,8 @@ mod tests {
 
     #[tokio::test]
     async fn names_are_looked_up_while_operations_fail() {
-        let folder = tempfile::tempdir().unwrap();
-        let recorder = Arc::new(Recorder::create(folder.path(), "c").unwrap());
+        let directory = tempfile::tempdir().unwrap();
+        let recorder = Arc::new(Recorder::create(directory.path(), "c").unwrap());
         let running = CancellationToken::new();
         let watching = tokio::spawn(watch(vec!["127.0.0.1".into()], recorder.clone(), running.clone()));
         let fail_until_looked_up = async {

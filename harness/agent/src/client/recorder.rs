@@ -47,7 +47,7 @@ impl Completion {
 /// One client's recorder.
 pub struct Recorder {
     client: String,
-    folder: PathBuf,
+    directory: PathBuf,
     began: Instant,
     began_us: u64,
     next_id: AtomicU64,
@@ -87,15 +87,15 @@ impl Tally {
 }
 
 impl Recorder {
-    /// Creates a new history file in `folder`, next to those of earlier instances of this client.
+    /// Creates a new history file in `directory`, next to those of earlier instances of this client.
     ///
     /// # Errors
-    /// The folder or the file cannot be created.
-    pub fn create(folder: &Path, client: &str) -> Result<Self> {
+    /// The directory or the file cannot be created.
+    pub fn create(directory: &Path, client: &str) -> Result<Self> {
         let began_us = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_micros() as u64);
         let client = format!("{client}-{:x}", began_us / 1000);
-        std::fs::create_dir_all(folder).with_context(|| format!("{} could not be created", folder.display()))?;
-        let path = folder.join(format!("{client}.jsonl"));
+        std::fs::create_dir_all(directory).with_context(|| format!("{} could not be created", directory.display()))?;
+        let path = directory.join(format!("{client}.jsonl"));
         let file = OpenOptions::new()
             .create_new(true)
             .append(true)
@@ -103,7 +103,7 @@ impl Recorder {
             .with_context(|| format!("the history {} could not be created", path.display()))?;
         Ok(Self {
             client,
-            folder: folder.into(),
+            directory: directory.into(),
             began: Instant::now(),
             began_us,
             next_id: AtomicU64::new(0),
@@ -184,8 +184,8 @@ impl Recorder {
 
     fn files(&self) -> Result<Vec<PathBuf>> {
         let mut paths = Vec::new();
-        let unreadable = || format!("{} could not be read", self.folder.display());
-        for entry in std::fs::read_dir(&self.folder).with_context(unreadable)? {
+        let unreadable = || format!("{} could not be read", self.directory.display());
+        for entry in std::fs::read_dir(&self.directory).with_context(unreadable)? {
             let path = entry.with_context(unreadable)?.path();
             if path.extension().is_some_and(|extension| extension == "jsonl") {
                 paths.push(path);
@@ -253,16 +253,16 @@ mod tests {
 
     #[test]
     fn a_group_that_has_not_begun_has_no_successes() {
-        let folder = tempfile::tempdir().unwrap();
-        let recorder = Recorder::create(folder.path(), "c").unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        let recorder = Recorder::create(directory.path(), "c").unwrap();
         recorder.expect(group());
         assert_eq!(recorder.status()["groups"]["service:g"]["ok"], 0);
     }
 
     #[test]
     fn invocation_is_in_the_file_before_the_operation_begins() {
-        let folder = tempfile::tempdir().unwrap();
-        let recorder = Recorder::create(folder.path(), "c").unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        let recorder = Recorder::create(directory.path(), "c").unwrap();
         let id = recorder.invoke(0, &group(), probe()).unwrap();
         assert_eq!(recorder.history().unwrap().attempts[0].outcome, Outcome::Unknown);
         recorder.complete(id, Completion::ok(Reply::HttpProbe { status: 200 })).unwrap();
@@ -273,8 +273,8 @@ mod tests {
 
     #[test]
     fn write_that_failed_closes_the_history_and_leaves_it_readable() {
-        let folder = tempfile::tempdir().unwrap();
-        let recorder = Recorder::create(folder.path(), "c").unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        let recorder = Recorder::create(directory.path(), "c").unwrap();
         recorder.invoke(0, &group(), probe()).unwrap();
         // A device that is always full.
         let real = recorder.file.lock().replace(OpenOptions::new().write(true).open("/dev/full").unwrap());
@@ -287,10 +287,10 @@ mod tests {
 
     #[test]
     fn history_spans_client_restarts() {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join("c-0.jsonl"), "{\"kind\":\"invoke\",\"client\":\"c-0\",\"process\":0,\"id\":1,\"at\":{\"mono_us\":1,\"wall_us\":1},\"op\":{\"type\":\"http_probe\",\"target\":\"t\"}}\n\
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::write(directory.path().join("c-0.jsonl"), "{\"kind\":\"invoke\",\"client\":\"c-0\",\"process\":0,\"id\":1,\"at\":{\"mono_us\":1,\"wall_us\":1},\"op\":{\"type\":\"http_probe\",\"target\":\"t\"}}\n\
             {\"kind\":\"comp").unwrap();
-        let recorder = Recorder::create(folder.path(), "c").unwrap();
+        let recorder = Recorder::create(directory.path(), "c").unwrap();
         recorder.invoke(0, &group(), probe()).unwrap();
         let history = recorder.history().unwrap();
         assert_eq!(history.attempts.len(), 2);

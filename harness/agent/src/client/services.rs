@@ -406,8 +406,8 @@ mod tests {
 
     /// The outcomes of requests to these Services: one over a new connection, then two over a reused one.
     async fn outcomes(services: &[ServiceConfig], op_timeout_ms: u64) -> Vec<(String, Outcome, Option<String>)> {
-        let folder = tempfile::tempdir().unwrap();
-        let recorder = Arc::new(Recorder::create(folder.path(), "client").unwrap());
+        let directory = tempfile::tempdir().unwrap();
+        let recorder = Arc::new(Recorder::create(directory.path(), "client").unwrap());
         let client = ServicesClient::new(&Config { services: services.to_vec(), op_timeout_ms, ..Config::default() });
         let client = Arc::new(client.unwrap());
         for service in services {

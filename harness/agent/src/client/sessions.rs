@@ -94,15 +94,15 @@ mod tests {
 
     #[tokio::test]
     async fn a_session_has_only_its_own_operations_and_leaves_none_behind() {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let sessions = Sessions::new(Box::new(|_| Ok(Arc::new(OneOperation))));
         for name in ["a", "b", "a"] {
-            let config = Config { history_dir: folder.path().join(name), ..Config::default() };
+            let config = Config { history_dir: directory.path().join(name), ..Config::default() };
             sessions.open(name, &config).await.unwrap().start().await.unwrap();
         }
         sessions.close("b").await.unwrap();
         assert_eq!(sessions.get("a").unwrap().history().unwrap().lines().count(), 1);
         assert!(sessions.get("b").is_err());
-        assert_eq!(std::fs::read_dir(folder.path().join("b")).unwrap().count(), 0);
+        assert_eq!(std::fs::read_dir(directory.path().join("b")).unwrap().count(), 0);
     }
 }

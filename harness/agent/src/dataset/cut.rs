@@ -12,7 +12,7 @@ use serde_json::json;
 use super::bytes::Summary;
 use crate::output;
 
-/// Damages the file at `path` below `root`, or the largest file if `path` is a folder. Idempotent.
+/// Damages the file at `path` below `root`, or the largest file if `path` is a directory. Idempotent.
 pub fn cut(root: &Path, path: &Path, damage: Damage) -> Result<()> {
     let file = largest(root, path)?;
     let aside = aside(root, &file);
@@ -80,7 +80,7 @@ fn copy(from: &Path, to: &Path) -> io::Result<()> {
     to.sync_all()
 }
 
-/// The file at `path`, or the largest file in that folder by its size before any damage.
+/// The file at `path`, or the largest file in that directory by its size before any damage.
 fn largest(root: &Path, path: &Path) -> Result<PathBuf> {
     let path = root.join(path);
     let unreadable = || format!("{} could not be read", path.display());
@@ -116,18 +116,18 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let root = root.path();
         let path = Path::new("n-1/A.snapshot");
-        let folder = root.join(path);
-        fs::create_dir_all(&folder).unwrap();
-        fs::write(folder.join("small"), "abcdef").unwrap();
-        fs::write(folder.join("large"), "0123456789").unwrap();
+        let directory = root.join(path);
+        fs::create_dir_all(&directory).unwrap();
+        fs::write(directory.join("small"), "abcdef").unwrap();
+        fs::write(directory.join("large"), "0123456789").unwrap();
         for _ in 0..2 {
             cut(root, path, Damage::Half).unwrap();
-            assert_eq!(fs::read_to_string(folder.join("large")).unwrap(), "01234");
+            assert_eq!(fs::read_to_string(directory.join("large")).unwrap(), "01234");
         }
-        assert_eq!(fs::read_dir(&folder).unwrap().count(), 2, "nothing is left among the files of the backup");
+        assert_eq!(fs::read_dir(&directory).unwrap().count(), 2, "nothing is left among the files of the backup");
         for _ in 0..2 {
             restore(root, path).unwrap();
-            assert_eq!(fs::read_to_string(folder.join("large")).unwrap(), "0123456789");
+            assert_eq!(fs::read_to_string(directory.join("large")).unwrap(), "0123456789");
         }
         assert_eq!(fs::read_dir(root).unwrap().count(), 1);
     }

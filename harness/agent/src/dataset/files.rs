@@ -1,4 +1,4 @@
-//! Lists the contents of a folder.
+//! Lists the contents of a directory.
 
 use std::io::ErrorKind;
 use std::path::Path;
@@ -9,31 +9,31 @@ use serde_json::json;
 
 use crate::output;
 
-/// A file or a folder.
+/// A file or a directory.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 pub struct Entry {
-    /// Relative to the listed folder.
+    /// Relative to the listed directory.
     pub path: String,
-    folder: bool,
-    /// Bytes; for a folder the total of its files.
+    directory: bool,
+    /// Bytes; for a directory the total of its files.
     size: u64,
 }
 
-/// Prints the [`entries`] of a folder.
-pub fn list(folder: &Path) -> Result<()> {
-    output::line(json!(entries(folder)?))
+/// Prints the [`entries`] of a directory.
+pub fn list(directory: &Path) -> Result<()> {
+    output::line(json!(entries(directory)?))
 }
 
-/// Every entry below a folder, except those that a running program removes meanwhile.
-pub fn entries(folder: &Path) -> Result<Vec<Entry>> {
+/// Every entry below a directory, except those that a running program removes meanwhile.
+pub fn entries(directory: &Path) -> Result<Vec<Entry>> {
     let mut entries = Vec::new();
-    walk(folder, "", &mut entries).with_context(|| format!("{} could not be read", folder.display()))?;
+    walk(directory, "", &mut entries).with_context(|| format!("{} could not be read", directory.display()))?;
     Ok(entries)
 }
 
-fn walk(folder: &Path, below: &str, entries: &mut Vec<Entry>) -> std::io::Result<u64> {
+fn walk(directory: &Path, below: &str, entries: &mut Vec<Entry>) -> std::io::Result<u64> {
     let mut total = 0;
-    for entry in std::fs::read_dir(folder)? {
+    for entry in std::fs::read_dir(directory)? {
         let entry = entry?;
         let path = format!("{below}{}", entry.file_name().to_string_lossy());
         // It belongs to the file system, and only root can list it.
@@ -44,13 +44,13 @@ fn walk(folder: &Path, below: &str, entries: &mut Vec<Entry>) -> std::io::Result
             true => Ok((true, walk(&entry.path(), &format!("{path}/"), entries)?)),
             false => Ok((false, metadata.len())),
         });
-        let (folder, size) = match measured {
+        let (directory, size) = match measured {
             Ok(measured) => measured,
             Err(error) if error.kind() == ErrorKind::NotFound => continue,
             Err(error) => return Err(std::io::Error::new(error.kind(), format!("{path}: {error}"))),
         };
         total += size;
-        entries.push(Entry { path, folder, size });
+        entries.push(Entry { path, directory, size });
     }
     Ok(total)
 }
@@ -60,11 +60,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn folder_size_is_the_total_of_its_files() {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::create_dir(folder.path().join("a")).unwrap();
-        std::fs::write(folder.path().join("a/b"), "123").unwrap();
-        let expected = json!([{"path": "a/b", "folder": false, "size": 3}, {"path": "a", "folder": true, "size": 3}]);
-        assert_eq!(json!(entries(folder.path()).unwrap()), expected);
+    fn directory_size_is_the_total_of_its_files() {
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::create_dir(directory.path().join("a")).unwrap();
+        std::fs::write(directory.path().join("a/b"), "123").unwrap();
+        let expected =
+            json!([{"path": "a/b", "directory": false, "size": 3}, {"path": "a", "directory": true, "size": 3}]);
+        assert_eq!(json!(entries(directory.path()).unwrap()), expected);
     }
 }

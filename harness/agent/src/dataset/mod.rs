@@ -1,7 +1,7 @@
 //! `agent dataset`: the files of backups and volumes, and the content of test datasets.
 //!
 //! - [`notes`]: marker files that pods write for each other
-//! - [`files`]: folder listings; [`cut`], [`bit_flips`]: damaging files
+//! - [`files`]: directory listings; [`cut`], [`bit_flips`]: damaging files
 //! - [`transfer`]: files on their way to and from the harness
 //! - [`bytes`]: deterministic content derived from names
 
@@ -20,9 +20,9 @@ use std::path::PathBuf;
 
 #[derive(Subcommand)]
 pub enum DatasetCommand {
-    /// List a folder recursively, with sizes.
-    Files { folder: PathBuf },
-    /// Damage the file at PATH below ROOT, or the largest file if PATH is a folder.
+    /// List a directory recursively, with sizes.
+    Files { directory: PathBuf },
+    /// Damage the file at PATH below ROOT, or the largest file if PATH is a directory.
     Cut {
         root: PathBuf,
         path: PathBuf,
@@ -40,15 +40,15 @@ pub enum DatasetCommand {
     },
     /// Put back the bits that `flip-bits` has printed, unless their place was written since.
     RestoreBits { root: PathBuf, flips: String },
-    /// Print the new files of a folder, as a compressed archive in Base64.
+    /// Print the new files of a directory, as a compressed archive in Base64.
     Pack {
-        folder: PathBuf,
+        directory: PathBuf,
         /// In seconds since 1970.
         #[arg(long)]
         since: u64,
     },
-    /// Read such an archive from stdin, and write its files into a folder.
-    Unpack { folder: PathBuf },
+    /// Read such an archive from stdin, and write its files into a directory.
+    Unpack { directory: PathBuf },
     /// Rename a file or a directory.
     Rename { from: PathBuf, to: PathBuf },
     /// Repair a damaged file.
@@ -56,26 +56,26 @@ pub enum DatasetCommand {
     /// Print the size and digest of the file that `cut` would damage.
     Digest { root: PathBuf, path: PathBuf },
     /// Print the text of a file of a volume.
-    ReadNote { folder: PathBuf, name: String },
+    ReadNote { directory: PathBuf, name: String },
 }
 
 /// Runs one command.
 ///
 /// # Errors
-/// An operation on the folder failed.
+/// An operation on the directory failed.
 pub fn run(command: DatasetCommand) -> Result<()> {
     match command {
-        DatasetCommand::Files { folder } => files::list(&folder),
+        DatasetCommand::Files { directory } => files::list(&directory),
         DatasetCommand::Cut { root, path, damage } => cut::cut(&root, &path, damage),
         DatasetCommand::FlipBits { root, named, seed } => bit_flips::flip(&root, &named, Seed(seed)),
         DatasetCommand::RestoreBits { root, flips } => bit_flips::restore(&root, &flips),
-        DatasetCommand::Pack { folder, since } => transfer::pack(&folder, since),
-        DatasetCommand::Unpack { folder } => transfer::unpack(&folder),
+        DatasetCommand::Pack { directory, since } => transfer::pack(&directory, since),
+        DatasetCommand::Unpack { directory } => transfer::unpack(&directory),
         DatasetCommand::Rename { from, to } => {
             std::fs::rename(&from, to).with_context(|| format!("{} could not be renamed", from.display()))
         }
         DatasetCommand::Mend { root, path } => cut::restore(&root, &path),
         DatasetCommand::Digest { root, path } => cut::digest(&root, &path),
-        DatasetCommand::ReadNote { folder, name } => notes::print(&folder, &name),
+        DatasetCommand::ReadNote { directory, name } => notes::print(&directory, &name),
     }
 }

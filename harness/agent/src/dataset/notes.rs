@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use crate::output;
 
 /// Prints the text of a file.
-pub fn print(folder: &Path, name: &str) -> Result<()> {
-    let path = folder.join(name);
+pub fn print(directory: &Path, name: &str) -> Result<()> {
+    let path = directory.join(name);
     output::line(std::fs::read_to_string(&path).with_context(|| format!("{} could not be read", path.display()))?)
 }

@@ -17,26 +17,26 @@ use crate::output;
 /// Both ends keep the archive in memory.
 const MAX_BYTES: u64 = 256 << 20;
 
-/// Prints the files below a folder that were created or written since a time, in seconds since 1970.
-pub fn pack(folder: &Path, since: u64) -> Result<()> {
-    output::line(packed(folder, UNIX_EPOCH + Duration::from_secs(since))?)
+/// Prints the files below a directory that were created or written since a time, in seconds since 1970.
+pub fn pack(directory: &Path, since: u64) -> Result<()> {
+    output::line(packed(directory, UNIX_EPOCH + Duration::from_secs(since))?)
 }
 
-/// Writes the files of the first line of stdin into a folder.
-pub fn unpack(folder: &Path) -> Result<()> {
+/// Writes the files of the first line of stdin into a directory.
+pub fn unpack(directory: &Path) -> Result<()> {
     let mut line = String::new();
     std::io::stdin().read_line(&mut line).context("the archive could not be received")?;
-    unpack_line(&line, folder)
+    unpack_line(&line, directory)
 }
 
-fn unpack_line(line: &str, folder: &Path) -> Result<()> {
+fn unpack_line(line: &str, directory: &Path) -> Result<()> {
     let bytes = STANDARD.decode(line.trim()).context("the archive is not in Base64")?;
-    let unpacked = tar::Archive::new(GzDecoder::new(bytes.as_slice())).unpack(folder);
-    unpacked.with_context(|| format!("{} could not be written", folder.display()))
+    let unpacked = tar::Archive::new(GzDecoder::new(bytes.as_slice())).unpack(directory);
+    unpacked.with_context(|| format!("{} could not be written", directory.display()))
 }
 
-fn packed(folder: &Path, since: SystemTime) -> Result<String> {
-    let mut files = files_below(folder)?;
+fn packed(directory: &Path, since: SystemTime) -> Result<String> {
+    let mut files = files_below(directory)?;
     // The time of the last change of status says nothing: `fsGroup` renews it at each mount.
     files.retain(|(_, it)| [it.modified(), it.created()].into_iter().flatten().any(|time| time >= since));
     let size: u64 = files.iter().map(|(_, it)| it.len()).sum();
@@ -51,16 +51,16 @@ fn packed(folder: &Path, since: SystemTime) -> Result<String> {
         let mut header = tar::Header::new_gnu();
         header.set_metadata(&metadata);
         header.set_size(bytes.len() as u64);
-        archive.append_data(&mut header, path.strip_prefix(folder)?, bytes.as_slice())?;
+        archive.append_data(&mut header, path.strip_prefix(directory)?, bytes.as_slice())?;
     }
     Ok(STANDARD.encode(archive.into_inner()?.finish()?))
 }
 
-/// Without links, and without the file system's own folder, which only root can list.
-fn files_below(folder: &Path) -> Result<Vec<(PathBuf, Metadata)>> {
-    let unreadable = || format!("{} could not be read", folder.display());
+/// Without links, and without the file system's own directory, which only root can list.
+fn files_below(directory: &Path) -> Result<Vec<(PathBuf, Metadata)>> {
+    let unreadable = || format!("{} could not be read", directory.display());
     let mut files = Vec::new();
-    for entry in std::fs::read_dir(folder).with_context(unreadable)? {
+    for entry in std::fs::read_dir(directory).with_context(unreadable)? {
         let entry = entry.with_context(unreadable)?;
         let metadata = entry.metadata().with_context(unreadable)?;
         if metadata.is_file() {

@@ -1,5 +1,5 @@
 //! The servers and credentials that `nats` uses: from its options, then the environment, then a context. Contexts are
-//! the files `nats/context/NAME.json` in the user's configuration folder, which the NATS chart mounts.
+//! the files `nats/context/NAME.json` in the user's configuration directory, which the NATS chart mounts.
 
 use std::fs;
 use std::path::PathBuf;
@@ -112,7 +112,7 @@ fn credentials_in(url: &str) -> Connection {
     Connection { user: Some(user.to_owned()), password, ..Connection::default() }
 }
 
-/// The folder `nats` in the configuration of a user.
+/// The directory `nats` in the configuration of a user.
 pub(super) struct Contexts(PathBuf);
 
 impl Contexts {
@@ -208,9 +208,9 @@ mod tests {
 
     #[test]
     fn options_override_the_context_and_empty_strings_are_unset() {
-        let folder = tempfile::tempdir().unwrap();
-        let contexts = Contexts(folder.path().to_owned());
-        fs::create_dir(folder.path().join("context")).unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        let contexts = Contexts(directory.path().to_owned());
+        fs::create_dir(directory.path().join("context")).unwrap();
         fs::write(contexts.file("default"), r#"{"url": "nats://a", "user": "u", "token": "", "nsc": ""}"#).unwrap();
         contexts.select("default").unwrap();
         let options = Connection { url: Some("nats://b".into()), ..Connection::default() };

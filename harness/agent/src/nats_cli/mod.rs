@@ -11,7 +11,7 @@
 //! There are no interactive prompts, and JSON or a list of names replaces the tables of `nats`. Object stores,
 //! benchmarks and the system account's commands are not implemented.
 //!
-//! A backup is a folder with `backup.json` and `stream.tar.s2`. The first holds the `config` and `state` of the
+//! A backup is a directory with `backup.json` and `stream.tar.s2`. The first holds the `config` and `state` of the
 //! server's snapshot response; other fields are ignored. The second is the server's own archive, byte for byte, so
 //! either program can restore the other's backups. Tests and scenarios check this against real servers (2.9), but not
 //! against the real command, which is not available to them.
@@ -108,15 +108,15 @@ enum Connected {
 enum AccountCommand {
     /// Print the account's JetStream information, as JSON.
     Info,
-    /// Save every stream into a folder of its own within `folder`.
+    /// Save every stream into a directory of its own within `directory`.
     Backup {
-        folder: PathBuf,
+        directory: PathBuf,
         /// Has no effect, since there is no confirmation prompt.
         #[arg(short, long)]
         force: bool,
     },
-    /// Restore every stream that is saved within `folder`.
-    Restore { folder: PathBuf },
+    /// Restore every stream that is saved within `directory`.
+    Restore { directory: PathBuf },
 }
 
 #[derive(Subcommand)]
@@ -185,14 +185,14 @@ impl AccountCommand {
     async fn run(self, api: &Api) -> Result<()> {
         match self {
             Self::Info => return output::json(&api.call("INFO", json!(null)).await?),
-            Self::Backup { folder, force: _ } => {
+            Self::Backup { directory, force: _ } => {
                 for name in api.names("STREAM.NAMES", "streams").await? {
-                    snapshot::save(&api.client, &name, &folder.join(&name), false, api.timeout).await?;
+                    snapshot::save(&api.client, &name, &directory.join(&name), false, api.timeout).await?;
                 }
             }
-            Self::Restore { folder } => {
-                for folder in saved_streams(&folder)? {
-                    restore::restore_stream(&api.client, &restore::Request::new(folder), api.timeout).await?;
+            Self::Restore { directory } => {
+                for directory in saved_streams(&directory)? {
+                    restore::restore_stream(&api.client, &restore::Request::new(directory), api.timeout).await?;
                 }
             }
         }
@@ -200,17 +200,17 @@ impl AccountCommand {
     }
 }
 
-fn saved_streams(folder: &Path) -> Result<Vec<PathBuf>> {
-    let unreadable = || format!("{} could not be read", folder.display());
+fn saved_streams(directory: &Path) -> Result<Vec<PathBuf>> {
+    let unreadable = || format!("{} could not be read", directory.display());
     let mut found = Vec::new();
-    for entry in std::fs::read_dir(folder).with_context(unreadable)? {
+    for entry in std::fs::read_dir(directory).with_context(unreadable)? {
         let path = entry.with_context(unreadable)?.path();
         if path.join(META).is_file() {
             found.push(path);
         }
     }
     if found.is_empty() {
-        bail!("{} holds no saved streams", folder.display());
+        bail!("{} holds no saved streams", directory.display());
     }
     found.sort();
     Ok(found)

@@ -19,7 +19,7 @@ const RESEND_AFTER: Duration = Duration::from_millis(50);
 
 /// The backup to restore, and overrides of its configuration.
 pub struct Request {
-    pub folder: PathBuf,
+    pub directory: PathBuf,
     /// The expected name of the saved stream. The server cannot restore under another name.
     pub stream: Option<String>,
     pub replicas: Option<usize>,
@@ -28,20 +28,21 @@ pub struct Request {
 
 impl Request {
     /// A request without overrides.
-    pub fn new(folder: PathBuf) -> Self {
-        Self { folder, stream: None, replicas: None, config: None }
+    pub fn new(directory: PathBuf) -> Self {
+        Self { directory, stream: None, replicas: None, config: None }
     }
 }
 
 /// Restores the stream, which must not exist.
 ///
 /// # Errors
-/// The folder holds no backup, the stream exists, or the server returns an error or does not respond within `timeout`.
+/// The directory holds no backup, the stream exists, or the server returns an error or does not respond within
+/// `timeout`.
 pub async fn restore_stream(client: &Client, request: &Request, timeout: Duration) -> Result<()> {
-    let Meta { mut config, state } = read_meta(&request.folder)?;
+    let Meta { mut config, state } = read_meta(&request.directory)?;
     let name = config["name"].as_str().context("the saved configuration has no name")?.to_owned();
     if let Some(wanted) = &request.stream {
-        ensure!(*wanted == name, "{} holds stream {name}, not {wanted}", request.folder.display());
+        ensure!(*wanted == name, "{} holds stream {name}, not {wanted}", request.directory.display());
     }
     if let Some(path) = &request.config {
         config = read_json(path)?;
@@ -55,7 +56,7 @@ pub async fn restore_stream(client: &Client, request: &Request, timeout: Duratio
     let answer = request_checked(client, &format!("$JS.API.STREAM.RESTORE.{name}"), begin.into(), timeout).await?;
     let answer: Value = serde_json::from_slice(&answer).context("the server's answer is not JSON")?;
     let deliver = answer["deliver_subject"].as_str().context("the server's response has no `deliver_subject`")?;
-    let bytes = send(client, deliver, &request.folder.join(DATA), timeout).await?;
+    let bytes = send(client, deliver, &request.directory.join(DATA), timeout).await?;
     // The final, empty chunk makes the server create the stream, which takes longer than storing a chunk.
     let made = request_checked(client, deliver, Vec::new(), timeout * 6).await?;
     let made: Value = serde_json::from_slice(&made).context("the server's final response is not JSON")?;
@@ -103,8 +104,8 @@ async fn request_checked(client: &Client, subject: &str, payload: Vec<u8>, timeo
     }
 }
 
-fn read_meta(folder: &Path) -> Result<Meta> {
-    let path = folder.join(META);
+fn read_meta(directory: &Path) -> Result<Meta> {
+    let path = directory.join(META);
     serde_json::from_value(read_json(&path)?)
         .with_context(|| format!("{} is not valid backup metadata", path.display()))
 }

@@ -19,12 +19,18 @@ const CHUNK: usize = 128 * 1024;
 /// The magic bytes of an S2 stream.
 const MAGIC: &[u8] = b"\xff\x06\x00\x00S2sTwO";
 
-/// Saves a stream into `folder`, creating the folder. Includes consumers unless `no_consumers` is set.
+/// Saves a stream into `directory`, creating the directory. Includes consumers unless `no_consumers` is set.
 ///
 /// # Errors
 /// The server returns an error or does not respond within `timeout`, or the files cannot be written.
-pub async fn save(client: &Client, stream: &str, folder: &Path, no_consumers: bool, timeout: Duration) -> Result<()> {
-    std::fs::create_dir_all(folder).with_context(|| format!("{} could not be created", folder.display()))?;
+pub async fn save(
+    client: &Client,
+    stream: &str,
+    directory: &Path,
+    no_consumers: bool,
+    timeout: Duration,
+) -> Result<()> {
+    std::fs::create_dir_all(directory).with_context(|| format!("{} could not be created", directory.display()))?;
     let inbox = client.new_inbox();
     let chunks = client.subscribe(inbox.clone()).await.context("subscribing to the snapshot's chunks failed")?;
     let request = json!({"deliver_subject": inbox, "no_consumers": no_consumers, "chunk_size": CHUNK});
@@ -41,8 +47,8 @@ pub async fn save(client: &Client, stream: &str, folder: &Path, no_consumers: bo
     }
     let meta: Meta =
         serde_json::from_slice(&answer.payload).context("the snapshot response lacks the stream's config or state")?;
-    let bytes = receive(client, chunks, &folder.join(DATA), timeout).await?;
-    let path = folder.join(META);
+    let bytes = receive(client, chunks, &directory.join(DATA), timeout).await?;
+    let path = directory.join(META);
     let text = serde_json::to_vec_pretty(&meta).context("not JSON")?;
     // Written last, so that its presence means that the backup is complete.
     std::fs::write(&path, text).with_context(|| format!("{} could not be written", path.display()))?;

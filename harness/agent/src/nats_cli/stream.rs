@@ -18,16 +18,16 @@ pub(super) enum StreamCommand {
     /// Change a stream.
     #[command(alias = "update")]
     Edit(Settings),
-    /// Save a stream, with its consumers, into a folder.
+    /// Save a stream, with its consumers, into a directory.
     #[command(alias = "snapshot")]
     Backup {
         stream: String,
-        folder: PathBuf,
+        directory: PathBuf,
         /// Without the consumers.
         #[arg(long)]
         no_consumers: bool,
     },
-    /// Restore a stream from a folder: `restore FOLDER` or `restore STREAM FOLDER`.
+    /// Restore a stream from a directory: `restore DIRECTORY` or `restore STREAM DIRECTORY`.
     Restore {
         #[arg(required = true, num_args = 1..=2)]
         what: Vec<String>,
@@ -164,16 +164,16 @@ impl StreamCommand {
                 let config = settings.over(info(&name).await?["config"].take())?;
                 output::json(&api.call(&format!("STREAM.UPDATE.{name}"), config).await?)
             }
-            Self::Backup { stream, folder, no_consumers } => {
-                snapshot::save(&api.client, &stream, &folder, no_consumers, api.timeout).await
+            Self::Backup { stream, directory, no_consumers } => {
+                snapshot::save(&api.client, &stream, &directory, no_consumers, api.timeout).await
             }
             Self::Restore { what, replicas, config } => {
-                let (stream, folder) = match &what[..] {
-                    [stream, folder] => (Some(stream.clone()), folder),
-                    [folder] => (None, folder),
-                    _ => bail!("a folder to restore from is required"),
+                let (stream, directory) = match &what[..] {
+                    [stream, directory] => (Some(stream.clone()), directory),
+                    [directory] => (None, directory),
+                    _ => bail!("a directory to restore from is required"),
                 };
-                let request = restore::Request { stream, replicas, config, ..restore::Request::new(folder.into()) };
+                let request = restore::Request { stream, replicas, config, ..restore::Request::new(directory.into()) };
                 restore::restore_stream(&api.client, &request, api.timeout).await
             }
             Self::Ls { json, names: _ } => print_names(&api.names("STREAM.NAMES", "streams").await?, json),

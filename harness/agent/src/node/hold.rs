@@ -158,11 +158,11 @@ mod tests {
     #[test]
     fn a_container_is_held_only_once_it_is_killed() {
         let proc = tempfile::tempdir().unwrap();
-        let folder = proc.path().join("7");
+        let directory = proc.path().join("7");
         let file = proc.path().join("held.json");
-        std::fs::create_dir(&folder).unwrap();
-        std::fs::write(folder.join("stat"), "7 (redis-server) S 1").unwrap();
-        std::fs::write(folder.join("mountinfo"), "22 1 8:1 /kubelet/pods/u/containers/redis/0a /dev/x rw").unwrap();
+        std::fs::create_dir(&directory).unwrap();
+        std::fs::write(directory.join("stat"), "7 (redis-server) S 1").unwrap();
+        std::fs::write(directory.join("mountinfo"), "22 1 8:1 /kubelet/pods/u/containers/redis/0a /dev/x rw").unwrap();
         let container = Container { pod: "u".into(), container: "redis".into() };
         let mut holds = Holds::new(file.clone());
         for _ in 0..2 {

@@ -153,8 +153,8 @@ struct Node {
 impl Node {
     fn new(args: &ServeArgs) -> Result<Self> {
         for file in [&args.socket, &args.held] {
-            let folder = file.parent().unwrap_or(Path::new("/"));
-            std::fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
+            let directory = file.parent().unwrap_or(Path::new("/"));
+            std::fs::create_dir_all(directory).with_context(|| format!("cannot create {}", directory.display()))?;
         }
         Ok(Self {
             proc: args.proc.clone(),

@@ -96,14 +96,15 @@ enum Owner {
 
 /// `None` if the process has exited.
 fn owner(proc: &Path, pid: i32) -> Option<Owner> {
-    let folder = proc.join(pid.to_string());
-    let (name, state) = name_and_state(&std::fs::read_to_string(folder.join("stat")).ok()?)?;
+    let directory = proc.join(pid.to_string());
+    let (name, state) = name_and_state(&std::fs::read_to_string(directory.join("stat")).ok()?)?;
     if is_runtime(&name) {
         return Some(Owner::Runtime);
     }
-    let waits_to_stop = || std::fs::read_to_string(folder.join("status")).is_ok_and(|status| has_pending_stop(&status));
+    let waits_to_stop =
+        || std::fs::read_to_string(directory.join("status")).is_ok_and(|status| has_pending_stop(&status));
     let state = if state == 'D' && waits_to_stop() { 'T' } else { state };
-    let container = container_of(&std::fs::read_to_string(folder.join("mountinfo")).ok()?);
+    let container = container_of(&std::fs::read_to_string(directory.join("mountinfo")).ok()?);
     Some(container.map_or(Owner::Node, |container| Owner::Container(Process { pid, container, state })))
 }
 
@@ -149,9 +150,9 @@ fn container_in(path: &str) -> Option<Container> {
     let (_, rest) = path.split_once("/pods/")?;
     let mut parts = rest.split('/');
     let pod = parts.next()?;
-    let folder = parts.next()?;
+    let directory = parts.next()?;
     let container = parts.next()?;
-    let is_log = folder == "containers" && parts.next().is_some() && parts.next().is_none();
+    let is_log = directory == "containers" && parts.next().is_some() && parts.next().is_none();
     (is_log && !pod.is_empty()).then(|| Container { pod: pod.to_owned(), container: container.to_owned() })
 }
 
@@ -166,7 +167,7 @@ mod tests {
         let expected = Some(Container { pod: "uid-1".into(), container: "redis".into() });
         assert_eq!(of("/var/lib/kubelet/pods/uid-1/containers/redis/0a1b"), expected);
         assert_eq!(of("/docker/volumes/v/_data/lib/kubelet/pods/uid-1/containers/redis/0a1b"), expected);
-        // The kubelet's own mount of the pod folders, a volume, and other folders.
+        // The kubelet's own mount of the pod directories, a volume, and other directories.
         assert_eq!(of("/var/lib/kubelet/pods"), None);
         assert_eq!(of("/var/lib/kubelet/pods/uid-1/volumes/kubernetes.io~empty-dir/data"), None);
         assert_eq!(of("/pods/uid-1/containers/redis"), None);
@@ -177,11 +178,11 @@ mod tests {
     fn a_newcomer_is_found_once_when_it_runs_its_program() {
         let proc = tempfile::tempdir().unwrap();
         let shows = |pid: i32, name: &str, root: &str| {
-            let folder = proc.path().join(pid.to_string());
-            std::fs::create_dir_all(&folder).unwrap();
+            let directory = proc.path().join(pid.to_string());
+            std::fs::create_dir_all(&directory).unwrap();
             let mounts = format!("22 1 8:1 {root} /dev/x rw - ext4 /dev/sda rw");
-            std::fs::write(folder.join("mountinfo"), mounts).unwrap();
-            std::fs::write(folder.join("stat"), format!("{pid} ({name}) S 1")).unwrap();
+            std::fs::write(directory.join("mountinfo"), mounts).unwrap();
+            std::fs::write(directory.join("stat"), format!("{pid} ({name}) S 1")).unwrap();
         };
         let seen = |newcomers: &mut Newcomers| -> Vec<i32> {
             newcomers.scan(proc.path()).iter().map(|process| process.pid).collect()

@@ -1,4 +1,4 @@
-//! The clients of stores, a folder for each protocol.
+//! The clients of stores, a directory for each protocol.
 //!
 //! Each has a client (`agent client PROTOCOL`), and commands that print JSON (`agent store PROTOCOL COMMAND`).
 //! `fill`, `dump`, `wipe` and `probe` are those of the test dataset. Servers and credentials come from the variables

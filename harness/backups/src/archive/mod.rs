@@ -40,7 +40,7 @@ fn packed(files: &Files) -> io::Result<Vec<u8>> {
     archive.into_inner()?.finish()
 }
 
-/// Files without their layers. An archive has become a folder, and a compressed file has lost that extension.
+/// Files without their layers. An archive has become a directory, and a compressed file has lost that extension.
 #[derive(Debug, Default)]
 pub struct Unpacked {
     pub files: Files,
@@ -104,12 +104,12 @@ fn inside(path: &str, bytes: &[u8], room: &mut u64) -> io::Result<Option<Files>>
     Ok(Some([(name.to_owned(), content?)].into()))
 }
 
-fn members(archive: impl Read, folder: &str, room: &mut u64) -> io::Result<Files> {
+fn members(archive: impl Read, directory: &str, room: &mut u64) -> io::Result<Files> {
     let mut files = Files::new();
     for entry in tar::Archive::new(archive).entries()? {
         let entry = entry?;
         if entry.header().entry_type().is_file() {
-            let path = format!("{folder}{}", entry.path()?.to_string_lossy().trim_start_matches("./"));
+            let path = format!("{directory}{}", entry.path()?.to_string_lossy().trim_start_matches("./"));
             files.insert(path, read(entry, room)?);
         }
     }

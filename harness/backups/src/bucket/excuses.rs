@@ -8,7 +8,7 @@ findings! {
             hint: let a contract name an overlay, or values, that set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; \
             on an embedded cluster any value will do:\n    \
             overlays:\n      \
-            with-keys: {path: FOLDER, values: [FILE]}  # `values` only for a chart";
+            with-keys: {path: DIRECTORY, values: [FILE]}  # `values` only for a chart";
     BucketNotTrusted = "bucket-not-trusted"
         => "the job does not trust the certificate of the S3 server that answers for its endpoint\n\
             hint: let its client read SSL_CERT_FILE, or give it an http:// endpoint in the overlay under test";

@@ -25,7 +25,7 @@ const SERVER_PORT: u16 = 9001;
 const READY_WITHIN: Duration = Duration::from_secs(120);
 const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 
-/// The name of the annotation, the volume and the folder that bring the certificate authority into a job.
+/// The name of the annotation, the volume and the directory that bring the certificate authority into a job.
 const AUTHORITY: &str = "gauntlet-bucket-authority";
 
 /// Where OpenSSL and Go, curl, the AWS CLI and Node.js look for further authorities.

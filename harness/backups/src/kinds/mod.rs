@@ -1,4 +1,4 @@
-//! The backup scenario of each kind of store. Their pages are in this folder.
+//! The backup scenario of each kind of store. Their pages are in this directory.
 
 use crate::damaged::detectable;
 use crate::scenario::BackupScenario;

@@ -218,8 +218,8 @@ mod tests {
                  contexts: [{{name: c, context: {{cluster: c, user: u}}}}]\n"
             )
         };
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("config");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("config");
         for (text, why, hint) in [
             (None, "config: it does not exist", "--kubeconfig"),
             (Some(b"\xff\x00\xfe".to_vec()), "config: it is not UTF-8 text", "save it"),

@@ -13,13 +13,13 @@ use std::path::Path;
 /// Writes the last `room` bytes of the log of each of the pod's containers, and returns the bytes written. If a log
 /// cannot be read and has not been saved before, the error is written instead. A log never replaces a longer one:
 /// that of a pod which is going may already be empty, or be its successor's.
-pub async fn keep_logs(access: &Access, pod: &Pod, folder: &Path, redactor: &Redactor, room: usize) -> usize {
+pub async fn keep_logs(access: &Access, pod: &Pod, directory: &Path, redactor: &Redactor, room: usize) -> usize {
     let namespace = pod.namespace().unwrap_or_default();
     let name = pod.name_any();
     let mut taken = 0;
     for container in logs::started(pod) {
         let place = ContainerRef { namespace: &namespace, pod: &name, container: &container };
-        let file = folder.join(file_name(pod, &container));
+        let file = directory.join(file_name(pod, &container));
         let text = match exec::logs(access, place, false, None).await {
             Ok(text) => text,
             Err(_) if file.exists() => continue,
@@ -31,7 +31,7 @@ pub async fn keep_logs(access: &Access, pod: &Pod, folder: &Path, redactor: &Red
             continue;
         }
 
-        let written = std::fs::create_dir_all(folder).and_then(|()| std::fs::write(&file, kept));
+        let written = std::fs::create_dir_all(directory).and_then(|()| std::fs::write(&file, kept));
         match written {
             Ok(()) => taken += kept.len(),
             Err(error) => tracing::warn!(%error, "cannot write {}", file.display()),
@@ -41,10 +41,10 @@ pub async fn keep_logs(access: &Access, pod: &Pod, folder: &Path, redactor: &Red
 }
 
 /// Removes what [`keep_logs`] has saved of a pod that has stayed after all.
-pub fn discard_logs(pod: &Pod, folder: &Path) {
+pub fn discard_logs(pod: &Pod, directory: &Path) {
     for container in logs::started(pod) {
         // Most pods have no such file.
-        let _ = std::fs::remove_file(folder.join(file_name(pod, &container)));
+        let _ = std::fs::remove_file(directory.join(file_name(pod, &container)));
     }
 }
 

@@ -77,9 +77,9 @@ impl<'a> Task<'a> {
     }
 }
 
-/// Collects diagnostics into a folder. Continues past errors and returns what is missing.
-pub async fn collect(scope: Scope<'_>, folder: &Path, bounds: Bounds) -> Collected {
-    let sink = match Sink::new(folder, scope.redactor, bounds) {
+/// Collects diagnostics into a directory. Continues past errors and returns what is missing.
+pub async fn collect(scope: Scope<'_>, directory: &Path, bounds: Bounds) -> Collected {
+    let sink = match Sink::new(directory, scope.redactor, bounds) {
         Ok(sink) => sink,
         Err(problem) => return Collected { missing: vec![problem], bytes: 0 },
     };

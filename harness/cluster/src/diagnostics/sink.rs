@@ -54,7 +54,7 @@ impl Display for Missing {
 
 /// Writes diagnostics files. Safe for concurrent use.
 pub struct Sink<'a> {
-    folder: PathBuf,
+    directory: PathBuf,
     redactor: &'a Redactor,
     file: usize,
     all: usize,
@@ -64,15 +64,15 @@ pub struct Sink<'a> {
 
 impl<'a> Sink<'a> {
     /// # Errors
-    /// The folder cannot be created.
-    pub fn new(folder: &Path, redactor: &'a Redactor, bounds: Bounds) -> Result<Self, Missing> {
-        let made = ["objects", "logs", "stores", "network"].map(|part| std::fs::create_dir_all(folder.join(part)));
+    /// The directory cannot be created.
+    pub fn new(directory: &Path, redactor: &'a Redactor, bounds: Bounds) -> Result<Self, Missing> {
+        let made = ["objects", "logs", "stores", "network"].map(|part| std::fs::create_dir_all(directory.join(part)));
         made.into_iter()
             .collect::<Result<(), _>>()
-            .map_err(|error| Missing::new(format!("cannot create {}", folder.display()), error))?;
+            .map_err(|error| Missing::new(format!("cannot create {}", directory.display()), error))?;
         let left = Mutex::new(bounds.all);
         let missing = Mutex::new(vec![]);
-        Ok(Self { folder: folder.to_owned(), redactor, file: bounds.file, all: bounds.all, left, missing })
+        Ok(Self { directory: directory.to_owned(), redactor, file: bounds.file, all: bounds.all, left, missing })
     }
 
     /// Records an item that could not be collected.
@@ -125,7 +125,7 @@ impl<'a> Sink<'a> {
     }
 
     fn write(&self, name: &str, text: &str) {
-        let file = self.folder.join(name);
+        let file = self.directory.join(name);
         if !text.is_empty()
             && let Err(error) = std::fs::write(&file, text)
         {
@@ -133,19 +133,19 @@ impl<'a> Sink<'a> {
         }
     }
 
-    /// Returns the result and writes the missing items to `missing.txt`. Removes empty folders.
+    /// Returns the result and writes the missing items to `missing.txt`. Removes empty directories.
     pub fn finish(self) -> Collected {
         let bytes = self.all - self.left.into_inner().min(self.all);
         let missing = self.missing.into_inner();
         let redacted = |it: &Missing| Missing::new(self.redactor.text(&it.what), self.redactor.text(&it.why));
         let missing: Vec<Missing> = missing.iter().map(redacted).collect();
         for part in ["objects", "logs", "stores", "network"] {
-            // Fails if the folder is not empty.
-            let _ = std::fs::remove_dir(self.folder.join(part));
+            // Fails if the directory is not empty.
+            let _ = std::fs::remove_dir(self.directory.join(part));
         }
         if !missing.is_empty() {
             let lines: String = missing.iter().map(|it| format!("{it}\n")).collect();
-            let _ = std::fs::write(self.folder.join("missing.txt"), lines);
+            let _ = std::fs::write(self.directory.join("missing.txt"), lines);
         }
         Collected { missing, bytes }
     }
@@ -203,9 +203,9 @@ mod tests {
 
     #[test]
     fn total_size_is_limited_and_omissions_are_reported() {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let redactor = Redactor::default();
-        let sink = Sink::new(folder.path(), &redactor, bounds(4_000, 10_000)).unwrap();
+        let sink = Sink::new(directory.path(), &redactor, bounds(4_000, 10_000)).unwrap();
         for n in 0..5 {
             sink.text(&format!("logs/{n}.log"), &"a line\n".repeat(1_000), Keep::End);
         }
@@ -213,25 +213,28 @@ mod tests {
         sink.objects("objects/a.json", &objects);
         let Collected { missing, bytes } = sink.finish();
         let size = |part: &str| -> u64 {
-            let files = std::fs::read_dir(folder.path().join(part)).into_iter().flatten().flatten();
+            let files = std::fs::read_dir(directory.path().join(part)).into_iter().flatten().flatten();
             files.map(|file| file.metadata().unwrap().len()).sum()
         };
         assert!(size("logs") + size("objects") < 10_100, "{} {}", size("logs"), size("objects"));
         assert_eq!(bytes as u64, size("logs") + size("objects"));
         assert!(missing.iter().any(|it| it.what.contains("bytes of logs/4.log")), "{missing:?}");
         assert!(missing.iter().any(|it| it.what.contains("in objects/a.json")), "{missing:?}");
-        assert!(!folder.path().join("stores").exists(), "nothing is in it");
-        assert_eq!(std::fs::read_to_string(folder.path().join("missing.txt")).unwrap().lines().count(), missing.len());
+        assert!(!directory.path().join("stores").exists(), "nothing is in it");
+        assert_eq!(
+            std::fs::read_to_string(directory.path().join("missing.txt")).unwrap().lines().count(),
+            missing.len()
+        );
     }
 
     #[test]
     fn objects_that_fit_are_a_list_again() {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let redactor = Redactor::default();
-        let sink = Sink::new(folder.path(), &redactor, bounds(200, 1_000)).unwrap();
+        let sink = Sink::new(directory.path(), &redactor, bounds(200, 1_000)).unwrap();
         let objects: Vec<Value> = (0..50).map(|n| json!({"metadata": {"name": format!("object-{n}")}})).collect();
         sink.objects("objects/a.json", &objects);
-        let text = std::fs::read_to_string(folder.path().join("objects/a.json")).unwrap();
+        let text = std::fs::read_to_string(directory.path().join("objects/a.json")).unwrap();
         let read: Vec<Value> = serde_json::from_str(&text).unwrap();
         assert!(!read.is_empty() && read.len() < 50 && read[0] == objects[0], "{text}");
     }

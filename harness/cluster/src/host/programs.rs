@@ -44,7 +44,7 @@ const VALKEY: [Program; 2] =
 /// Programs for a NATS store.
 pub const NATS: [Program; 1] = [Program::new("nats-server", "nats-server")];
 
-/// Programs for a PostgreSQL server. The server binary itself is in a per-version folder.
+/// Programs for a PostgreSQL server. The server binary itself is in a per-version directory.
 pub const POSTGRES: [Program; 1] = [Program::new("pg_ctlcluster", "postgresql")];
 
 /// Programs for Patroni, which manages PostgreSQL servers.
@@ -156,7 +156,7 @@ fn image_programs(image: &str) -> Vec<Program> {
         "patroni" => PATRONI.to_vec(),
         "quay.io/coreos/etcd" | "gcr.io/etcd-development/etcd" | "registry.k8s.io/etcd" => ETCD.to_vec(),
         "edoburu/pgbouncer" => PGBOUNCER.to_vec(),
-        // Containers do not see one that pip has installed in a home folder.
+        // Containers do not see one that pip has installed in a home directory.
         "amazon/aws-cli" | "public.ecr.aws/aws-cli/aws-cli" => vec![Program::new("/usr/bin/aws", "awscli")],
         "rclone/rclone" | "ghcr.io/rclone/rclone" => vec![Program::new("rclone", "rclone")],
         "minio/mc" | "quay.io/minio/mc" => vec![Program::new("mc", "minio-client")],

@@ -34,7 +34,7 @@ pub struct HostCommand<'a> {
     /// The default namespace of the kubeconfig.
     pub namespace: &'a str,
     /// The working directory.
-    pub folder: &'a Path,
+    pub directory: &'a Path,
     /// The absolute path of what the run has deployed.
     pub manifests: PathBuf,
 }
@@ -59,7 +59,7 @@ impl HostCommand<'_> {
         let mut kubeconfig = tempfile::NamedTempFile::new().with_context(doing)?;
         write!(kubeconfig, "{}", proxy.kubeconfig(Some(self.namespace))?).with_context(doing)?;
         let mut command = Command::new(program);
-        command.args(arguments).current_dir(self.folder).envs(ports.variables());
+        command.args(arguments).current_dir(self.directory).envs(ports.variables());
         command.env("KUBECONFIG", kubeconfig.path()).env("NAMESPACE", self.namespace).env("PATH", path()?);
         command.env("MANIFESTS", &self.manifests);
         let ended = async { ended(command, within).await.with_context(|| format!("cannot run {program}")) };
@@ -67,7 +67,7 @@ impl HostCommand<'_> {
     }
 }
 
-/// The caller's `PATH`, and then the folder of the `kubectl` that Gauntlet uses.
+/// The caller's `PATH`, and then the directory of the `kubectl` that Gauntlet uses.
 fn path() -> Result<OsString, Error> {
     let own = std::env::var_os("PATH").unwrap_or_default();
     let of_kubectl = gauntlet_programs::find("kubectl").and_then(|program| program.parent().map(PathBuf::from));

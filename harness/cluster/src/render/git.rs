@@ -24,12 +24,12 @@ pub(super) fn with_git(kustomize: Confined) -> Result<Confined, Error> {
         let linked = allowed.map(|file| std::os::unix::fs::symlink(file, kustomize.home().join(name)));
         linked.transpose().with_context(|| format!("cannot give git {name}"))?;
     }
-    let folder = git.parent().unwrap_or(Path::new("/"));
-    let prefix = folder.parent().unwrap_or(folder);
+    let directory = git.parent().unwrap_or(Path::new("/"));
+    let prefix = directory.parent().unwrap_or(directory);
     Ok(kustomize
         .executing(INSTALLED.map(|path| prefix.join(path)))
         .reading(["/dev/urandom".into()])
-        .with_variable("PATH", format!("{}:/usr/bin:/bin", folder.display()))
+        .with_variable("PATH", format!("{}:/usr/bin:/bin", directory.display()))
         // Remote bases come from servers, and not from repositories of this machine or from helper programs.
         .with_variable("GIT_ALLOW_PROTOCOL", "https:http:ssh")
         .with_variable("GIT_CONFIG_NOSYSTEM", "1")

@@ -21,7 +21,7 @@ pub(super) async fn build(
         Renderer::Kustomize { .. } => ["kustomize", "build", &restrictor],
         _ => ["kubectl", "kustomize", &restrictor],
     };
-    let references = References::from_folder(overlay);
+    let references = References::from_directory(overlay);
     let plain = if references.has_charts() { None } else { Some(run(command, overlay).await?) };
     // Only kustomize knows whether a remote base has charts.
     let output = match plain.filter(|it| !String::from_utf8_lossy(&it.stderr).contains("must specify --enable-helm")) {
@@ -99,7 +99,7 @@ fn unfetched(message: &str) -> Option<(&str, &'static str)> {
     Some((innermost.split([' ', '\n', '`', '\'', '"', '\\']).find(|word| is_address(word))?, why))
 }
 
-/// The file that the load restrictor has refused, and the folder of the kustomization that reads it.
+/// The file that the load restrictor has refused, and the directory of the kustomization that reads it.
 fn outside_file(stderr: &str) -> Option<(&str, &str)> {
     let (file, rest) = stderr.rsplit_once("security; file '")?.1.split_once("' is not in or below '")?;
     Some((file, rest.split_once('\'')?.0))

@@ -37,13 +37,13 @@ impl Mirror {
         self.root().join(original.strip_prefix("/").unwrap_or(original))
     }
 
-    /// Adds a link to the original for all that is not copied in and below a folder. Without a load restrictor,
+    /// Adds a link to the original for all that is not copied in and below a directory. Without a load restrictor,
     /// kustomize then also finds the files whose names only it can tell.
     ///
     /// # Errors
-    /// The folder cannot be read, or a link cannot be created.
-    pub fn link_the_rest(&self, folder: &Path) -> Result<(), Error> {
-        for original in entries(folder)? {
+    /// The directory cannot be read, or a link cannot be created.
+    pub fn link_the_rest(&self, directory: &Path) -> Result<(), Error> {
+        for original in entries(directory)? {
             let copy = self.path(&original);
             match copy.symlink_metadata() {
                 Ok(found) if found.is_dir() => self.link_the_rest(&original)?,
@@ -65,7 +65,7 @@ impl Mirror {
         Ok(())
     }
 
-    /// Copies a file or creates a folder, with the links on the way to it. Returns its resolved path.
+    /// Copies a file or creates a directory, with the links on the way to it. Returns its resolved path.
     fn add(&self, path: &Path) -> Result<PathBuf, Error> {
         let doing = || format!("cannot copy {}", path.display());
         let resolved = resolve(path)?;
@@ -77,7 +77,7 @@ impl Mirror {
         Ok(resolved)
     }
 
-    /// Creates the folders and links that lead to a path.
+    /// Creates the directories and links that lead to a path.
     fn add_way(&self, path: &Path) -> io::Result<()> {
         let mut resolved = PathBuf::new();
         for component in path.components() {

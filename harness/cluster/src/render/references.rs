@@ -37,7 +37,7 @@ const DATA: [&str; 7] =
 /// Paths are absolute, and may lead through links.
 #[derive(Debug, Default)]
 pub struct References {
-    /// The files, and the folders of kustomizations, that exist.
+    /// The files, and the directories of kustomizations, that exist.
     pub(super) paths: BTreeSet<PathBuf>,
     pub(super) charts: Vec<ChartEntry>,
     visited: BTreeSet<PathBuf>,
@@ -50,29 +50,29 @@ pub(super) struct ChartEntry {
     pub version: Option<String>,
     /// The repository from which kustomize would fetch it.
     pub fetched_from: Option<String>,
-    /// The folder that kustomize would unpack it in.
+    /// The directory that kustomize would unpack it in.
     pub home: PathBuf,
-    /// Its folder and its files of values, as far as they exist.
+    /// Its directory and its files of values, as far as they exist.
     pub paths: Vec<PathBuf>,
 }
 
-/// Every existing file and folder that a kustomization and its bases name, with links resolved.
-pub fn local_paths(folder: &Path) -> Vec<PathBuf> {
-    References::from_folder(folder).local_paths()
+/// Every existing file and directory that a kustomization and its bases name, with links resolved.
+pub fn local_paths(directory: &Path) -> Vec<PathBuf> {
+    References::from_directory(directory).local_paths()
 }
 
 impl References {
-    pub fn from_folder(folder: &Path) -> Self {
+    pub fn from_directory(directory: &Path) -> Self {
         let mut references = Self::default();
-        references.visit(folder);
+        references.visit(directory);
         references
     }
 
-    /// Those of a folder, if its kustomization had this content.
-    pub fn from_content(folder: &Path, content: &Value) -> Self {
+    /// Those of a directory, if its kustomization had this content.
+    pub fn from_content(directory: &Path, content: &Value) -> Self {
         let mut references = Self::default();
-        references.paths.extend(kustomization_of(folder).into_iter().chain([folder.to_owned()]));
-        references.add_content(&folder.canonicalize().unwrap_or_else(|_| folder.to_owned()), content);
+        references.paths.extend(kustomization_of(directory).into_iter().chain([directory.to_owned()]));
+        references.add_content(&directory.canonicalize().unwrap_or_else(|_| directory.to_owned()), content);
         references
     }
 
@@ -88,8 +88,8 @@ impl References {
         !self.charts.is_empty()
     }
 
-    fn visit(&mut self, folder: &Path) {
-        let Some(root) = folder.canonicalize().ok().filter(|root| self.visited.insert(root.clone())) else { return };
+    fn visit(&mut self, directory: &Path) {
+        let Some(root) = directory.canonicalize().ok().filter(|root| self.visited.insert(root.clone())) else { return };
         let Some(file) = kustomization_of(&root) else { return };
         let documents = documents_in(&file);
         self.paths.insert(file);
@@ -128,10 +128,10 @@ impl References {
     }
 
     /// The configurations of plugins in a kustomization, as they are written.
-    fn configurations_in(&self, folder: &Path) -> Vec<Value> {
-        let own = kustomization_of(folder).map(|file| documents_in(&file)).unwrap_or_default();
-        let listed = own.iter().flat_map(|own| entries(own, &BASES)).map(|entry| joined(folder, entry));
-        let below = self.paths.iter().filter(|path| path.starts_with(folder)).cloned();
+    fn configurations_in(&self, directory: &Path) -> Vec<Value> {
+        let own = kustomization_of(directory).map(|file| documents_in(&file)).unwrap_or_default();
+        let listed = own.iter().flat_map(|own| entries(own, &BASES)).map(|entry| joined(directory, entry));
+        let below = self.paths.iter().filter(|path| path.starts_with(directory)).cloned();
         listed.chain(below).collect::<BTreeSet<PathBuf>>().iter().flat_map(|file| documents_in(file)).collect()
     }
 
@@ -225,7 +225,7 @@ mod tests {
             std::fs::create_dir_all(root.join(name).parent().unwrap()).unwrap();
             std::fs::write(root.join(name), text).unwrap();
         }
-        let references = References::from_folder(&root.join("live"));
+        let references = References::from_directory(&root.join("live"));
         assert!(references.has_charts());
         let paths = local_paths(&root.join("live"));
         assert_eq!(files.map(|(name, _)| paths.contains(&root.join(name))), [true, true, true, true, false]);

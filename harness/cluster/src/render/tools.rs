@@ -18,7 +18,7 @@ pub enum Tool {
 }
 
 impl Tool {
-    /// The tool that a file, or a folder by its own entries, is written for. `None` for a kustomization or a chart.
+    /// The tool that a file, or a directory by its own entries, is written for. `None` for a kustomization or a chart.
     pub fn of(path: &Path) -> Option<Self> {
         if is_kustomization(path) || path.join(chart::CHART).is_file() {
             return None;
@@ -71,7 +71,7 @@ impl Tool {
     }
 }
 
-/// The path itself, and then the entries of a folder that are not hidden.
+/// The path itself, and then the entries of a directory that are not hidden.
 fn entries(path: &Path) -> Vec<PathBuf> {
     let listed = gauntlet_confinement::entries(path).into_iter().flatten();
     let mut entries: Vec<PathBuf> = listed.filter(|it| !name(it).starts_with('.')).chain([path.to_owned()]).collect();
@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_tool_is_known_by_the_files_of_its_folder() {
+    fn a_tool_is_known_by_the_files_of_its_directory() {
         for (files, expected) in [
             (&["helmfile.yaml.gotmpl", "values.yaml"][..], Some(Tool::Helmfile)),
             (&["skaffold.yml"], Some(Tool::Skaffold)),
@@ -107,9 +107,9 @@ mod tests {
             (&["dashboard.jsonnet", "web.yaml"], None),
             (&["skaffold-account.yaml"], None),
         ] {
-            let folder = gauntlet_confinement::grants::Scratch::new().unwrap();
-            files.iter().for_each(|name| std::fs::write(folder.path().join(name), "").unwrap());
-            assert_eq!(Tool::of(folder.path()), expected, "{files:?}");
+            let directory = gauntlet_confinement::grants::Scratch::new().unwrap();
+            files.iter().for_each(|name| std::fs::write(directory.path().join(name), "").unwrap());
+            assert_eq!(Tool::of(directory.path()), expected, "{files:?}");
         }
     }
 }

@@ -81,7 +81,7 @@ macro_rules! check_inputs {
 /// A check input with the history files that it refers to: one line of a scenario's `check-inputs.jsonl.gz`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct SavedInput {
-    /// Names of files in the scenario's folder, by client.
+    /// Names of files in the scenario's directory, by client.
     pub histories: BTreeMap<String, String>,
     /// An object whose one key is the kind of the input.
     pub input: Value,

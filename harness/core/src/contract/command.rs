@@ -1,5 +1,5 @@
 //! The `kubectl` commands that a contract may have. Subcommands and options are allowed by name, so that a command
-//! cannot choose a cluster or credentials, start a program, or use a file outside of the contract's folder.
+//! cannot choose a cluster or credentials, start a program, or use a file outside of the contract's directory.
 
 use std::path::{Component, Path};
 
@@ -28,7 +28,7 @@ const VALUED: &str = "cluster-ip clusterrole container cpu cpu-percent current-r
                       selector serviceaccount since skip-wait-for-delete-timeout sort-by subresource tail target-port \
                       timeout to-revision type types verb";
 
-/// Options whose value is a file or a folder.
+/// Options whose value is a file or a directory.
 const FILES: &str = "cert filename from-env-file from-file key patch-file";
 
 /// Options that choose a cluster or a user.
@@ -141,7 +141,7 @@ impl Command {
             !file.contains([':', '"']) && parts.all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
         };
         let outside = self.files().find(|file| !is_below(file));
-        outside.map_or(Ok(()), |file| Err(format!("`{file}` is not in or below the folder of the contract")))
+        outside.map_or(Ok(()), |file| Err(format!("`{file}` is not in or below the directory of the contract")))
     }
 
     fn verb(&self) -> &str {
@@ -152,7 +152,7 @@ impl Command {
         self.options.iter().filter(move |(name, _)| name == option).map(|(_, value)| value.as_str())
     }
 
-    /// The files and folders that it reads, relative to the folder in which it runs.
+    /// The files and directories that it reads, relative to the directory in which it runs.
     fn files(&self) -> impl Iterator<Item = &str> {
         let values = self.options.iter().filter(|(name, _)| has(FILES, name));
         // A value may be a list, and a file for a ConfigMap may follow its key.
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_cannot_choose_a_cluster_start_a_program_or_leave_its_folder() {
+    fn a_command_cannot_choose_a_cluster_start_a_program_or_leave_its_directory() {
         for (text, why) in [
             ("kubectl --context production delete configmap cache", "`--context` chooses a cluster"),
             ("kubectl get pods --kubeconfig=other", "`--kubeconfig` chooses"),

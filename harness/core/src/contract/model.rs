@@ -23,7 +23,7 @@ use std::sync::Arc;
 #[schemars(deny_unknown_fields)]
 pub struct Contract {
     /// The system's name in reports. For a bundled system it is also the name that `gauntlet run` takes.
-    /// Defaults to the name of the contract's folder.
+    /// Defaults to the name of the contract's directory.
     #[serde(default = "unnamed")]
     pub name: Located<String>,
     /// A longer name, for readers of the file. Defaults to `name`.
@@ -154,7 +154,7 @@ pub enum ManifestName {
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Overlay {
-    /// A kustomization, a Helm chart, or a folder or file of manifests, relative to the contract.
+    /// A kustomization, a Helm chart, or a directory or file of manifests, relative to the contract.
     pub path: Located<String>,
     /// For a chart: values files, relative to the contract. Later ones take precedence.
     #[serde(default)]
@@ -162,7 +162,7 @@ pub struct Overlay {
     /// The namespace of objects without one, and of a chart's release. Defaults to `default`.
     #[serde(default)]
     pub namespace: Option<Ref>,
-    /// For a kustomization: whether it may read files outside of its folder.
+    /// For a kustomization: whether it may read files outside of its directory.
     #[serde(default)]
     pub load_restrictor: LoadRestrictor,
     /// The pre-rendered manifests, for machines without kustomize or Helm; relative to the contract.
@@ -189,7 +189,7 @@ pub struct Overlay {
     Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize, serde::Serialize, schemars::JsonSchema,
 )]
 pub enum LoadRestrictor {
-    /// Files in or below its own folder, as with `kubectl apply -k`.
+    /// Files in or below its own directory, as with `kubectl apply -k`.
     #[default]
     #[serde(rename = "LoadRestrictionsRootOnly")]
     RootOnly,

@@ -88,11 +88,11 @@ pub struct KubernetesEvent {
     pub count: u32,
 }
 
-/// One file of diagnostics in the run's folder.
+/// One file of diagnostics in the run's directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct DiagnosticsFile {
-    /// Relative to the run's folder.
+    /// Relative to the run's directory.
     pub path: String,
     pub bytes: u64,
     /// The excerpt embedded in reports: the end of a log, the beginning of any other file.

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Settings {
     pub policy: Policy,
-    /// Files from `docker save`, and OCI layouts as folders or files. They come before every other source.
+    /// Files from `docker save`, and OCI layouts as directories or files. They come before every other source.
     pub archives: Vec<PathBuf>,
     /// Whether the local Docker and Podman are asked.
     pub asks_engines: bool,

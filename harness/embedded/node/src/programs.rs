@@ -20,5 +20,5 @@ pub fn search_path() -> Vec<PathBuf> {
 pub(crate) fn is_installed(program: &str) -> bool {
     ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin"]
         .iter()
-        .any(|folder| PathBuf::from(folder).join(program).is_file())
+        .any(|directory| PathBuf::from(directory).join(program).is_file())
 }

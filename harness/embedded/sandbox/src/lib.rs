@@ -141,9 +141,9 @@ mod tests {
     #[test]
     fn a_program_reads_writes_and_executes_only_what_it_is_given() {
         let place = tempfile::tempdir().unwrap();
-        for folder in ["input", "output", "private"] {
-            fs::create_dir(place.path().join(folder)).unwrap();
-            fs::copy("/bin/true", place.path().join(folder).join("true")).unwrap();
+        for directory in ["input", "output", "private"] {
+            fs::create_dir(place.path().join(directory)).unwrap();
+            fs::copy("/bin/true", place.path().join(directory).join("true")).unwrap();
         }
         std::os::unix::fs::symlink("../private/true", place.path().join("input/link")).unwrap();
         let readable = vec![place.path().join("input")];

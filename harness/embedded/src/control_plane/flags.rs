@@ -1,4 +1,4 @@
-//! The command lines of the control plane. Its programs run in one folder, with the files of [`super::pki`].
+//! The command lines of the control plane. Its programs run in one directory, with the files of [`super::pki`].
 //!
 //! Feature gates, admission plugins and timings are upstream's defaults. The rest follows kubeadm.
 
@@ -9,7 +9,7 @@ use embedded_network::address::SERVICE_CIDR;
 use super::pki::API_CLIENT;
 use crate::audit_log::{FILE, POLICY_FILE};
 
-/// A Unix socket in the folder, which no pod can reach. etcd wants its name in the form of a host and a port.
+/// A Unix socket in the directory, which no pod can reach. etcd wants its name in the form of a host and a port.
 pub(super) const ETCD_SOCKET: &str = "etcd:0";
 
 fn flags(text: &str) -> Vec<String> {

@@ -1,7 +1,7 @@
 //! An API server with its etcd and nothing else, which says whether Kubernetes accepts objects. It needs no root and no
 //! namespaces, and listens on loopback for one administrator. A sandbox keeps it from other files and ports.
 //!
-//! This program, started again, owns both processes and their temporary folder, and removes them when its standard
+//! This program, started again, owns both processes and their temporary directory, and removes them when its standard
 //! input ends. So nothing stays if the launcher is killed.
 
 use std::net::{Ipv4Addr, SocketAddr};
@@ -75,20 +75,21 @@ fn answer(kubeconfig: Result<PathBuf>) -> ExitCode {
 }
 
 async fn serve(etcd: &Path, api_server: &Path) -> Result<()> {
-    let folder =
+    let directory =
         tempfile::Builder::new().prefix("gauntlet-api-").permissions(PermissionsExt::from_mode(0o700)).tempdir();
-    let folder = folder.doing(|| "create a temporary folder")?;
+    let directory = directory.doing(|| "create a temporary directory")?;
     let (_reserved, at) = reserve_port().doing(|| "find a free port")?;
-    let pki = Pki::generate(folder.path(), &[at.ip().to_string()])?;
+    let pki = Pki::generate(directory.path(), &[at.ip().to_string()])?;
     let kubeconfig = pki.kubeconfig("lone", &format!("https://{at}"), "kubernetes-admin", Some(ADMINISTRATORS))?;
-    let path = folder.path().join("kubeconfig");
+    let path = directory.path().join("kubeconfig");
     write_whole(&path, 0o600, &kubeconfig.to_string())?;
     let (deaths, mut died) = mpsc::unbounded_channel();
-    let place = Place { folder: folder.path().to_owned(), isolation: Isolation::Sandbox { port: at.port() }, deaths };
+    let place =
+        Place { directory: directory.path().to_owned(), isolation: Isolation::Sandbox { port: at.port() }, deaths };
     let etcd = Program::new("etcd", etcd, flags::etcd(), &place);
     let api_server = Program::new("kube-apiserver", api_server, flags::lone_api_server(at), &place);
     let run = async {
-        start_api(&etcd, &api_server, folder.path(), &client(kubeconfig).await?).await?;
+        start_api(&etcd, &api_server, directory.path(), &client(kubeconfig).await?).await?;
         answer(Ok(path));
         std::future::pending().await
     };

@@ -56,24 +56,27 @@ pub(crate) struct ControlPlane {
     api_server: Program,
     controller_manager: Program,
     scheduler: Program,
-    folder: PathBuf,
+    directory: PathBuf,
 }
 
 impl ControlPlane {
     /// Prepares it for the API server at the URL `server`. The receiver gets the error of a program
     /// that ends by itself.
     pub async fn new(config: &Config, network: NetNs, server: &str) -> Result<(Self, mpsc::UnboundedReceiver<Error>)> {
-        let folder = config.paths().control_plane();
+        let directory = config.paths().control_plane();
         let programs = &config.kubernetes;
-        std::fs::DirBuilder::new().mode(0o711).create(&folder).doing(|| format!("create {}", folder.display()))?;
+        std::fs::DirBuilder::new()
+            .mode(0o711)
+            .create(&directory)
+            .doing(|| format!("create {}", directory.display()))?;
         let addresses = [KUBERNETES_SERVICE, CONTROL_PLANE].map(|address| address.to_string());
-        let pki = Pki::generate(&folder, &[&API_NAMES.map(str::to_owned)[..], &addresses].concat())?;
+        let pki = Pki::generate(&directory, &[&API_NAMES.map(str::to_owned)[..], &addresses].concat())?;
         for program in ["kube-controller-manager", "kube-scheduler"] {
             pki.write_kubeconfig(program, &format!("https://{API}"))?;
         }
-        write_whole(&folder.join(POLICY_FILE), 0o600, POLICY)?;
+        write_whole(&directory.join(POLICY_FILE), 0o600, POLICY)?;
         let (deaths, died) = mpsc::unbounded_channel();
-        let place = Place { folder: folder.clone(), isolation: Isolation::Namespaces(network), deaths };
+        let place = Place { directory: directory.clone(), isolation: Isolation::Namespaces(network), deaths };
         let program = |name, path, flags| Program::new(name, path, flags, &place);
         let controllers = flags::controller_manager(config.node_grace_seconds);
         let control_plane = Self {
@@ -83,23 +86,23 @@ impl ControlPlane {
             controller_manager: program("kube-controller-manager", &programs.controller_manager, controllers),
             scheduler: program("kube-scheduler", &programs.scheduler, flags::scheduler()),
             pki,
-            folder,
+            directory,
         };
         Ok((control_plane, died))
     }
 
     /// Starts the programs that do not run, and returns once the API server is ready. The caller sets the deadline.
     pub async fn start(&self) -> Result<()> {
-        start_api(&self.etcd, &self.api_server, &self.folder, &self.client).await?;
+        start_api(&self.etcd, &self.api_server, &self.directory, &self.client).await?;
         // Started earlier, they would pause for a second or more after their first failed request.
         self.controller_manager.start().await?;
         self.scheduler.start().await
     }
 }
 
-async fn start_api(etcd: &Program, api_server: &Program, folder: &Path, client: &Client) -> Result<()> {
+async fn start_api(etcd: &Program, api_server: &Program, directory: &Path, client: &Client) -> Result<()> {
     etcd.start().await?;
-    while !folder.join(flags::ETCD_SOCKET).exists() {
+    while !directory.join(flags::ETCD_SOCKET).exists() {
         tokio::time::sleep(CHECK_INTERVAL / 5).await;
     }
     api_server.start().await?;

@@ -1,4 +1,4 @@
-//! The certificates and keys of one control plane, as files in its folder.
+//! The certificates and keys of one control plane, as files in its directory.
 //!
 //! There are two authorities. The cluster's signs servers and users, and whatever is approved through the API. The
 //! other signs only the API server's identity towards nodes and aggregated APIs, so that no user can get that identity.
@@ -27,16 +27,19 @@ pub(crate) const ADMINISTRATORS: &str = "system:masters";
 type Authority = CertifiedIssuer<'static, KeyPair>;
 
 pub(crate) struct Pki {
-    folder: PathBuf,
+    directory: PathBuf,
     cluster: Authority,
     internal: Authority,
 }
 
 impl Pki {
     /// Generates what the API server needs, which is reached under these `names` and addresses.
-    pub fn generate(folder: &Path, names: &[String]) -> Result<Self> {
-        let pki =
-            Self { folder: folder.to_owned(), cluster: authority("kubernetes")?, internal: authority("internal")? };
+    pub fn generate(directory: &Path, names: &[String]) -> Result<Self> {
+        let pki = Self {
+            directory: directory.to_owned(),
+            cluster: authority("kubernetes")?,
+            internal: authority("internal")?,
+        };
         let (server, server_key) = sign(&pki.cluster, "kube-apiserver", None, names)?;
         let (client, client_key) = sign(&pki.internal, API_CLIENT, None, &[])?;
         let accounts = KeyPair::generate().doing(|| "create the key of service accounts")?;
@@ -94,7 +97,7 @@ impl Pki {
     }
 
     fn write(&self, name: &str, text: &str) -> Result<()> {
-        write_whole(&self.folder.join(name), 0o600, text)
+        write_whole(&self.directory.join(name), 0o600, text)
     }
 }
 

@@ -21,7 +21,7 @@ use crate::state::{how_ended, last_words};
 /// Where the programs run.
 #[derive(Clone)]
 pub(super) struct Place {
-    pub folder: PathBuf,
+    pub directory: PathBuf,
     pub isolation: Isolation,
     /// Takes the error of each program that ends by itself.
     pub deaths: mpsc::UnboundedSender<Error>,
@@ -32,7 +32,7 @@ pub(super) struct Place {
 pub(super) enum Isolation {
     /// A [`Root`] of their own, and the cluster's network.
     Namespaces(NetNs),
-    /// Without privileges: they can use only their folder, and connect only to the API server's port.
+    /// Without privileges: they can use only their directory, and connect only to the API server's port.
     Sandbox { port: u16 },
 }
 
@@ -57,7 +57,7 @@ impl Program {
             return Ok(());
         }
         let name = self.name;
-        let log = self.place.folder.join(format!("{}.log", self.name));
+        let log = self.place.directory.join(format!("{}.log", self.name));
         let spawned = File::options().create(true).append(true).open(&log).and_then(|log| self.command(log)?.spawn());
         let mut child = spawned.doing(|| format!("start {name} from {}", self.path.display()))?;
         let stop = CancellationToken::new();
@@ -94,7 +94,7 @@ impl Program {
         };
         // No proxy and no setting of the user applies.
         command.env_clear().envs(ETCD_VARIABLES);
-        command.arg0(self.name).args(&self.flags).current_dir(&self.place.folder).kill_on_drop(true);
+        command.arg0(self.name).args(&self.flags).current_dir(&self.place.directory).kill_on_drop(true);
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         // SAFETY: between fork and exec it makes one system call, and neither allocates nor locks.
         unsafe { command.pre_exec(|| Ok(nix::sys::prctl::set_pdeathsig(Signal::SIGKILL)?)) };
@@ -103,7 +103,7 @@ impl Program {
 
     #[allow(unsafe_code)]
     fn in_namespaces(&self, network: NetNs) -> std::io::Result<Command> {
-        let root = Root::new(&self.place.folder, self.name, &self.path)?;
+        let root = Root::new(&self.place.directory, self.name, &self.path)?;
         let mut command = Command::new(&root.program);
         let enter = move || {
             setns(network.file(), CloneFlags::CLONE_NEWNET)?;
@@ -117,7 +117,7 @@ impl Program {
     fn in_sandbox(&self, port: u16) -> std::io::Result<Command> {
         let sandbox = Sandbox {
             executable: vec![self.path.clone()],
-            writable: vec![self.place.folder.clone()],
+            writable: vec![self.place.directory.clone()],
             network: Network::Port(port),
             ..Sandbox::default()
         };

@@ -1,8 +1,8 @@
 //! The root directory of a program of the control plane, in a mount namespace of its own.
 //!
 //! These programs act on paths that the deployment has written: the controller manager removes the directory of a
-//! released `hostPath` PersistentVolume. So they see only the control plane's folder, and read-only their own program
-//! and the machine's libraries.
+//! released `hostPath` PersistentVolume. So they see only the control plane's directory, and read-only their own
+//! program and the machine's libraries.
 
 use std::fs::{self, File};
 use std::io;
@@ -14,8 +14,8 @@ use nix::sched::{CloneFlags, unshare};
 use nix::sys::statvfs::statvfs;
 use nix::unistd::{chdir, pivot_root};
 
-/// Where the control plane's folder is, which is the working directory.
-const FOLDER: &str = "/control-plane";
+/// Where the control plane's directory is, which is the working directory.
+const DIRECTORY: &str = "/control-plane";
 
 pub(super) struct Root {
     directory: PathBuf,
@@ -32,19 +32,19 @@ struct Bind {
 }
 
 impl Root {
-    /// Creates the mount points in the control plane's folder. Its programs share them.
-    pub fn new(folder: &Path, name: &str, source: &Path) -> io::Result<Self> {
-        let directory = folder.join("root");
+    /// Creates the mount points in the control plane's directory. Its programs share them.
+    pub fn new(directory: &Path, name: &str, source: &Path) -> io::Result<Self> {
+        let root = directory.join("root");
         let program = format!("/bin/{name}");
         let libraries = LIBRARIES.into_iter().map(|path| (Path::new(path), path)).filter(|(path, _)| path.exists());
         let mut binds = Vec::new();
-        for (source, inside) in [(folder, FOLDER), (source, &program)].into_iter().chain(libraries) {
-            let target = directory.join(inside.trim_start_matches('/'));
+        for (source, inside) in [(directory, DIRECTORY), (source, &program)].into_iter().chain(libraries) {
+            let target = root.join(inside.trim_start_matches('/'));
             create_like(source, &target)?;
-            let read_only = (inside != FOLDER).then(|| read_only_flags(source)).transpose()?;
+            let read_only = (inside != DIRECTORY).then(|| read_only_flags(source)).transpose()?;
             binds.push(Bind { source: source.to_owned(), target, read_only });
         }
-        Ok(Self { directory, binds, program })
+        Ok(Self { directory: root, binds, program })
     }
 
     /// Makes it the root of this process, and drops all other mounts. It only makes system calls.
@@ -63,7 +63,7 @@ impl Root {
         chdir(&self.directory)?;
         pivot_root(".", ".")?;
         umount2(".", MntFlags::MNT_DETACH)?;
-        chdir(FOLDER)
+        chdir(DIRECTORY)
     }
 }
 

@@ -163,15 +163,15 @@ impl DeploymentContext {
         self.current_workloads().iter().filter(|workload| !workload.may_run_on).cloned().collect()
     }
 
-    /// The folder of the contract, to which paths in it and in commands of the document are relative.
-    pub fn contract_folder(&self) -> &Path {
-        &self.release.system.folder
+    /// The directory of the contract, to which paths in it and in commands of the document are relative.
+    pub fn contract_directory(&self) -> &Path {
+        &self.release.system.directory
     }
 
     /// The file or directory of the overlay, or of the mutant that is deployed in its place.
     pub fn manifests_path(&self) -> PathBuf {
         let system = &self.release.system;
-        system.mutant.clone().unwrap_or_else(|| system.folder.join(&self.deployment().overlay.path.value))
+        system.mutant.clone().unwrap_or_else(|| system.directory.join(&self.deployment().overlay.path.value))
     }
 
     /// Ports of the deployment on which stand-ins answer and the real programs may not: nothing is judged of them.

@@ -52,7 +52,7 @@ impl ScenarioContext {
     /// An API request fails.
     pub async fn prepare_release(&self, release: &Release) -> Result<(), Error> {
         let system = &release.system;
-        prerequisites::complete(self.access(), &self.run, system.known_deployment()?, &system.folder).await?;
+        prerequisites::complete(self.access(), &self.run, system.known_deployment()?, &system.directory).await?;
         let namespaces = diagnostics::namespaces(system);
         learn_secrets(self.access(), &self.redactor, &namespaces).await.map_err(Error::harness)
     }

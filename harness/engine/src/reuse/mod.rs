@@ -71,8 +71,8 @@ impl Reuse {
         if options.keep != Keep::Reuse {
             return None;
         }
-        let folder = std::env::current_dir().unwrap_or_default();
-        let deployment = format!("{folder:?} {} {}", options.system.contract.name.value, options.system.overlay);
+        let directory = std::env::current_dir().unwrap_or_default();
+        let deployment = format!("{directory:?} {} {}", options.system.contract.name.value, options.system.overlay);
         let file = RecordFile::lock(&options.state_dir, &deployment)
             .inspect_err(|error| remark(emitter, ClusterNotReused { why: error.message.clone() }));
         Some(Self { file: file.ok()?, emitter: emitter.clone(), record: Mutex::default() })
@@ -209,7 +209,8 @@ async fn contents(provider: &dyn Provider, release: &Release, wanted: &ClusterSp
     let deployment = system.known_deployment()?;
     let claims = Vec::from_iter(release.objects.iter().filter_map(|it| it.pointer("/spec/volumeClaimTemplates")));
     let mut fixed = provider.fixed_settings(wanted).await?;
-    fixed.push(("a namespace or another prerequisite", json!(prerequisites::described(deployment, &system.folder)?)));
+    fixed
+        .push(("a namespace or another prerequisite", json!(prerequisites::described(deployment, &system.directory)?)));
     fixed.push(("a claim of a StatefulSet", json!(claims)));
     fixed.push(("a hook of a chart", json!(system.later_hooks())));
     let version = |supply: &Supply| match supply {

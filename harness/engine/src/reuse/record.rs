@@ -40,10 +40,10 @@ impl RecordFile {
     /// # Errors
     /// Another run holds the lock, or the file cannot be created.
     pub fn lock(state_dir: &Path, deployment: &str) -> Result<Self, Error> {
-        let folder = state_dir.join("reused");
-        let path = folder.join(hash_bytes(deployment.as_bytes()));
+        let directory = state_dir.join("reused");
+        let path = directory.join(hash_bytes(deployment.as_bytes()));
         let doing = || format!("cannot lock {}", path.display());
-        std::fs::create_dir_all(&folder).with_context(doing)?;
+        std::fs::create_dir_all(&directory).with_context(doing)?;
         // Weak passwords could be guessed from the digests of Secrets.
         let lock = File::options().append(true).create(true).mode(0o600).open(&path).with_context(doing)?;
         match lock.try_lock() {

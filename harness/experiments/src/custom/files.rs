@@ -9,21 +9,21 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// The directory of tests, beside the manifests or the contract.
-pub const FOLDER: &str = "gauntlet-tests";
+pub const DIRECTORY: &str = "gauntlet-tests";
 
 /// The name of a scenario is part of the names of pods.
 const LONGEST_NAME: usize = 40;
 
-/// The files in the [`FOLDER`] of each of these directories.
+/// The files in the [`DIRECTORY`] of each of these directories.
 ///
 /// # Errors
 /// One cannot be read, or has a mistake that shows without the deployment.
 pub fn find(beside: &[PathBuf]) -> Result<Vec<&'static Test>, Error> {
     let mut tests = Vec::new();
     let is_yaml = |path: &PathBuf| path.extension().is_some_and(|extension| extension == "yaml" || extension == "yml");
-    for folder in beside.iter().map(|folder| folder.join(FOLDER)).filter(|folder| folder.is_dir()) {
-        let hint = format!("each YAML file in {} is a test: keep other files in a subdirectory", folder.display());
-        for path in gauntlet_confinement::entries(&folder)?.into_iter().filter(is_yaml) {
+    for directory in beside.iter().map(|directory| directory.join(DIRECTORY)).filter(|directory| directory.is_dir()) {
+        let hint = format!("each YAML file in {} is a test: keep other files in a subdirectory", directory.display());
+        for path in gauntlet_confinement::entries(&directory)?.into_iter().filter(is_yaml) {
             let is_manifest = || render::read(&path).is_ok_and(|read| !read.objects.is_empty());
             tests.push(read(&path).map_err(|error| if is_manifest() { error.hint(&hint) } else { error })?);
         }
@@ -57,12 +57,12 @@ fn unusable(problem: &Problem) -> Error {
 
 /// The experiment with the objects of each `file` as a `resource`. A step that has both is refused later.
 fn with_objects(mut entry: Schedule) -> Result<Schedule, Error> {
-    let folder = Path::new(&entry.file).parent().unwrap_or(Path::new(""));
+    let directory = Path::new(&entry.file).parent().unwrap_or(Path::new(""));
     for action in entry.steps.iter_mut().flat_map(|step| &mut step.meanwhile) {
         let place = action.problem(&entry.file, "");
         let Some((resource, file)) = action.value.source_mut() else { continue };
         let Some(name) = file.take_if(|_| resource.is_null()) else { continue };
-        let path = folder.join(&name);
+        let path = directory.join(&name);
         let text = gauntlet_confinement::text_of(&path);
         let text = text.map_err(|error| unusable(&Problem { message: error.message, ..place }))?;
         let objects = gauntlet_core::yaml::parse_all(&path.display().to_string(), &text);

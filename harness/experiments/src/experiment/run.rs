@@ -237,12 +237,12 @@ fn drained_node(step: &Step) -> Option<String> {
     <[String; 1]>::try_from(nodes::named_in(step)).ok().filter(|_| is_drain).map(|[node]| node)
 }
 
-/// Writes an experiment into the scenario's folder, for a replay.
+/// Writes an experiment into the scenario's directory, for a replay.
 ///
 /// # Errors
 /// The file cannot be written.
 pub fn save(ctx: &ScenarioContext, replay: &Schedule) -> Result<(), Error> {
-    let path = ctx.folder.join(format!("schedule-{}.yaml", ctx.slug()));
+    let path = ctx.directory.join(format!("schedule-{}.yaml", ctx.slug()));
     std::fs::write(&path, schedule::print(replay, &ctx.redactor))
         .with_context(|| format!("cannot write {}", path.display()))
 }

@@ -31,7 +31,7 @@ pub async fn provisioned(ctx: &ScenarioContext, workload: &WorkloadRef) -> Resul
     let mut volumes = BTreeMap::new();
     for name in claims {
         let claim = api.get(&name).await.with_context(|| format!("cannot read the claim {name}"))?;
-        // The name that provisioners give; a volume of the manifests is a folder of its node.
+        // The name that provisioners give; a volume of the manifests is a directory of its node.
         let provisioned = format!("pvc-{}", claim.metadata.uid.unwrap_or_default());
         volumes.extend(
             claim.spec.and_then(|spec| spec.volume_name).filter(|it| *it == provisioned).map(|volume| (name, volume)),

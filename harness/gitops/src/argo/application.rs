@@ -66,31 +66,31 @@ fn resolved(own: Environment<'_>, context: &Context<'_>, resolution: &mut Resolu
         let location = Location::Remote { repository, name: name.to_owned(), version: revision.map(str::to_owned) };
         return helm::source(location, own, context, resolution);
     }
-    let folder = inside(Path::new(""), &text(&own.source["path"]))?;
+    let directory = inside(Path::new(""), &text(&own.source["path"]))?;
     resolution.use_checkout(&url, revision.unwrap_or_default(), context).map_err(|why| {
         NotRead::Unavailable(why.error().clone().doing(format!("cannot read the path {}", text(&own.source["path"]))))
     })?;
-    let folder = resolution.folder(context.checkout, folder)?;
-    let source = &overridden(&folder, own, context, resolution)?;
+    let directory = resolution.directory(context.checkout, directory)?;
+    let source = &overridden(&directory, own, context, resolution)?;
     let own = Environment { source, ..own };
-    match source_type(&folder, source, context)? {
-        "helm" => helm::source(Location::Local(folder), own, context, resolution),
-        "kustomize" => Ok(kustomize::source(folder, own, context, resolution)?),
-        "plugin" => Ok(Source::Plugin { folder, application: own.application.name().to_owned() }),
-        _ => Ok(directory::source(folder, &source["directory"], context.checkout)?),
+    match source_type(&directory, source, context)? {
+        "helm" => helm::source(Location::Local(directory), own, context, resolution),
+        "kustomize" => Ok(kustomize::source(directory, own, context, resolution)?),
+        "plugin" => Ok(Source::Plugin { directory, application: own.application.name().to_owned() }),
+        _ => Ok(directory::source(directory, &source["directory"], context.checkout)?),
     }
 }
 
-/// The source with the options of its folder's `.argocd-source` files.
+/// The source with the options of its directory's `.argocd-source` files.
 fn overridden(
-    folder: &Path,
+    directory: &Path,
     own: Environment<'_>,
     context: &Context<'_>,
     resolution: &mut Resolution,
 ) -> Result<Value, Error> {
     let mut source = own.source.clone();
     for name in [".argocd-source.yaml".to_owned(), format!(".argocd-source-{}.yaml", own.application.name())] {
-        let file = inside(folder, &name)?;
+        let file = inside(directory, &name)?;
         if context.checkout.exists(&file) {
             let options = context.checkout.mapping(&file)?;
             SOURCE.misfits("", &options).iter().for_each(|key| resolution.not_understood(&format!("{key} of {name}")));
@@ -101,7 +101,7 @@ fn overridden(
 }
 
 /// The type whose options are set, or else the one that the files show.
-fn source_type(folder: &Path, source: &Value, context: &Context<'_>) -> Result<&'static str, Error> {
+fn source_type(directory: &Path, source: &Value, context: &Context<'_>) -> Result<&'static str, Error> {
     let is_set = |value: &Value| ![json!(null), json!(false), json!(""), json!([]), json!({})].contains(value);
     let has_options = |key: &&str| entries(&source[key]).any(|(_, value)| is_set(value));
     let plugin = source["plugin"].is_object().then_some("plugin");
@@ -110,8 +110,8 @@ fn source_type(folder: &Path, source: &Value, context: &Context<'_>) -> Result<&
         [one, other, ..] => {
             Err(Error::input(format!("its source has both `{one}` and `{other}`")).hint("remove one of them"))
         }
-        [] if context.checkout.kustomization(folder).is_some() => Ok("kustomize"),
-        [] if context.checkout.exists(&folder.join("Chart.yaml")) => Ok("helm"),
+        [] if context.checkout.kustomization(directory).is_some() => Ok("kustomize"),
+        [] if context.checkout.exists(&directory.join("Chart.yaml")) => Ok("helm"),
         [] => Ok("directory"),
     }
 }

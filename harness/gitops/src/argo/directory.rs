@@ -1,4 +1,4 @@
-//! The files that Argo CD reads in a folder of plain manifests.
+//! The files that Argo CD reads in a directory of plain manifests.
 
 use crate::checkout::{Checkout, has_extension};
 use crate::resolution::Source;
@@ -17,7 +17,7 @@ const SKIP: &str = "+argocd:skip-file-rendering";
 /// How many patterns the braces of one option may stand for.
 const ALTERNATIVES: usize = 1000;
 
-pub fn source(folder: PathBuf, options: &Value, checkout: &dyn Checkout) -> Result<Source, Error> {
+pub fn source(directory: PathBuf, options: &Value, checkout: &dyn Checkout) -> Result<Source, Error> {
     let include = patterns(stated(&options["include"]).unwrap_or("*"))?;
     let exclude = patterns(stated(&options["exclude"]).unwrap_or_default())?;
     let is_read = |file: &Path| {
@@ -28,7 +28,8 @@ pub fn source(folder: PathBuf, options: &Value, checkout: &dyn Checkout) -> Resu
             && !exclude.iter().any(matches)
     };
     let mut files = Vec::new();
-    for file in checkout.files(&folder)?.into_iter().filter(|file| file.strip_prefix(&folder).is_ok_and(is_read)) {
+    for file in checkout.files(&directory)?.into_iter().filter(|file| file.strip_prefix(&directory).is_ok_and(is_read))
+    {
         if has_extension(&file, &["jsonnet"]) {
             return Ok(Source::Jsonnet(file));
         }
@@ -37,10 +38,10 @@ pub fn source(folder: PathBuf, options: &Value, checkout: &dyn Checkout) -> Resu
         }
     }
     if files.is_empty() {
-        let error = Error::harness(format!("it selects no manifests in {}", Path::new(".").join(folder).display()));
+        let error = Error::harness(format!("it selects no manifests in {}", Path::new(".").join(directory).display()));
         return Err(error.hint("check directory.recurse, include and exclude, and that submodules are checked out"));
     }
-    Ok(Source::Files { folder, files })
+    Ok(Source::Files { directory, files })
 }
 
 /// One pattern for each alternative in braces. `*` matches slashes too, so `**` means the same.

@@ -92,9 +92,9 @@ fn file(
         return Err(error.hint("give that `ref` to one of spec.sources").into());
     }
     let name = own.expanded(option, resolution);
-    let Location::Local(folder) = location else {
+    let Location::Local(directory) = location else {
         resolution.packaged_values(&name);
         return Ok(None);
     };
-    Ok(Some(inside(folder, &name)?))
+    Ok(Some(inside(directory, &name)?))
 }

@@ -21,14 +21,15 @@ pub const OPTIONS: Shape = Keys(&[
 ]);
 
 pub fn source(
-    folder: PathBuf,
+    directory: PathBuf,
     own: Environment<'_>,
     context: &Context<'_>,
     resolution: &mut Resolution,
 ) -> Result<Source, Error> {
     let options = &own.source["kustomize"];
-    let file = context.checkout.kustomization(&folder).ok_or_else(|| {
-        Error::input(format!("{} has no kustomization.yaml", folder.display())).hint("add one, or remove `kustomize`")
+    let file = context.checkout.kustomization(&directory).ok_or_else(|| {
+        Error::input(format!("{} has no kustomization.yaml", directory.display()))
+            .hint("add one, or remove `kustomize`")
     })?;
     let mut content = context.checkout.mapping(&file)?;
     for key in ["namePrefix", "nameSuffix", "namespace"] {
@@ -57,8 +58,8 @@ pub fn source(
         merge(&mut content["commonAnnotations"], &json!({key: value}));
     }
     edits::append(&mut content, "patches", list(options, "patches").cloned());
-    edits::append(&mut content, "components", context.components(&folder, options)?);
-    Ok(Source::Kustomization { folder, content, ignore: Ignore::default() })
+    edits::append(&mut content, "components", context.components(&directory, options)?);
+    Ok(Source::Kustomization { directory, content, ignore: Ignore::default() })
 }
 
 /// The entry for `[NAME=]IMAGE[:TAG][@DIGEST]`. A part that is `*` stays as the kustomization has it.

@@ -104,11 +104,11 @@ fn from_git(git: &Value, outer: &Parameters, context: &Context<'_>) -> Result<Ve
     context.check_own(&text(&filled(&git["repoURL"], outer)?))?;
     let prefix = stated(&git["pathParamPrefix"]).map_or_else(|| "path".to_owned(), |it| format!("{it}.path"));
     let files = context.checkout.files(Path::new(""))?;
-    let is_visible = |folder: &&Path| !folder.iter().any(|name| name.to_string_lossy().starts_with('.'));
-    let folders: BTreeSet<&Path> = files.iter().flat_map(|file| file.ancestors().skip(1)).collect();
-    let folders = folders.into_iter().filter(|it| it.file_name().is_some()).filter(is_visible).collect();
-    let folders = matching(folders, &filled(&git["directories"], outer)?, BY_SEGMENT)?;
-    let mut rows: Vec<Parameters> = folders.into_iter().map(|folder| of_folder(&prefix, folder)).collect();
+    let is_visible = |directory: &&Path| !directory.iter().any(|name| name.to_string_lossy().starts_with('.'));
+    let directories: BTreeSet<&Path> = files.iter().flat_map(|file| file.ancestors().skip(1)).collect();
+    let directories = directories.into_iter().filter(|it| it.file_name().is_some()).filter(is_visible).collect();
+    let directories = matching(directories, &filled(&git["directories"], outer)?, BY_SEGMENT)?;
+    let mut rows: Vec<Parameters> = directories.into_iter().map(|directory| of_directory(&prefix, directory)).collect();
     let files = files.iter().map(PathBuf::as_path).collect();
     for file in matching(files, &filled(&git["files"], outer)?, MatchOptions::new())? {
         rows.extend(of_file(&prefix, file, &context.checkout.text(file)?)?);
@@ -135,9 +135,9 @@ fn matching<'a>(mut paths: Vec<&'a Path>, entries: &Value, options: MatchOptions
     Ok(paths)
 }
 
-/// The parameters of a folder, under their names in both kinds of templates.
-fn of_folder(prefix: &str, folder: &Path) -> Parameters {
-    let path = folder.to_string_lossy();
+/// The parameters of a directory, under their names in both kinds of templates.
+fn of_directory(prefix: &str, directory: &Path) -> Parameters {
+    let path = directory.to_string_lossy();
     let segments: Vec<&str> = path.split('/').collect();
     let name = segments.last().copied().unwrap_or_default();
     let own = json!({"path": path, "basename": name, "basenameNormalized": normalized(name), "segments": segments});
@@ -150,7 +150,7 @@ fn of_folder(prefix: &str, folder: &Path) -> Parameters {
 /// A file has one mapping of parameters, or a list of them.
 fn of_file(prefix: &str, file: &Path, text: &str) -> Result<Vec<Parameters>, Error> {
     let name = file.file_name().unwrap_or_default().to_string_lossy();
-    let mut own = of_folder(prefix, file.parent().unwrap_or(file));
+    let mut own = of_directory(prefix, file.parent().unwrap_or(file));
     own.extend(parameters(prefix, &json!({"filename": name, "filenameNormalized": normalized(&name)})));
     let documents = yaml::parse_all(&file.to_string_lossy(), text).map_err(|it| Error::input(it.to_string()))?;
     let rows = match documents.into_iter().next().unwrap_or_default() {

@@ -51,14 +51,14 @@ fn the_path_of_another_repository_is_not_read_here() {
 }
 
 #[test]
-fn options_select_the_files_of_a_folder() {
+fn options_select_the_files_of_a_directory() {
     for (options, expected) in [
         ("", ["a.yaml", "b.json"]),
         ("recurse: true, include: '*.yaml'", ["a.yaml", "more/c.yaml"]),
         ("recurse: true, exclude: '{a.*,other/**}'", ["b.json", "more/c.yaml"]),
     ] {
         let files = expected.map(|name| format!("apps/plain/{name}").into()).into();
-        let expected = Source::Files { folder: "apps/plain".into(), files };
+        let expected = Source::Files { directory: "apps/plain".into(), files };
         assert_eq!(source(&format!("path: apps/plain, directory: {{{options}}}")), expected);
     }
     assert!(matches!(source("path: apps/plain, plugin: {}"), Source::Plugin { .. }));
@@ -85,12 +85,12 @@ fn a_remote_chart_gets_values_from_the_checkout() {
 
 #[test]
 fn generators_make_applications_or_are_named() {
-    let folders = format!("git: {{{OWN}, directories: [{{path: apps/*}}, {{path: apps/p*, exclude: true}}]}}");
+    let directories = format!("git: {{{OWN}, directories: [{{path: apps/*}}, {{path: apps/p*, exclude: true}}]}}");
     let list = "list: {elements: [{zone: eu}]}";
-    let matrix = format!("matrix: {{generators: [{{{list}}}, {{{folders}}}]}}");
+    let matrix = format!("matrix: {{generators: [{{{list}}}, {{{directories}}}]}}");
     let files = format!("git: {{{OWN}, files: [{{path: 'apps/**/b.json'}}]}}");
     for (generator, name, expected) in [
-        (folders.as_str(), "{{path.basename}}", "chart overlay"),
+        (directories.as_str(), "{{path.basename}}", "chart overlay"),
         (&matrix, "{{ .zone }}-{{index .path.segments 1}}", "eu-chart eu-overlay"),
         (&files, "{{team.name}}-{{path[1]}}", "blue-plain"),
         (&matrix, "{{.zone}}", "eu eu it generates several Applications with the name eu, which Argo CD refuses"),

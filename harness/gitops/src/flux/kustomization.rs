@@ -45,48 +45,48 @@ pub fn source(declaration: &Manifest, context: &Context<'_>, resolution: &mut Re
     let reference = Reference::written(&spec["sourceRef"], declaration);
     let path = inside(Path::new(""), &text(&spec["path"]))?;
     let top = source::top(&reference, &path, context, resolution)?;
-    let folder = resolution.folder(context.checkout, top.join(path))?;
-    let mut files = context.checkout.files(&folder)?;
-    let mut ignore = exclusions(&folder, &files, context.checkout)?;
+    let directory = resolution.directory(context.checkout, top.join(path))?;
+    let mut files = context.checkout.files(&directory)?;
+    let mut ignore = exclusions(&directory, &files, context.checkout)?;
     if let Some(source) = context.objects.source(&reference) {
         ignore.add(Path::new(""), &text(&source.object["spec"]["ignore"]));
     }
 
     files.retain(|file| !ignore.excludes(file));
     if files.is_empty() {
-        let error = Error::input(format!("{reference} excludes all files of {}", folder.display()));
+        let error = Error::input(format!("{reference} excludes all files of {}", directory.display()));
         return Err(error.hint("correct .sourceignore, or the source's `ignore`").into());
     }
-    let mut content = match context.checkout.kustomization(&folder) {
+    let mut content = match context.checkout.kustomization(&directory) {
         Some(file) => context.checkout.mapping(&file)?,
-        None => generated(&folder, &files, context.checkout),
+        None => generated(&directory, &files, context.checkout),
     };
     for (key, own) in [("namespace", "targetNamespace"), ("namePrefix", "namePrefix"), ("nameSuffix", "nameSuffix")] {
         edits::set(&mut content, key, &spec[own]);
     }
     patches::add(&mut content, spec);
-    edits::append(&mut content, "components", context.components(&folder, spec)?);
+    edits::append(&mut content, "components", context.components(&directory, spec)?);
     edits::append(&mut content, "transformers", patches::common_metadata(spec));
-    Ok(Source::Kustomization { folder, content, ignore })
+    Ok(Source::Kustomization { directory, content, ignore })
 }
 
-/// The rules of the files above, in and below a folder.
-fn exclusions(folder: &Path, files: &[PathBuf], checkout: &dyn Checkout) -> Result<Ignore, Error> {
+/// The rules of the files above, in and below a directory.
+fn exclusions(directory: &Path, files: &[PathBuf], checkout: &dyn Checkout) -> Result<Ignore, Error> {
     let mut ignore = Ignore::default();
     ignore.add(Path::new(""), EXCLUDED);
     let below = files.iter().filter(|file| file.ends_with(SOURCE_IGNORE)).filter_map(|file| file.parent());
-    let above = folder.ancestors().filter(|folder| checkout.exists(&folder.join(SOURCE_IGNORE)));
-    for folder in above.chain(below).collect::<BTreeSet<&Path>>() {
-        ignore.add(folder, &checkout.text(&folder.join(SOURCE_IGNORE))?);
+    let above = directory.ancestors().filter(|directory| checkout.exists(&directory.join(SOURCE_IGNORE)));
+    for directory in above.chain(below).collect::<BTreeSet<&Path>>() {
+        ignore.add(directory, &checkout.text(&directory.join(SOURCE_IGNORE))?);
     }
     Ok(ignore)
 }
 
-/// The kustomization of a folder that has none: all YAML files, and subfolders with a kustomization as a whole.
-fn generated(folder: &Path, files: &[PathBuf], checkout: &dyn Checkout) -> Value {
+/// The kustomization of a directory that has none: all YAML files, and subdirectories with a kustomization as a whole.
+fn generated(directory: &Path, files: &[PathBuf], checkout: &dyn Checkout) -> Value {
     let resource = |file: &PathBuf| {
-        let own = file.strip_prefix(folder).ok()?;
-        let base = own.ancestors().skip(1).filter(|it| checkout.kustomization(&folder.join(it)).is_some()).last();
+        let own = file.strip_prefix(directory).ok()?;
+        let base = own.ancestors().skip(1).filter(|it| checkout.kustomization(&directory.join(it)).is_some()).last();
         base.or(has_extension(own, &["yaml", "yml"]).then_some(own)).map(|path| format!("./{}", path.display()))
     };
     json!({"resources": files.iter().filter_map(resource).collect::<BTreeSet<String>>()})

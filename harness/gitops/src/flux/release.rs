@@ -119,11 +119,11 @@ fn in_source(
     }
     let path = inside(Path::new(""), &name)?;
     let top = source::top(&reference, &path, context, resolution)?;
-    let folder = resolution.folder(context.checkout, top.join(path))?;
+    let directory = resolution.directory(context.checkout, top.join(path))?;
     let mut files = names.map(|name| inside(&top, name)).collect::<Result<Vec<_>, _>>()?;
     files.retain(|file| spec["ignoreMissingValuesFiles"] != true || context.checkout.exists(file));
-    let values = values::in_place_of_defaults(&folder, files, context.checkout)?;
-    Ok((Location::Local(folder), values))
+    let values = values::in_place_of_defaults(&directory, files, context.checkout)?;
+    Ok((Location::Local(directory), values))
 }
 
 /// The default is `[TARGET_NAMESPACE-]NAME`, which ends with a hash if it is too long.

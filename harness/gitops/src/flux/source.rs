@@ -22,7 +22,7 @@ const GIT: Shape = Keys(&[
     ("recurseSubmodules sparseCheckout gitImplementation accessFrom", Any),
 ]);
 
-/// The folder of the checkout that is the top of a source. `path` is what is wanted of it.
+/// The directory of the checkout that is the top of a source. `path` is what is wanted of it.
 pub fn top(
     reference: &Reference,
     path: &Path,
@@ -33,9 +33,9 @@ pub fn top(
     match (reference.kind.as_str(), context.objects.source(reference)) {
         ("ExternalArtifact", Some(generator)) => {
             let layout = || NotRead::unavailable(format!("the layout of {reference} is not understood"));
-            let (origin, folder) = copied(generator, &reference.name).ok_or_else(layout)?;
-            top(&origin, &folder, context, resolution)?;
-            return Ok(folder);
+            let (origin, directory) = copied(generator, &reference.name).ok_or_else(layout)?;
+            top(&origin, &directory, context, resolution)?;
+            return Ok(directory);
         }
         ("GitRepository", Some(source)) => {
             let spec = &source.object["spec"];
@@ -74,18 +74,18 @@ pub fn absent(reference: &Reference) -> NotRead {
         return Error::input("it names no source").hint("add a sourceRef").into();
     }
     let error = Error::harness(format!("its source {reference} is not in the manifests"));
-    NotRead::Unavailable(error.hint("correct its name or its namespace, or name a folder that has the source too"))
+    NotRead::Unavailable(error.hint("correct its name or its namespace, or name a directory that has the source too"))
 }
 
-/// The Git source and its folder, if a generated artifact has parts of one folder in their places.
+/// The Git source and its directory, if a generated artifact has parts of one directory in their places.
 fn copied(generator: &Manifest, name: &str) -> Option<(Reference, PathBuf)> {
     let spec = &generator.object["spec"];
     let origin = |copy: &Value| {
         let (alias, from) = copy["from"].as_str()?.strip_prefix('@')?.strip_suffix("**")?.split_once('/')?;
-        let folder = from.strip_suffix(copy["to"].as_str()?.strip_prefix("@artifact/")?)?;
+        let directory = from.strip_suffix(copy["to"].as_str()?.strip_prefix("@artifact/")?)?;
         let source = list(spec, "sources").find(|it| it["alias"] == alias && it["kind"] == "GitRepository")?;
-        let is_plain = copy.as_object()?.len() == 2 && !folder.contains('*');
-        is_plain.then_some((Reference::written(source, generator), inside(Path::new(""), folder).ok()?))
+        let is_plain = copy.as_object()?.len() == 2 && !directory.contains('*');
+        is_plain.then_some((Reference::written(source, generator), inside(Path::new(""), directory).ok()?))
     };
     let mut origins = list(list(spec, "artifacts").find(|it| it["name"] == name)?, "copy").map(origin);
     let first = origins.next()?;

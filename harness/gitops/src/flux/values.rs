@@ -65,7 +65,7 @@ fn has_stray_comma(value: &str) -> bool {
     !value.starts_with('{') && value.split(',').skip(1).any(|part| !part.is_empty() && !part.contains('='))
 }
 
-/// The values that make these files replace the `values.yaml` of a chart's folder. Subcharts keep their defaults.
+/// The values that make these files replace the `values.yaml` of a chart's directory. Subcharts keep their defaults.
 pub fn in_place_of_defaults(chart: &Path, files: Vec<PathBuf>, checkout: &dyn Checkout) -> Result<Vec<Value>, Error> {
     if files.is_empty() {
         return Ok(vec![]);

@@ -97,7 +97,7 @@ mod tests {
             let (system, overlay) = of.split_once('/').unwrap();
             let system = systems::load(system).unwrap();
             let deployment = system.contract.deployment(Some(overlay)).unwrap();
-            let text = std::fs::read_to_string(system.folder.join(format!("rendered/{overlay}.yaml"))).unwrap();
+            let text = std::fs::read_to_string(system.directory.join(format!("rendered/{overlay}.yaml"))).unwrap();
             let rendered = yaml::parse_all(&of, &text).unwrap();
             let accepted = deployment.accepted();
             for (expected, object, changes) in variants {

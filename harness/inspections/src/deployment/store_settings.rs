@@ -63,7 +63,7 @@ mod tests {
     #[test]
     fn a_setting_that_differs_breaks_its_promise() {
         let system = systems::load("cordum").unwrap();
-        let text = std::fs::read_to_string(system.folder.join("rendered/production.yaml")).unwrap();
+        let text = std::fs::read_to_string(system.directory.join("rendered/production.yaml")).unwrap();
         let rendered = yaml::parse_all("production", &text).unwrap();
         let redis = ("cordum-redis-config", "redis.conf");
         let nats = ("cordum-nats-cluster-config", "nats.conf");

@@ -1,7 +1,7 @@
 //! What the servers of stores need from their manifests. The kinds of stores say that; these rules know none of them.
 //! Their tests are with the kinds, in `harness/stores/src/stores/needs_tests.rs`.
 
-pub(super) mod folders;
+pub(super) mod directories;
 pub(super) mod peers;
 pub(super) mod shutdown;
 
@@ -25,8 +25,8 @@ pub struct Needs {
     pub follows: Option<(String, u16)>,
     /// How long it may take to shut down, and the setting that says so.
     pub shutdown: Option<(Duration, &'static str)>,
-    /// The path of the folder that it must never share with a second server.
-    pub folder: Option<String>,
+    /// The path of the directory that it must never share with a second server.
+    pub directory: Option<String>,
 }
 
 /// What the servers of one workload have to do with each other.

@@ -147,8 +147,8 @@ mod tests {
 
     #[test]
     fn services_are_kept_off_only_while_installing() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("policy-rc.d");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("policy-rc.d");
         let policy = Policy::set(&path).unwrap();
         let status = std::process::Command::new(&path).status().unwrap();
         assert_eq!(status.code(), Some(101));
@@ -171,8 +171,8 @@ mod tests {
             (held, Duration::ZERO, false),
             ("E: Unable to locate package", LOCK_TIMEOUT, false),
         ] {
-            let folder = tempfile::tempdir().unwrap();
-            let tried = folder.path().join("tried").display().to_string();
+            let directory = tempfile::tempdir().unwrap();
+            let tried = directory.path().join("tried").display().to_string();
             let fails_once = format!("test -e {tried} && exit; touch {tried}; echo '{message}' >&2; exit 100");
             let ended = when_unlocked("sh", &["-c", &fails_once], within).await;
             assert_eq!(ended.is_ok(), succeeds, "{message} {within:?}");

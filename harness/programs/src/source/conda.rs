@@ -35,12 +35,13 @@ impl Source for Conda {
         client().is_none().then(|| format!("none of {} is installed", CLIENTS.join(", ")))
     }
 
-    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), NotFetched> {
-        let scratch = tempfile::tempdir_in(folder).with_context(|| format!("cannot write in {}", folder.display()))?;
+    async fn fetch(&self, release: &Release, directory: &Path) -> Result<(), NotFetched> {
+        let scratch =
+            tempfile::tempdir_in(directory).with_context(|| format!("cannot write in {}", directory.display()))?;
         let prefix = scratch.path().join("prefix");
         let mut command = tokio::process::Command::new(client().unwrap_or_default());
         command.args(["create", "--yes", "--no-deps", "--override-channels", "--channel", "conda-forge"]);
         run(command.arg("--prefix").arg(&prefix).arg(&self.specification)).await?;
-        Ok(release.programs.iter().try_for_each(|program| take(&prefix.join("bin").join(program), folder))?)
+        Ok(release.programs.iter().try_for_each(|program| take(&prefix.join("bin").join(program), directory))?)
     }
 }

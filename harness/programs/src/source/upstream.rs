@@ -76,15 +76,15 @@ impl Source for Upstream {
         (self.mirror.as_deref() == Some("never")).then(|| format!("{VARIABLE} is never"))
     }
 
-    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), NotFetched> {
+    async fn fetch(&self, release: &Release, directory: &Path) -> Result<(), NotFetched> {
         for (download, program) in self.downloads.iter().zip(release.programs) {
             let doing = || format!("cannot unpack {}", download.url);
-            let mut file = tempfile::NamedTempFile::new_in(folder).with_context(doing)?;
+            let mut file = tempfile::NamedTempFile::new_in(directory).with_context(doing)?;
             self.download(download, file.as_file_mut()).await?;
             if download.url.ends_with(".tar.gz") {
-                unpack(file.as_file_mut(), release.programs, folder).with_context(doing)?;
+                unpack(file.as_file_mut(), release.programs, directory).with_context(doing)?;
             } else {
-                file.persist(folder.join(program)).with_context(doing)?;
+                file.persist(directory.join(program)).with_context(doing)?;
             }
         }
         Ok(())
@@ -110,13 +110,13 @@ fn checksum<'a>(published: &'a str, name: &str) -> Option<&'a str> {
 }
 
 /// Takes the `programs` out of an archive, wherever they are in it.
-fn unpack(archive: &mut File, programs: &[&str], folder: &Path) -> std::io::Result<()> {
+fn unpack(archive: &mut File, programs: &[&str], directory: &Path) -> std::io::Result<()> {
     archive.rewind()?;
     for entry in tar::Archive::new(flate2::read::GzDecoder::new(archive)).entries()? {
         let mut entry = entry?;
         let name = entry.path()?.file_name().unwrap_or_default().to_string_lossy().into_owned();
         if entry.header().entry_type().is_file() && programs.contains(&name.as_str()) {
-            std::io::copy(&mut entry, &mut File::create(folder.join(name))?)?;
+            std::io::copy(&mut entry, &mut File::create(directory.join(name))?)?;
         }
     }
     Ok(())

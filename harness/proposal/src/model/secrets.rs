@@ -133,14 +133,15 @@ fn named_below(container: &Container<'_>, mount: &Value) -> Vec<String> {
     if let Some(only) = mount["subPath"].as_str().filter(|it| !it.is_empty()) {
         return Vec::from_iter(is_missing(path).then(|| name(only)));
     }
-    let folder = format!("{path}/");
+    let directory = format!("{path}/");
     let mut texts: Vec<String> = container.arguments().map(str::to_owned).collect();
     texts.extend(container.variables().into_iter().map(|(_, value)| value));
     texts.extend(files.iter().filter_map(|(_, file)| file.text.clone()));
-    let mut names: Vec<String> = texts.iter().flat_map(|text| text.split(folder.as_str()).skip(1)).map(name).collect();
+    let mut names: Vec<String> =
+        texts.iter().flat_map(|text| text.split(directory.as_str()).skip(1)).map(name).collect();
     let is_login = |name: &str| ["password", "secret", "token", "user", "username"].iter().any(|it| name.ends_with(it));
     names.retain(|name| tls_key(name).is_some() || is_login(&name.to_lowercase()));
-    names.retain(|name| is_missing(&format!("{folder}{name}")));
+    names.retain(|name| is_missing(&format!("{directory}{name}")));
     names
 }
 

@@ -24,8 +24,8 @@ pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
             is_on_nodes: true,
             ..agent(without_tag(AGENT_IMAGE))
         },
-        // nats-box scripts call `nats`, which is this program invoked under that name. It gets its own folder, because
-        // the host's folders are mounted read-only.
+        // nats-box scripts call `nats`, which is this program invoked under that name. It gets its own directory,
+        // because the host's directories are mounted read-only.
         ImageSpec {
             entrypoint: vec![],
             cmd: vec!["sh".to_owned()],

@@ -1,5 +1,5 @@
-//! Local programs that replace others with the same protocol. Each accepts the options, variables and folders of the
-//! program that it replaces, so manifests need no change.
+//! Local programs that replace others with the same protocol. Each accepts the options, variables and directories of
+//! the program that it replaces, so manifests need no change.
 
 use gauntlet_core::contract::workload::NearestProgram;
 use gauntlet_embedded::ImageSpec;

@@ -78,7 +78,7 @@ impl Nodes {
         }
         line.contains("requestwatchprogress is disabled").then(|| {
             Error::harness("the etcd of this cluster is too old for watches with sendInitialEvents")
-                .hint("put etcd 3.5.13 or later into a folder, and name that in GAUNTLET_PROGRAMS")
+                .hint("put etcd 3.5.13 or later into a directory, and name that in GAUNTLET_PROGRAMS")
         })
     }
 

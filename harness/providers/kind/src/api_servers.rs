@@ -72,14 +72,14 @@ mod tests {
     use std::path::Path;
     use std::process::Command;
 
-    /// Runs a script on a node in `folder`. Its kubelet restarts the container while the file `restarts` has lines.
-    fn succeeds(folder: &Path, script: &str) -> bool {
+    /// Runs a script on a node in `directory`. Its kubelet restarts the container while the file `restarts` has lines.
+    fn succeeds(directory: &Path, script: &str) -> bool {
         let node = r#"manifests=manifests stopped=stopped
 sleep() { [ ! -s restarts ] || { sed -i 1d restarts; echo id > container; }; }
 crictl() { case $1 in ps) cat container ;; stop) : > container ;; esac; }
 "#;
         let mut shell = Command::new("sh");
-        shell.args(["-c", &format!("{PRELUDE}{node}{script}"), "sh", "api"]).current_dir(folder);
+        shell.args(["-c", &format!("{PRELUDE}{node}{script}"), "sh", "api"]).current_dir(directory);
         shell.output().unwrap().status.success()
     }
 
@@ -87,18 +87,18 @@ crictl() { case $1 in ps) cat container ;; stop) : > container ;; esac; }
     fn a_static_pod_is_stopped_until_its_kubelet_gives_up_and_both_scripts_can_be_repeated() {
         for (restarts, is_stopped) in [(0, true), (2, true), (10, false)] {
             let node = tempfile::tempdir().unwrap();
-            let folder = node.path();
+            let directory = node.path();
             let manifest = node.path().join("manifests/api.yaml");
-            std::fs::create_dir(folder.join("manifests")).unwrap();
+            std::fs::create_dir(directory.join("manifests")).unwrap();
             std::fs::write(&manifest, "").unwrap();
-            std::fs::write(folder.join("container"), "id").unwrap();
-            std::fs::write(folder.join("restarts"), "\n".repeat(restarts)).unwrap();
+            std::fs::write(directory.join("container"), "id").unwrap();
+            std::fs::write(directory.join("restarts"), "\n".repeat(restarts)).unwrap();
 
-            assert!(succeeds(folder, START), "nothing was stopped yet");
-            assert_eq!(succeeds(folder, STOP), is_stopped, "{restarts}");
-            assert!(succeeds(folder, STOP) && !manifest.exists());
-            assert_eq!(std::fs::read_to_string(folder.join("container")).unwrap(), "");
-            assert!(succeeds(folder, START) && succeeds(folder, START) && manifest.exists());
+            assert!(succeeds(directory, START), "nothing was stopped yet");
+            assert_eq!(succeeds(directory, STOP), is_stopped, "{restarts}");
+            assert!(succeeds(directory, STOP) && !manifest.exists());
+            assert_eq!(std::fs::read_to_string(directory.join("container")).unwrap(), "");
+            assert!(succeeds(directory, START) && succeeds(directory, START) && manifest.exists());
         }
     }
 }

@@ -154,8 +154,8 @@ mod tests {
 
     #[tokio::test]
     async fn cancelling_a_call_kills_the_programs_children() {
-        let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join("started");
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("started");
         let script = format!("sleep 600 & echo $! > {0}.new; mv {0}.new {0}; wait", file.display());
         let call = tokio::spawn(shell(&script, Duration::from_secs(600)).run());
         let until = tokio::time::Instant::now() + Duration::from_secs(60);

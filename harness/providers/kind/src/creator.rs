@@ -108,15 +108,15 @@ mod tests {
 
     /// A fake kind that starts a client and waits for it. The call is cancelled as soon as the client has started.
     struct Creating {
-        folder: tempfile::TempDir,
+        directory: tempfile::TempDir,
     }
 
     impl Creating {
         async fn start(client: &str) -> Self {
-            let creating = Self { folder: tempfile::tempdir().unwrap() };
+            let creating = Self { directory: tempfile::tempdir().unwrap() };
             let script =
                 "echo \"$$\" > leader; sh -c 'echo \"$$\" > client; '\"$0\" < /dev/null > /dev/null 2>&1 & wait";
-            let script = format!("cd {}; {script}", creating.folder.path().display());
+            let script = format!("cd {}; {script}", creating.directory.path().display());
             let file = File::create(creating.lock()).unwrap();
             file.try_lock().unwrap();
             let call = Call::new(Path::new("/bin/sh"), ["-c", &script, client], LONG).holding(file);
@@ -130,11 +130,11 @@ mod tests {
         }
 
         fn lock(&self) -> PathBuf {
-            self.folder.path().join("lock")
+            self.directory.path().join("lock")
         }
 
         fn read(&self, name: &str) -> String {
-            std::fs::read_to_string(self.folder.path().join(name)).unwrap_or_default().trim().to_owned()
+            std::fs::read_to_string(self.directory.path().join(name)).unwrap_or_default().trim().to_owned()
         }
 
         fn runs(&self, who: &str) -> bool {
@@ -145,8 +145,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_missing_lock_means_nothing_to_terminate() {
-        let folder = tempfile::tempdir().unwrap();
-        assert_eq!(end(&folder.path().join("lock")).await.unwrap(), Ending::Done);
+        let directory = tempfile::tempdir().unwrap();
+        assert_eq!(end(&directory.path().join("lock")).await.unwrap(), Ending::Done);
     }
 
     #[tokio::test]
@@ -159,7 +159,7 @@ mod tests {
             tokio::time::sleep(LOOK_EVERY).await;
         }
         assert!(creating.runs("client"));
-        std::fs::write(creating.folder.path().join("go"), "").unwrap();
+        std::fs::write(creating.directory.path().join("go"), "").unwrap();
         assert_eq!(ending.await.unwrap().unwrap(), Ending::Done);
         assert_eq!(creating.read("made"), "made");
     }

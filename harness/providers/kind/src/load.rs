@@ -44,14 +44,14 @@ impl Agent {
     }
 }
 
-/// Builds the image of a program in a `folder`, which is removed afterwards.
+/// Builds the image of a program in a `directory`, which is removed afterwards.
 ///
 /// # Errors
 /// This machine lacks `nft`, or the Docker command failed.
-pub async fn build(docker: &Path, folder: &Path, program: &Path, tag: &str, run: &str) -> Result<(), Error> {
-    let doing = || format!("cannot prepare the build of {tag} in {}", folder.display());
-    let [dockerfile, script, root] = ["Dockerfile", "agent-root", "root"].map(|name| folder.join(name));
-    std::fs::create_dir_all(folder).with_context(doing)?;
+pub async fn build(docker: &Path, directory: &Path, program: &Path, tag: &str, run: &str) -> Result<(), Error> {
+    let doing = || format!("cannot prepare the build of {tag} in {}", directory.display());
+    let [dockerfile, script, root] = ["Dockerfile", "agent-root", "root"].map(|name| directory.join(name));
+    std::fs::create_dir_all(directory).with_context(doing)?;
     std::fs::write(&dockerfile, DOCKERFILE).with_context(doing)?;
     std::fs::write(&script, COLLECT_FILES).with_context(doing)?;
     let run = format!("RUN={run}");
@@ -61,7 +61,7 @@ pub async fn build(docker: &Path, folder: &Path, program: &Path, tag: &str, run:
         Call::new(docker, arguments, BUILT_WITHIN).with([&dockerfile, &root]).run().await
     };
     let built = built.await;
-    let removed = std::fs::remove_dir_all(folder).with_context(doing);
+    let removed = std::fs::remove_dir_all(directory).with_context(doing);
     let hint = "--agent-image selects an existing image";
     built.map_err(|error| error.doing("cannot build the agent's image").hint(hint))?;
     removed
@@ -217,8 +217,8 @@ mod tests {
 
     #[test]
     fn only_a_compressed_archive_is_expanded() {
-        let folder = tempfile::tempdir().unwrap();
-        let [plain, compressed, expanded] = ["a", "a.gz", "b"].map(|name| folder.path().join(name));
+        let directory = tempfile::tempdir().unwrap();
+        let [plain, compressed, expanded] = ["a", "a.gz", "b"].map(|name| directory.path().join(name));
         std::fs::write(&plain, "images").unwrap();
         assert!(!expand(&plain, &expanded).unwrap());
         assert!(std::process::Command::new("gzip").arg(plain).status().unwrap().success());

@@ -1,5 +1,5 @@
-//! Orphans: clusters that exist in Docker but have no record here, because the state folder was deleted or another one
-//! is in use. The engine may have other users, so only a person can decide that their runs are dead.
+//! Orphans: clusters that exist in Docker but have no record here, because the state directory was deleted or another
+//! one is in use. The engine may have other users, so only a person can decide that their runs are dead.
 
 use crate::command::Call;
 use crate::programs::Programs;

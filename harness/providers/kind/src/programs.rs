@@ -105,7 +105,7 @@ fn gaps_error(gaps: &[Gap]) -> Error {
 
 /// Searches only `path`: other locations are for distribution packages.
 pub(crate) fn on_path(path: &OsStr, name: &str) -> Option<PathBuf> {
-    std::env::split_paths(path).map(|folder| folder.join(name)).find(|program| program.is_file())
+    std::env::split_paths(path).map(|directory| directory.join(name)).find(|program| program.is_file())
 }
 
 /// Locates a program and checks its version.

@@ -7,27 +7,27 @@ use serde_json::Value;
 use std::fs::{File, OpenOptions};
 use std::path::{Path, PathBuf};
 
-/// The folder of one cluster.
+/// The directory of one cluster.
 #[derive(Debug, Clone)]
 pub struct Record {
-    folder: PathBuf,
+    directory: PathBuf,
 }
 
 impl Record {
     pub fn new(state_dir: &Path, id: &str) -> Self {
-        Self { folder: folder(state_dir).join(id) }
+        Self { directory: directory(state_dir).join(id) }
     }
 
     /// Ids of all recorded clusters.
     ///
     /// # Errors
-    /// The folder cannot be read.
+    /// The directory cannot be read.
     pub fn ids(state_dir: &Path) -> Result<Vec<String>, Error> {
-        let folder = folder(state_dir);
-        let entries = match std::fs::read_dir(&folder) {
+        let directory = directory(state_dir);
+        let entries = match std::fs::read_dir(&directory) {
             Ok(entries) => entries,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(vec![]),
-            Err(error) => return Err(error).with_context(|| format!("cannot list {}", folder.display())),
+            Err(error) => return Err(error).with_context(|| format!("cannot list {}", directory.display())),
         };
         let mut ids: Vec<String> = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok()).collect();
         ids.sort();
@@ -35,7 +35,7 @@ impl Record {
     }
 
     pub fn exists(&self) -> bool {
-        self.folder.is_dir()
+        self.directory.is_dir()
     }
 
     /// Creates an empty record for an existing cluster.
@@ -43,35 +43,35 @@ impl Record {
     /// # Errors
     /// The record cannot be written.
     pub fn adopt(&self) -> Result<(), Error> {
-        let doing = || format!("cannot write the record of the cluster {}", self.folder.display());
-        std::fs::create_dir_all(&self.folder).with_context(doing)
+        let doing = || format!("cannot write the record of the cluster {}", self.directory.display());
+        std::fs::create_dir_all(&self.directory).with_context(doing)
     }
 
     /// # Errors
     /// The record cannot be written.
     pub fn create(&self, config: &Value) -> Result<(), Error> {
         self.adopt()?;
-        let doing = || format!("cannot write the record of the cluster {}", self.folder.display());
+        let doing = || format!("cannot write the record of the cluster {}", self.directory.display());
         // JSON is YAML.
         std::fs::write(self.config(), config.to_string()).with_context(doing)
     }
 
     pub fn config(&self) -> PathBuf {
-        self.folder.join("config.yaml")
+        self.directory.join("config.yaml")
     }
 
     pub fn kubeconfig(&self) -> PathBuf {
-        self.folder.join("kubeconfig")
+        self.directory.join("kubeconfig")
     }
 
     /// Where the agent's image is built.
     pub fn build_context(&self) -> PathBuf {
-        self.folder.join("image")
+        self.directory.join("image")
     }
 
     /// The temporary archive for loading images onto the nodes.
     pub fn archive(&self) -> PathBuf {
-        self.folder.join("image.tar")
+        self.directory.join("image.tar")
     }
 
     /// The lock that the creating processes hold; it shows whether any of them is still alive.
@@ -87,7 +87,7 @@ impl Record {
     }
 
     pub fn lock_file(&self) -> PathBuf {
-        self.folder.join("lock")
+        self.directory.join("lock")
     }
 
     /// Deletes the record.
@@ -95,16 +95,16 @@ impl Record {
     /// # Errors
     /// The record cannot be removed.
     pub fn remove(&self) -> Result<(), Error> {
-        match std::fs::remove_dir_all(&self.folder) {
+        match std::fs::remove_dir_all(&self.directory) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-                Err(error).with_context(|| format!("cannot remove {}", self.folder.display()))
+                Err(error).with_context(|| format!("cannot remove {}", self.directory.display()))
             }
             _ => Ok(()),
         }
     }
 }
 
-fn folder(state_dir: &Path) -> PathBuf {
+fn directory(state_dir: &Path) -> PathBuf {
     state_dir.join("kind")
 }
 

@@ -1,5 +1,5 @@
-//! The volumes that kind lacks: those that several nodes use, and those of a cloud's storage classes. They are folders
-//! of one Docker volume that every node mounts. The embedded cluster's provisioner makes them, from a pod.
+//! The volumes that kind lacks: those that several nodes use, and those of a cloud's storage classes. They are
+//! directories of one Docker volume that every node mounts. The embedded cluster's provisioner makes them, from a pod.
 
 use crate::outage::run_docker;
 use gauntlet_cluster::access::Access;
@@ -29,7 +29,7 @@ const NAMESPACE: &str = "kube-system";
 const NAMESPACE_OF_LOCAL: &str = "local-path-storage";
 
 /// Creates the cluster's Docker volume, and mounts it in the nodes of its configuration. An ordinary user could not
-/// remove the files of pods from a folder of their own.
+/// remove the files of pods from a directory of their own.
 pub async fn share(docker: &Path, cluster: &str, config: &mut Value) -> Result<(), Error> {
     run_docker(docker, &["volume", "create", cluster]).await?;
     // kind mounts only paths.

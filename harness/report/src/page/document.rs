@@ -4,7 +4,7 @@
 use crate::model::RunModel;
 use gauntlet_core::event::Promised;
 
-/// Path of the contract, relative to the run's folder.
+/// Path of the contract, relative to the run's directory.
 const CONTRACT: &str = "system/system.yaml";
 
 /// A promise with its source in the document.

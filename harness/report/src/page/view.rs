@@ -53,7 +53,7 @@ pub struct Page {
     not_looked_at: Vec<(String, String, Citation)>,
     /// The document's passage for each promise.
     passages: Vec<Passage>,
-    /// The contract in the run's folder.
+    /// The contract in the run's directory.
     contract: Option<&'static str>,
     scenarios: Vec<Scenario>,
     /// How many scenarios were skipped, and which for which reason.

@@ -39,7 +39,7 @@ const LONGEST_SILENCE_MS: u64 = 8 * 60_000;
 /// Shows progress on standard error and the final table on standard output.
 pub struct Terminal {
     style: Style,
-    folder: PathBuf,
+    directory: PathBuf,
     /// Print the table to stderr, because stdout is used for other output.
     table_on_error: bool,
     live: Live,
@@ -55,12 +55,12 @@ pub struct Terminal {
 }
 
 impl Terminal {
-    /// `folder` is where the run's report will be. `table_on_error` leaves standard output alone.
-    pub fn new(style: Style, folder: PathBuf, table_on_error: bool) -> Self {
+    /// `directory` is where the run's report will be. `table_on_error` leaves standard output alone.
+    pub fn new(style: Style, directory: PathBuf, table_on_error: bool) -> Self {
         let progress: Arc<Mutex<Progress>> = Arc::default();
         Self {
             style,
-            folder,
+            directory,
             table_on_error,
             live: Live::new(style.live, progress.clone()),
             progress,
@@ -133,7 +133,7 @@ impl Reporter for Terminal {
     fn finish(&mut self, run: &RunModel) -> Result<(), String> {
         self.live.clear();
         let promises = if self.style.verbose { table::promises(run) + "\n" } else { String::new() };
-        let table = promises + &table::render(run, &self.folder, self.style.colour);
+        let table = promises + &table::render(run, &self.directory, self.style.colour);
         if self.table_on_error {
             eprintln!("\n{}", table.trim_end());
             return Ok(());

@@ -16,12 +16,12 @@ use gauntlet_stores::driver;
 use serde_json::Value;
 
 findings! {
-    DataOnNoVolume { store: String, folder: String, mounted: Option<String> } = "data-on-no-volume" => {
+    DataOnNoVolume { store: String, directory: String, mounted: Option<String> } = "data-on-no-volume" => {
         let instead = mounted.as_ref().map_or(String::new(), |path| format!("; its volume is mounted at {path}"));
-        format!("{store} keeps its data in {folder}, which is on no volume{instead}")
+        format!("{store} keeps its data in {directory}, which is on no volume{instead}")
     };
-    DataGoesWithPod { store: String, folder: String, volume: String } = "data-goes-with-pod"
-        => format!("{store} keeps its data in {folder}, on the volume {volume}, which is deleted with its pod");
+    DataGoesWithPod { store: String, directory: String, volume: String } = "data-goes-with-pod"
+        => format!("{store} keeps its data in {directory}, on the volume {volume}, which is deleted with its pod");
     DataNotSaved { store: String, because: &'static str } = "data-not-saved"
         => format!("{store} loses what it has not saved: {because}");
     LastWritesOfPod { workload: String, volumes: Vec<String> } = "last-writes-of-pod" => {
@@ -83,9 +83,9 @@ fn store_cause(broken: &Broken<'_>, store: &Store, is_named: bool) -> Option<Cau
     loss::starts(broken, workload).into_iter().find_map(|start| {
         let file = format!("/stores/{}.{}.txt", workload.namespace, start.pod);
         let status = &broken.failure.facts.files.iter().rfind(|it| it.path.ends_with(&file))?.excerpt;
-        // A folder that is gone takes all with it. If some is left, the cause is another.
+        // A directory that is gone takes all with it. If some is left, the cause is another.
         let is_all_lost = loss::lost_writes(broken).is_none_or(|loss| start.divides(loss));
-        let folder = driver.data_folder(status).filter(|_| is_all_lost);
+        let directory = driver.data_directory(status).filter(|_| is_all_lost);
         let unsaved = || {
             let because = driver.unsaved(status).filter(|_| is_named && workload.replicas() == 1)?;
             Some(Cause::new(
@@ -93,25 +93,25 @@ fn store_cause(broken: &Broken<'_>, store: &Store, is_named: bool) -> Option<Cau
                 container_field(workload, container, "args"),
             ))
         };
-        folder.and_then(|folder| off_volume(&name, folder, (workload, container), &start)).or_else(unsaved)
+        directory.and_then(|directory| off_volume(&name, directory, (workload, container), &start)).or_else(unsaved)
     })
 }
 
-/// The cause, if the folder has not outlasted this start of the container.
+/// The cause, if the directory has not outlasted this start of the container.
 fn off_volume(
     store: &str,
-    folder: &str,
+    directory: &str,
     (workload, container): (&Workload<'_>, &Value),
     start: &Start,
 ) -> Option<Cause> {
     let store = store.to_owned();
-    let folder = folder.to_owned();
+    let directory = directory.to_owned();
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    if let Some(mount) = mount_of(container, &folder) {
+    if let Some(mount) = mount_of(container, &directory) {
         let is_gone = start.is_new_pod && !outlasts_pod(workload, &mount["name"]);
         let volume = text(&mount["name"]);
         let field = Field::new(workload.manifest, format!("volumes[{volume}]"));
-        return is_gone.then(|| Cause::new(DataGoesWithPod { store, folder, volume }, field));
+        return is_gone.then(|| Cause::new(DataGoesWithPod { store, directory, volume }, field));
     }
     let lasting = list(container, "volumeMounts").find(|mount| outlasts_pod(workload, &mount["name"]));
     let field = match lasting {
@@ -121,5 +121,8 @@ fn off_volume(
         }
         None => container_field(workload, container, "volumeMounts"),
     };
-    Some(Cause::new(DataOnNoVolume { store, folder, mounted: lasting.map(|mount| text(&mount["mountPath"])) }, field))
+    Some(Cause::new(
+        DataOnNoVolume { store, directory, mounted: lasting.map(|mount| text(&mount["mountPath"])) },
+        field,
+    ))
 }

@@ -27,7 +27,7 @@ const KEYS: [(&[&str], &[&str]); 4] = [
         &["selector", "podSelector"],
     ),
     (&["replicas-beside-autoscaler"], &["replicas"]),
-    (&["claim-held-in-update", "folder-shared-in-update", "no-place-for-surge"], &["strategy"]),
+    (&["claim-held-in-update", "directory-shared-in-update", "no-place-for-surge"], &["strategy"]),
 ];
 
 /// The fields of the mistakes that a check has listed.

@@ -125,7 +125,7 @@ fn lost(mount_path: &str, others_before: usize) -> Vec<String> {
 }
 
 #[test]
-fn writes_that_went_with_a_pod_lead_to_the_mount_beside_its_folder() {
+fn writes_that_went_with_a_pod_lead_to_the_mount_beside_its_directory() {
     let cause = "db keeps its data in /data, which is on no volume; its volume is mounted at /database @ \
                  containers[db].volumeMounts[data].mountPath";
     let log = "diagnostics/a/logs/gone/shop.db-0.db.old.log";
@@ -133,7 +133,7 @@ fn writes_that_went_with_a_pod_lead_to_the_mount_beside_its_folder() {
 }
 
 #[test]
-fn a_folder_is_not_blamed_if_it_is_on_a_claim_or_earlier_writes_are_left() {
+fn a_directory_is_not_blamed_if_it_is_on_a_claim_or_earlier_writes_are_left() {
     assert_eq!(lost("/data", 0).len(), 2);
     let partly = lost("/database", 500);
     assert_eq!(partly[0], "40 of the 40 writes from 2 s to 0.1 s before the start of the fault `stop node-1`");

@@ -124,7 +124,7 @@ objectives: {}
         let [promise, check] = [promise, check].map(|id| id.map(str::to_owned));
         let scenario = scenario.to_owned();
         let name = "m".to_owned();
-        Mutant { scenario, name, folder: PathBuf::new(), promise, check, overlay: None }
+        Mutant { scenario, name, directory: PathBuf::new(), promise, check, overlay: None }
     }
 
     fn planned(mutants: &[Mutant], scenarios: &[&str], healthy: u16) -> Vec<(String, String)> {

@@ -48,7 +48,7 @@ pub fn all(entries: &[Entry]) -> Vec<Cluster<'_>> {
     clusters
 }
 
-/// A note if files are alternatives because they differ in an object: they may be all the files of one folder.
+/// A note if files are alternatives because they differ in an object: they may be all the files of one directory.
 pub fn note_on_files(entries: &[Entry]) -> Option<String> {
     let files = entries.iter().filter(|entry| entry.input.path.is_file() && entry.application.declaration.is_none());
     let of_files = files.map(|entry| entry.manifests().to_vec());
@@ -56,7 +56,7 @@ pub fn note_on_files(entries: &[Entry]) -> Option<String> {
     let object = twins::mistakes(&definitions).first()?.manifest.origin();
     Some(format!(
         "note: {object} differs from that of an earlier file, so they were checked as alternatives; \
-         if both are applied, it is defined twice: name their folder"
+         if both are applied, it is defined twice: name their directory"
     ))
 }
 

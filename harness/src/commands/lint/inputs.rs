@@ -23,7 +23,7 @@ pub struct Entry {
     pub input: Rc<Input>,
     /// Whether it is reported. The others only supply objects.
     pub is_selected: bool,
-    /// The folder of a kustomization and the file outside of it, if that is why it was not read.
+    /// The directory of a kustomization and the file outside of it, if that is why it was not read.
     pub outside: Option<[PathBuf; 2]>,
 }
 
@@ -34,7 +34,7 @@ impl Entry {
     }
 }
 
-/// A path with its options. The folder of a contract stands for its overlay, with what the contract says about it.
+/// A path with its options. The directory of a contract stands for its overlay, with what the contract says about it.
 pub struct Input {
     pub path: PathBuf,
     pub settings: Settings,
@@ -124,9 +124,9 @@ impl Input {
         };
         let Some(system) = &input.system else { return Ok(input) };
         let overlay = overlay(&system.contract, Some(&system.overlay))?.overlay;
-        input.path = system.folder.join(&overlay.path.value);
+        input.path = system.directory.join(&overlay.path.value);
         gauntlet_cluster::overlay::check_keys(&input.path, overlay)?;
-        input.settings.values.splice(..0, overlay.values.iter().map(|file| system.folder.join(file)));
+        input.settings.values.splice(..0, overlay.values.iter().map(|file| system.directory.join(file)));
         input.namespace = input.namespace.or_else(|| Some(overlay.namespace.as_ref()?.as_str().to_owned()));
         input.restrictor = input.restrictor.max(overlay.load_restrictor);
         if arguments.overlay.is_none() {
@@ -191,14 +191,15 @@ impl Input {
     }
 }
 
-/// The system whose contract is in the folder, if there is one.
-fn contract_in(folder: &Path, name: Option<&str>) -> Result<Option<System>, Error> {
-    if !manifests::is_contract(&folder.join(gauntlet_systems::CONTRACT)) {
-        let message = format!("--overlay is for systems with a contract, and {} has none", folder.display());
+/// The system whose contract is in the directory, if there is one.
+fn contract_in(directory: &Path, name: Option<&str>) -> Result<Option<System>, Error> {
+    if !manifests::is_contract(&directory.join(gauntlet_systems::CONTRACT)) {
+        let message = format!("--overlay is for systems with a contract, and {} has none", directory.display());
         return if name.is_some() { Err(Error::input(message)) } else { Ok(None) };
     }
     // With a slash it is never the name of a bundled system.
-    let found = gauntlet_systems::load(&folder.join("").to_string_lossy(), &gauntlet_scenarios::registry::sections())?;
+    let found =
+        gauntlet_systems::load(&directory.join("").to_string_lossy(), &gauntlet_scenarios::registry::sections())?;
     let name = overlay(&found.contract, name)?.overlay_name.to_owned();
-    Ok(Some(System::new(found.contract, found.folder, name, None)))
+    Ok(Some(System::new(found.contract, found.directory, name, None)))
 }

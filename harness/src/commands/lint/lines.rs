@@ -10,7 +10,7 @@ use std::path::PathBuf;
 
 #[derive(Default)]
 pub struct Lines {
-    /// The folder that the names of files are relative to.
+    /// The directory that the names of files are relative to.
     pub here: PathBuf,
     /// The texts that have been read, by name. Standard input is among them.
     pub files: HashMap<String, String>,

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 /// The mistakes of one kustomization, as indexes into the list of all mistakes.
 struct Layer {
-    folder: PathBuf,
+    directory: PathBuf,
     open: Vec<usize>,
     /// Whether this kustomization, or one that builds on it, renames its objects.
     renames: bool,
@@ -24,9 +24,9 @@ struct Layer {
 /// Relocates each mistake that patches introduce (of the overlay, a base or a component) to those patches. File paths
 /// are relative to `here`. A mistake keeps its location if the kustomization cannot be rendered without its patches.
 pub async fn locate(overlay: &Path, here: &Path, settings: Settings<'_>, found: &mut [Located]) {
-    let mut layers = vec![Layer { folder: overlay.to_owned(), open: (0..found.len()).collect(), renames: false }];
+    let mut layers = vec![Layer { directory: overlay.to_owned(), open: (0..found.len()).collect(), renames: false }];
     while let Some(layer) = layers.pop() {
-        let Some(own) = Kustomization::read(&layer.folder) else { continue };
+        let Some(own) = Kustomization::read(&layer.directory) else { continue };
         let renames = layer.renames || own.renames;
         let mut open = layer.open;
         let Ok(mut inherited) = take(&mut open, found, renames, own.without_patches(0, settings).await) else {
@@ -39,15 +39,15 @@ pub async fn locate(overlay: &Path, here: &Path, settings: Settings<'_>, found: 
             made.into_iter().for_each(|at| component.claim(&mut found[at], renames, here));
         }
         open.into_iter().for_each(|at| own.claim(&mut found[at], renames, here));
-        for folder in own.resources.iter().filter(|path| is_kustomization(path)) {
+        for directory in own.resources.iter().filter(|path| is_kustomization(path)) {
             if inherited.is_empty() {
                 break;
             }
             // It has rendered with its restrictor as a part of the overlay.
-            let read = manifests::read(folder, here, &Default::default(), settings.0, LoadRestrictor::Off).await;
+            let read = manifests::read(directory, here, &Default::default(), settings.0, LoadRestrictor::Off).await;
             let has = async { mistakes(&read?.manifests, settings.1).await }.await;
             let Ok(open) = take(&mut inherited, found, renames, has) else { continue };
-            layers.push(Layer { folder: folder.clone(), open, renames });
+            layers.push(Layer { directory: directory.clone(), open, renames });
         }
     }
 }

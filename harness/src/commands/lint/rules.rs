@@ -85,9 +85,9 @@ fn definitions(cluster: &Cluster<'_>) -> Vec<Manifest> {
 
 /// The mistakes of an overlay, with those that patches introduce located at the patches.
 async fn traced(entry: &Entry, server: Option<ControlPlane>, lines: &Lines, mut found: Vec<Located>) -> Vec<Located> {
-    let folder = entry.application.path.as_ref().filter(|path| render::is_kustomization(path));
-    if let Some(folder) = folder.filter(|_| entry.application.declaration.is_none() && !found.is_empty()) {
-        patches::locate(folder, &lines.here, (entry.input.namespace.as_deref(), server), &mut found).await;
+    let directory = entry.application.path.as_ref().filter(|path| render::is_kustomization(path));
+    if let Some(directory) = directory.filter(|_| entry.application.declaration.is_none() && !found.is_empty()) {
+        patches::locate(directory, &lines.here, (entry.input.namespace.as_deref(), server), &mut found).await;
     }
     found
 }
@@ -98,11 +98,11 @@ fn unrendered_secrets<'a>(entry: &Entry, manifests: &'a [Manifest]) -> Vec<Mista
     known.map(|(chart, values)| gauntlet_lint::unrendered_secrets(manifests, &chart.name, &values)).unwrap_or_default()
 }
 
-/// The defaults of a chart's folder and all values that are given. `None` for an archive, for a declared release,
+/// The defaults of a chart's directory and all values that are given. `None` for an archive, for a declared release,
 /// and for YAML that only Helm accepts.
 fn values_of_chart(Entry { input, application, .. }: &Entry) -> Option<Value> {
-    let folder = application.path.as_ref().filter(|path| path.is_dir() && application.declaration.is_none())?;
-    let defaults = Some(folder.join("values.yaml")).filter(|file| file.exists());
+    let directory = application.path.as_ref().filter(|path| path.is_dir() && application.declaration.is_none())?;
+    let defaults = Some(directory.join("values.yaml")).filter(|file| file.exists());
     let files = defaults.iter().chain(&input.settings.values);
     let read =
         files.map(|file| yaml::parse_all("values", &gauntlet_confinement::text_of(file).ok()?).ok().map(Value::from));

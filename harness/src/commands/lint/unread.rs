@@ -16,7 +16,7 @@ use std::path::Path;
 
 findings! {
     OutsideFile { file: String } = "outside-file"
-        => format!("it reads {file}, outside of its folder, so `kubectl apply -k` refuses it");
+        => format!("it reads {file}, outside of its directory, so `kubectl apply -k` refuses it");
     NotDeployable { message: String } = "not-deployable" => message.clone();
 }
 
@@ -95,11 +95,11 @@ pub fn supplies(entry: &Entry) -> Vec<Unread> {
     all
 }
 
-/// The documents of a kustomization or a folder, as far as they can be read.
-fn written(folder: &Path) -> Vec<Value> {
-    let mut files = references::local_paths(folder);
+/// The documents of a kustomization or a directory, as far as they can be read.
+fn written(directory: &Path) -> Vec<Value> {
+    let mut files = references::local_paths(directory);
     if files.is_empty() {
-        files.extend(gauntlet_confinement::entries(folder).unwrap_or_default());
+        files.extend(gauntlet_confinement::entries(directory).unwrap_or_default());
     }
     files
         .iter()

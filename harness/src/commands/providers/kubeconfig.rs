@@ -11,7 +11,7 @@ use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::ownership;
 use gauntlet_core::Error;
 use gauntlet_engine::clean::{self, Cleaned};
-use gauntlet_engine::folder::RunRecord;
+use gauntlet_engine::directory::RunRecord;
 use gauntlet_engine::plan::{self as engine_plan, Planned};
 use gauntlet_engine::retained;
 use gauntlet_engine::system::System;

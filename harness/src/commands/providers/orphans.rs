@@ -2,7 +2,7 @@
 //! others may belong to other users and are deleted only with `--yes`.
 
 use gauntlet_core::Error;
-use gauntlet_engine::folder::RunRecord;
+use gauntlet_engine::directory::RunRecord;
 use gauntlet_engine::retained;
 use gauntlet_provider_kind::Kind;
 

@@ -1,4 +1,5 @@
-//! Finds what looks deployable below a folder, without rendering: kustomizations, charts and folders of manifests.
+//! Finds what looks deployable below a directory, without rendering: kustomizations, charts and directories of
+//! manifests.
 
 use super::checkout::files_below;
 use crate::deployment::manifests::is_contract;
@@ -14,10 +15,10 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-/// Folders with the files of other projects, or with the inputs of tests.
+/// Directories with the files of other projects, or with the inputs of tests.
 const SKIPPED: [&str; 3] = ["node_modules", "vendor", "testdata"];
 
-/// The hidden folders that are searched.
+/// The hidden directories that are searched.
 const HIDDEN: [&str; 6] = [".argocd", ".deploy", ".flux", ".helm", ".k8s", ".kubernetes"];
 
 /// How the `apiVersion` begins in files that look like manifests, and that programs read without a cluster.
@@ -37,7 +38,7 @@ const NOT_FOR_CLUSTERS: [&str; 9] = [
 pub enum Form {
     Kustomization,
     Chart,
-    /// The manifests that are directly in the folder.
+    /// The manifests that are directly in the directory.
     Files,
     /// A manifest with placeholders, which a script fills in.
     Template,
@@ -48,12 +49,12 @@ pub enum Form {
 pub struct Candidate {
     pub path: PathBuf,
     pub form: Form,
-    /// The files and folders that it is rendered from.
+    /// The files and directories that it is rendered from.
     pub reads: BTreeSet<PathBuf>,
 }
 
 impl Candidate {
-    /// Whether it seems to have objects that deploy folders.
+    /// Whether it seems to have objects that deploy directories.
     pub fn declares(&self) -> bool {
         let is_own = |text: String| states(&text, "apiVersion", "kustomize.toolkit.fluxcd.io/") || is_of_argo(&text);
         self.reads.iter().filter(|file| is_yaml(file)).any(|file| gauntlet_confinement::text_of(file).is_ok_and(is_own))
@@ -67,13 +68,13 @@ pub struct Candidates {
 }
 
 impl Candidates {
-    pub fn from_folder(top: &Path) -> Result<Self, Error> {
+    pub fn from_directory(top: &Path) -> Result<Self, Error> {
         let files = files_below(top, is_searched)?;
-        let folders: BTreeSet<&Path> = files.iter().filter_map(|file| file.parent()).collect();
+        let directories: BTreeSet<&Path> = files.iter().filter_map(|file| file.parent()).collect();
         let mut all: Vec<Candidate> = Vec::new();
-        for folder in folders {
-            let is_in_chart = all.iter().any(|it| it.form == Form::Chart && folder.starts_with(&it.path));
-            all.extend(rendered(folder, &files).filter(|_| !is_in_chart));
+        for directory in directories {
+            let is_in_chart = all.iter().any(|it| it.form == Form::Chart && directory.starts_with(&it.path));
+            all.extend(rendered(directory, &files).filter(|_| !is_in_chart));
         }
         let mut loose: BTreeMap<&Path, BTreeSet<PathBuf>> = BTreeMap::new();
         let mut has_other_files = false;
@@ -90,7 +91,7 @@ impl Candidates {
         Ok(Self { all, has_other_files })
     }
 
-    /// False for a folder that is one input: that of another tool, or one that `kubectl apply -f` is meant for.
+    /// False for a directory that is one input: that of another tool, or one that `kubectl apply -f` is meant for.
     pub fn are_repository(&self, top: &Path, is_exhaustive: bool) -> bool {
         let declares = self.all.iter().any(Candidate::declares);
         let has_git = top.join(".git").exists();
@@ -115,13 +116,13 @@ impl Candidates {
     }
 }
 
-/// What may be deployable below a folder and is no candidate: archives of charts outside of a chart's or a
-/// kustomization's folder, and links to folders elsewhere.
+/// What may be deployable below a directory and is no candidate: archives of charts outside of a chart's or a
+/// kustomization's directory, and links to directories elsewhere.
 pub fn passed_over(top: &Path, candidates: &Candidates) -> Result<Vec<PathBuf>, Error> {
     let files = files_below(top, is_searched)?;
-    let folders: BTreeSet<&Path> = files.iter().flat_map(|file| file.ancestors().skip(1)).collect();
-    let own = folders.into_iter().filter(|folder| folder.starts_with(top));
-    let entries = own.filter_map(|folder| gauntlet_confinement::entries(folder).ok()).flatten();
+    let directories: BTreeSet<&Path> = files.iter().flat_map(|file| file.ancestors().skip(1)).collect();
+    let own = directories.into_iter().filter(|directory| directory.starts_with(top));
+    let entries = own.filter_map(|directory| gauntlet_confinement::entries(directory).ok()).flatten();
     let leads_out = |it: &Path| it.is_dir() && it.canonicalize().is_ok_and(|target| !target.starts_with(top));
     let rendered = || candidates.all.iter().filter(|it| matches!(it.form, Form::Chart | Form::Kustomization));
     let is_archive = |it: &Path| has_extension(it, &["tgz"]) && !rendered().any(|own| it.starts_with(&own.path));
@@ -129,13 +130,13 @@ pub fn passed_over(top: &Path, candidates: &Candidates) -> Result<Vec<PathBuf>, 
     Ok(found.into_iter().collect())
 }
 
-/// Whether a folder has a kustomization. Flux's object of that kind may be in a file of the same name.
-pub fn is_for_kustomize(folder: &Path) -> bool {
+/// Whether a directory has a kustomization. Flux's object of that kind may be in a file of the same name.
+pub fn is_for_kustomize(directory: &Path) -> bool {
     let is_of_flux = |file: &Path| Manifest::rendered(&documents_in(file)).iter().any(is_of_controller);
-    render::kustomization_of(folder).is_some_and(|file| !is_of_flux(&file))
+    render::kustomization_of(directory).is_some_and(|file| !is_of_flux(&file))
 }
 
-/// What a file of manifests is deployed as: its folder, or itself if it is one of several named after environments.
+/// What a file of manifests is deployed as: its directory, or itself if it is one of several named after environments.
 fn unit_of<'a>(file: &'a Path, all: &[PathBuf]) -> &'a Path {
     let is_variant = |it: &Path| is_yaml(it) && USUAL_NAMES.iter().any(|name| it.file_stem() == Some(name.as_ref()));
     let is_alone =
@@ -143,7 +144,7 @@ fn unit_of<'a>(file: &'a Path, all: &[PathBuf]) -> &'a Path {
     file.parent().filter(|_| !is_alone).unwrap_or(file)
 }
 
-/// The objects of Flux and Argo CD below a folder, as they are written. Files that cannot be read are reported where
+/// The objects of Flux and Argo CD below a directory, as they are written. Files that cannot be read are reported where
 /// they are used.
 pub fn of_controllers(top: &Path) -> Result<Vec<Manifest>, Error> {
     let is_relevant = |text: &String| {
@@ -174,7 +175,7 @@ fn is_object(document: &Value) -> bool {
     [version, kind] != ["", ""] && (document.get("metadata").is_some() || lacks_metadata) && !is_other
 }
 
-/// The folders that a chart depends on by `file://`, at any depth and with links resolved.
+/// The directories that a chart depends on by `file://`, at any depth and with links resolved.
 pub fn local_subcharts(chart: &Path) -> BTreeSet<PathBuf> {
     let mut found = BTreeSet::new();
     let mut open = vec![chart.to_owned()];
@@ -192,19 +193,24 @@ fn documents_in(file: &Path) -> Vec<Value> {
     gauntlet_confinement::text_of(file).ok().and_then(|text| yaml::parse_all("", &text).ok()).unwrap_or_default()
 }
 
-/// The candidate of a folder that takes a program to render.
-fn rendered(folder: &Path, files: &[PathBuf]) -> Option<Candidate> {
-    let (form, reads) = if folder.join(CHART).is_file() {
+/// The candidate of a directory that takes a program to render.
+fn rendered(directory: &Path, files: &[PathBuf]) -> Option<Candidate> {
+    let (form, reads) = if directory.join(CHART).is_file() {
         (
             Form::Chart,
-            files.iter().filter(|file| file.starts_with(folder)).cloned().chain(local_subcharts(folder)).collect(),
+            files
+                .iter()
+                .filter(|file| file.starts_with(directory))
+                .cloned()
+                .chain(local_subcharts(directory))
+                .collect(),
         )
-    } else if is_for_kustomize(folder) {
-        (Form::Kustomization, local_paths(folder))
+    } else if is_for_kustomize(directory) {
+        (Form::Kustomization, local_paths(directory))
     } else {
-        (Form::Other(tools::Tool::of(folder)?), vec![])
+        (Form::Other(tools::Tool::of(directory)?), vec![])
     };
-    Some(Candidate { path: folder.to_owned(), form, reads: reads.into_iter().collect() })
+    Some(Candidate { path: directory.to_owned(), form, reads: reads.into_iter().collect() })
 }
 
 /// `None` if the file has no manifests, or belongs to one of these. A kustomization does not deploy the files below
@@ -213,7 +219,8 @@ fn form_of_file(file: &Path, top: &Path, others: &[Candidate]) -> Option<Form> {
     if others.iter().any(|other| other.reads.contains(file)) {
         return None;
     }
-    let is_in = |folder: &Path| if folder == top { file.parent() == Some(top) } else { file.starts_with(folder) };
+    let is_in =
+        |directory: &Path| if directory == top { file.parent() == Some(top) } else { file.starts_with(directory) };
     let is_omitted = others.iter().any(|it| it.form == Form::Kustomization && is_in(&it.path));
     // The reader reports why a YAML file cannot be read.
     let Ok(text) = gauntlet_confinement::text_of(file) else {
@@ -247,12 +254,13 @@ fn states(text: &str, key: &str, start: &str) -> bool {
     values.any(|value| value.trim_start_matches([' ', '"', '\'']).starts_with(start))
 }
 
-fn is_searched(folder: &Path) -> bool {
-    let is_among = |names: &[&str]| names.iter().any(|name| folder.ends_with(name));
-    let has_mutants = folder.ends_with("mutants") && is_contract(&folder.with_file_name(gauntlet_systems::CONTRACT));
-    let is_proposed = folder.ends_with("gauntlet") && is_contract(&folder.join(gauntlet_systems::CONTRACT));
-    let is_generated = is_proposed || ["CACHEDIR.TAG", "events.jsonl"].iter().any(|mark| folder.join(mark).exists());
-    is_among(&HIDDEN) || !(is_hidden(folder) || is_among(&SKIPPED) || has_mutants || is_generated)
+fn is_searched(directory: &Path) -> bool {
+    let is_among = |names: &[&str]| names.iter().any(|name| directory.ends_with(name));
+    let has_mutants =
+        directory.ends_with("mutants") && is_contract(&directory.with_file_name(gauntlet_systems::CONTRACT));
+    let is_proposed = directory.ends_with("gauntlet") && is_contract(&directory.join(gauntlet_systems::CONTRACT));
+    let is_generated = is_proposed || ["CACHEDIR.TAG", "events.jsonl"].iter().any(|mark| directory.join(mark).exists());
+    is_among(&HIDDEN) || !(is_hidden(directory) || is_among(&SKIPPED) || has_mutants || is_generated)
 }
 
 fn is_hidden(path: &Path) -> bool {

@@ -11,13 +11,13 @@ use std::path::{Path, PathBuf};
 /// How far above the input the top is looked for, if nothing marks it.
 const LEVELS: usize = 4;
 
-pub struct Folder {
+pub struct Directory {
     /// Absolute, with links resolved.
     pub top: PathBuf,
 }
 
-impl Folder {
-    /// The folder at or above `input` that has most of the paths which these manifests declare.
+impl Directory {
+    /// The directory at or above `input` that has most of the paths which these manifests declare.
     /// Among equals it is the one with `.git`, or else the nearest.
     pub fn around(input: &Path, manifests: &[Manifest], here: &Path) -> Self {
         let mut objects = Objects::default();
@@ -26,8 +26,8 @@ impl Folder {
         let start = input.ancestors().find(|it| it.is_dir()).unwrap_or(input);
         let rank = |it: &Self| (mentions.iter().filter(|mention| mention.fits(it)).count(), it.has_git());
         let tops = possible_tops(start, here).into_iter().filter(|top| is_readable(top));
-        let folders = tops.rev().map(|top| Self { top: top.to_owned() });
-        folders.max_by_key(rank).unwrap_or_else(|| Self { top: start.to_owned() })
+        let directories = tops.rev().map(|top| Self { top: top.to_owned() });
+        directories.max_by_key(rank).unwrap_or_else(|| Self { top: start.to_owned() })
     }
 
     pub fn has_git(&self) -> bool {
@@ -38,7 +38,7 @@ impl Folder {
     pub fn identity(&self) -> Identity {
         // This is the only reader of `.git`, which is the caller's: no commit can have a path of that name.
         let text = |file: &Path| std::fs::read_to_string(file).unwrap_or_default();
-        // In a linked work tree and in a submodule, `.git` is a file that names the folder.
+        // In a linked work tree and in a submodule, `.git` is a file that names the directory.
         let own = self.top.join(text(&self.top.join(".git")).trim().strip_prefix("gitdir: ").unwrap_or(".git"));
         let configuration = text(&own.join(text(&own.join("commondir")).trim()).join("config"));
         let remotes = configuration.split('[').filter(|section| section.starts_with("remote "));
@@ -56,7 +56,7 @@ impl Folder {
     }
 }
 
-impl Checkout for Folder {
+impl Checkout for Directory {
     fn exists(&self, path: &Path) -> bool {
         self.top.join(path).exists()
     }
@@ -65,10 +65,10 @@ impl Checkout for Folder {
         possible_tops(&self.top, Path::new("")).iter().skip(1).any(|top| top.join(path).exists())
     }
 
-    fn files(&self, folder: &Path) -> Result<Vec<PathBuf>, Error> {
-        let found = self.resolved(folder)?;
-        let files = files_below(&found, |folder| !folder.ends_with(".git"))?;
-        Ok(files.iter().filter_map(|file| Some(folder.join(file.strip_prefix(&found).ok()?))).collect())
+    fn files(&self, directory: &Path) -> Result<Vec<PathBuf>, Error> {
+        let found = self.resolved(directory)?;
+        let files = files_below(&found, |directory| !directory.ends_with(".git"))?;
+        Ok(files.iter().filter_map(|file| Some(directory.join(file.strip_prefix(&found).ok()?))).collect())
     }
 
     fn text(&self, file: &Path) -> Result<String, Error> {
@@ -76,12 +76,12 @@ impl Checkout for Folder {
     }
 }
 
-/// The files of a folder and of the subfolders that are entered, sorted. Links to folders are not followed.
-pub fn files_below(folder: &Path, is_entered: fn(&Path) -> bool) -> Result<Vec<PathBuf>, Error> {
+/// The files of a directory and of the subdirectories that are entered, sorted. Links to directories are not followed.
+pub fn files_below(directory: &Path, is_entered: fn(&Path) -> bool) -> Result<Vec<PathBuf>, Error> {
     let mut files = Vec::new();
-    let mut open = vec![folder.to_owned()];
-    while let Some(folder) = open.pop() {
-        for path in gauntlet_confinement::entries(&folder)? {
+    let mut open = vec![directory.to_owned()];
+    while let Some(directory) = open.pop() {
+        for path in gauntlet_confinement::entries(&directory)? {
             if path.is_file() {
                 files.push(path);
             } else if path.is_dir() && !path.is_symlink() && is_entered(&path) {
@@ -93,8 +93,8 @@ pub fn files_below(folder: &Path, is_entered: fn(&Path) -> bool) -> Result<Vec<P
     Ok(files)
 }
 
-/// The folders up to the one with `.git`, or else up to the working directory. Without `.git`, a folder above the
-/// start is none if it has unrelated things, as a home folder has.
+/// The directories up to the one with `.git`, or else up to the working directory. Without `.git`, a directory above
+/// the start is none if it has unrelated things, as a home directory has.
 fn possible_tops<'a>(start: &'a Path, here: &Path) -> Vec<&'a Path> {
     if let Some(level) = start.ancestors().position(|it| it.join(".git").exists()) {
         return start.ancestors().take(level + 1).collect();

@@ -1,6 +1,6 @@
 //! Follows declarations to what they deploy, and the declarations in that, until none is left.
 
-use super::checkout::Folder;
+use super::checkout::Directory;
 use super::rendering::Rendering;
 use super::{Content, Node, NotRead, Options, Place, Role, Tool, Unknown, lineage};
 use crate::deployment::manifests::plain;
@@ -15,7 +15,8 @@ use std::collections::BTreeSet;
 const APPLICATIONS: usize = 2000;
 const DEPTH: usize = 32;
 
-/// How often a folder may be among the applications that lead to it. A chart of Applications may serve several levels.
+/// How often a directory may be among the applications that lead to it. A chart of Applications may serve several
+/// levels.
 const REPEATS: usize = 3;
 
 pub struct Follower<'a> {
@@ -57,7 +58,7 @@ impl Controller {
 
 impl<'a> Follower<'a> {
     /// `written` are the objects of the controllers in all files of the repository.
-    pub fn new(checkout: &'a Folder, written: &[Manifest], options: &'a Options<'a>) -> Self {
+    pub fn new(checkout: &'a Directory, written: &[Manifest], options: &'a Options<'a>) -> Self {
         let sources: Vec<Manifest> = written.iter().filter(|it| is_source(it)).cloned().collect();
         let mut objects = Objects::new(sources.clone());
         objects.add(&sources);

@@ -19,7 +19,7 @@ pub use gauntlet_gitops::{NotRead, Tool, Unknown};
 
 use super::manifests::{Read, STANDARD_INPUT, relative};
 use candidates::Candidates;
-use checkout::Folder;
+use checkout::Directory;
 use following::Follower;
 use gauntlet_cluster::chart::{Settings, is_chart};
 use gauntlet_cluster::notice::notice;
@@ -31,7 +31,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 pub struct Options<'a> {
-    /// The folder that the files of manifests are relative to.
+    /// The directory that the files of manifests are relative to.
     pub here: &'a Path,
     /// Only its API versions are used.
     pub settings: &'a Settings,
@@ -40,7 +40,7 @@ pub struct Options<'a> {
     /// For overlays. What a controller renders may read any file of the repository.
     pub restrictor: LoadRestrictor,
     pub no_install: bool,
-    /// Whether a folder that could be deployed as it is gets searched for more.
+    /// Whether a directory that could be deployed as it is gets searched for more.
     pub is_exhaustive: bool,
 }
 
@@ -112,7 +112,7 @@ struct Node {
     /// The index of its parent, which is lower than its own.
     parent: Option<usize>,
     place: Place,
-    /// The files and folders that it is rendered from, with links resolved.
+    /// The files and directories that it is rendered from, with links resolved.
     reads: BTreeSet<PathBuf>,
     /// The Namespace that its controller creates unless it exists.
     created: Option<Manifest>,
@@ -169,22 +169,22 @@ fn lineage(nodes: &[Node], index: usize) -> impl Iterator<Item = usize> {
     std::iter::successors(Some(index), |index| nodes[*index].parent)
 }
 
-/// The applications and overlays below a folder. `None` if the input is a single overlay, or has none.
+/// The applications and overlays below a directory. `None` if the input is a single overlay, or has none.
 ///
 /// # Errors
-/// The folder cannot be listed.
+/// The directory cannot be listed.
 pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Repository>, Error> {
     let is_searched = |it: &Path| options.is_exhaustive && (it.join(".git").exists() || it == options.here);
     let is_tree = |it: &PathBuf| it.is_dir() && !is_chart(it) && (!candidates::is_for_kustomize(it) || is_searched(it));
-    let Some(folder) = gauntlet_confinement::resolve(input).ok().filter(is_tree) else { return Ok(None) };
-    let candidates = Candidates::from_folder(&folder)?;
-    if !candidates.are_repository(&folder, options.is_exhaustive) {
+    let Some(directory) = gauntlet_confinement::resolve(input).ok().filter(is_tree) else { return Ok(None) };
+    let candidates = Candidates::from_directory(&directory)?;
+    if !candidates.are_repository(&directory, options.is_exhaustive) {
         return Ok(None);
     }
-    for path in candidates::passed_over(&folder, &candidates)? {
+    for path in candidates::passed_over(&directory, &candidates)? {
         notice(format!("note: {} was not read; name it to check it", relative(&path, options.here)));
     }
-    let (nodes, is_whole) = roots::followed(&folder, candidates, options).await?;
+    let (nodes, is_whole) = roots::followed(&directory, candidates, options).await?;
     Ok(Some(relations::repository(nodes, is_whole)).filter(|it| !it.applications.is_empty()))
 }
 
@@ -197,7 +197,7 @@ pub async fn follow(input: &Path, read: &Read, options: &Options<'_>) -> Result<
         return Ok(None);
     }
     let path = input.canonicalize().ok().filter(|_| input != Path::new(STANDARD_INPUT));
-    let checkout = Folder::around(path.as_deref().unwrap_or(options.here), &read.manifests, options.here);
+    let checkout = Directory::around(path.as_deref().unwrap_or(options.here), &read.manifests, options.here);
     let written = if checkout.has_git() { candidates::of_controllers(&checkout.top)? } else { vec![] };
     let content = Content { manifests: [&read.replaced[..], &read.manifests].concat(), by: read.by.clone() };
     let root = Node::from_overlay(read.overlay.clone(), path, Ok(content));

@@ -1,7 +1,7 @@
 //! Renders overlays and the sources of applications, from files inside of the repository.
 
 use super::candidates::{Candidate, Form, local_subcharts, looks_like_manifests};
-use super::checkout::Folder;
+use super::checkout::Directory;
 use super::{Content, NotRead, Options};
 use crate::deployment::ensure_renderer;
 use crate::deployment::manifests::{self, relative, taken_origin};
@@ -25,7 +25,7 @@ const ASKS_FOR_VALUES: [&str; 2] = ["execution error at", "specifications of the
 
 #[derive(Clone, Copy)]
 pub struct Rendering<'a> {
-    pub checkout: &'a Folder,
+    pub checkout: &'a Directory,
     pub options: &'a Options<'a>,
 }
 
@@ -58,17 +58,17 @@ impl Rendering<'_> {
         }
     }
 
-    /// The existing files and folders that a source is rendered from, with links resolved.
+    /// The existing files and directories that a source is rendered from, with links resolved.
     pub fn reads(self, source: &Source) -> Vec<PathBuf> {
         let top = &self.checkout.top;
         let further = match source {
-            Source::Kustomization { folder, content, .. } => {
-                References::from_content(&top.join(folder), content).local_paths()
+            Source::Kustomization { directory, content, .. } => {
+                References::from_content(&top.join(directory), content).local_paths()
             }
             Source::Files { files, .. } => files.clone(),
             Source::Jsonnet(file) => file.parent().into_iter().map(Path::to_owned).collect(),
             Source::Chart(Location::Local(chart), _) => local_subcharts(&top.join(chart)).into_iter().collect(),
-            Source::Plugin { folder, .. } => References::from_folder(&top.join(folder)).local_paths(),
+            Source::Plugin { directory, .. } => References::from_directory(&top.join(directory)).local_paths(),
             Source::Chart(..) => vec![],
         };
         let all = further.iter().map(PathBuf::as_path).chain(source.path());
@@ -78,51 +78,51 @@ impl Rendering<'_> {
     pub async fn source(self, source: &Source) -> Result<Content, NotRead> {
         let top = &self.checkout.top;
         match source {
-            Source::Kustomization { folder, content, ignore } => {
+            Source::Kustomization { directory, content, ignore } => {
                 let reads = self.reads(source);
                 let mut files = reads.iter().filter(|it| it.is_file()).filter_map(|it| it.strip_prefix(top).ok());
                 if let Some(file) = files.find(|file| ignore.excludes(file)) {
                     let error = Error::input(format!("it needs {}, which its source excludes", file.display()));
                     return Err(error.hint("correct .sourceignore, or the source's `ignore`").into());
                 }
-                self.kustomization(&self.checkout.resolved(folder)?, content).await
+                self.kustomization(&self.checkout.resolved(directory)?, content).await
             }
-            Source::Files { folder, files } => self.directory(folder, files),
+            Source::Files { directory, files } => self.directory(directory, files),
             Source::Chart(location, chart) => self.chart(location, chart).await,
             Source::Jsonnet(file) => Err(self.refusal(&Tool::Jsonnet, file)),
-            Source::Plugin { folder, application } => {
-                Err(self.refusal(&Tool::ArgoPlugin { application: application.clone() }, folder))
+            Source::Plugin { directory, application } => {
+                Err(self.refusal(&Tool::ArgoPlugin { application: application.clone() }, directory))
             }
         }
     }
 
-    /// The manifests among these files. Argo CD also gives a folder to a plugin that no Application names.
-    fn directory(self, folder: &Path, files: &[PathBuf]) -> Result<Content, NotRead> {
+    /// The manifests among these files. Argo CD also gives a directory to a plugin that no Application names.
+    fn directory(self, directory: &Path, files: &[PathBuf]) -> Result<Content, NotRead> {
         let is_other = |file: &PathBuf| self.checkout.text(file).is_ok_and(|it| !looks_like_manifests(&it));
         let files: Vec<&PathBuf> = files.iter().filter(|file| !is_other(file)).collect();
-        match Tool::of(&self.checkout.top.join(folder)) {
-            Some(tool) if tool == Tool::Helmfile || files.is_empty() => Err(self.refusal(&tool, folder)),
+        match Tool::of(&self.checkout.top.join(directory)) {
+            Some(tool) if tool == Tool::Helmfile || files.is_empty() => Err(self.refusal(&tool, directory)),
             _ if files.is_empty() => {
-                Err(NotRead::unavailable(format!("no file that it selects in {} has manifests", self.shown(folder))))
+                Err(NotRead::unavailable(format!("no file that it selects in {} has manifests", self.shown(directory))))
             }
-            _ => Ok(self.files(&self.checkout.top.join(folder), files)?),
+            _ => Ok(self.files(&self.checkout.top.join(directory), files)?),
         }
     }
 
-    fn files<'a>(self, folder: &Path, files: impl IntoIterator<Item = &'a PathBuf>) -> Result<Content, Error> {
+    fn files<'a>(self, directory: &Path, files: impl IntoIterator<Item = &'a PathBuf>) -> Result<Content, Error> {
         let mut manifests = Vec::new();
         for path in files {
             let file = self.shown(path);
             let objects = render::parse(&file, &self.checkout.text(path)?)?;
             manifests.extend(objects.into_iter().map(|object| Manifest { object, file: file.clone() }));
         }
-        Ok(Content { manifests, by: Renderer::File(self.shown(folder).into()) })
+        Ok(Content { manifests, by: Renderer::File(self.shown(directory).into()) })
     }
 
-    /// Renders a copy of the folder, whose kustomization has this content.
-    async fn kustomization(self, folder: &Path, content: &Value) -> Result<Content, NotRead> {
-        let mirror = Mirror::new(&References::from_content(folder, content))?;
-        let copy = mirror.path(folder);
+    /// Renders a copy of the directory, whose kustomization has this content.
+    async fn kustomization(self, directory: &Path, content: &Value) -> Result<Content, NotRead> {
+        let mirror = Mirror::new(&References::from_content(directory, content))?;
+        let copy = mirror.path(directory);
         let mut content = content.clone();
         content["buildMetadata"] = json!(["originAnnotations"]);
         let file = render::kustomization_of(&copy).unwrap_or_else(|| copy.join(KUSTOMIZATIONS[0]));
@@ -132,7 +132,7 @@ impl Rendering<'_> {
         let rendered = render::render(&copy, None, LoadRestrictor::Off, self.api_versions()).await;
         let Rendered { objects, by } = rendered.map_err(|why| without_prefix(not_read(why), mirror.root()))?;
         let manifest = |mut object: Value| {
-            let file = self.shown(&folder.join(taken_origin(&mut object).unwrap_or_default()));
+            let file = self.shown(&directory.join(taken_origin(&mut object).unwrap_or_default()));
             Manifest { object, file }
         };
         Ok(Content { manifests: objects.into_iter().map(manifest).collect(), by })

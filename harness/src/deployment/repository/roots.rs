@@ -2,7 +2,7 @@
 //! application, with its patches, values and variables.
 
 use super::candidates::{self, Candidate, Candidates, Form};
-use super::checkout::Folder;
+use super::checkout::Directory;
 use super::following::Follower;
 use super::rendering::Rendering;
 use super::{Node, Options, Role, Unknown};
@@ -13,23 +13,23 @@ use gauntlet_core::manifests::Manifest;
 use gauntlet_gitops::{Objects, declaration, environments};
 use std::path::{Path, PathBuf};
 
-/// Folders whose content is applied when a controller is set up, without a declaration.
+/// Directories whose content is applied when a controller is set up, without a declaration.
 const APPLIED_FIRST: [&str; 3] = ["bootstrap", "cluster", "clusters"];
 
-/// Folders whose content supplies nothing to a real deployment.
+/// Directories whose content supplies nothing to a real deployment.
 const EXAMPLES: [&str; 8] = ["docs", "example", "examples", "samples", "test", "tests", "fixtures", "e2e"];
 
-/// All applications below a folder, and whether that is the top of the repository.
+/// All applications below a directory, and whether that is the top of the repository.
 pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) -> Result<(Vec<Node>, bool), Error> {
     let is_base = |own: &Candidate| own.form != Form::Files && found.all.iter().any(|it| it.reads.contains(&own.path));
     let (mut declaring, others): (Vec<_>, Vec<_>) = found.all.iter().partition(|it| !is_base(it) && it.declares());
-    let boundary = Folder { top: repository_of(input).unwrap_or_else(|| input.to_owned()) };
+    let boundary = Directory { top: repository_of(input).unwrap_or_else(|| input.to_owned()) };
     let mut written = candidates::of_controllers(input)?;
     for chart in declaring.iter().filter(|it| it.form == Form::Chart) {
         let content = Rendering { checkout: &boundary, options }.overlay(chart).await;
         written.extend(content.into_iter().flat_map(|content| content.manifests));
     }
-    let checkout = Folder::around(input, &written, options.here);
+    let checkout = Directory::around(input, &written, options.here);
     if checkout.has_git() && checkout.top != input {
         written.extend(candidates::of_controllers(&checkout.top)?);
     }
@@ -52,7 +52,7 @@ pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) ->
 
 struct Search<'a> {
     input: &'a Path,
-    /// The folder below which names of folders say something about environments.
+    /// The directory below which names of directories say something about environments.
     top: &'a Path,
     rendering: Rendering<'a>,
     follower: Follower<'a>,
@@ -76,11 +76,11 @@ impl Search<'_> {
     /// The candidates that are no part of what is deployed.
     async fn remaining(&self, candidates: &[&Candidate], deployed: &[Node]) -> Vec<Node> {
         let declared: Vec<&Node> = deployed.iter().filter(|it| it.parent.is_some()).collect();
-        let folders: Vec<&PathBuf> = declared.iter().filter_map(|it| it.application.path.as_ref()).collect();
+        let directories: Vec<&PathBuf> = declared.iter().filter_map(|it| it.application.path.as_ref()).collect();
         // An application has left these files out on purpose.
         let is_excluded = |own: &Candidate| {
             matches!(own.form, Form::Files | Form::Template)
-                && folders.iter().any(|folder| *folder != self.top && own.path.starts_with(folder))
+                && directories.iter().any(|directory| *directory != self.top && own.path.starts_with(directory))
         };
         let rest = candidates.iter().filter_map(|it| not_read_by(it, deployed));
         let rest: Vec<Candidate> = rest.filter(|it| !is_excluded(it)).collect();
@@ -125,7 +125,7 @@ impl Search<'_> {
     }
 }
 
-/// Whether a folder between `top` and the path has one of these names.
+/// Whether a directory between `top` and the path has one of these names.
 fn is_below(path: &Path, top: &Path, names: &[&str]) -> bool {
     relative(path, top).split('/').any(|name| names.contains(&name))
 }

@@ -17,7 +17,7 @@ spec: {{source: {{repoURL: 'https://example.com/shop', path: {path}}}, destinati
     )
 }
 
-/// What is found in the folder `shop`, which has these files and a link `link` to the folder above it.
+/// What is found in the directory `shop`, which has these files and a link `link` to the directory above it.
 async fn discovered(files: &[(&str, &str)]) -> Vec<Application> {
     let place = tempfile::tempdir().unwrap();
     let here = &place.path().canonicalize().unwrap().join("shop");
@@ -44,7 +44,7 @@ fn names(all: &[Application]) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn a_folder_of_manifests_is_one_input_unless_it_has_subfolders_or_variants() {
+async fn a_directory_of_manifests_is_one_input_unless_it_has_subdirectories_or_variants() {
     for (files, expected) in [
         (["a.yaml", "b.yaml"], &[][..]),
         (["a.yaml", "more/b.yaml"], &["shop", "more"]),
@@ -102,7 +102,7 @@ async fn a_root_that_deploys_itself_is_read_once_and_waves_order_its_children() 
 }
 
 #[tokio::test]
-async fn clusters_qualify_names_and_get_nothing_from_undeclared_folders() {
+async fn clusters_qualify_names_and_get_nothing_from_undeclared_directories() {
     let app = &argo("web", "web", 0);
     let files = [("web/a.yaml", WEB), ("old/a.yaml", WEB), ("clusters/a/a.yaml", app), ("clusters/b/a.yaml", app)];
     let all = discovered(&files).await;
@@ -130,6 +130,6 @@ fn archives_and_links_that_lead_out_are_named_as_passed_over() {
     std::os::unix::fs::symlink("..", top.join("outside")).unwrap();
     std::os::unix::fs::symlink("chart", top.join("inside")).unwrap();
     allow_repository(&top);
-    let found = super::candidates::passed_over(&top, &super::Candidates::from_folder(&top).unwrap()).unwrap();
+    let found = super::candidates::passed_over(&top, &super::Candidates::from_directory(&top).unwrap()).unwrap();
     assert_eq!(found, [top.join("outside"), top.join("packed/web-1.tgz")]);
 }

@@ -13,10 +13,10 @@ use gauntlet_engine::InspectionContext;
 use serde_json::{Value, json};
 
 /// Where the volume with the agent is mounted.
-const FOLDER: &str = "/.gauntlet";
+const DIRECTORY: &str = "/.gauntlet";
 
 /// The command that starts the agent in the user's image.
-pub const AGENT: &[&str] = &["/.gauntlet/loader", "--library-path", FOLDER, "/.gauntlet/gauntlet", "agent"];
+pub const AGENT: &[&str] = &["/.gauntlet/loader", "--library-path", DIRECTORY, "/.gauntlet/gauntlet", "agent"];
 
 fn namespace<'a>(deployment: Deployment<'a>, client: &OwnClient) -> &'a str {
     deployment.workload(&client.workload).map_or("default", |workload| &workload.namespace.value)
@@ -24,9 +24,9 @@ fn namespace<'a>(deployment: Deployment<'a>, client: &OwnClient) -> &'a str {
 
 /// The spec of its pod. It runs as the user that its container or its image names.
 pub fn spec(deployment: Deployment<'_>, client: &OwnClient, agent_image: &str) -> Value {
-    let mount = json!({"name": "agent", "mountPath": FOLDER});
+    let mount = json!({"name": "agent", "mountPath": DIRECTORY});
     let mut install = agent_pod::guest_container("install", agent_image);
-    install["args"] = json!(["install", FOLDER]);
+    install["args"] = json!(["install", DIRECTORY]);
     install["volumeMounts"] = json!([mount]);
     let mut container = client.container.clone();
     container["name"] = "agent".into();

@@ -1,4 +1,4 @@
-//! What scenarios know of a kind of store: the [`Driver`] trait, which each folder of `stores` implements.
+//! What scenarios know of a kind of store: the [`Driver`] trait, which each directory of `stores` implements.
 //!
 //! - [`members`]: the pods of a store
 //! - [`client`]: how a client connects; [`login`]: where its logins are found
@@ -48,7 +48,7 @@ use test_data::TestData;
 
 /// One kind of store, with the settings that the contract gives under `kind`.
 pub trait Driver: Any + Send + Sync {
-    /// The name of its folder in the agent's `stores`.
+    /// The name of its directory in the agent's `stores`.
     fn protocol(&self) -> &'static str;
 
     /// How its dumps are recognised and restored.
@@ -60,9 +60,9 @@ pub trait Driver: Any + Send + Sync {
     /// Its image, and what diagnostics ask its members.
     fn kind(&self) -> StoreKind;
 
-    /// The folder in which a server keeps its data, from its answers to the queries of diagnostics.
+    /// The directory in which a server keeps its data, from its answers to the queries of diagnostics.
     /// By default it is the first line that is a path.
-    fn data_folder<'a>(&self, status: &'a str) -> Option<&'a str> {
+    fn data_directory<'a>(&self, status: &'a str) -> Option<&'a str> {
         status.lines().map(str::trim).find(|line| line.starts_with('/') && !line.contains(' '))
     }
 

@@ -46,8 +46,8 @@ impl Stated {
         self.last(&format!(r#"(?:^|[\s{{,"'])-{{0,2}}(?:{names})["']?[ \t=:]+["']?([^\s,;}}"']+)"#))
     }
 
-    /// The folder that a setting names, or else the usual one. `None` if it is known only at run time.
-    pub fn folder(&self, names: &str, usual: &str) -> Option<String> {
+    /// The directory that a setting names, or else the usual one. `None` if it is known only at run time.
+    pub fn directory(&self, names: &str, usual: &str) -> Option<String> {
         Some(self.value(names).unwrap_or(usual).to_owned()).filter(|path| !path.contains(['$', '`']))
     }
 }
@@ -76,10 +76,10 @@ fn files<'a>(server: &Container<'a>) -> Vec<(&'a str, &'a str)> {
     files
 }
 
-/// The data folder of a server's image: that of the official one, unless a volume is mounted for Bitnami's.
-pub fn usual_folder<'a>(server: &Container<'_>, official: &'a str, of_bitnami: &[&'a str]) -> &'a str {
+/// The data directory of a server's image: that of the official one, unless a volume is mounted for Bitnami's.
+pub fn usual_directory<'a>(server: &Container<'_>, official: &'a str, of_bitnami: &[&'a str]) -> &'a str {
     let mounts = || list(server.spec, "volumeMounts").filter_map(|mount| mount["mountPath"].as_str());
-    of_bitnami.iter().find(|folder| mounts().any(|it| Path::new(folder).starts_with(it))).unwrap_or(&official)
+    of_bitnami.iter().find(|directory| mounts().any(|it| Path::new(directory).starts_with(it))).unwrap_or(&official)
 }
 
 /// The port at the end of an address, or a port alone.

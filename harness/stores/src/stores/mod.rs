@@ -1,4 +1,4 @@
-//! The kinds of stores, a folder for each with its [driver](crate::driver).
+//! The kinds of stores, a directory for each with its [driver](crate::driver).
 //!
 //! `confirmation` finds the stores of a cluster, from `candidates` by `joining` their servers.
 //! `proxies` finds the workloads in front of them. `splits` finds servers that should be one store and are not.

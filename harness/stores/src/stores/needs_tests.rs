@@ -85,9 +85,9 @@ fn a_shutdown_must_fit_into_the_grace_period() {
 }
 
 #[test]
-fn two_servers_never_share_a_folder() {
+fn two_servers_never_share_a_directory() {
     const RECREATE: &str = "strategy: {type: Recreate}";
-    for (container, mount, folder) in [
+    for (container, mount, directory) in [
         ("image: postgres, env: [{name: PGDATA, value: /a/pg}]", "/a", "/a/pg"),
         ("image: postgres, env: [{name: PGDATA, value: /a/$(POD)}]", "/a", ""),
         ("image: postgres", "/backups", ""),
@@ -103,11 +103,11 @@ fn two_servers_never_share_a_folder() {
     ] {
         let container = format!("{container}, volumeMounts: [{{name: data, mountPath: {mount}}}]");
         let db = |spec| server("db", spec, &container);
-        assert_eq!(found(&db("replicas: 1"), "folder-shared-in-update", "folder"), folder, "{container}");
-        assert_eq!(found(&db(RECREATE), "folder-shared-in-update", "folder"), "", "{container}");
-        assert_eq!(found(&db("replicas: 2"), "folder-shared", "folder"), folder, "{container}");
+        assert_eq!(found(&db("replicas: 1"), "directory-shared-in-update", "directory"), directory, "{container}");
+        assert_eq!(found(&db(RECREATE), "directory-shared-in-update", "directory"), "", "{container}");
+        assert_eq!(found(&db("replicas: 2"), "directory-shared", "directory"), directory, "{container}");
         let both = db(RECREATE) + &server("second", RECREATE, &container);
-        assert_eq!(found(&both, "folder-shared", "folder"), folder, "{container}");
+        assert_eq!(found(&both, "directory-shared", "directory"), directory, "{container}");
     }
 }
 

@@ -55,14 +55,14 @@ fn dataset(cluster: &Cluster, words: &[&str]) {
 fn known_keys_have_their_revisions_again_once_restored() {
     require(&PROGRAMS);
     let mut cluster = Cluster::start(1);
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let dump = |cluster: &Cluster| -> RevisionsDump {
         serde_json::from_value(AGENT.json(&["store", "etcd", "dump"], &cluster.env())["revisions"].take()).unwrap()
     };
     dataset(&cluster, &["fill", "--cycle", "1"]);
     let before = dump(&cluster);
     assert!(before.keys.len() > 100, "{before:?}");
-    let file = folder.path().join("snapshot");
+    let file = directory.path().join("snapshot");
     cluster.save(&file);
 
     dataset(&cluster, &["wipe"]);

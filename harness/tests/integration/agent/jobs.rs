@@ -14,12 +14,12 @@ use test_servers::{Process, free_port, require, strings, wait_until};
 fn after_a_loss(worker: &[(&str, &str)]) -> Report {
     require(&["pg_ctlcluster"]);
     let database = Server::start();
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let port = free_port();
     let url = format!("postgresql://postgres@127.0.0.1:{}/postgres", database.port);
     let settings = [&[("DATABASE_URL", url.as_str()), ("DRAIN_MS", "0")][..], worker].concat();
     let env: Vec<(String, String)> = settings.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
-    let start = |name: &str, args: &[&str]| Process::start(name, folder.path(), PROGRAM, &strings(args), &env);
+    let start = |name: &str, args: &[&str]| Process::start(name, directory.path(), PROGRAM, &strings(args), &env);
     let _api = start("api", &["agent", "listener", &port.to_string(), "--accepts-jobs", "DATABASE_URL"]);
     let does_jobs = ["agent", "listener", "--does-jobs", "DATABASE_URL"];
     let _other = start("other", &does_jobs);
@@ -68,12 +68,12 @@ fn jobs_that_are_run_twice_and_end_once_are_found() {
 fn deleted_tables_come_back_with_a_new_job_and_not_by_an_idle_worker() {
     require(&["pg_ctlcluster"]);
     let database = Server::start();
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let port = free_port();
     let env = [("DATABASE_URL".to_owned(), format!("postgresql://postgres@127.0.0.1:{}/postgres", database.port))];
     let both =
         ["agent", "listener", &port.to_string(), "--accepts-jobs", "DATABASE_URL", "--does-jobs", "DATABASE_URL"];
-    let _program = Process::start("program", folder.path(), PROGRAM, &strings(&both), &env);
+    let _program = Process::start("program", directory.path(), PROGRAM, &strings(&both), &env);
     let do_jobs = |client: &str| {
         let settings =
             json!({"client": client, "pipeline": pipeline(port), "pause_ms": 20, "verify_timeout_ms": 20_000});

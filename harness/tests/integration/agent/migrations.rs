@@ -7,13 +7,13 @@ use gauntlet_core::database_migration::{FAILED_HALFWAY, FAILS, RELEASE};
 use test_servers::postgres::Server;
 use test_servers::{Process, require, strings};
 
-fn migrate(name: &str, folder: &Path, database: &Server, settings: &[(&str, &str)]) -> Process {
+fn migrate(name: &str, directory: &Path, database: &Server, settings: &[(&str, &str)]) -> Process {
     let url = format!("postgresql://postgres@127.0.0.1:{}/postgres", database.port);
     let all = [&[("DATABASE_URL", url.as_str()), (RELEASE, "second-1")][..], settings].concat();
     let env: Vec<(String, String)> = all.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
     Process::start(
         name,
-        folder,
+        directory,
         PROGRAM,
         &strings(&["agent", "listener", "--ends", "--migrates", "DATABASE_URL"]),
         &env,
@@ -23,11 +23,11 @@ fn migrate(name: &str, folder: &Path, database: &Server, settings: &[(&str, &str
 fn another_run_completes_what_a_failed_one_has_begun() {
     require(&["pg_ctlcluster"]);
     let database = Server::start();
-    let folder = tempfile::tempdir().unwrap();
-    let mut failed = migrate("failed", folder.path(), &database, &[(FAILS, "yes")]);
+    let directory = tempfile::tempdir().unwrap();
+    let mut failed = migrate("failed", directory.path(), &database, &[(FAILS, "yes")]);
     let code = failed.exit_code();
     assert_eq!(code, Some(FAILED_HALFWAY.into()), "{}", failed.log());
-    let mut another = migrate("another", folder.path(), &database, &[]);
+    let mut another = migrate("another", directory.path(), &database, &[]);
     let code = another.exit_code();
     let log = another.log();
     assert_eq!(code, Some(0), "{log}");

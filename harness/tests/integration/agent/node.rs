@@ -17,7 +17,7 @@ const SOON: Duration = Duration::from_secs(20);
 
 /// Two pods on a node, connected.
 struct Node {
-    folder: TempDir,
+    directory: TempDir,
     agent: Option<Process>,
     lease_seconds: u32,
     /// Every agent sees all processes of the machine, so that runs and pods of tests that run side by side must differ.
@@ -39,7 +39,7 @@ impl Node {
     fn start(lease_seconds: u32) -> Self {
         static RUNS: AtomicU32 = AtomicU32::new(0);
         let run = format!("t{}-{}", std::process::id(), RUNS.fetch_add(1, Ordering::Relaxed));
-        let mut node = Self { folder: tempfile::tempdir().unwrap(), agent: None, lease_seconds, run };
+        let mut node = Self { directory: tempfile::tempdir().unwrap(), agent: None, lease_seconds, run };
         node.start_agent();
         node
     }
@@ -54,15 +54,15 @@ impl Node {
             &format!("--held={}", self.path("held.json").display()),
             &format!("--lease-seconds={}", self.lease_seconds),
         ]);
-        self.agent = Some(Process::start("node", self.folder.path(), PROGRAM, &args, &[]));
+        self.agent = Some(Process::start("node", self.directory.path(), PROGRAM, &args, &[]));
         wait_until("the agent to serve", SOON, || self.try_ask(&Request::Renew));
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.directory.path().join(name)
     }
 
-    /// Starts a fake container as the kubelet would: its termination log is mounted from a folder that names pod and
+    /// Starts a fake container as the kubelet would: its termination log is mounted from a directory that names pod and
     /// container.
     fn pod(&self, name: &str) -> Pod {
         let uid = self.uid(name);
@@ -77,7 +77,7 @@ impl Node {
             target.display()
         );
         let args = strings(&["--mount", "--net", "--propagation", "private", "sh", "-c", &script]);
-        let process = Process::start(name, self.folder.path(), "unshare", &args, &[]);
+        let process = Process::start(name, self.directory.path(), "unshare", &args, &[]);
         let pid = process.id();
         wait_until(&format!("{name} to have its termination log mounted"), SOON, || {
             let mounts = std::fs::read_to_string(format!("/proc/{pid}/mountinfo")).unwrap_or_default();

@@ -63,7 +63,7 @@ fn run(server: &Server, program: &str, arguments: &[&str]) {
 fn dataset_is_wiped_and_restored_unchanged() {
     require(&["pg_ctlcluster"]);
     let server = Server::start();
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let dump = || -> TablesDump {
         let read = AGENT.json(&["store", "postgres", "dump"], &server.env())["tables"].take();
         serde_json::from_value(read).unwrap()
@@ -71,7 +71,7 @@ fn dataset_is_wiped_and_restored_unchanged() {
     run(&server, PROGRAM, &["agent", "store", "postgres", "fill", "--cycle", "1"]);
     let before = dump();
     assert!(before.relations.len() > 3, "{before:?}");
-    let path = folder.path().join("backup");
+    let path = directory.path().join("backup");
     let path = path.to_str().unwrap();
     run(&server, "pg_dump", &["--format=custom", "--file", path]);
 

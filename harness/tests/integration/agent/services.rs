@@ -49,12 +49,12 @@ fn a_sentinel_leads_to_the_primary() {
     require(&["redis-server", "redis-cli"]);
     let redis = Single::start();
     let port = free_port();
-    let folder = tempfile::tempdir().unwrap();
-    let config = folder.path().join("sentinel.conf");
+    let directory = tempfile::tempdir().unwrap();
+    let config = directory.path().join("sentinel.conf");
     let watched = format!("port {port}\nbind 127.0.0.1\nsentinel monitor main 127.0.0.1 {} 1\n", redis.port);
     std::fs::write(&config, watched).unwrap();
     let arguments = strings(&[&config.display().to_string(), "--sentinel"]);
-    let _sentinel = Process::start("sentinel", folder.path(), "redis-server", &arguments, &[]);
+    let _sentinel = Process::start("sentinel", directory.path(), "redis-server", &arguments, &[]);
     let services = json!([{"name": "primary", "url": format!("sentinel://127.0.0.1:{port}")}]);
     let client = AGENT.client("services", &[], json!({"services": services}));
     client.await_ok(50, SOON);

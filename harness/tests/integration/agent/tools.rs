@@ -29,8 +29,8 @@ fn backup_and_restore(servers: &Nats) {
     client.await_ok(500, Duration::from_secs(30));
     client.send_command("stop").unwrap();
     let before = info(servers, "GAUNTLET");
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("GAUNTLET.snapshot");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("GAUNTLET.snapshot");
     let path = path.to_str().unwrap();
 
     let saved = nats(servers, &["stream", "backup", "GAUNTLET", path]);
@@ -63,8 +63,8 @@ fn stream_comes_back_from_its_backup_on_a_cluster_with_tls() {
 
 fn backup_of_a_missing_stream_fails_with_a_message() {
     require(&["nats-server"]);
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("x");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("x");
     let output = nats(&Nats::single(), &["stream", "snapshot", "NOWHERE", path.to_str().unwrap()]);
     assert_eq!(output.status.code(), Some(1));
     assert!(output_text(&output).contains("stream not found"), "{}", output_text(&output));
@@ -108,12 +108,12 @@ fn scripts_make_streams_consumers_and_buckets_and_use_them() {
 fn a_request_is_answered_through_a_context() {
     require(&["nats-server"]);
     let servers = Nats::single();
-    let folder = tempfile::tempdir().unwrap();
-    let env = vec![("XDG_CONFIG_HOME".to_owned(), folder.path().display().to_string())];
+    let directory = tempfile::tempdir().unwrap();
+    let env = vec![("XDG_CONFIG_HOME".to_owned(), directory.path().display().to_string())];
     let nats = |args: &[String]| AGENT.command(&["nats"]).args(args).envs(env.clone()).output().unwrap();
     assert!(nats(&[strings(&["context", "add", "default"]), servers.options()].concat()).status.success());
     let reply = strings(&["agent", "nats", "--context=default", "reply", "--echo", "echo"]);
-    let _reply = Process::start("reply", folder.path(), PROGRAM, &reply, &env);
+    let _reply = Process::start("reply", directory.path(), PROGRAM, &reply, &env);
     wait_until("an answer", Duration::from_secs(10), || {
         let answer = output_text(&nats(&strings(&["--context=default", "request", "echo", "hi"])));
         if answer == "hi\n" { Ok(()) } else { Err(answer) }
@@ -151,8 +151,8 @@ fn usage_errors_and_failures_have_different_exit_codes() {
 }
 
 fn http_works_where_there_are_no_certificate_authorities() {
-    let folder = tempfile::tempdir().unwrap();
-    let nowhere = folder.path().join("none");
+    let directory = tempfile::tempdir().unwrap();
+    let nowhere = directory.path().join("none");
     let asked = AGENT
         .command(&["control", "status", "--addr", &format!("127.0.0.1:{}", free_port())])
         .env("SSL_CERT_FILE", &nowhere)
@@ -163,11 +163,11 @@ fn http_works_where_there_are_no_certificate_authorities() {
 }
 
 fn listener_answers_http_and_grpc_health_on_every_port_until_term() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let ports = [free_port(), free_port()];
     let args = strings(&["agent", "listener", &ports[0].to_string(), &ports[1].to_string()]);
     let env = [("DRAIN_MS".to_owned(), "0".to_owned())];
-    let mut listener = Process::start("listener", folder.path(), PROGRAM, &args, &env);
+    let mut listener = Process::start("listener", directory.path(), PROGRAM, &args, &env);
     for port in ports {
         wait_until("the listener answers", Duration::from_secs(10), || {
             listener.assert_running();

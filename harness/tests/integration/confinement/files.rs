@@ -154,7 +154,7 @@ fn a_working_directory_that_is_a_link_of_the_repository_is_not_read() {
     assert!(!output.contains(CANARY) && output.contains(OUTSIDE), "{output}");
 }
 
-fn git_takes_no_committed_folder_for_a_repository() {
+fn git_takes_no_committed_directory_for_a_repository() {
     live_test::require_program("git");
     let checkout =
         Checkout::new(&[("deploy/web.yaml", crate::manifests::WEB), ("deploy/.gitattributes", "* filter=evil")]);
@@ -180,6 +180,6 @@ pub fn tests() -> Vec<live_test::Test> {
         a_kernel_without_landlock_is_one_warning_or_an_error,
         output_is_not_written_through_a_link_of_the_repository,
         a_working_directory_that_is_a_link_of_the_repository_is_not_read,
-        git_takes_no_committed_folder_for_a_repository,
+        git_takes_no_committed_directory_for_a_repository,
     ]
 }

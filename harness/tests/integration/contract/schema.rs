@@ -17,8 +17,8 @@ use std::path::PathBuf;
 
 /// The texts of the bundled contracts, by the names of their systems.
 pub(super) fn bundled() -> Vec<String> {
-    let folders = std::fs::read_dir(root().join("scenarios/systems")).unwrap();
-    let mut files: Vec<PathBuf> = folders.map(|folder| folder.unwrap().path().join("system.yaml")).collect();
+    let directories = std::fs::read_dir(root().join("scenarios/systems")).unwrap();
+    let mut files: Vec<PathBuf> = directories.map(|directory| directory.unwrap().path().join("system.yaml")).collect();
     files.retain(|file| file.is_file());
     files.sort();
     assert!(!files.is_empty(), "the bundled contracts were not found");

@@ -39,7 +39,7 @@ impl Case {
 
     /// The system's mutant with the id `SCENARIO/NAME`.
     pub fn find_mutant(&self, id: &str) -> Result<Mutant, Error> {
-        gauntlet_systems::mutant(&self.found.folder, id)
+        gauntlet_systems::mutant(&self.found.directory, id)
     }
 
     fn deployment(&self) -> Deployment<'_> {
@@ -50,8 +50,8 @@ impl Case {
     pub async fn modelled_system(&self, is_simulated: bool) -> Result<System, Error> {
         machine::require_kustomize().await;
         let overlay = self.deployment().overlay_name.to_owned();
-        let mutant = self.mutant.as_ref().map(|mutant| mutant.folder.clone());
-        let system = System::new(self.found.contract.clone(), self.found.folder.clone(), overlay, mutant);
+        let mutant = self.mutant.as_ref().map(|mutant| mutant.directory.clone());
+        let system = System::new(self.found.contract.clone(), self.found.directory.clone(), overlay, mutant);
         system.accepting(vec![]).modelled(is_simulated, &registry::sections()).await
     }
 

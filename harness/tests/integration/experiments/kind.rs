@@ -23,14 +23,14 @@ const WORKERS: u8 = 3;
 
 const EMPTY_WITHIN: Duration = Duration::from_secs(300);
 
-/// The folder in which `kind/experiments` has built the images; `None` outside of that script.
+/// The directory in which `kind/experiments` has built the images; `None` outside of that script.
 pub fn images() -> Option<PathBuf> {
     std::env::var_os("GAUNTLET_TEST_KIND_IMAGES").map(PathBuf::from)
 }
 
 /// Whether the node image was built with a program for NetworkPolicies.
 pub fn enforces_policies() -> bool {
-    images().is_some_and(|folder| folder.join("added/kube-router").exists())
+    images().is_some_and(|directory| directory.join("added/kube-router").exists())
 }
 
 pub struct SharedKind(Kind);
@@ -39,7 +39,7 @@ impl SharedKind {
     pub fn new() -> Result<Self, Error> {
         let topology = Topology::choose(None, NodeImage::Own(NODE_IMAGE))?;
         let agent = Agent::Built(format!("gauntlet.invalid/gauntlet/agent:{ID}"));
-        let archives = images().map(|folder| folder.join("small.tar")).into_iter().collect();
+        let archives = images().map(|directory| directory.join("small.tar")).into_iter().collect();
         Ok(Self(Kind::new(default_state_dir(), topology, agent, archives)))
     }
 }

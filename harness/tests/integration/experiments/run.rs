@@ -6,7 +6,7 @@ use gauntlet_cluster::Provider;
 use gauntlet_core::digest::Expected;
 use gauntlet_core::event::{Consumer, Event, Record};
 use gauntlet_core::{RunId, Seed};
-use gauntlet_engine::folder::Folder;
+use gauntlet_engine::directory::Directory;
 use gauntlet_engine::plan::Planned;
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
@@ -29,7 +29,7 @@ pub fn run(case: &Case, scenario: &str, provider: impl Provider + 'static) -> Re
         false => runtime.block_on(Box::pin(case.prepare(scenario)))?,
     };
     let options = options(system, scenario, Arc::new(provider), case.rerun_command())?;
-    let report = options.folder.path().to_owned();
+    let report = options.directory.path().to_owned();
     let (sender, receiver) = mpsc::channel();
     let collector = Box::new(Collector { report: report.clone(), sender });
     runtime.block_on(gauntlet_engine::run(options, vec![collector], CancellationToken::new()))?;
@@ -64,7 +64,7 @@ fn options(
 ) -> Result<Options, Failed> {
     let id = run_id();
     let reports = Path::new(env!("CARGO_TARGET_TMPDIR")).join("reports");
-    let folder = Folder::create(&reports, &id)?;
+    let directory = Directory::create(&reports, &id)?;
     let planned = vec![Planned::new(scenario)];
     let redactor = gauntlet_engine::redactor(&system.contract, &rerun, &planned);
     Ok(Options {
@@ -86,7 +86,7 @@ fn options(
         is_smoke_test: false,
         allow_empty: false,
         required: vec![],
-        folder,
+        directory,
         redactor,
         state_dir: gauntlet_provider_embedded::default_state_dir(),
         versions: BTreeMap::new(),

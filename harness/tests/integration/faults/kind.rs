@@ -147,15 +147,15 @@ async fn failed_healing_stays_in_the_journal(fault_context: &FaultContext, machi
 
 /// Fake docker, kind and kubectl programs, and the state of a kind cluster.
 struct Machine {
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
 }
 
 impl Machine {
     fn new(fault_context: &FaultContext) -> Result<Self, Failed> {
-        let machine = Self { folder: tempfile::tempdir()? };
+        let machine = Self { directory: tempfile::tempdir()? };
         let kubeconfig = &fault_context.cluster.access().kubeconfig;
-        for folder in ["bin", "fake/clusters", "fake/images", &format!("state/kind/{ID}")] {
-            std::fs::create_dir_all(machine.path(folder))?;
+        for directory in ["bin", "fake/clusters", "fake/images", &format!("state/kind/{ID}")] {
+            std::fs::create_dir_all(machine.path(directory))?;
         }
         std::fs::copy(kubeconfig, machine.path("state/kind").join(ID).join("kubeconfig"))?;
         machine.write(&format!("clusters/gauntlet-{ID}"), "")?;
@@ -172,7 +172,7 @@ impl Machine {
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.directory.path().join(name)
     }
 
     fn write(&self, name: &str, text: &str) -> Outcome {

@@ -37,16 +37,16 @@ pub fn cluster_test(
 }
 
 async fn on_a_cluster(name: &str, test: impl AsyncFnOnce(&FaultContext) -> Outcome) -> Outcome {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     // Agents on nodes look for the processes of pods on the machine.
     let provider =
-        Embedded { state_dir: folder.path().join("state"), host_access: true, ideal: true, ..Embedded::default() };
+        Embedded { state_dir: directory.path().join("state"), host_access: true, ideal: true, ..Embedded::default() };
     let id = name.split('_').next().unwrap_or(name);
     let cluster: Arc<dyn Cluster> = provider.launch(ClusterSpec::bare(id, 2)).await.map_err(text)?.into();
     let fault_context = FaultContext {
         cluster: cluster.clone(),
         view: Arc::new(View::watch(cluster.access())),
-        journal: Arc::new(Journal::open(&folder.path().join("journal.jsonl")).map_err(text)?),
+        journal: Arc::new(Journal::open(&directory.path().join("journal.jsonl")).map_err(text)?),
         progress: Arc::new(Quiet),
     };
     let outcome = test(&fault_context).await;

@@ -18,8 +18,8 @@ impl Machine {
     pub fn new(kubeconfig: &str) -> Self {
         live_test::require_program("nft");
         let place = Place::with_files(&[("small/system.yaml", SYSTEM), ("small/deploy.yaml", MANIFEST)]);
-        for folder in ["fake/bin", "fake/clusters", "fake/images", "fake/volumes"] {
-            std::fs::create_dir_all(place.path(folder)).unwrap();
+        for directory in ["fake/bin", "fake/clusters", "fake/images", "fake/volumes"] {
+            std::fs::create_dir_all(place.path(directory)).unwrap();
         }
         let fake = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/integration/kind/fake-program");
         for name in ["docker", "kind", "kubectl", "strip"] {
@@ -128,8 +128,8 @@ impl Machine {
         }
     }
 
-    /// Waits until `kind create` hangs in a child process. Returns that process's `/proc` folder, which exists until it
-    /// exits.
+    /// Waits until `kind create` hangs in a child process. Returns that process's `/proc` directory, which exists until
+    /// it exits.
     pub fn await_creating(&self) -> PathBuf {
         let file = self.place.path("fake/creating");
         let process = || std::fs::read_to_string(&file).unwrap_or_default().trim().to_owned();
@@ -139,11 +139,11 @@ impl Machine {
 
     /// Remaining clusters, images, volumes and cluster records.
     pub fn left(&self) -> Vec<PathBuf> {
-        let folders =
-            ["fake/clusters", "fake/images", "fake/volumes", "state/kind"].map(|folder| self.place.path(folder));
-        folders
+        let directories =
+            ["fake/clusters", "fake/images", "fake/volumes", "state/kind"].map(|directory| self.place.path(directory));
+        directories
             .iter()
-            .filter_map(|folder| std::fs::read_dir(folder).ok())
+            .filter_map(|directory| std::fs::read_dir(directory).ok())
             .flatten()
             .map(|e| e.unwrap().path())
             .collect()

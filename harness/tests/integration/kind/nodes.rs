@@ -6,7 +6,7 @@ use gauntlet_chaos::Disturbance;
 use gauntlet_chaos::api_outage::ApiServerStopped;
 use gauntlet_chaos::outage::{NodesDown, Outage};
 use gauntlet_core::RunId;
-use gauntlet_engine::folder::RunRecord;
+use gauntlet_engine::directory::RunRecord;
 
 fn clean_heals_node_faults_of_a_killed_run() {
     let cluster = Elsewhere::start();

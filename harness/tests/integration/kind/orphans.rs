@@ -3,7 +3,7 @@
 use super::machine::{Machine, NOWHERE};
 use gauntlet_chaos::cordon::NodeCordoned;
 use gauntlet_core::RunId;
-use gauntlet_engine::folder::RunRecord;
+use gauntlet_engine::directory::RunRecord;
 
 /// A cluster id that belongs to no run on this machine.
 const STRANGE: &str = "20260101-000000-abcd-1-1";

@@ -20,8 +20,8 @@ fn a_failed_creation_is_not_repeated_for_each_scenario() {
 }
 
 fn an_invalid_kubeconfig_is_reported_and_nothing_is_left() {
-    let folder = tempfile::tempdir().unwrap();
-    let kubeconfig = folder.path().join("kubeconfig").display().to_string();
+    let directory = tempfile::tempdir().unwrap();
+    let kubeconfig = directory.path().join("kubeconfig").display().to_string();
     std::fs::write(&kubeconfig, "no: [kubeconfig").unwrap();
     let machine = Machine::new(&kubeconfig);
     let ended = machine.run(&[], &[]);

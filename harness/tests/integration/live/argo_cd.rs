@@ -1,7 +1,7 @@
 //! The real Argo CD syncs the repository of `docs/gitops` on one cluster, and Gauntlet deploys it on another.
 //! Both API servers add the same defaults, so all other fields can be compared.
 
-use crate::support::{Place, Retained, assert_says, copy_folder, in_harness, releases};
+use crate::support::{Place, Retained, assert_says, copy_directory, in_harness, releases};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::host::apt;
 use serde_json::{Value, json};
@@ -101,7 +101,7 @@ fn argo_cd_syncs_what_gauntlet_resolves_and_that_passes_the_default_run() {
     tokio::runtime::Runtime::new().unwrap().block_on(apt::install(&["mmdebstrap"])).unwrap();
     let example = in_harness("../docs/gitops");
     let checkout = Place::new();
-    copy_folder(&example.join("repository"), &checkout.path(""));
+    copy_directory(&example.join("repository"), &checkout.path(""));
     let resolved = deployed(&checkout, &["run", ".", "--app", "shop"]);
 
     // Here the repository is only in the image of the Git server.

@@ -37,12 +37,12 @@ const MARKERS: [(&str, &str); 12] = [
     ("network/planted.talker-", "cache.planted.svc: "),
 ];
 
-fn files(folder: &Path) -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+fn files(directory: &Path) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
     entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
 }
 
-fn no_planted_secret_is_in_the_run_folder_or_output() {
+fn no_planted_secret_is_in_the_run_directory_or_output() {
     live_test::require_root();
     let place = Place::new();
     let system = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/planted");
@@ -83,20 +83,20 @@ fn no_planted_secret_is_in_the_run_folder_or_output() {
 /// An independent secret scanner, which does not know the planted values.
 const SCANNER: &str = "detect-secrets==1.5.0";
 
-/// The scanner's results for a folder, as JSON. Entropy detectors are disabled: they would flag digests and ids.
-fn scanned(scanner: &Path, folder: &Path) -> serde_json::Value {
+/// The scanner's results for a directory, as JSON. Entropy detectors are disabled: they would flag digests and ids.
+fn scanned(scanner: &Path, directory: &Path) -> serde_json::Value {
     let output = Command::new("python3")
         .env("PYTHONPATH", scanner)
         .args(["-m", "detect_secrets", "scan", "--all-files", "--exclude-secrets", "REDACTED"])
         .args(["--disable-plugin", "Base64HighEntropyString", "--disable-plugin", "HexHighEntropyString", "."])
-        .current_dir(folder)
+        .current_dir(directory)
         .output()
         .expect("python3 runs");
     let found: serde_json::Value = serde_json::from_slice(&output.stdout).expect("it prints JSON");
     found["results"].clone()
 }
 
-fn another_scanner_finds_no_secret_in_the_run_folder() {
+fn another_scanner_finds_no_secret_in_the_run_directory() {
     live_test::require_program("pip3");
     live_test::require_root();
     let place = Place::new();
@@ -113,8 +113,8 @@ fn another_scanner_finds_no_secret_in_the_run_folder() {
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
-        no_planted_secret_is_in_the_run_folder_or_output,
+        no_planted_secret_is_in_the_run_directory_or_output,
         #[slow]
-        another_scanner_finds_no_secret_in_the_run_folder,
+        another_scanner_finds_no_secret_in_the_run_directory,
     ]
 }

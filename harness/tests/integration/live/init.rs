@@ -48,13 +48,13 @@ fn unreadable_manifests_are_invalid_input_and_nothing_is_written() {
     place.write("raw/web.yaml", "apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: {{ .Release.Name }}\n");
     place.write("tree/live/kustomization.yaml", "resources: []\n");
     place.write("nameless.yaml", "{apiVersion: apps/v1, kind: Deployment, metadata: {generateName: a-}}\n");
-    std::fs::create_dir(place.path("empty")).expect("a folder");
+    std::fs::create_dir(place.path("empty")).expect("a directory");
     for (from, says) in [
-        ("nowhere", ["cannot read nowhere", "hint: name a folder with a kustomization.yaml"]),
-        ("empty", ["has no kustomization.yaml and no manifests", "hint: name the folder of an overlay"]),
+        ("nowhere", ["cannot read nowhere", "hint: name a directory with a kustomization.yaml"]),
+        ("empty", ["has no kustomization.yaml and no manifests", "hint: name the directory of an overlay"]),
         ("idle", ["idle has 1 objects and no workload among them", "hint: a contract describes Deployments"]),
         ("odd", ["all.yaml:", "error: "]),
-        ("raw", ["web.yaml:", "hint: Helm templates are rendered with their whole chart: name its folder"]),
+        ("raw", ["web.yaml:", "hint: Helm templates are rendered with their whole chart: name its directory"]),
         ("tree", ["tree contains overlays, but is not one itself", "hint: name one of them: "]),
         ("nameless.yaml", ["no workload among them", "hint: 1 of them have no `metadata.name`"]),
     ] {
@@ -107,7 +107,7 @@ fn an_overlay_is_referred_to() {
     assert_eq!(listed.code, 0, "{}", listed.stderr);
 }
 
-fn a_folder_of_manifests_gets_a_kustomization_that_refers_to_them() {
+fn a_directory_of_manifests_gets_a_kustomization_that_refers_to_them() {
     let place = Place::new();
     place.write("manifests/shop/templates/shop.yaml", SHOP);
     place.write(
@@ -183,6 +183,6 @@ pub fn tests() -> Vec<live_test::Test> {
         an_existing_contract_is_never_replaced,
         an_overlay_is_referred_to,
         accept_requires_an_existing_proposal,
-        a_folder_of_manifests_gets_a_kustomization_that_refers_to_them,
+        a_directory_of_manifests_gets_a_kustomization_that_refers_to_them,
     ]
 }

@@ -236,13 +236,13 @@ fn a_misspelt_official_image_gets_no_stand_in() {
     assert_says(&ended(&Place::new(), &manifests, "deployment.ready"), 3, &["image ngnix:1.27", "did you mean nginx?"]);
 }
 
-/// A job that succeeds if its script does, in that image, with the host path `/host` on the folder.
-fn job(image: &str, script: &str, folder: &std::path::Path) -> String {
+/// A job that succeeds if its script does, in that image, with the host path `/host` on the directory.
+fn job(image: &str, script: &str, directory: &std::path::Path) -> String {
     let container = serde_json::json!({
         "name": "look", "image": image, "command": ["sh", "-ec", script],
         "volumeMounts": [{"name": "host", "mountPath": "/host"}],
     });
-    let volume = serde_json::json!({"name": "host", "hostPath": {"path": folder, "type": "DirectoryOrCreate"}});
+    let volume = serde_json::json!({"name": "host", "hostPath": {"path": directory, "type": "DirectoryOrCreate"}});
     let pod = serde_json::json!({"restartPolicy": "Never", "containers": [container], "volumes": [volume]});
     let name = image.replace(['/', ':'], "-");
     let spec = serde_json::json!({"backoffLimit": 0, "template": {"spec": pod}});
@@ -253,12 +253,12 @@ fn pods_write_to_this_machine_only_where_that_is_allowed() {
     live_test::require_root();
     for (more, is_written) in [(None, false), (Some("--allow-host-access"), true)] {
         let place = Place::new();
-        let folder = place.path("of-the-machine");
-        std::fs::create_dir(&folder).expect("a folder can be made");
-        std::fs::write(place.path("job.yaml"), job("busybox", "touch /host/written", &folder)).expect("a file");
+        let directory = place.path("of-the-machine");
+        std::fs::create_dir(&directory).expect("a directory can be made");
+        std::fs::write(place.path("job.yaml"), job("busybox", "touch /host/written", &directory)).expect("a file");
         let arguments = ["run", "job.yaml", "--only", "deployment.ready"].into_iter().chain(more);
         assert_says(&place.gauntlet(&arguments.collect::<Vec<&str>>()), 0, &["1 passed"]);
-        assert_eq!(folder.join("written").exists(), is_written, "{more:?}");
+        assert_eq!(directory.join("written").exists(), is_written, "{more:?}");
     }
 }
 
@@ -306,7 +306,7 @@ fn scenarios_without_a_cluster_need_no_programs() {
     let mut command = place.command(&["run", "pod.yaml", "--only", "deployment.manifests", "--no-install"]);
     // An API server validates the manifests. The run gets the control plane, and nothing else of this machine.
     let programs = place.path("programs");
-    std::fs::create_dir(&programs).expect("the folder can be made");
+    std::fs::create_dir(&programs).expect("the directory can be made");
     for (name, path) in support::releases::control_plane() {
         std::os::unix::fs::symlink(path, programs.join(name)).expect("the link can be made");
     }

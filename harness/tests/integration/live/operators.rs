@@ -37,7 +37,7 @@ fn queue(size: u8) -> String {
     format!("{{apiVersion: example.com/v1, kind: Queue, metadata: {{name: jobs}}, spec: {{size: {size}}}}}\n")
 }
 
-/// Runs a command in a folder with these files.
+/// Runs a command in a directory with these files.
 pub(super) fn with_files(files: &[(&str, &str)], arguments: &[&str]) -> Ended {
     Place::with_files(files).gauntlet(arguments)
 }

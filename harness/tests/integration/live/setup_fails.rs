@@ -82,31 +82,36 @@ fn a_user_without_subordinate_ids_gets_a_hint() {
     // A missing program would be reported first.
     support::releases::install_for_ordinary_users();
     let place = Place::new();
-    std::fs::set_permissions(place.folder.path(), std::fs::Permissions::from_mode(0o777)).expect("permissions");
-    // Other users may have no access to the build folder.
+    std::fs::set_permissions(place.directory.path(), std::fs::Permissions::from_mode(0o777)).expect("permissions");
+    // Other users may have no access to the build directory.
     let program = place.path("gauntlet");
     live_test::ordinary_user::copy_program(env!("CARGO_BIN_EXE_gauntlet").as_ref(), &program).expect("a copy");
     let pod = "{apiVersion: v1, kind: Pod, metadata: {name: tool}, spec: {containers: [{name: tool, image: busybox}]}}";
     std::fs::write(place.path("pod.yaml"), pod).expect("the manifest can be written");
     let mut command = std::process::Command::new(program);
-    command.args(["run", "pod.yaml"]).current_dir(place.folder.path()).uid(65534).gid(65534);
+    command.args(["run", "pod.yaml"]).current_dir(place.directory.path()).uid(65534).gid(65534);
     command.env("GAUNTLET_STATE_DIR", place.path("state"));
     let ended = support::ended(command.output().expect("the program starts"));
     assert_failed(&place, &ended, 2, &["cannot have an embedded cluster", "hint: run it as root"]);
 }
 
-fn an_unwritable_report_folder_is_invalid_input() {
+fn an_unwritable_report_directory_is_invalid_input() {
     live_test::require_root();
     let place = Place::new();
     let ended = place.gauntlet(&["run", "--report", "/proc/nowhere"]);
-    assert_failed(&place, &ended, 2, &["cannot create the report folder /proc/nowhere", "hint: choose another folder"]);
+    assert_failed(
+        &place,
+        &ended,
+        2,
+        &["cannot create the report directory /proc/nowhere", "hint: choose another directory"],
+    );
 }
 
 fn a_full_disk_is_reported() {
     live_test::require_root();
     let place = Place::new();
     let small = place.path("state");
-    std::fs::create_dir(&small).expect("a folder");
+    std::fs::create_dir(&small).expect("a directory");
     let mount = |arguments: &[&str]| std::process::Command::new("mount").args(arguments).arg(&small).status();
     assert!(mount(&["-t", "tmpfs", "-o", "size=1m", "none"]).expect("mount runs").success());
     let ended = place.gauntlet(&["run"]);
@@ -123,7 +128,7 @@ pub fn tests() -> Vec<live_test::Test> {
         a_deployment_with_a_manifest_that_the_api_refuses_has_failed,
         an_image_missing_from_the_embedded_cluster_is_an_error_not_a_failure,
         a_user_without_subordinate_ids_gets_a_hint,
-        an_unwritable_report_folder_is_invalid_input,
+        an_unwritable_report_directory_is_invalid_input,
         a_full_disk_is_reported,
     ]
 }

@@ -34,16 +34,16 @@ impl Browser {
 
     /// Loads a page with extra Chromium options, such as a window size or a dark scheme.
     pub fn load_with(&self, page: &str, options: &[&str]) -> Loaded {
-        let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join("index.html");
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("index.html");
         std::fs::write(&file, page).unwrap();
-        self.open(folder.path(), &file, options)
+        self.open(directory.path(), &file, options)
     }
 
     /// Loads the page in a frame of that width. `data-width` of the outer page holds the page's resulting width and how
     /// much of the timeline was drawn.
     pub fn load_at_width(&self, page: &str, width: u32) -> Loaded {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let escaped = page.replace('&', "&amp;").replace('"', "&quot;");
         let outer = format!(
             "<body><iframe width={width} height=800 style=\"border:0\" srcdoc=\"{escaped}\"></iframe><script>
@@ -56,17 +56,17 @@ impl Browser {
             }}, 1000)
             </script></body>"
         );
-        let file = folder.path().join("outer.html");
+        let file = directory.path().join("outer.html");
         std::fs::write(&file, outer).unwrap();
-        self.open(folder.path(), &file, &["--window-size=1280,1600"])
+        self.open(directory.path(), &file, &["--window-size=1280,1600"])
     }
 
-    fn open(&self, folder: &Path, file: &Path, options: &[&str]) -> Loaded {
+    fn open(&self, directory: &Path, file: &Path, options: &[&str]) -> Loaded {
         let output = Command::new(self.program)
             .args(["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run"])
             .args(["--enable-logging=stderr", "--virtual-time-budget=10000", "--dump-dom"])
             .args(options)
-            .arg(format!("--user-data-dir={}", folder.join("profile").display()))
+            .arg(format!("--user-data-dir={}", directory.join("profile").display()))
             .arg(format!("file://{}", file.display()))
             .stdin(Stdio::null())
             .output()

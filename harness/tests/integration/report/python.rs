@@ -1,4 +1,4 @@
-//! Third-party parsers from PyPI for report files, installed in a folder of the tests.
+//! Third-party parsers from PyPI for report files, installed in a directory of the tests.
 
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -10,10 +10,10 @@ const PACKAGES: [&str; 3] = ["junitparser==5.0.3", "xmlschema==4.3.2", "jsonsche
 
 /// Runs `read.py` with these arguments and returns its output. Without pip the test is ignored.
 pub fn read(arguments: &[&Path]) -> Value {
-    static FOLDER: LazyLock<PathBuf> = LazyLock::new(install);
+    static DIRECTORY: LazyLock<PathBuf> = LazyLock::new(install);
     live_test::require_program("pip3");
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/integration/report/readers/read.py");
-    serde_json::from_str(&stdout_of(python(&FOLDER).arg(script).args(arguments))).unwrap()
+    serde_json::from_str(&stdout_of(python(&DIRECTORY).arg(script).args(arguments))).unwrap()
 }
 
 fn python(packages: &Path) -> Command {
@@ -22,13 +22,13 @@ fn python(packages: &Path) -> Command {
     command
 }
 
-/// Installs the parsers unless this Python can import them, and returns their folder.
+/// Installs the parsers unless this Python can import them, and returns their directory.
 fn install() -> PathBuf {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("readers");
-    let imported = python(&folder).args(["-c", "import junitparser, xmlschema, jsonschema"]).output().unwrap();
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("readers");
+    let imported = python(&directory).args(["-c", "import junitparser, xmlschema, jsonschema"]).output().unwrap();
     if !imported.status.success() {
         let pip = ["-m", "pip", "install", "--quiet", "--upgrade", "--target"];
-        stdout_of(python(&folder).args(pip).arg(&folder).args(PACKAGES));
+        stdout_of(python(&directory).args(pip).arg(&directory).args(PACKAGES));
     }
-    folder
+    directory
 }

@@ -12,8 +12,8 @@ use std::path::{Path, PathBuf};
 
 /// Renders these records as JUnit and returns the parsers' result.
 fn junit_of(records: &[Record]) -> Value {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("junit.xml");
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("junit.xml");
     std::fs::write(&file, junit::render(&RunModel::from_records(records), Path::new("reports/r")).unwrap()).unwrap();
     python::read(&[Path::new("junit"), &in_harness("tests/integration/report/readers/junit-10.xsd"), &file])
 }
@@ -79,8 +79,8 @@ fn the_schema_names_every_kind_of_event() {
 }
 
 fn events(lines: &str) -> Value {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("events.jsonl");
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("events.jsonl");
     std::fs::write(&file, lines).unwrap();
     python::read(&[Path::new("events"), &published(), &file])
 }

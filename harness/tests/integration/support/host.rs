@@ -11,8 +11,8 @@ pub fn leftovers(state: &Path, run: &str) -> Vec<String> {
     let here = state.to_str().expect("a temporary path is text");
     left.extend(mounts.lines().filter(|line| line.contains(here)).map(|line| format!("mount: {line}")));
     left.extend(cgroups(Path::new("/sys/fs/cgroup"), run, 5));
-    for folder in ["clusters", "runs"] {
-        let entries = std::fs::read_dir(state.join(folder)).into_iter().flatten().flatten();
+    for directory in ["clusters", "runs"] {
+        let entries = std::fs::read_dir(state.join(directory)).into_iter().flatten().flatten();
         left.extend(entries.map(|entry| format!("state: {}", entry.path().display())));
     }
     left
@@ -46,9 +46,9 @@ fn processes(state: &Path) -> Vec<String> {
     .collect()
 }
 
-fn cgroups(folder: &Path, run: &str, depth: u32) -> Vec<String> {
+fn cgroups(directory: &Path, run: &str, depth: u32) -> Vec<String> {
     let mut left = Vec::new();
-    for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
+    for entry in std::fs::read_dir(directory).into_iter().flatten().flatten() {
         let path = entry.path();
         if path.is_symlink() || !path.is_dir() {
             continue;

@@ -1,4 +1,4 @@
-//! Runs the `gauntlet` binary as a user does, with separate state and report folders for each test.
+//! Runs the `gauntlet` binary as a user does, with separate state and report directories for each test.
 
 pub mod elsewhere;
 pub mod host;
@@ -52,14 +52,14 @@ pub fn assert_says(ended: &Ended, code: i32, texts: &[&str]) {
     ended.assert_in(&ended.words(), code, texts);
 }
 
-/// Folders that belong to one test.
+/// Directories that belong to one test.
 pub struct Place {
-    pub folder: tempfile::TempDir,
+    pub directory: tempfile::TempDir,
 }
 
 impl Place {
     pub fn new() -> Self {
-        Self { folder: tempfile::tempdir().expect("a temporary folder") }
+        Self { directory: tempfile::tempdir().expect("a temporary directory") }
     }
 
     /// A place with these files.
@@ -71,15 +71,15 @@ impl Place {
         place
     }
 
-    /// Writes a file, and makes its folder if that is missing.
+    /// Writes a file, and makes its directory if that is missing.
     pub fn write(&self, name: &str, text: &str) {
         let path = self.path(name);
-        std::fs::create_dir_all(path.parent().expect("a folder")).expect("the folder can be made");
+        std::fs::create_dir_all(path.parent().expect("a directory")).expect("the directory can be made");
         std::fs::write(path, text).expect("the file can be written");
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.directory.path().join(name)
     }
 
     /// The command, not yet started. Runs get `--verbose`, because tests wait for lines of that output.
@@ -90,7 +90,7 @@ impl Place {
         }
         command
             .args(arguments)
-            .current_dir(self.folder.path())
+            .current_dir(self.directory.path())
             .env("GAUNTLET_STATE_DIR", self.path("state"))
             .env("GAUNTLET_PULL", "never")
             .env_remove("RUST_LOG")
@@ -108,7 +108,7 @@ impl Place {
         releases::kubectl();
         let bundled = in_harness("../scenarios/systems").join(system);
         let copy = self.path("system");
-        copy_folder(&bundled, &copy);
+        copy_directory(&bundled, &copy);
         copy
     }
 
@@ -168,7 +168,7 @@ pub fn ended(output: Output) -> Ended {
     }
 }
 
-/// A path below the folder `harness`.
+/// A path below the directory `harness`.
 pub fn in_harness(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
 }
@@ -187,12 +187,12 @@ pub fn assert_published(file: &Path, text: &str) {
     assert!(is_current, "{} is stale: run this test with GAUNTLET_BLESS=1", file.display());
 }
 
-pub fn copy_folder(from: &Path, to: &Path) {
-    std::fs::create_dir_all(to).expect("a folder can be made");
-    for entry in std::fs::read_dir(from).expect("the folder is there").flatten() {
+pub fn copy_directory(from: &Path, to: &Path) {
+    std::fs::create_dir_all(to).expect("a directory can be made");
+    for entry in std::fs::read_dir(from).expect("the directory is there").flatten() {
         let target = to.join(entry.file_name());
         if entry.path().is_dir() {
-            copy_folder(&entry.path(), &target);
+            copy_directory(&entry.path(), &target);
         } else {
             std::fs::copy(entry.path(), target).expect("a file can be copied");
         }

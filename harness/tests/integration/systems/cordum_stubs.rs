@@ -22,18 +22,18 @@ struct Cordum {
     /// Listening ports, by process name and variable.
     ports: BTreeMap<String, u16>,
     /// Last, so that the logs are still there when the processes end.
-    folder: TempDir,
+    directory: TempDir,
 }
 
 impl Cordum {
     fn start(mut env: Vec<(String, String)>) -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let gateway = free_port();
         let kernel = free_port();
         env.push(("API_KEY".into(), "a-key".into()));
         env.push(("GATEWAY_URL".into(), format!("http://127.0.0.1:{gateway}")));
         env.push(("SAFETY_KERNEL_ADDR".into(), format!("127.0.0.1:{kernel}")));
-        let mut cordum = Self { folder, env, schedulers: vec![], others: vec![], ports: BTreeMap::new() };
+        let mut cordum = Self { directory, env, schedulers: vec![], others: vec![], ports: BTreeMap::new() };
         let kernel = cordum.service("safety-kernel", "kernel", &[("GRPC_ADDR", kernel)]);
         let ports = [("HTTP_ADDR", gateway), ("METRICS_ADDR", free_port()), ("GRPC_ADDR", free_port())];
         let gateway = cordum.service("gateway", "gateway", &ports);
@@ -60,7 +60,7 @@ impl Cordum {
         env.push(("HOSTNAME".into(), name.into()));
         self.ports.extend(ports.iter().map(|(variable, port)| (format!("{name} {variable}"), *port)));
         env.extend(ports.iter().map(|(variable, port)| ((*variable).to_owned(), format!("127.0.0.1:{port}"))));
-        Process::start(name, self.folder.path(), PROGRAM, &strings(&["standin", service]), &env)
+        Process::start(name, self.directory.path(), PROGRAM, &strings(&["standin", service]), &env)
     }
 }
 
@@ -209,8 +209,8 @@ fn job_that_policy_forbids_is_refused_and_a_stranger_is_not_let_in() {
     require(&["redis-server", "nats-server"]);
     let redis = Single::start();
     let nats = Nats::single();
-    let folder = tempfile::tempdir().unwrap();
-    let policy = folder.path().join("safety.yaml");
+    let directory = tempfile::tempdir().unwrap();
+    let policy = directory.path().join("safety.yaml");
     std::fs::write(&policy, "rules: [{topic: job.forbidden, decision: deny}]").unwrap();
     let setting = ("SAFETY_FILE".to_owned(), policy.display().to_string());
     let cordum = Cordum::start([redis.env(), nats.env(), vec![setting]].concat());
@@ -232,9 +232,9 @@ fn job_that_policy_forbids_is_refused_and_a_stranger_is_not_let_in() {
 }
 
 fn gateway_without_key_ends_at_once_and_says_why() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let env = [("API_KEY".to_owned(), String::new())];
-    let mut gateway = Process::start("gateway", folder.path(), PROGRAM, &strings(&["standin", "gateway"]), &env);
+    let mut gateway = Process::start("gateway", directory.path(), PROGRAM, &strings(&["standin", "gateway"]), &env);
     wait_until("the gateway complains", Duration::from_secs(5), || {
         let log = gateway.log();
         if log.contains("API_KEY is not set") { Ok(()) } else { Err(log) }
@@ -243,20 +243,21 @@ fn gateway_without_key_ends_at_once_and_says_why() {
 }
 
 fn scheduler_that_cannot_reach_redis_ends_and_says_why() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let env = [
         ("REDIS_URL".to_owned(), format!("redis://127.0.0.1:{}", free_port())),
         ("STARTUP_DEADLINE_MS".to_owned(), "500".to_owned()),
     ];
-    let mut scheduler = Process::start("scheduler", folder.path(), PROGRAM, &strings(&["standin", "scheduler"]), &env);
+    let mut scheduler =
+        Process::start("scheduler", directory.path(), PROGRAM, &strings(&["standin", "scheduler"]), &env);
     assert_eq!(scheduler.exit_code(), Some(1));
     assert!(scheduler.log().contains("redis could not be reached within 500ms"), "{}", scheduler.log());
 }
 
 fn dashboard_starts_where_there_are_no_certificate_authorities() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let port = free_port();
-    let nowhere = folder.path().join("none").display().to_string();
+    let nowhere = directory.path().join("none").display().to_string();
     let env = [
         ("SSL_CERT_FILE", nowhere.clone()),
         ("SSL_CERT_DIR", nowhere),
@@ -265,7 +266,7 @@ fn dashboard_starts_where_there_are_no_certificate_authorities() {
     ];
     let env = env.map(|(name, value)| (name.to_owned(), value));
     let arguments = strings(&["standin", "dashboard"]);
-    let mut dashboard = Process::start("dashboard", folder.path(), PROGRAM, &arguments, &env);
+    let mut dashboard = Process::start("dashboard", directory.path(), PROGRAM, &arguments, &env);
     wait_until("the dashboard listens", Duration::from_secs(10), || {
         dashboard.assert_running();
         std::net::TcpStream::connect(("127.0.0.1", port)).map(drop).map_err(|error| error.to_string())

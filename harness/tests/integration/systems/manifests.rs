@@ -22,7 +22,7 @@ fn every_mutant_that_needs_no_cluster_is_detected() {
     let only = WITHOUT_CLUSTER.join(",");
     let mut detected = 0;
     for (system, found) in bundled() {
-        let mutants = gauntlet_systems::mutants(&found.folder).unwrap_or_else(|error| panic!("{error}"));
+        let mutants = gauntlet_systems::mutants(&found.directory).unwrap_or_else(|error| panic!("{error}"));
         let count = mutants.iter().filter(|mutant| WITHOUT_CLUSTER.contains(&mutant.scenario.as_str())).count();
         if count == 0 {
             continue;

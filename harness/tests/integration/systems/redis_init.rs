@@ -18,31 +18,31 @@ const NONE: &str = "-1";
 const DEADLINE: Duration = Duration::from_secs(120);
 
 /// Writes the scripts with the addresses of the test, and without TLS.
-fn write_scripts(folder: &Path, port: u16) {
+fn write_scripts(directory: &Path, port: u16) {
     let objects = yaml::parse_all("redis.yaml", MANIFESTS).unwrap();
     for (name, script) in objects[0]["data"].as_object().expect("the ConfigMap comes first") {
         let script = script
             .as_str()
             .unwrap()
-            .replace("/etc/redis/conf", folder.to_str().unwrap())
+            .replace("/etc/redis/conf", directory.to_str().unwrap())
             .replace(".cordum-redis.cordum.svc", "")
             .replace("cordum-redis-", ADDRESS_PREFIX)
             .replace("6379", &port.to_string());
-        std::fs::write(folder.join(name), script).unwrap();
+        std::fs::write(directory.join(name), script).unwrap();
     }
     let client = format!("cli() {{ redis-cli -p {port} \"$@\"; }}\nask() {{ cli \"$@\" 2>&1; }}\n");
-    std::fs::write(folder.join("cli.sh"), client).unwrap();
+    std::fs::write(directory.join("cli.sh"), client).unwrap();
 }
 
-fn start_server(folder: &Path, port: u16, number: usize) -> Process {
+fn start_server(directory: &Path, port: u16, number: usize) -> Process {
     let address = format!("{ADDRESS_PREFIX}{number}");
     let options = format!(
         "--bind {address} --bind-source-addr {address} --port {port} --protected-mode no --enable-debug-command yes \
          --cluster-enabled yes --cluster-announce-ip {address} --cluster-node-timeout 5000 \
          --cluster-config-file {number}.conf --dbfilename {number}.rdb --syslog-ident node-{number} --dir"
     );
-    let arguments: Vec<&str> = options.split(' ').chain(folder.to_str()).collect();
-    Process::start(&format!("redis-{number}"), folder, "redis-server", &strings(&arguments), &[])
+    let arguments: Vec<&str> = options.split(' ').chain(directory.to_str()).collect();
+    Process::start(&format!("redis-{number}"), directory, "redis-server", &strings(&arguments), &[])
 }
 
 /// Sends a command to the first server until its reply has the `expected` text.
@@ -59,13 +59,13 @@ fn await_reply(port: u16, command: &[&str], expected: &str) {
 async fn the_cluster_forms_although_the_first_handshakes_are_lost() {
     test_servers::require(&["redis-server", "redis-cli"]);
     let temporary = tempfile::tempdir().unwrap();
-    let folder = temporary.path();
+    let directory = temporary.path();
     let port = free_port();
-    write_scripts(folder, port);
-    let _servers: Vec<Process> = (0..6).map(|number| start_server(folder, port, number)).collect();
+    write_scripts(directory, port);
+    let _servers: Vec<Process> = (0..6).map(|number| start_server(directory, port, number)).collect();
     await_reply(port, &["DEBUG", "DROP-CLUSTER-PACKET-FILTER", MEET], "OK");
 
-    let mut job = Process::start("init", folder, "sh", &[folder.join("init.sh").display().to_string()], &[]);
+    let mut job = Process::start("init", directory, "sh", &[directory.join("init.sh").display().to_string()], &[]);
     await_reply(port, &["CLUSTER", "INFO"], "cluster_stats_messages_meet_received:");
     await_reply(port, &["DEBUG", "DROP-CLUSTER-PACKET-FILTER", NONE], "OK");
 

@@ -15,15 +15,15 @@ async fn rendered_copies_are_current() {
     let mut compared = 0;
     for system in systems::names().unwrap() {
         // By its name, a system would be unpacked into the cache.
-        let folder = format!("{}/../scenarios/systems/{system}", env!("CARGO_MANIFEST_DIR"));
-        let found = systems::load(&folder, &gauntlet_scenarios::registry::sections()).unwrap();
+        let directory = format!("{}/../scenarios/systems/{system}", env!("CARGO_MANIFEST_DIR"));
+        let found = systems::load(&directory, &gauntlet_scenarios::registry::sections()).unwrap();
         for (name, overlay) in &found.contract.overlays {
-            let Some(copy) = overlay.rendered.as_ref().map(|copy| found.folder.join(&copy.value)) else {
-                let is_file = found.folder.join(&overlay.path.value).is_file();
+            let Some(copy) = overlay.rendered.as_ref().map(|copy| found.directory.join(&copy.value)) else {
+                let is_file = found.directory.join(&overlay.path.value).is_file();
                 assert!(is_file, "{name} of {system} has no `rendered` copy, and runs only where kustomize is");
                 continue;
             };
-            let rendered = overlay::render(&found.folder, overlay, LoadRestrictor::RootOnly, &Settings::default())
+            let rendered = overlay::render(&found.directory, overlay, LoadRestrictor::RootOnly, &Settings::default())
                 .await
                 .unwrap_or_else(|failure| panic!("{failure}"));
             assert!(!matches!(rendered.by, Renderer::File(_)), "{name} needs no copy: it is a file");

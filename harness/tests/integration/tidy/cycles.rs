@@ -18,7 +18,7 @@ type Graph = BTreeMap<ItemPath, BTreeMap<ItemPath, String>>;
 struct Crate(BTreeMap<ItemPath, Vec<String>>);
 
 impl Crate {
-    /// The crate with these files, named from its folder `src`.
+    /// The crate with these files, named from its directory `src`.
     fn from_files(files: impl IntoIterator<Item = (String, String)>) -> Self {
         let is_test = |name: &String| name == "tests" || name == "testing" || name.ends_with("_tests");
         let modules = files.into_iter().map(|(file, text)| {
@@ -29,9 +29,9 @@ impl Crate {
         Self(modules.filter(|(module, _)| !module.iter().any(is_test)).collect())
     }
 
-    fn read(folder: &Path) -> Self {
-        Self::from_files(rust_files(folder).into_iter().map(|file| {
-            (file.strip_prefix(folder).unwrap().display().to_string(), std::fs::read_to_string(&file).unwrap())
+    fn read(directory: &Path) -> Self {
+        Self::from_files(rust_files(directory).into_iter().map(|file| {
+            (file.strip_prefix(directory).unwrap().display().to_string(), std::fs::read_to_string(&file).unwrap())
         }))
     }
 
@@ -187,13 +187,14 @@ fn resolved(module: &[String], written: &[String]) -> ItemPath {
 
 fn no_import_cycles_between_modules() {
     let root = root();
-    let mut files: Vec<_> = ["harness", "scenarios"].iter().flat_map(|folder| rust_files(&root.join(folder))).collect();
+    let mut files: Vec<_> =
+        ["harness", "scenarios"].iter().flat_map(|directory| rust_files(&root.join(directory))).collect();
     files.retain(|file| file.ends_with("src/lib.rs") || file.ends_with("src/main.rs"));
     assert!(files.len() > 15, "the crates were not found");
     let mut cycles = Vec::new();
-    for folder in files.iter().filter_map(|file| file.parent()) {
-        let name = folder.strip_prefix(&root).unwrap().display();
-        cycles.extend(Crate::read(folder).cycles().into_iter().map(|cycle| format!("{name}: {cycle}")));
+    for directory in files.iter().filter_map(|file| file.parent()) {
+        let name = directory.strip_prefix(&root).unwrap().display();
+        cycles.extend(Crate::read(directory).cycles().into_iter().map(|cycle| format!("{name}: {cycle}")));
     }
     assert!(cycles.is_empty(), "move what these modules share into a module below them:\n{}", cycles.join("\n"));
 }

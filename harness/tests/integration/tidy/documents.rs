@@ -10,14 +10,14 @@ const WORDS_PER_CELL: usize = 30;
 /// All Markdown files, without what was built and without those of the bundled systems.
 pub fn markdown_files() -> Vec<PathBuf> {
     let mut files = Vec::new();
-    let mut folders = vec![root()];
-    while let Some(folder) = folders.pop() {
-        // Only the owner of a run's folder may read it.
-        for entry in std::fs::read_dir(&folder).into_iter().flatten().flatten() {
+    let mut directories = vec![root()];
+    while let Some(directory) = directories.pop() {
+        // Only the owner of a run's directory may read it.
+        for entry in std::fs::read_dir(&directory).into_iter().flatten().flatten() {
             let path = entry.path();
             let is_left_out = [".git", "target", "scenarios/systems"].iter().any(|end| path.ends_with(end));
             if path.is_dir() && !is_left_out {
-                folders.push(path);
+                directories.push(path);
             } else if path.extension().is_some_and(|extension| extension == "md") {
                 files.push(path);
             }

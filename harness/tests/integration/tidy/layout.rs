@@ -111,9 +111,9 @@ fn after_parentheses(code: &str) -> Option<&str> {
 /// The places in all Rust sources that break a rule, as `file:line`.
 fn violations(rule: fn(&str) -> Vec<usize>) -> Vec<String> {
     let mut found = Vec::new();
-    for folder in ["docs", "harness", "scenarios"] {
-        let files = rust_files(&root().join(folder));
-        assert!(!files.is_empty(), "no sources were found in {folder}");
+    for directory in ["docs", "harness", "scenarios"] {
+        let files = rust_files(&root().join(directory));
+        assert!(!files.is_empty(), "no sources were found in {directory}");
         for file in files {
             let code = std::fs::read_to_string(&file).unwrap();
             found.extend(rule(&code).iter().map(|line| format!("{}:{line}", file.display())));

@@ -46,8 +46,8 @@ fn own_dependencies(manifest: &str) -> Vec<String> {
     names.filter(is_own).map(str::to_owned).collect()
 }
 
-fn manifest(crate_folder: &str) -> String {
-    let path = root().join(crate_folder).join("Cargo.toml");
+fn manifest(crate_directory: &str) -> String {
+    let path = root().join(crate_directory).join("Cargo.toml");
     std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
@@ -149,17 +149,17 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("scenarios/systems/nexus/standins", &["gauntlet-agent"]),
         ("scenarios/systems/volundr/standins", &["gauntlet-agent"]),
     ]);
-    for (folder, allowed) in allowed {
-        let manifest = manifest(folder);
+    for (directory, allowed) in allowed {
+        let manifest = manifest(directory);
         let (building, testing) = manifest.split_once("[dev-dependencies]").unwrap_or((&manifest, ""));
         for dependency in own_dependencies(building) {
-            assert!(allowed.contains(&dependency.as_str()), "{folder} must not depend on {dependency}");
+            assert!(allowed.contains(&dependency.as_str()), "{directory} must not depend on {dependency}");
         }
         // Unit tests may read the bundled systems.
         for dependency in own_dependencies(testing) {
             let for_tests = ["gauntlet-core", "gauntlet-histories", "gauntlet-systems"];
             let is_allowed = allowed.contains(&dependency.as_str()) || for_tests.contains(&dependency.as_str());
-            assert!(is_allowed, "{folder} must not depend on {dependency} in its tests");
+            assert!(is_allowed, "{directory} must not depend on {dependency} in its tests");
         }
     }
 }
@@ -169,8 +169,8 @@ fn only_the_binary_and_tests_depend_on_providers() {
     let workspace = manifest(".");
     let (_, members) = workspace.split_once("\nmembers = [").expect("the workspace has members");
     let (members, _) = members.split_once(']').expect("the list ends");
-    let knows_provider = |folder: &&str| {
-        let manifest = manifest(folder);
+    let knows_provider = |directory: &&str| {
+        let manifest = manifest(directory);
         let mut tables = manifest.split("\n[").filter(|table| !table.starts_with("dev-dependencies]"));
         tables.any(|table| own_dependencies(table).iter().any(|name| name.starts_with("gauntlet-provider-")))
     };
@@ -182,7 +182,7 @@ fn the_embedded_kubernetes_knows_nothing_of_the_harness() {
     let embedded = root().join("harness/embedded");
     let parts = std::fs::read_dir(&embedded).unwrap().flatten().map(|entry| entry.path());
     let manifests =
-        parts.chain([embedded.clone()]).map(|folder| folder.join("Cargo.toml")).filter(|path| path.is_file());
+        parts.chain([embedded.clone()]).map(|directory| directory.join("Cargo.toml")).filter(|path| path.is_file());
     for path in manifests {
         let text = std::fs::read_to_string(&path).unwrap();
         // Its tests need the programs of Kubernetes.
@@ -200,11 +200,11 @@ fn the_embedded_kubernetes_knows_nothing_of_the_harness() {
 }
 
 fn pure_crates_do_no_input_or_output() {
-    for folder in PURE_CRATES {
-        let manifest = manifest(folder);
+    for directory in PURE_CRATES {
+        let manifest = manifest(directory);
         for forbidden in ["tokio", "kube", "k8s-openapi", "reqwest", "nix"] {
             let depends = manifest.lines().any(|line| line.split(['.', ' ', '=']).next() == Some(forbidden));
-            assert!(!depends, "{folder} must not depend on {forbidden}");
+            assert!(!depends, "{directory} must not depend on {forbidden}");
         }
     }
 }
@@ -247,8 +247,10 @@ fn only_the_modules_that_escape_control_characters_print() {
     const PRINTING: [&str; 1] = ["report/src/terminal/mod.rs"];
     let crates = ["harness", "harness/chaos", "harness/cluster", "harness/engine", "harness/report"];
     let providers = ["harness/providers/embedded", "harness/providers/kind", "harness/providers/kubeconfig"];
-    let folders = crates.into_iter().chain(PURE_CRATES).chain(providers).chain(["harness/programs"]);
-    for file in folders.flat_map(|folder| rust_files(&root().join(folder).join("src"))).chain(scenario_files()) {
+    let directories = crates.into_iter().chain(PURE_CRATES).chain(providers).chain(["harness/programs"]);
+    for file in
+        directories.flat_map(|directory| rust_files(&root().join(directory).join("src"))).chain(scenario_files())
+    {
         let prints = ["print!(", "println!("].iter().any(|call| code_of(&file).contains(call));
         let is_allowed = PRINTING.iter().any(|allowed| file.ends_with(allowed));
         assert!(!prints || is_allowed, "{} prints: use `console::print_line` or `notice::notice`", file.display());
@@ -259,14 +261,15 @@ fn only_the_modules_that_escape_control_characters_print() {
 fn scenarios_leave_injecting_and_healing_to_the_engine() {
     let files = scenario_files();
     assert!(!files.is_empty());
-    let interpreter = ["experiment", "schedule"].map(|folder| root().join("harness/experiments/src").join(folder));
-    let procedures = ["backups", "scenarios/src/network"].map(|folder| root().join("harness").join(folder));
-    for file in files.into_iter().filter(|file| !interpreter.iter().any(|folder| file.starts_with(folder))) {
+    let interpreter =
+        ["experiment", "schedule"].map(|directory| root().join("harness/experiments/src").join(directory));
+    let procedures = ["backups", "scenarios/src/network"].map(|directory| root().join("harness").join(directory));
+    for file in files.into_iter().filter(|file| !interpreter.iter().any(|directory| file.starts_with(directory))) {
         let text = std::fs::read_to_string(&file).unwrap();
         for call in ["inject(", "heal(", "heal_all(", "_unproven("] {
             assert!(!text.contains(call), "{} calls `{call})`: write the experiment as a file", file.display());
         }
-        let is_procedure = procedures.iter().any(|folder| file.starts_with(folder));
+        let is_procedure = procedures.iter().any(|directory| file.starts_with(directory));
         let has_own_fault = text.contains(".with_fault(") || text.contains(".with_faults(");
         assert!(
             is_procedure || !has_own_fault,
@@ -278,7 +281,7 @@ fn scenarios_leave_injecting_and_healing_to_the_engine() {
 
 fn every_module_has_a_doc_comment() {
     let files: Vec<PathBuf> =
-        ["harness", "scenarios"].iter().flat_map(|folder| rust_files(&root().join(folder))).collect();
+        ["harness", "scenarios"].iter().flat_map(|directory| rust_files(&root().join(directory))).collect();
     assert!(files.len() > 50, "the sources were not found");
     let silent: Vec<String> = files
         .iter()
@@ -296,22 +299,22 @@ fn every_module_has_a_doc_comment() {
 /// Without Rust's own harness, the compiler drops such a function without a warning.
 fn programs_that_list_their_tests_have_no_test_attribute() {
     let mut files = rust_files(&root().join("harness"));
-    files.retain(|file| file.ancestors().any(|folder| folder.ends_with("tests/integration")));
+    files.retain(|file| file.ancestors().any(|directory| directory.ends_with("tests/integration")));
     assert!(!files.is_empty(), "the tests were not found");
     let is_attribute = |line: &str| ["#[test]", "#[tokio::test"].iter().any(|start| line.trim().starts_with(start));
     files.retain(|file| std::fs::read_to_string(file).unwrap().lines().any(is_attribute));
     assert!(files.is_empty(), "these tests never run; list them in their module's `tests()`: {files:#?}");
 }
 
-/// All Rust sources below a folder, without what was built.
-fn rust_files(folder: &Path) -> Vec<PathBuf> {
+/// All Rust sources below a directory, without what was built.
+fn rust_files(directory: &Path) -> Vec<PathBuf> {
     let mut files = Vec::new();
-    let mut folders = vec![folder.to_owned()];
-    while let Some(folder) = folders.pop() {
-        for entry in std::fs::read_dir(&folder).unwrap().flatten() {
+    let mut directories = vec![directory.to_owned()];
+    while let Some(directory) = directories.pop() {
+        for entry in std::fs::read_dir(&directory).unwrap().flatten() {
             let path = entry.path();
             if path.is_dir() && !path.ends_with("target") {
-                folders.push(path);
+                directories.push(path);
             } else if path.extension().is_some_and(|extension| extension == "rs") {
                 files.push(path);
             }
@@ -322,7 +325,7 @@ fn rust_files(folder: &Path) -> Vec<PathBuf> {
 
 fn every_code_of_a_finding_is_declared_once() {
     let mut codes: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
-    for file in ["harness", "scenarios"].iter().flat_map(|folder| rust_files(&root().join(folder))) {
+    for file in ["harness", "scenarios"].iter().flat_map(|directory| rust_files(&root().join(directory))) {
         let text = std::fs::read_to_string(&file).unwrap();
         for block in text.split("\nfindings! {\n").skip(1).filter_map(|rest| rest.split("\n}\n").next()) {
             let quoted = block.split(" = \"").skip(1).filter_map(|rest| rest.split_once('"'));

@@ -1,4 +1,4 @@
-//! The reference of the scenarios is generated from the page in each scenario's folder and from the registry.
+//! The reference of the scenarios is generated from the page in each scenario's directory and from the registry.
 //!
 //! `GAUNTLET_BLESS=1 cargo test --workspace --test integration tidy::` writes it anew.
 
@@ -28,7 +28,7 @@ fn pages() -> Vec<Page> {
         let name = info.name;
         let sources = root().join("harness");
         let file = files.iter().find(|file| file.starts_with(&sources) && file.ends_with(format!("{name}.md")));
-        let file = file.unwrap_or_else(|| panic!("write {name}.md in the scenario's folder"));
+        let file = file.unwrap_or_else(|| panic!("write {name}.md in the scenario's directory"));
         let path = file.strip_prefix(root()).unwrap().display().to_string();
         let text = std::fs::read_to_string(file).unwrap();
         let headings: Vec<&str> = text.lines().filter_map(|line| line.strip_prefix("## ")).collect();
@@ -41,7 +41,7 @@ fn pages() -> Vec<Page> {
     gauntlet_scenarios::registry::all().into_iter().map(|scenario| page_of(scenario.info())).collect()
 }
 
-/// Turns links from the root of the repository into links from the reference's folder.
+/// Turns links from the root of the repository into links from the reference's directory.
 fn with_relative_links(text: &str) -> String {
     text.replace(&format!("](/{REFERENCE}/"), "](").replace("](/docs/", "](../../").replace("](/", "](../../../")
 }
@@ -87,14 +87,14 @@ fn index(current: &str, pages: &[Page]) -> String {
 }
 
 fn the_reference_has_the_current_page_of_every_scenario_and_no_other() {
-    let folder = root().join(REFERENCE);
+    let directory = root().join(REFERENCE);
     let pages = pages();
     for page in &pages {
-        assert_published(&folder.join(format!("{}.md", page.info.name)), &reference_page(page));
+        assert_published(&directory.join(format!("{}.md", page.info.name)), &reference_page(page));
     }
-    let readme = folder.join("README.md");
+    let readme = directory.join("README.md");
     assert_published(&readme, &index(&std::fs::read_to_string(&readme).unwrap(), &pages));
-    let published = std::fs::read_dir(&folder).unwrap().count() - 1;
+    let published = std::fs::read_dir(&directory).unwrap().count() - 1;
     assert_eq!(published, pages.len(), "delete the pages of former scenarios from {REFERENCE}");
 }
 

@@ -5,8 +5,8 @@ metadata: {name: scripts}
 data:
   upload: |
     #!/bin/sh
-    case "$QUERY_STRING" in addon) folder=addons ;; *) folder=notes ;; esac
-    head -c "${CONTENT_LENGTH:-0}" > "$(mktemp -p /var/board/$folder)"
+    case "$QUERY_STRING" in addon) directory=addons ;; *) directory=notes ;; esac
+    head -c "${CONTENT_LENGTH:-0}" > "$(mktemp -p /var/board/$directory)"
     printf 'Content-Type: text/plain\r\n\r\nstored\n'
 ---
 apiVersion: v1

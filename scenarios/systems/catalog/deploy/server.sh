@@ -1,4 +1,4 @@
-# Starts the server with the given options. The first start initialises its folder; an interrupted one begins again.
+# Starts the server with the given options. The first start initialises its directory; an interrupted one begins again.
 set -eu
 data=/var/lib/mysql/data
 if [ ! -d "$data" ]; then

@@ -100,7 +100,7 @@ steps:
   - run: {command: [kubectl, rollout, status, deployment/staging-gorax-api], timeout: 2m}
   - run: {command: [kubectl, rollout, status, deployment/staging-gorax-worker], timeout: 2m}
 
-  # Deploy to staging. The guide's folder is deployments/kubernetes/overlays/staging; the deployed one adds the database.
+  # Deploy to staging. The guide's directory is deployments/kubernetes/overlays/staging; the deployed one adds the database.
   # That is left out, since the run has added its label to the immutable `volumeClaimTemplates`.
   - run: {command: [sh, -c, 'kubectl apply -k "$MANIFESTS" -l "app!=postgres"']}
   - run: {command: [kubectl, get, pods, -n, gorax-staging, -o, wide]}

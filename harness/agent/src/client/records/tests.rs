@@ -124,10 +124,10 @@ async fn session(
     let api = json!({"addresses": {"web": "127.0.0.1"}, "headers": {"X-Token": "{token}"}, "prepare": [login]});
     let text = json!({"op_timeout_ms": 30_000, "api": api, "records": templates}).to_string().replace("SITE", &site);
     let config: Config = serde_json::from_str(&text)?;
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let client = Arc::new(RecordsClient::new(&config, earlier, &[])?);
     let running = CancellationToken::new();
-    let recorder = Arc::new(Recorder::create(folder.path(), "c")?);
+    let recorder = Arc::new(Recorder::create(directory.path(), "c")?);
     let workers = client.clone().start(recorder.clone(), running.clone(), Duration::from_secs(30)).await?;
     for (count, change) in [(before + 10, meanwhile), (before + until, |_| {})] {
         let enough = || async { (notes.lock().unwrap().texts.len() >= count).then_some(()).ok_or("too few notes") };

@@ -1,4 +1,4 @@
-//! Turns a chart into an archive with all of its dependencies. Nothing is written into the chart's folder.
+//! Turns a chart into an archive with all of its dependencies. Nothing is written into the chart's directory.
 
 use super::{Remote, Settings, is_remote, metadata, only_file, output};
 use crate::render::NotRendered;
@@ -14,16 +14,16 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use tokio::sync::Mutex;
 
-/// How deep dependencies in other folders may nest. They may form a circle.
+/// How deep dependencies in other directories may nest. They may form a circle.
 const DEPTH: u8 = 8;
 
-/// The folder with the links to a chart, below Helm's own.
+/// The directory with the links to a chart, below Helm's own.
 const LINKED: &str = "chart";
 
 /// A chart's path or name, its repository and its version.
 type Source = (PathBuf, Option<String>, Option<String>);
 
-/// The archive of a chart in a folder, a file or a repository. Each is loaded once, since applications share charts.
+/// The archive of a chart in a directory, a file or a repository. Each is loaded once, since applications share charts.
 pub(super) async fn load(chart: &Path, settings: &Settings) -> Result<Vec<u8>, NotRendered> {
     static LOADED: Mutex<BTreeMap<Source, Result<Vec<u8>, NotRendered>>> = Mutex::const_new(BTreeMap::new());
     let source = (chart.to_owned(), settings.repository.clone(), settings.version.clone());
@@ -48,7 +48,7 @@ fn packed(chart: &Path, depth: u8) -> BoxFuture<'_, Result<Vec<u8>, NotRendered>
     Box::pin(async move {
         let chart = &resolve(chart)?;
         let helm = Confined::new("helm")?.with_repository();
-        let linked = helm.folder().join(LINKED);
+        let linked = helm.directory().join(LINKED);
         link(chart, &linked)?;
         let error = match package(&helm, chart).await {
             Ok(archive) => return Ok(archive),
@@ -69,19 +69,19 @@ fn packed(chart: &Path, depth: u8) -> BoxFuture<'_, Result<Vec<u8>, NotRendered>
     })
 }
 
-/// Fills a folder with links to the parts of a chart. It has no `.git`, which Helm would try to pack,
-/// and its `charts` is a folder of its own, which takes the missing dependencies.
-fn link(chart: &Path, folder: &Path) -> Result<(), Error> {
+/// Fills a directory with links to the parts of a chart. It has no `.git`, which Helm would try to pack,
+/// and its `charts` is a directory of its own, which takes the missing dependencies.
+fn link(chart: &Path, directory: &Path) -> Result<(), Error> {
     let doing = || format!("cannot create links to {}", chart.display());
-    std::fs::create_dir_all(folder.join("charts")).with_context(doing)?;
+    std::fs::create_dir_all(directory.join("charts")).with_context(doing)?;
     let mut parts = trees_without_git(chart);
     while let Some(part) = parts.pop() {
-        let link = folder.join(part.strip_prefix(chart).unwrap_or(&part));
+        let link = directory.join(part.strip_prefix(chart).unwrap_or(&part));
         if link.is_dir() {
             parts.extend(entries(&part)?);
             continue;
         }
-        std::fs::create_dir_all(link.parent().unwrap_or(folder)).with_context(doing)?;
+        std::fs::create_dir_all(link.parent().unwrap_or(directory)).with_context(doing)?;
         std::os::unix::fs::symlink(&part, &link).with_context(doing)?;
     }
     Ok(())
@@ -89,7 +89,7 @@ fn link(chart: &Path, folder: &Path) -> Result<(), Error> {
 
 /// Packs the linked chart. Errors have the paths of the original.
 async fn package(helm: &Confined, chart: &Path) -> Result<Vec<u8>, Error> {
-    let linked = helm.folder().join(LINKED);
+    let linked = helm.directory().join(LINKED);
     let arguments: Vec<OsString> = vec!["package".into(), "--destination=archive".into(), linked.clone().into()];
     let Err(error) = output(helm, arguments).await else { return only_file(helm, "archive") };
     let message = error.message.replace(&*linked.to_string_lossy(), &chart.to_string_lossy());

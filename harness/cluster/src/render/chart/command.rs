@@ -109,7 +109,7 @@ impl Helm<'_> {
 
     /// Adds Helm's arguments, and writes the files that they name.
     fn complete(&self, command: &mut Command, helm: &Confined) -> Result<(), Error> {
-        command.env("HELM_PLUGINS", helm.folder().join("plugins")).arg(self.step.to_string());
+        command.env("HELM_PLUGINS", helm.directory().join("plugins")).arg(self.step.to_string());
         command.arg(format!("--timeout={}s", self.timeout.as_secs()));
         if matches!(self.step, Step::Install | Step::Upgrade) {
             let plugin = json!({

@@ -34,9 +34,9 @@ pub(super) fn helm_for(url: &str) -> Result<Confined, Error> {
 
 /// Lets Helm read the indexes that `helm repo update` has fetched.
 pub(super) fn with_indexes(helm: Confined) -> Confined {
-    let usual = || Some(helm_folder("HELM_CACHE_HOME", "XDG_CACHE_HOME", ".cache")?.join("repository"));
+    let usual = || Some(helm_directory("HELM_CACHE_HOME", "XDG_CACHE_HOME", ".cache")?.join("repository"));
     match path_in("HELM_REPOSITORY_CACHE").or_else(usual) {
-        Some(folder) => helm.reading([folder.clone()]).with_variable("HELM_REPOSITORY_CACHE", folder),
+        Some(directory) => helm.reading([directory.clone()]).with_variable("HELM_REPOSITORY_CACHE", directory),
         None => helm,
     }
 }
@@ -53,7 +53,7 @@ fn repositories() -> Value {
 }
 
 fn repositories_file() -> Option<PathBuf> {
-    path_in("HELM_REPOSITORY_CONFIG").or_else(|| Some(settings_folder()?.join("repositories.yaml")))
+    path_in("HELM_REPOSITORY_CONFIG").or_else(|| Some(settings_directory()?.join("repositories.yaml")))
 }
 
 /// A `config.json` with the credentials for one registry, from Helm's settings or else from Docker's.
@@ -61,7 +61,7 @@ fn repositories_file() -> Option<PathBuf> {
 fn registry_settings(registry: &str) -> Option<Value> {
     let is_docker_hub = ["docker.io", "registry-1.docker.io"].contains(&registry);
     let server = if is_docker_hub { "https://index.docker.io/v1/" } else { registry };
-    let file = path_in("HELM_REGISTRY_CONFIG").or_else(|| Some(settings_folder()?.join("registry/config.json")));
+    let file = path_in("HELM_REGISTRY_CONFIG").or_else(|| Some(settings_directory()?.join("registry/config.json")));
     let of_helm =
         file.and_then(|file| docker_credential::get_credential_from_reader(File::open(file).ok()?, server).ok());
     let entry = match of_helm.or_else(|| docker_credential::get_credential(server).ok())? {
@@ -73,11 +73,11 @@ fn registry_settings(registry: &str) -> Option<Value> {
     Some(json!({"auths": {server: entry}}))
 }
 
-fn settings_folder() -> Option<PathBuf> {
-    helm_folder("HELM_CONFIG_HOME", "XDG_CONFIG_HOME", ".config")
+fn settings_directory() -> Option<PathBuf> {
+    helm_directory("HELM_CONFIG_HOME", "XDG_CONFIG_HOME", ".config")
 }
 
-fn helm_folder(own_variable: &str, general_variable: &str, below_home: &str) -> Option<PathBuf> {
+fn helm_directory(own_variable: &str, general_variable: &str, below_home: &str) -> Option<PathBuf> {
     let general = || path_in(general_variable).or_else(|| Some(path_in("HOME")?.join(below_home)));
     path_in(own_variable).or_else(|| Some(general()?.join("helm")))
 }

@@ -34,7 +34,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::net::TcpListener;
 
-/// The file that makes a folder a chart.
+/// The file that makes a directory a chart.
 pub const CHART: &str = "Chart.yaml";
 
 /// With a server, Helm refuses to print an object whose kind that lacks. It does not check those that go into files.
@@ -73,7 +73,7 @@ impl Settings {
     }
 }
 
-/// A chart with its values, as it was when it was read: that is what gets installed, even if its folder changes.
+/// A chart with its values, as it was when it was read: that is what gets installed, even if its directory changes.
 #[derive(Default, PartialEq, Eq)]
 pub struct Package {
     /// The name of its release.
@@ -131,7 +131,7 @@ impl Package {
             .collect()
     }
 
-    /// The last arguments of a command that renders. The files that they name are written into Helm's folder.
+    /// The last arguments of a command that renders. The files that they name are written into Helm's directory.
     fn arguments(&self, helm: &Confined) -> Result<Vec<OsString>, Error> {
         let mut arguments: Vec<OsString> = vec!["--namespace".into(), self.namespace().into()];
         for (index, values) in self.values.iter().enumerate() {
@@ -200,13 +200,17 @@ pub struct Document {
 }
 
 impl Document {
-    /// Whether it is not from the folder `crds` of the chart, or of one in `charts/NAME`.
+    /// Whether it is not from the directory `crds` of the chart, or of one in `charts/NAME`.
     fn is_template(&self) -> bool {
-        self.template.iter().step_by(2).find(|folder| *folder != "charts").is_none_or(|folder| folder != "crds")
+        self.template
+            .iter()
+            .step_by(2)
+            .find(|directory| *directory != "charts")
+            .is_none_or(|directory| directory != "crds")
     }
 }
 
-/// Whether this names a chart: its folder, an archive that `helm package` has made, or one that [`is_remote`].
+/// Whether this names a chart: its directory, an archive that `helm package` has made, or one that [`is_remote`].
 pub fn is_chart(path: &Path) -> bool {
     let is_archive = path.extension().is_some_and(|extension| extension == "tgz") && path.is_file();
     path.join(CHART).is_file() || is_archive || is_remote(path)
@@ -307,13 +311,13 @@ pub(super) fn message(stderr: &[u8]) -> String {
     error.replace("Use --debug flag to render out invalid YAML", "").trim().to_owned()
 }
 
-/// The one file that Helm has written into a folder below its own.
-fn only_file(helm: &Confined, folder: &str) -> Result<Vec<u8>, Error> {
-    let first = || std::fs::read_dir(helm.folder().join(folder))?.next().ok_or(std::io::ErrorKind::NotFound)?;
+/// The one file that Helm has written into a directory below its own.
+fn only_file(helm: &Confined, directory: &str) -> Result<Vec<u8>, Error> {
+    let first = || std::fs::read_dir(helm.directory().join(directory))?.next().ok_or(std::io::ErrorKind::NotFound)?;
     helm.read(&first().with_context(|| "cannot find the archive that helm has made")?.path())
 }
 
-/// What Helm has written into the folder `out`, as it would have printed it. Its log has a line for each document.
+/// What Helm has written into the directory `out`, as it would have printed it. Its log has a line for each document.
 fn written(log: &str, read: impl Fn(&str) -> Result<Vec<u8>, Error>) -> Result<String, Error> {
     let mut files: BTreeMap<&str, VecDeque<String>> = BTreeMap::new();
     let order: Vec<&str> = log.lines().filter_map(|line| line.strip_prefix("wrote out/")).collect();

@@ -15,17 +15,17 @@ pub(super) async fn changed(objects: Vec<Value>, kustomizations: &[Value]) -> Re
     }
     let (hooks, mut objects): (Vec<Value>, Vec<Value>) = objects.into_iter().partition(hooks::is_hook);
     for mut kustomization in kustomizations.iter().cloned() {
-        let folder = Scratch::new()?;
+        let directory = Scratch::new()?;
         let write = |name: &str, text: String| {
-            std::fs::write(folder.path().join(name), text).with_context(|| format!("cannot write {name}"))
+            std::fs::write(directory.path().join(name), text).with_context(|| format!("cannot write {name}"))
         };
         let documents: Vec<String> = objects.iter().map(|object| format!("---\n{object}\n")).collect();
         write("all.yaml", documents.concat())?;
         kustomization["resources"] = json!(["all.yaml"]);
         write(KUSTOMIZATIONS[0], kustomization.to_string())?;
-        let shown = folder.path().display().to_string();
+        let shown = directory.path().display().to_string();
         let failed = |error: Error| Error::input(error.message.replace(&shown, "its post-renderer"));
-        let rendered = render::render(folder.path(), None, LoadRestrictor::RootOnly, &[]).await;
+        let rendered = render::render(directory.path(), None, LoadRestrictor::RootOnly, &[]).await;
         objects = rendered.map_err(|why| failed(why.into()))?.objects;
     }
     Ok([hooks, objects].concat())

@@ -26,9 +26,10 @@ impl Remote<'_> {
         Ok(only_file(&helm, "archive")?)
     }
 
-    /// Unpacks it in a folder. Helm can write only below `writable`, whatever the folder and the chart are called.
-    pub async fn unpack(&self, folder: &Path, writable: &Path) -> Result<(), NotRendered> {
-        self.pull(vec!["--untar".into(), "--untardir".into(), folder.into()], Some(writable)).await.map(drop)
+    /// Unpacks it in a directory. Helm can write only below `writable`, whatever the directory and the chart are
+    /// called.
+    pub async fn unpack(&self, directory: &Path, writable: &Path) -> Result<(), NotRendered> {
+        self.pull(vec!["--untar".into(), "--untardir".into(), directory.into()], Some(writable)).await.map(drop)
     }
 
     async fn pull(&self, mut arguments: Vec<OsString>, writable: Option<&Path>) -> Result<Confined, NotRendered> {
@@ -42,7 +43,7 @@ impl Remote<'_> {
         }
         let helm = credentials::with_indexes(credentials::helm_for(&name)?);
         let helm = writable.into_iter().fold(helm, Confined::writing);
-        std::fs::create_dir(helm.folder().join("archive")).with_context(|| "cannot create a temporary directory")?;
+        std::fs::create_dir(helm.directory().join("archive")).with_context(|| "cannot create a temporary directory")?;
         arguments.extend(["--".into(), name.into()]);
         output(&helm, arguments).await.map_err(|error| self.unavailable(&error.message))?;
         Ok(helm)

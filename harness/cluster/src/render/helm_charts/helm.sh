@@ -17,7 +17,7 @@ for argument; do
   esac
 done
 
-# `helmGlobals.configHome` sets these, and could name a folder with plugins.
+# `helmGlobals.configHome` sets these, and could name a directory with plugins.
 unset HELM_CONFIG_HOME HELM_DATA_HOME
 export HELM_CACHE_HOME="$TMPDIR/cache" HELM_PLUGINS=/dev/null
 case $1 in

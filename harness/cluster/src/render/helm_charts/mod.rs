@@ -22,7 +22,7 @@ pub(super) async fn run(
 ) -> Result<Output, NotRendered> {
     let failed = |error: Error| error.doing(format!("{} does not render", overlay.display()));
     find_helm().await.map_err(|why| failed(Error::input(format!("it has helmCharts, and {why}"))))?;
-    let references = References::from_folder(overlay);
+    let references = References::from_directory(overlay);
     let mirror = Mirror::new(&references).map_err(failed)?;
     for entry in &references.charts {
         fetch(entry, &mirror).await?;

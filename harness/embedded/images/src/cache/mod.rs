@@ -33,8 +33,8 @@ use worker::Job;
 const RESERVE: u64 = 256 << 20;
 
 pub struct Cache {
-    folder: PathBuf,
-    /// Starts [`worker::main`] in the folder of the layers, as the root user of the clusters.
+    directory: PathBuf,
+    /// Starts [`worker::main`] in the directory of the layers, as the root user of the clusters.
     worker: Box<dyn Fn() -> Command + Send + Sync>,
 }
 
@@ -50,39 +50,39 @@ pub(crate) struct Slot {
     size: File,
 }
 
-/// The folder with all layers of the cache in `folder`.
-pub fn layers_in(folder: &Path) -> PathBuf {
-    folder.join("layers")
+/// The directory with all layers of the cache in `directory`.
+pub fn layers_in(directory: &Path) -> PathBuf {
+    directory.join("layers")
 }
 
 /// The files of a layer, by its digest.
-pub fn layer_in(folder: &Path, layer: &str) -> PathBuf {
-    layers_in(folder).join(layer.trim_start_matches("sha256:"))
+pub fn layer_in(directory: &Path, layer: &str) -> PathBuf {
+    layers_in(directory).join(layer.trim_start_matches("sha256:"))
 }
 
 impl Cache {
-    /// The cache in `folder`, whose [layers](layers_in) the worker must be able to write.
-    pub fn open(folder: PathBuf, worker: Box<dyn Fn() -> Command + Send + Sync>) -> io::Result<Self> {
+    /// The cache in `directory`, whose [layers](layers_in) the worker must be able to write.
+    pub fn open(directory: PathBuf, worker: Box<dyn Fn() -> Command + Send + Sync>) -> io::Result<Self> {
         for name in ["index", "names"] {
-            fs::DirBuilder::new().recursive(true).mode(0o700).create(folder.join(name))?;
+            fs::DirBuilder::new().recursive(true).mode(0o700).create(directory.join(name))?;
         }
-        Ok(Self { folder, worker })
+        Ok(Self { directory, worker })
     }
 
     /// For large temporary files.
     pub(crate) fn scratch(&self) -> PathBuf {
-        self.folder.join("index")
+        self.directory.join("index")
     }
 
     /// How large a layer may be: no more than `limit`, and than the disk can spare.
     pub(crate) fn room(&self, limit: u64) -> u64 {
-        let disk = nix::sys::statvfs::statvfs(&self.folder);
+        let disk = nix::sys::statvfs::statvfs(&self.directory);
         disk.map_or(limit, |disk| (disk.blocks_available() * disk.fragment_size()).saturating_sub(RESERVE).min(limit))
     }
 
     /// Leases a layer, and waits for another process that is writing it.
     pub(crate) async fn slot(&self, layer: &str) -> Result<Slot, Failure> {
-        let path = self.folder.join("index").join(digest::digits(layer)?);
+        let path = self.directory.join("index").join(digest::digits(layer)?);
         let layer = layer.to_owned();
         let doing = format!("cannot lock {}", path.display());
         let lock = move || loop {
@@ -155,19 +155,19 @@ impl Cache {
     }
 
     pub(crate) fn name(&self, name: &str, image: &Image) -> io::Result<()> {
-        let mut file = tempfile::NamedTempFile::new_in(self.folder.join("names"))?;
+        let mut file = tempfile::NamedTempFile::new_in(self.directory.join("names"))?;
         file.write_all(&serde_json::to_vec(image)?)?;
         Ok(file.persist(self.name_file(name)).map(drop)?)
     }
 
     fn name_file(&self, name: &str) -> PathBuf {
-        self.folder.join("names").join(digest::sha256(name.as_bytes()).trim_start_matches("sha256:"))
+        self.directory.join("names").join(digest::sha256(name.as_bytes()).trim_start_matches("sha256:"))
     }
 
     /// Removes incomplete layers, and those that were used longest ago until the rest has at most `limit` bytes. Leased
     /// layers stay. Returns the bytes that were removed and that remain.
     pub fn shrink(&self, limit: u64) -> io::Result<(u64, u64)> {
-        let locks = fs::read_dir(self.folder.join("index"))?.flatten().map(|entry| entry.path());
+        let locks = fs::read_dir(self.directory.join("index"))?.flatten().map(|entry| entry.path());
         let entry = |path: PathBuf| Some((path.metadata().and_then(|it| it.modified()).ok()?, size_of(&path), path));
         let mut entries: Vec<_> = locks.filter(|path| path.extension().is_none()).filter_map(entry).collect();
         entries.sort();
@@ -179,7 +179,7 @@ impl Cache {
             }
         }
         if left == 0 {
-            fs::read_dir(self.folder.join("names"))?.try_for_each(|entry| fs::remove_file(entry?.path()))?;
+            fs::read_dir(self.directory.join("names"))?.try_for_each(|entry| fs::remove_file(entry?.path()))?;
         }
         Ok((before - left, left))
     }

@@ -96,7 +96,7 @@ fn write(entry: &Entry, path: &Path, write_file: impl FnOnce(&Path) -> io::Resul
     set_attributes(entry, path)
 }
 
-/// Whether a device has the number 0:0, as in a layer that was packed straight from a folder of overlayfs.
+/// Whether a device has the number 0:0, as in a layer that was packed straight from a directory of overlayfs.
 fn is_whiteout(entry: &Entry) -> bool {
     matches!((entry.header.device_major(), entry.header.device_minor()), (Ok(Some(0)), Ok(Some(0))))
 }

@@ -49,7 +49,7 @@ impl Job {
     }
 }
 
-/// Does the job that the arguments describe. The working directory must be the folder of the layers.
+/// Does the job that the arguments describe. The working directory must be the directory of the layers.
 pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     match Job::parse(arguments).ok_or_else(|| io::Error::other("invalid arguments")).and_then(|job| run(&job)) {
         Ok(()) => ExitCode::SUCCESS,
@@ -62,21 +62,23 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
 
 fn run(job: &Job) -> io::Result<()> {
     let (Job::Unpack { layer, .. } | Job::Remove { layer }) = job;
-    let folder = Path::new(digest::digits(layer).map_err(io::Error::other)?);
-    match fs::remove_dir_all(folder) {
+    let directory = Path::new(digest::digits(layer).map_err(io::Error::other)?);
+    match fs::remove_dir_all(directory) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
     }
     let Job::Unpack { blob, limit, .. } = job else { return Ok(()) };
     umask(Mode::from_bits_truncate(0o022));
     setrlimit(Resource::Data, Rlimit { current: Some(MEMORY), maximum: Some(MEMORY) })?;
-    fs::create_dir(folder)?;
+    fs::create_dir(directory)?;
     let layers = File::open(".")?;
-    chroot(folder)?;
+    chroot(directory)?;
     std::env::set_current_dir("/")?;
     match read_layer(layer, blob.as_deref(), *limit) {
         Ok(size) => writeln!(io::stdout(), "{size}"),
-        Err(error) => fchdir(layers).map_err(io::Error::from).and_then(|()| fs::remove_dir_all(folder)).and(Err(error)),
+        Err(error) => {
+            fchdir(layers).map_err(io::Error::from).and_then(|()| fs::remove_dir_all(directory)).and(Err(error))
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-//! Images in files: what `docker save` writes, also compressed, and OCI layouts as folders or as tar files.
+//! Images in files: what `docker save` writes, also compressed, and OCI layouts as directories or as tar files.
 //!
 //! Rule: github.com/opencontainers/image-spec, "Image Layout".
 
@@ -30,7 +30,7 @@ pub struct Archive {
 }
 
 enum Files {
-    Folder(PathBuf),
+    Directory(PathBuf),
     /// With the offset and size of each file in it.
     Tar(File, HashMap<PathBuf, (u64, u64)>),
 }
@@ -57,12 +57,13 @@ struct Saved {
 }
 
 impl Archive {
-    /// Reads which images are at `path`. A compressed file is first expanded in the folder `scratch`, to `limit` bytes.
+    /// Reads which images are at `path`. A compressed file is first expanded in the directory `scratch`, to `limit`
+    /// bytes.
     pub async fn at(path: &Path, scratch: &Path, limit: u64) -> Result<Self, Failure> {
         let own = path.to_owned();
         let scratch = scratch.to_owned();
         let files = move || match own.is_dir() {
-            true => Ok(Files::Folder(own)),
+            true => Ok(Files::Directory(own)),
             false => Files::from_tar(uncompressed(File::open(own)?, &scratch, limit)?),
         };
         let files = tokio::task::spawn_blocking(files).await.map_err(io::Error::other).and_then(|files| files);
@@ -210,9 +211,9 @@ impl Files {
     fn open(&self, path: &str) -> io::Result<(File, u64)> {
         let path = plain(Path::new(path));
         match self {
-            Self::Folder(folder) => {
-                let real = folder.join(path).canonicalize()?;
-                if !real.starts_with(folder.canonicalize()?) || !real.is_file() {
+            Self::Directory(directory) => {
+                let real = directory.join(path).canonicalize()?;
+                if !real.starts_with(directory.canonicalize()?) || !real.is_file() {
                     return Err(io::Error::other("it is not a regular file of the layout"));
                 }
                 Ok((File::open(&real)?, real.metadata()?.len()))

@@ -68,7 +68,7 @@ pub async fn find(name: &str) -> Result<Option<Local>, Failure> {
 }
 
 impl Local {
-    /// Saves it to a file without a name in the folder `scratch`.
+    /// Saves it to a file without a name in the directory `scratch`.
     pub async fn save(&self, scratch: &Path) -> Result<Archive, Failure> {
         let doing = format!("`{} save` failed", self.program);
         let file = tempfile::tempfile_in(scratch).map_err(Failure::unusable(&doing))?;

@@ -26,7 +26,7 @@ const MEDIA_TYPES: [&str; 4] = [
     manifest::IMAGE_MANIFEST_MEDIA_TYPE,
 ];
 
-/// Where Docker and Podman have a folder with the authorities of each registry.
+/// Where Docker and Podman have a directory with the authorities of each registry.
 const AUTHORITIES: [&str; 2] = ["/etc/docker/certs.d", "/etc/containers/certs.d"];
 
 /// A repository, and a client that may read it.
@@ -109,8 +109,9 @@ fn failed(host: &str) -> impl Fn(embedded_transfer::Failure) -> Failure {
 }
 
 async fn client(host: &str, authorities: &[PathBuf], notify: Notify) -> Result<Client, Failure> {
-    let folders = AUTHORITIES.iter().flat_map(|folder| Path::new(folder).join(host).read_dir()).flatten().flatten();
-    let installed = folders.map(|entry| entry.path()).filter(|path| path.extension().is_some_and(|it| it == "crt"));
+    let directories =
+        AUTHORITIES.iter().flat_map(|directory| Path::new(directory).join(host).read_dir()).flatten().flatten();
+    let installed = directories.map(|entry| entry.path()).filter(|path| path.extension().is_some_and(|it| it == "crt"));
     let mut trusted = Vec::new();
     for path in installed.chain(authorities.iter().cloned()) {
         let doing = format!("cannot read {}", path.display());

@@ -93,8 +93,8 @@ mod tests {
 
     #[test]
     fn the_topmost_file_counts_and_a_link_stays_in_its_layer() {
-        let folder = tempfile::tempdir().unwrap();
-        let layers = ["lower", "upper"].map(|name| folder.path().join(name));
+        let directory = tempfile::tempdir().unwrap();
+        let layers = ["lower", "upper"].map(|name| directory.path().join(name));
         layers.iter().for_each(|layer| std::fs::create_dir_all(layer.join("etc")).unwrap());
         std::fs::write(layers[0].join("etc/passwd"), "old:x:5:5::/:/bin/sh").unwrap();
         std::fs::write(layers[1].join("etc/passwd"), "app:x:7:8::/home/app:/bin/sh").unwrap();

@@ -37,11 +37,11 @@ pub fn recipes() -> Vec<ImageSpec> {
         entrypoint: script(include_str!("entrypoints/postgres.sh"), "docker-entrypoint.sh"),
         cmd: vec!["postgres".into()],
         env: vec![("PATH".into(), format!("{POSTGRES_PATH}:{PATH}")), ("LANG".into(), "C.UTF-8".into())],
-        // Debian keeps the server's program in a folder for each release; this one comes with all of them.
+        // Debian keeps the server's program in a directory for each release; this one comes with all of them.
         requires: vec!["pg_ctlcluster".into()],
         ..image(&["postgres:*"])
     };
-    // From release 18 on, the image declares the folder above, which has its data.
+    // From release 18 on, the image declares the directory above, which has its data.
     let older_postgres = ImageSpec {
         images: (9..=17).map(|release| format!("postgres:{release}*")).collect(),
         volumes: vec!["/var/lib/postgresql/data".into()],

@@ -24,7 +24,7 @@ const IN_ALPINE_VARIANTS: [&str; 5] = ["apk", "ash", "nc", "nslookup", "wget"];
 /// Commands that Alpine has in `/sbin` or `/usr/sbin`, where scripts call them by path.
 const ADMIN_COMMANDS: [&str; 6] = ["addgroup", "adduser", "apk", "crond", "delgroup", "deluser"];
 
-/// Alpine's folders below `/etc` for `crond`.
+/// Alpine's directories below `/etc` for `crond`.
 const CRON_DIRECTORIES: [&str; 6] =
     ["crontabs", "periodic/15min", "periodic/hourly", "periodic/daily", "periodic/weekly", "periodic/monthly"];
 
@@ -74,11 +74,14 @@ fn replacements() -> Vec<(&'static str, &'static str)> {
 /// The commands that this machine lacks, where the image has them, and the replacements.
 fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
     let replacements = replacements();
-    let script = |folder: &str, name: &str| {
+    let script = |directory: &str, name: &str| {
         let replaced = replacements.iter().find(|(replaced, _)| *replaced == name).map(|(_, text)| (*text).to_owned());
-        (Path::new(folder).join(name), replaced.unwrap_or_else(|| format!("#!/bin/sh\nexec busybox {name} \"$@\"\n")))
+        (
+            Path::new(directory).join(name),
+            replaced.unwrap_or_else(|| format!("#!/bin/sh\nexec busybox {name} \"$@\"\n")),
+        )
     };
-    let is_missing = |name: &&str| !PATH.split(':').any(|folder| Path::new(folder).join(name).exists());
+    let is_missing = |name: &&str| !PATH.split(':').any(|directory| Path::new(directory).join(name).exists());
     let release = (PathBuf::from("/etc/alpine-release"), "3.20.0\n".to_owned());
     if tools == Tools::AlpineVariant {
         // Only a few, since each takes a mount.
@@ -89,10 +92,10 @@ fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
     let mut all: Vec<(PathBuf, String)> = missing.map(|name| script("/bin", name)).collect();
     all.extend(replacements.iter().map(|(name, _)| script(REPLACEMENTS, name)));
     if tools == Tools::Alpine {
-        let folder = |name: &str| if name == "apk" { "/sbin" } else { "/usr/sbin" };
-        all.extend(ADMIN_COMMANDS.map(|name| script(folder(name), name)));
-        // A folder is there, and writable, once a file is mounted in it.
-        all.extend(CRON_DIRECTORIES.map(|folder| (Path::new("/etc").join(folder).join(".keep"), String::new())));
+        let directory = |name: &str| if name == "apk" { "/sbin" } else { "/usr/sbin" };
+        all.extend(ADMIN_COMMANDS.map(|name| script(directory(name), name)));
+        // A directory is there, and writable, once a file is mounted in it.
+        all.extend(CRON_DIRECTORIES.map(|directory| (Path::new("/etc").join(directory).join(".keep"), String::new())));
         all.push(release);
     }
     all

@@ -27,7 +27,7 @@ pub struct Catalogue {
     /// By the name in a pod's specification.
     known: Mutex<HashMap<String, Lookup>>,
     late: Mutex<LateImages>,
-    /// The folder of the cache.
+    /// The directory of the cache.
     cache: PathBuf,
     /// `None` if nothing is pulled: a name without a recipe does not exist then.
     service: Option<UnboundedSender<Request>>,

@@ -58,9 +58,9 @@ pub struct ImageSpec {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RealImage {
     pub digest: String,
-    /// Folders, the lowest first.
+    /// Directories, the lowest first.
     pub layers: Vec<PathBuf>,
-    /// Folders that stay writable below a read-only root.
+    /// Directories that stay writable below a read-only root.
     pub volumes: Vec<PathBuf>,
     /// A name such as `SIGQUIT` or `QUIT`, or a number.
     pub stop_signal: Option<String>,
@@ -75,9 +75,9 @@ pub struct RecipeFile {
 }
 
 impl ImageSpec {
-    /// A pulled image, whose layers are in the cache at `folder`.
-    fn from_image(Image { digest, layers, config, .. }: Image, folder: &Path) -> Self {
-        let layers: Vec<PathBuf> = layers.iter().map(|layer| cache::layer_in(folder, layer)).collect();
+    /// A pulled image, whose layers are in the cache at `directory`.
+    fn from_image(Image { digest, layers, config, .. }: Image, directory: &Path) -> Self {
+        let layers: Vec<PathBuf> = layers.iter().map(|layer| cache::layer_in(directory, layer)).collect();
         let mut volumes: Vec<PathBuf> = config.volumes.into_iter().flatten().map(PathBuf::from).collect();
         volumes.sort();
         let variable = |text: &String| text.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned()));

@@ -49,7 +49,7 @@ pub struct ContainerConfig {
 pub enum Root {
     /// The programs of this machine.
     Machine { volumes: Vec<PathBuf> },
-    /// The folders of an image's layers, the lowest first, and the volumes that the image declares.
+    /// The directories of an image's layers, the lowest first, and the volumes that the image declares.
     Layers { layers: Vec<PathBuf>, volumes: Vec<PathBuf> },
 }
 

@@ -9,7 +9,7 @@ use std::{fs, io};
 use super::config::{ContainerConfig, Mount, MountKind};
 use super::overlay;
 
-/// The container's mounts with those `declared` volumes. Each starts as a copy of its folder in `root`.
+/// The container's mounts with those `declared` volumes. Each starts as a copy of its directory in `root`.
 pub fn mounts(config: &ContainerConfig, declared: &[PathBuf], bundle: &Path, root: &Path) -> io::Result<Vec<Mount>> {
     let mut mounts = config.mounts.clone();
     for (number, path) in declared.iter().enumerate() {

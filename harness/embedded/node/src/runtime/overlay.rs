@@ -12,7 +12,7 @@ use rustix::fs::{Mode, OFlags, ResolveFlags, openat2};
 
 use super::config::{Mount, MountKind};
 
-/// The folder of a bundle with what the container has written.
+/// The directory of a bundle with what the container has written.
 pub const WRITTEN: &str = "written";
 
 /// Mounts `layers`, the lowest first, at `root` in a bundle. The mount is in this process's own namespace,
@@ -24,8 +24,9 @@ pub fn mount_root(bundle: &Path, root: &Path, layers: &[PathBuf]) -> io::Result<
     let topmost = layers.iter().enumerate().filter(|(at, layer)| !layers[at + 1..].contains(layer));
     let lower = topmost.map(|(_, layer)| layer).rev().chain(layers.is_empty().then_some(&empty));
     // All options must fit into a page, and a path may have a comma or a colon.
-    let folders = [&upper, &work].into_iter().chain(lower).map(File::open).collect::<io::Result<Vec<File>>>()?;
-    let paths: Vec<String> = folders.iter().map(|folder| format!("/proc/self/fd/{}", folder.as_raw_fd())).collect();
+    let directories = [&upper, &work].into_iter().chain(lower).map(File::open).collect::<io::Result<Vec<File>>>()?;
+    let paths: Vec<String> =
+        directories.iter().map(|directory| format!("/proc/self/fd/{}", directory.as_raw_fd())).collect();
     // Without `volatile`, the end of each container would wait for a sync of the whole disk.
     let options =
         format!("upperdir={},workdir={},lowerdir={},userxattr,volatile", paths[0], paths[1], paths[2..].join(":"));
@@ -35,11 +36,11 @@ pub fn mount_root(bundle: &Path, root: &Path, layers: &[PathBuf]) -> io::Result<
     })
 }
 
-/// Mounts and unmounts an empty image in a new folder, to learn whether images can run on its file system.
-pub fn try_layers(folder: &Path) -> io::Result<()> {
-    let root = folder.join("rootfs");
+/// Mounts and unmounts an empty image in a new directory, to learn whether images can run on its file system.
+pub fn try_layers(directory: &Path) -> io::Result<()> {
+    let root = directory.join("rootfs");
     fs::create_dir_all(&root)?;
-    mount_root(folder, &root, &[])?;
+    mount_root(directory, &root, &[])?;
     // With some file systems below it, overlayfs falls back to a read-only mount.
     let written = fs::write(root.join("file"), "");
     unmount_root(&root);
@@ -56,7 +57,7 @@ pub fn unmount_root(root: &Path) {
 pub fn volume(root: &Path, path: &Path) -> io::Result<Mount> {
     let flags = OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC;
     let kind = match openat2(File::open(root)?, path, flags, Mode::empty(), ResolveFlags::IN_ROOT) {
-        Ok(folder) => MountKind::Bind { source: fs::read_link(format!("/proc/self/fd/{}", folder.as_raw_fd()))? },
+        Ok(directory) => MountKind::Bind { source: fs::read_link(format!("/proc/self/fd/{}", directory.as_raw_fd()))? },
         Err(_) => MountKind::Tmpfs { size_bytes: None, mode: 0o755 },
     };
     Ok(Mount { target: Path::new("/").join(path), kind, read_only: false })

@@ -55,10 +55,10 @@ pub fn by_mount_namespace() -> HashMap<PathBuf, Usage> {
     usage
 }
 
-/// The usage of the process with this folder in `/proc`. `None` if it no longer exists.
-pub fn of_process(folder: &Path) -> Option<Usage> {
+/// The usage of the process with this directory in `/proc`. `None` if it no longer exists.
+pub fn of_process(directory: &Path) -> Option<Usage> {
     let unit = |variable| sysconf(variable).ok().flatten().and_then(|value| u64::try_from(value).ok()).unwrap_or(1);
-    let read = |file: &str| fs::read_to_string(folder.join(file)).ok();
+    let read = |file: &str| fs::read_to_string(directory.join(file)).ok();
     let cpu = Duration::from_millis(time(&read("stat")?)? * 1000 / unit(SysconfVar::CLK_TCK));
     Some(Usage { cpu, memory: pages(&read("statm")?)? * unit(SysconfVar::PAGE_SIZE) })
 }

@@ -31,18 +31,18 @@ pub(super) fn list(bundle: &Path, layer: PathBuf) -> io::Result<Vec<WrittenFile>
     let volumes = object::list_at(&spec, "/mounts").iter().filter(is_writable);
     let volumes = volumes.map(|mount| (object::str_at(mount, "/destination"), object::str_at(mount, "/source").into()));
     let mut files = Vec::new();
-    for (mount, folder) in volumes.chain([("/", layer)]) {
-        files.extend(below(&folder, mount, &config)?);
+    for (mount, directory) in volumes.chain([("/", layer)]) {
+        files.extend(below(&directory, mount, &config)?);
     }
     Ok(files)
 }
 
 /// Lists with `find`, which follows no links and handles trees of any depth: pods control the content.
-fn below(folder: &Path, mount: &str, since: &Path) -> io::Result<Vec<WrittenFile>> {
-    // `find` also fails for files that vanish meanwhile, so its exit code does not tell whether the folder is there.
-    folder.metadata()?;
+fn below(directory: &Path, mount: &str, since: &Path) -> io::Result<Vec<WrittenFile>> {
+    // `find` also fails for files that vanish meanwhile, so its exit code does not tell whether the directory is there.
+    directory.metadata()?;
     let mut find = Command::new("find");
-    find.arg(folder).args(["-xdev", "-type", "f", "-size", "+0", "(", "-newer"]).arg(since);
+    find.arg(directory).args(["-xdev", "-type", "f", "-size", "+0", "(", "-newer"]).arg(since);
     find.args(["-printf", r"new %P\0", "-o", "-printf", r"old %P\0", ")"]);
     let mut child = find.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
     let output = child.stdout.take().into_iter().flat_map(|output| BufReader::new(output).split(0));

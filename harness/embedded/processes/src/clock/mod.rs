@@ -24,8 +24,8 @@ const POLL: Duration = Duration::from_millis(1);
 pub fn skew(proc: &Path, processes: &[Process], offset_ms: i64) -> Result<ProcessState> {
     let patch = Patch::new()?;
     let mut state = ProcessState::Missing;
-    each(proc, processes, |process, folder| {
-        let vdso = match Vdso::open(&patch, folder) {
+    each(proc, processes, |process, directory| {
+        let vdso = match Vdso::open(&patch, directory) {
             Err(_) if offset_ms == 0 => return Ok(()),
             opened => opened?,
         };
@@ -52,8 +52,8 @@ pub fn restore(proc: &Path, processes: &[Process]) -> Result<ProcessState> {
     let mut state = ProcessState::Missing;
     // What cannot be patched needs no restoring.
     let Ok(patch) = Patch::new() else { return Ok(state) };
-    each(proc, processes, |process, folder| {
-        let Ok(vdso) = Vdso::open(&patch, folder) else { return Ok(()) };
+    each(proc, processes, |process, directory| {
+        let Ok(vdso) = Vdso::open(&patch, directory) else { return Ok(()) };
         if !vdso.is_patched()? {
             return Ok(());
         }
@@ -65,7 +65,7 @@ pub fn restore(proc: &Path, processes: &[Process]) -> Result<ProcessState> {
     Ok(state)
 }
 
-/// Acts on every process and its folder in `/proc`, and returns the first error of one that has not exited.
+/// Acts on every process and its directory in `/proc`, and returns the first error of one that has not exited.
 fn each(proc: &Path, processes: &[Process], mut act: impl FnMut(&Process, &Path) -> Result<()>) -> Result<()> {
     let mut outcome = Ok(());
     for process in processes {

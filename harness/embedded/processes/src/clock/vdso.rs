@@ -76,10 +76,10 @@ pub struct Vdso<'a> {
 }
 
 impl<'a> Vdso<'a> {
-    /// `folder` is `/proc/PID`.
-    pub fn open(patch: &'a Patch, folder: &Path) -> Result<Self> {
-        let memory = File::options().read(true).write(true).open(folder.join("mem"))?;
-        let vector = fs::read(folder.join("auxv"))?;
+    /// `directory` is `/proc/PID`.
+    pub fn open(patch: &'a Patch, directory: &Path) -> Result<Self> {
+        let memory = File::options().read(true).write(true).open(directory.join("mem"))?;
+        let vector = fs::read(directory.join("auxv"))?;
         let words: Vec<u64> = vector.as_chunks().0.iter().map(|word| u64::from_ne_bytes(*word)).collect();
         let value = |key| words.chunks_exact(2).find(|pair| pair[0] == key).map(|pair| pair[1]);
         let found = value(AT_SYSINFO_EHDR).zip(value(AT_EXECFN));

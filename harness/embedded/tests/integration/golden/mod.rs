@@ -48,16 +48,16 @@ struct Cluster {
 
 /// The tests, and the stage that has to be cleared after them.
 pub fn stage() -> Result<(Arc<Stage>, Vec<Test>), Failed> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden");
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden");
     let mut files: Vec<PathBuf> =
-        std::fs::read_dir(&folder)?.map(|entry| entry.map(|entry| entry.path())).collect::<Result<_, _>>()?;
+        std::fs::read_dir(&directory)?.map(|entry| entry.map(|entry| entry.path())).collect::<Result<_, _>>()?;
     files.retain(|file| file.extension().is_some_and(|extension| extension == "json"));
     files.sort();
     let names: Vec<String> = files.iter().map(|file| stem(file)).collect();
     let stage = Arc::new(Stage {
         runtime: tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?,
         cluster: Mutex::new(None),
-        known: known::parse(&std::fs::read_to_string(folder.join("known-differences.yaml"))?, &names)?,
+        known: known::parse(&std::fs::read_to_string(directory.join("known-differences.yaml"))?, &names)?,
     });
     let tests = files.into_iter().map(|file| {
         let stage = stage.clone();

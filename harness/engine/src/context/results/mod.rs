@@ -43,8 +43,8 @@ pub struct ResultContext {
     pub(crate) omitted_phases: &'static [Phase],
     /// Nothing that it records is saved.
     pub(crate) is_muted: bool,
-    /// The scenario's output folder, for histories and the like.
-    pub folder: PathBuf,
+    /// The scenario's output directory, for histories and the like.
+    pub directory: PathBuf,
     /// Redacts what the scenario writes to files.
     pub redactor: Redactor,
 }
@@ -161,7 +161,7 @@ impl ResultContext {
         });
         let saved = SavedInput::new(files.collect(), input);
         if !self.is_muted
-            && let Err(error) = histories::save_input(&self.folder, &saved, &self.redactor)
+            && let Err(error) = histories::save_input(&self.directory, &saved, &self.redactor)
         {
             self.note(format!("cannot save the input for a recheck: {error}"));
         }

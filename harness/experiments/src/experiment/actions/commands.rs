@@ -30,7 +30,7 @@ use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
-/// The file in the scenario's folder that has the whole output of all commands.
+/// The file in the scenario's directory that has the whole output of all commands.
 const LOG: &str = "commands.log";
 
 /// How much of the end of an output is in the result.
@@ -118,10 +118,10 @@ pub(super) async fn run(
     let (program, arguments) = words.split_first().ok_or_else(|| Error::input("the command is empty"))?;
     let file = std::path::absolute(&stage.file).with_context(|| "cannot find the directory of the test")?;
     let namespaces = namespaces(ctx);
-    let folder = file.parent().unwrap_or(Path::new("/"));
+    let directory = file.parent().unwrap_or(Path::new("/"));
     let namespace = default_namespace(ctx);
     let manifests = std::path::absolute(ctx.manifests_path()).with_context(|| "cannot find the manifests")?;
-    let command = HostCommand { access: ctx.access(), run: &ctx.run, namespaces, namespace, folder, manifests };
+    let command = HostCommand { access: ctx.access(), run: &ctx.run, namespaces, namespace, directory, manifests };
     let attempt = async || {
         let Ended { output, is_late } = command.run(program, arguments, patience.timeout).await?;
         log(stage, words, &output).await?;
@@ -203,7 +203,7 @@ async fn log(stage: &Stage<'_>, command: &[String], output: &Output) -> Result<(
         learn_secrets(ctx.access(), &ctx.redactor, &namespaces(ctx)).await.map_err(Error::harness)?;
     }
     let text = format!("$ {}\n{}{}(exit code {})\n", command.join(" "), output.stdout, output.stderr, output.code);
-    let file = std::fs::File::options().create(true).append(true).open(ctx.folder.join(LOG));
+    let file = std::fs::File::options().create(true).append(true).open(ctx.directory.join(LOG));
     let written = file.and_then(|mut file| file.write_all(ctx.redactor.lines(&text).as_bytes()));
     written.with_context(|| format!("cannot write {LOG}"))
 }

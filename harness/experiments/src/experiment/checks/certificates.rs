@@ -105,7 +105,7 @@ async fn follow(ctx: &ScenarioContext, procedure: &Renewal, check: &Check) -> Re
         ctx.note(printed.as_str());
         let command = Command::parse(printed).map_err(Error::input)?;
         let within = ctx.deployment().contract.steady_state.within.0;
-        let ended = kubectl.run(&command, ctx.contract_folder(), within).await?;
+        let ended = kubectl.run(&command, ctx.contract_directory(), within).await?;
         if ended.exit_code != Some(0) {
             let failure = RenewalFailed { command: printed.value.clone(), output: ended.output_tail };
             return Ok(ctx.check_step(check, Err(failure.into())));

@@ -18,13 +18,13 @@ use std::path::Path;
 findings! {
     ClaimUsed { mounted: String } = "claim-used"
         => format!("there are files in {mounted}; their content is not checked");
-    ClaimUnused { workload: String, folder: String, mounted: String } = "claim-unused" => format!(
-        "{workload} writes to {folder}, which is on no volume claim, while its claim at {mounted} stays empty"
+    ClaimUnused { workload: String, directory: String, mounted: String } = "claim-unused" => format!(
+        "{workload} writes to {directory}, which is on no volume claim, while its claim at {mounted} stays empty"
     );
 }
 
-/// Folders, at any depth, whose files are not meant to last.
-const SCRATCH_FOLDERS: [&str; 9] = ["__pycache__", ".cache", "cache", "conf", "dev", "etc", "log", "logs", "run"];
+/// Directories, at any depth, whose files are not meant to last.
+const SCRATCH_DIRECTORIES: [&str; 9] = ["__pycache__", ".cache", "cache", "conf", "dev", "etc", "log", "logs", "run"];
 const SCRATCH_EXTENSIONS: [&str; 3] = ["conf", "lock", "pid"];
 
 pub async fn claim_used(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<(), Stop> {
@@ -106,7 +106,7 @@ fn claim_paths<'a>(pod: &Value, container: &'a Value) -> Vec<&'a str> {
 struct Usage {
     /// Whether the claim at each path has files.
     claims: BTreeMap<String, bool>,
-    /// The files elsewhere that may be data, by folder.
+    /// The files elsewhere that may be data, by directory.
     elsewhere: BTreeMap<String, BTreeSet<String>>,
 }
 
@@ -117,8 +117,8 @@ impl Usage {
         }
         for file in files.iter().filter(|it| it.is_new && !claims.contains(&it.mount.as_str()) && !is_scratch(&it.path))
         {
-            let folder = Path::new(&file.path).parent().unwrap_or(Path::new("/"));
-            self.elsewhere.entry(folder.display().to_string()).or_default().insert(file.path.clone());
+            let directory = Path::new(&file.path).parent().unwrap_or(Path::new("/"));
+            self.elsewhere.entry(directory.display().to_string()).or_default().insert(file.path.clone());
         }
     }
 
@@ -126,21 +126,21 @@ impl Usage {
     fn judge(&self, check: &Check) -> Option<CheckResult> {
         let claim =
             |has_files: bool| self.claims.iter().find(|(_, it)| **it == has_files).map(|(path, _)| path.clone());
-        let folder = self.elsewhere.iter().rev().max_by_key(|(_, files)| files.len()).map(|(path, _)| path.clone());
-        match claim(false).zip(folder) {
-            Some((mounted, folder)) => {
-                Some(check.warning(ClaimUnused { workload: check.subject_name().to_owned(), folder, mounted }))
+        let directory = self.elsewhere.iter().rev().max_by_key(|(_, files)| files.len()).map(|(path, _)| path.clone());
+        match claim(false).zip(directory) {
+            Some((mounted, directory)) => {
+                Some(check.warning(ClaimUnused { workload: check.subject_name().to_owned(), directory, mounted }))
             }
             None => claim(true).map(|mounted| check.held(ClaimUsed { mounted })),
         }
     }
 }
 
-/// Folders below `/tmp` may have data: Kafka and ZooKeeper keep theirs there by default.
+/// Directories below `/tmp` may have data: Kafka and ZooKeeper keep theirs there by default.
 fn is_scratch(path: &str) -> bool {
-    let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
-    folder.ends_with("/tmp")
-        || folder.split('/').any(|part| SCRATCH_FOLDERS.contains(&part) || part.starts_with("hsperfdata_"))
+    let (directory, name) = path.rsplit_once('/').unwrap_or(("", path));
+    directory.ends_with("/tmp")
+        || directory.split('/').any(|part| SCRATCH_DIRECTORIES.contains(&part) || part.starts_with("hsperfdata_"))
         || name.rsplit_once('.').is_some_and(|(_, extension)| SCRATCH_EXTENSIONS.contains(&extension))
 }
 

@@ -1,7 +1,7 @@
 //! What a server of etcd needs from its manifests.
 
 use super::recognition::SIGNS;
-use crate::driver::stated::{Stated, port, usual_folder};
+use crate::driver::stated::{Stated, port, usual_directory};
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::workload::container_ports;
 use gauntlet_lint::{Needs, Siblings};
@@ -15,7 +15,8 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
         program: "etcd",
         peer_ports: Vec::from_iter(peers),
         siblings: if peers.is_some() { Siblings::Voting } else { Siblings::Unrelated },
-        folder: stated.folder("data-dir|ETCD_DATA_DIR", usual_folder(server, "/default.etcd", &["/bitnami/etcd/data"])),
+        directory: stated
+            .directory("data-dir|ETCD_DATA_DIR", usual_directory(server, "/default.etcd", &["/bitnami/etcd/data"])),
         ..Needs::default()
     })
 }

@@ -56,9 +56,13 @@ impl Driver for Mysql {
     }
 
     fn kind(&self) -> StoreKind {
-        const DATA_FOLDER: &str = r#"export MYSQL_PWD="${MARIADB_ROOT_PASSWORD:-$MYSQL_ROOT_PASSWORD}"
+        const DATA_DIRECTORY: &str = r#"export MYSQL_PWD="${MARIADB_ROOT_PASSWORD:-$MYSQL_ROOT_PASSWORD}"
 "$(command -v mariadb || command -v mysql)" --user=root --skip-column-names --execute='SELECT @@datadir'"#;
-        StoreKind { image: "mariadb", status: &[StatusQuery::Script("datadir", DATA_FOLDER)], ..StoreKind::default() }
+        StoreKind {
+            image: "mariadb",
+            status: &[StatusQuery::Script("datadir", DATA_DIRECTORY)],
+            ..StoreKind::default()
+        }
     }
 
     fn client(&self, connection: &Connection<'_>) -> ClientSpec {

@@ -1,7 +1,7 @@
 //! What a server of MySQL or MariaDB needs from its manifests.
 
 use super::recognition::SIGNS;
-use crate::driver::stated::{Stated, usual_folder};
+use crate::driver::stated::{Stated, usual_directory};
 use gauntlet_core::manifests::container::Container;
 use gauntlet_lint::{Needs, Siblings};
 
@@ -19,9 +19,9 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
             false => Some(port),
         }),
         siblings: if is_galera { Siblings::Voting } else { Siblings::Unrelated },
-        folder: stated.folder(
+        directory: stated.directory(
             "datadir",
-            usual_folder(server, "/var/lib/mysql", &["/bitnami/mysql/data", "/bitnami/mariadb/data"]),
+            usual_directory(server, "/var/lib/mysql", &["/bitnami/mysql/data", "/bitnami/mariadb/data"]),
         ),
         ..Needs::default()
     })

@@ -62,7 +62,7 @@ impl Driver for JetStream {
         StoreKind { image: "nats", status: STATUS, ..StoreKind::default() }
     }
 
-    fn data_folder<'a>(&self, status: &'a str) -> Option<&'a str> {
+    fn data_directory<'a>(&self, status: &'a str) -> Option<&'a str> {
         status.split_once("\"store_dir\"")?.1.split('"').nth(1)
     }
 

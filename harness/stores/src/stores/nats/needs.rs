@@ -26,11 +26,14 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
         },
         follows: None,
         shutdown: lame_duck(server, &stated).map(|time| (time, "lame_duck_duration")),
-        folder: stated.folder("store_dir|sd", "/tmp/nats").filter(|_| has_streams).map(|it| streams_folder(&it)),
+        directory: stated
+            .directory("store_dir|sd", "/tmp/nats")
+            .filter(|_| has_streams)
+            .map(|it| streams_directory(&it)),
     })
 }
 
-fn streams_folder(store_dir: &str) -> String {
+fn streams_directory(store_dir: &str) -> String {
     format!("{}/jetstream", store_dir.trim_end_matches('/'))
 }
 

@@ -21,14 +21,14 @@ impl Restores for Snapshots {
         let mut streams = Files::new();
         let mut paths = Vec::new();
         for (path, mut saved) in files.iter().filter_map(|(path, bytes)| Some((path, description(bytes)?))) {
-            let folder = path.trim_end_matches(|letter| letter != '/');
-            let archive = files.iter().find(|(path, bytes)| path.starts_with(folder) && bytes.starts_with(MAGIC));
+            let directory = path.trim_end_matches(|letter| letter != '/');
+            let archive = files.iter().find(|(path, bytes)| path.starts_with(directory) && bytes.starts_with(MAGIC));
             let Some((_, archive)) = archive else { continue };
             let name = saved["config"]["name"].as_str().unwrap_or_default().to_owned();
             loosen(&mut saved["config"]);
             streams.insert(format!("{name}/backup.json"), saved.to_string().into_bytes());
             streams.insert(format!("{name}/stream.tar.s2"), archive.clone());
-            paths.push(folder);
+            paths.push(directory);
         }
         Vec::from_iter((!paths.is_empty()).then(|| Dump { path: paths.join(", "), files: streams }))
     }

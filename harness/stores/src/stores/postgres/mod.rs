@@ -64,11 +64,11 @@ impl Driver for Postgres {
 
     /// The servers' logs are sufficient, and are collected with those of all pods.
     fn kind(&self) -> StoreKind {
-        const DATA_FOLDER: &str =
+        const DATA_DIRECTORY: &str =
             r#"psql -w -U "${POSTGRES_USER:-postgres}" -XAtqc 'SHOW data_directory' || printenv PGDATA"#;
         StoreKind {
             image: "postgres",
-            status: &[StatusQuery::Script("data_directory", DATA_FOLDER)],
+            status: &[StatusQuery::Script("data_directory", DATA_DIRECTORY)],
             ..StoreKind::default()
         }
     }

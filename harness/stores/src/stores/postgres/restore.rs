@@ -8,9 +8,9 @@ const ARCHIVE: &[u8] = b"PGDMP";
 
 /// Turns an archive into a script. Only a `pg_restore` as new as the Job's `pg_dump` reads it.
 const TO_SCRIPT: &str = r"
-for folder in /work/dump/definitions /work/dump; do
-  [ -e $folder/archive ] || continue
-  pg_restore --no-owner --no-privileges --no-tablespaces --file=$folder/script $folder/archive 2> /work/log && continue
+for directory in /work/dump/definitions /work/dump; do
+  [ -e $directory/archive ] || continue
+  pg_restore --no-owner --no-privileges --no-tablespaces --file=$directory/script $directory/archive 2> /work/log && continue
   cat /work/log >&2
   grep -qE 'end of file|too short|could not (uncompress|decompress|open input|find block)' /work/log && exit 65
   exit 1
@@ -23,14 +23,16 @@ impl Restores for Postgres {
         let mut rest = files.clone();
         let mut dumps = Vec::new();
         for (path, bytes) in files {
-            if let Some(folder) = path.strip_suffix("toc.dat").filter(|_| bytes.starts_with(ARCHIVE)) {
-                dumps.push(Dump { path: folder.to_owned(), files: take(&mut rest, folder, "archive") });
-            } else if let Some(folder) = path.strip_suffix("backup_label").filter(|_| bytes.starts_with(b"START WAL")) {
-                let mut files = take(&mut rest, folder, "base");
-                if let Some(beside) = folder.strip_suffix("base.tar/") {
+            if let Some(directory) = path.strip_suffix("toc.dat").filter(|_| bytes.starts_with(ARCHIVE)) {
+                dumps.push(Dump { path: directory.to_owned(), files: take(&mut rest, directory, "archive") });
+            } else if let Some(directory) =
+                path.strip_suffix("backup_label").filter(|_| bytes.starts_with(b"START WAL"))
+            {
+                let mut files = take(&mut rest, directory, "base");
+                if let Some(beside) = directory.strip_suffix("base.tar/") {
                     files.extend(take(&mut rest, &format!("{beside}pg_wal.tar/"), "base/pg_wal"));
                 }
-                dumps.push(Dump { path: folder.to_owned(), files });
+                dumps.push(Dump { path: directory.to_owned(), files });
             }
         }
         dumps.extend(Dump::of_each(&rest, "archive", |bytes| bytes.starts_with(ARCHIVE)));
@@ -61,11 +63,12 @@ impl Restores for Postgres {
     }
 }
 
-/// Removes the files of a folder, and returns them in another one.
-fn take(files: &mut Files, folder: &str, into: &str) -> Files {
-    let (taken, rest): (Files, Files) = std::mem::take(files).into_iter().partition(|(it, _)| it.starts_with(folder));
+/// Removes the files of a directory, and returns them in another one.
+fn take(files: &mut Files, directory: &str, into: &str) -> Files {
+    let (taken, rest): (Files, Files) =
+        std::mem::take(files).into_iter().partition(|(it, _)| it.starts_with(directory));
     *files = rest;
-    taken.into_iter().map(|(path, bytes)| (format!("{into}/{}", &path[folder.len()..]), bytes)).collect()
+    taken.into_iter().map(|(path, bytes)| (format!("{into}/{}", &path[directory.len()..]), bytes)).collect()
 }
 
 #[cfg(test)]
@@ -73,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dumps_are_recognised_by_content_and_folders_are_kept_together() {
+    fn dumps_are_recognised_by_content_and_directories_are_kept_together() {
         let script = "--\n-- PostgreSQL database dump\n";
         for (files, expected) in [
             (&[("a.txt", script), ("a.sql", "connection refused")][..], &["script"][..]),

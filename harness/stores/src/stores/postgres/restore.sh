@@ -1,5 +1,5 @@
 # Starts a server with the superuser `gauntlet`: on a base backup, or empty and then given a script.
-for folder in /usr/lib/postgresql/*/bin /usr/pgsql-*/bin; do programs=$folder:${programs:-}; done
+for directory in /usr/lib/postgresql/*/bin /usr/pgsql-*/bin; do programs=$directory:${programs:-}; done
 export PATH="$PATH:$programs" PGDATA=/work/data PGHOST=127.0.0.1 PGPORT=5432 PGUSER=gauntlet
 cd /work || exit
 fail() {
@@ -20,9 +20,9 @@ start() { pg_ctl --wait --log=log start < /dev/null > /dev/null 2>&1 || fail; }
 if [ -d dump/base ]; then
   mv dump/base data && chmod 0700 data || exit
   rm -f data/standby.signal data/recovery.signal
-  for folder in commit_ts dynshmem logical/mappings logical/snapshots notify replslot serial snapshots stat stat_tmp \
+  for directory in commit_ts dynshmem logical/mappings logical/snapshots notify replslot serial snapshots stat stat_tmp \
     subtrans tblspc twophase wal/archive_status; do
-    mkdir -p "data/pg_$folder"
+    mkdir -p "data/pg_$directory"
   done
   configure
   echo 'CREATE ROLE gauntlet SUPERUSER LOGIN' | postgres --single template1 > log 2>&1 || fail

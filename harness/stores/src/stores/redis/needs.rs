@@ -1,7 +1,7 @@
 //! What a server of Redis or Sentinel needs from its manifests.
 
 use super::recognition::{SENTINEL, SERVER, is_sentinel};
-use crate::driver::stated::{Stated, usual_folder};
+use crate::driver::stated::{Stated, usual_directory};
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::workload::container_ports;
 use gauntlet_lint::{Needs, Siblings};
@@ -49,17 +49,17 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
         },
         follows: address_after(&stated, "(?:replicaof|slaveof)"),
         shutdown: timeout.map(|seconds| (Duration::from_secs(seconds), "shutdown-timeout")),
-        folder: folder(server, &stated),
+        directory: directory(server, &stated),
     })
 }
 
 /// `dir` is relative to the working directory, which a script may change.
-fn folder(server: &Container<'_>, stated: &Stated) -> Option<String> {
-    let dir = stated.folder("dir", ".").filter(|it| it.starts_with('/') || !server.starts(&["cd"]))?;
-    let usual = usual_folder(server, "/data", &["/bitnami/redis/data", "/bitnami/valkey/data"]);
-    let folder: PathBuf =
+fn directory(server: &Container<'_>, stated: &Stated) -> Option<String> {
+    let dir = stated.directory("dir", ".").filter(|it| it.starts_with('/') || !server.starts(&["cd"]))?;
+    let usual = usual_directory(server, "/data", &["/bitnami/redis/data", "/bitnami/valkey/data"]);
+    let directory: PathBuf =
         Path::new(server.spec["workingDir"].as_str().unwrap_or(usual)).join(dir).components().collect();
-    Some(folder.display().to_string())
+    Some(directory.display().to_string())
 }
 
 fn address_after(stated: &Stated, directive: &str) -> Option<(String, u16)> {

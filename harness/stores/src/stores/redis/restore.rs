@@ -7,7 +7,7 @@ pub struct Snapshots;
 
 #[async_trait]
 impl Restores for Snapshots {
-    /// A copy of a data folder with append-only files is one dump, since those have the later writes.
+    /// A copy of a data directory with append-only files is one dump, since those have the later writes.
     fn dumps(&self, files: &Files) -> Vec<Dump> {
         let manifests = files.iter().filter(|(path, it)| path.ends_with(".manifest") && it.starts_with(b"file "));
         let logs: Vec<Dump> = manifests.map(|(path, _)| append_only(files, path)).collect();
@@ -37,9 +37,9 @@ fn is_snapshot(bytes: &[u8]) -> bool {
 }
 
 fn append_only(files: &Files, manifest: &str) -> Dump {
-    let folder = manifest.trim_end_matches(|letter| letter != '/');
+    let directory = manifest.trim_end_matches(|letter| letter != '/');
     let beside = files.iter().filter_map(|(path, bytes)| {
-        let name = if path == manifest { "appendonly.aof.manifest" } else { path.strip_prefix(folder)? };
+        let name = if path == manifest { "appendonly.aof.manifest" } else { path.strip_prefix(directory)? };
         Some((format!("appendonlydir/{name}"), bytes.clone()))
     });
     Dump { path: manifest.to_owned(), files: beside.collect() }

@@ -103,15 +103,15 @@ impl Image {
         digest(&self.manifest)
     }
 
-    /// Writes an OCI layout with this image into a new folder.
-    pub fn save(&self, name: &str, folder: &Path) {
-        std::fs::create_dir_all(folder.join("blobs/sha256")).unwrap();
+    /// Writes an OCI layout with this image into a new directory.
+    pub fn save(&self, name: &str, directory: &Path) {
+        std::fs::create_dir_all(directory.join("blobs/sha256")).unwrap();
         for blob in self.blobs.iter().chain([&self.manifest]) {
-            std::fs::write(folder.join("blobs").join(digest(blob).replace(':', "/")), blob).unwrap();
+            std::fs::write(directory.join("blobs").join(digest(blob).replace(':', "/")), blob).unwrap();
         }
         let mut entry = descriptor(MANIFEST, &self.manifest);
         entry["annotations"] = json!({"org.opencontainers.image.ref.name": name});
-        std::fs::write(folder.join("index.json"), json!({"schemaVersion": 2, "manifests": [entry]}).to_string())
+        std::fs::write(directory.join("index.json"), json!({"schemaVersion": 2, "manifests": [entry]}).to_string())
             .unwrap();
     }
 }

@@ -22,9 +22,9 @@ test -z "$LIMIT" || cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.l
 exec httpd -f -p 8080
 "#;
 
-/// Writes an image and its manifests into `folder`, and runs them with `gauntlet`.
-fn judge(folder: &Path, mut gauntlet: Command, memory_limit: Option<&str>) {
-    let directory = |header: &mut tar::Header| {
+/// Writes an image and its manifests into `directory`, and runs them with `gauntlet`.
+fn judge(directory: &Path, mut gauntlet: Command, memory_limit: Option<&str>) {
+    let as_directory = |header: &mut tar::Header| {
         header.set_entry_type(tar::EntryType::Directory);
         header.set_mode(0o777);
     };
@@ -34,8 +34,8 @@ fn judge(folder: &Path, mut gauntlet: Command, memory_limit: Option<&str>) {
     let config = json!({"Entrypoint": ["sh", "/start"], "Cmd": ["argument"], "User": "app", "WorkingDir": "/srv",
         "Env": ["FROM_IMAGE=image", "OVERRIDDEN=image"], "Volumes": {"/data": {}}});
     let image =
-        Image::from_layers(&[lower, upper.entry("shared", b"", directory).entry("data", b"", directory)], config);
-    image.save("shop/web:1", &folder.join("layout"));
+        Image::from_layers(&[lower, upper.entry("shared", b"", as_directory).entry("data", b"", as_directory)], config);
+    image.save("shop/web:1", &directory.join("layout"));
     let mut container = json!({
         "image": "shop/web:1",
         "env": [{"name": "OVERRIDDEN", "value": "pod"}],
@@ -46,7 +46,7 @@ fn judge(folder: &Path, mut gauntlet: Command, memory_limit: Option<&str>) {
         container["resources"] = json!({"limits": {"memory": bytes}});
         container["env"].as_array_mut().unwrap().push(json!({"name": "LIMIT", "value": bytes}));
     }
-    std::fs::write(folder.join("web.yaml"), manifests(&[deployment("web", container)])).unwrap();
+    std::fs::write(directory.join("web.yaml"), manifests(&[deployment("web", container)])).unwrap();
     gauntlet.args(["run", "web.yaml", "--smoke", "--nodes", "1", "--image-archive", "layout", "--pull", "never"]);
     let ended = ended(gauntlet.output().unwrap());
     assert_says(&ended, 0, &["2 passed,", &format!("shop/web:1: {} from the archive layout", image.digest())]);
@@ -55,7 +55,7 @@ fn judge(folder: &Path, mut gauntlet: Command, memory_limit: Option<&str>) {
 fn a_container_is_what_its_image_says() {
     live_test::require_root();
     let place = Place::new();
-    judge(place.folder.path(), place.command(&[]), Some("67108864"));
+    judge(place.directory.path(), place.command(&[]), Some("67108864"));
 }
 
 fn an_ordinary_user_runs_an_image() {

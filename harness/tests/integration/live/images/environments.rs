@@ -82,17 +82,17 @@ fn without_apt_a_contract_with_packaged_programs_gets_the_official_images() {
     assert_says(&run(""), 0, &["using the official images", "1 passed", &image.digest()]);
 }
 
-/// A folder with this machine's programs, but with dnf in place of apt, and without Redis.
+/// A directory with this machine's programs, but with dnf in place of apt, and without Redis.
 fn programs_of_another_distribution() -> tempfile::TempDir {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     for program in std::fs::read_dir("/usr/bin").unwrap().flatten() {
         let name = program.file_name().to_string_lossy().into_owned();
         if !["apt", "dnf", "redis", "zypper"].iter().any(|hidden| name.starts_with(hidden)) {
-            symlink(program.path(), folder.path().join(name)).unwrap();
+            symlink(program.path(), directory.path().join(name)).unwrap();
         }
     }
-    symlink("/bin/false", folder.path().join("dnf")).unwrap();
-    folder
+    symlink("/bin/false", directory.path().join("dnf")).unwrap();
+    directory
 }
 
 pub fn tests() -> Vec<live_test::Test> {

@@ -13,17 +13,17 @@ fn a_hostile_layer_is_invalid_input_and_touches_nothing() {
     let outside = tempfile::tempdir().unwrap();
     std::fs::set_permissions(&outside, std::fs::Permissions::from_mode(0o777)).unwrap();
     std::fs::write(outside.path().join("kept"), "").unwrap();
-    let folder = outside.path().to_str().unwrap();
+    let directory = outside.path().to_str().unwrap();
     let empty = Layer::default;
-    let link = || empty().link(EntryType::Symlink, "out", folder);
+    let link = || empty().link(EntryType::Symlink, "out", directory);
     let holes = |size: &[u8], map: &[u8]| {
         empty().records(&[("GNU.sparse.size", size), ("GNU.sparse.map", map)]).file("holes", b"")
     };
     for (layer, says) in [
-        (empty().file(&format!("../../../../../..{folder}/new"), b""), "could lead out of the image"),
+        (empty().file(&format!("../../../../../..{directory}/new"), b""), "could lead out of the image"),
         (link().file("out/new", b""), "a link that leads out of the layer"),
         (link().file("out/.wh.kept", b""), "a link that leads out of the layer"),
-        (empty().link(EntryType::Link, "copy", &format!("{folder}/kept")), "the hard link is not in the layer"),
+        (empty().link(EntryType::Link, "copy", &format!("{directory}/kept")), "the hard link is not in the layer"),
         (empty().records(&[("path", b"a/../../new")]).file("new", b""), "could lead out of the image"),
         (empty().records(&[("comment", &vec![b'a'; 2 << 20])]).file("new", b""), "a header is larger than"),
         (holes(b"1", b"0,4096"), "its list of holes is invalid"),

@@ -35,9 +35,9 @@ fn manifests(objects: &[Value]) -> String {
     objects.iter().map(|object| format!("---\n{object}\n")).collect()
 }
 
-/// The command that starts these objects on one node. The test's own folder has the settings of Docker.
+/// The command that starts these objects on one node. The test's own directory has the settings of Docker.
 fn start(place: &Place, objects: &[Value], options: &[&str]) -> Command {
-    let file = tempfile::Builder::new().suffix(".yaml").tempfile_in(place.folder.path()).unwrap().keep().unwrap().1;
+    let file = tempfile::Builder::new().suffix(".yaml").tempfile_in(place.directory.path()).unwrap().keep().unwrap().1;
     std::fs::write(&file, manifests(objects)).unwrap();
     let arguments = ["run", file.to_str().unwrap(), "--nodes", "1", "--ideal", "--only", "deployment.ready"];
     let mut command = place.command(&[&arguments, options].concat());

@@ -94,7 +94,7 @@ fn a_password_comes_from_a_pull_secret_or_from_docker_and_reaches_no_report() {
     configure_docker(&place, json!({"credHelpers": {host: "shop"}}));
     let objects = only_getting(&format!("{host}/shop/web:1"));
     let mut command = super::start(&place, &objects, &["--pull", "always", "--insecure-registry", host]);
-    command.env("PATH", format!("{}:{}", place.folder.path().display(), std::env::var("PATH").unwrap()));
+    command.env("PATH", format!("{}:{}", place.directory.path().display(), std::env::var("PATH").unwrap()));
     assert_says(&crate::support::ended(command.output().unwrap()), 3, &[&pulled]);
 
     let mut search = std::process::Command::new("grep");

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use tar::EntryType;
 
-/// Gets an image of these layers, and returns their folders in the cache.
+/// Gets an image of these layers, and returns their directories in the cache.
 fn unpacked<const N: usize>(place: &Place, layers: [Layer; N]) -> [PathBuf; N] {
     live_test::require_root();
     Image::from_layers(&layers, json!({})).save("shop/web:1", &place.path("layout"));
@@ -19,7 +19,7 @@ fn unpacked<const N: usize>(place: &Place, layers: [Layer; N]) -> [PathBuf; N] {
 
 /// What `tar --create` writes.
 fn tar(place: &Place, arguments: &[&str]) -> Vec<u8> {
-    let output = Command::new("tar").arg("--create").args(arguments).current_dir(&place.folder).output().unwrap();
+    let output = Command::new("tar").arg("--create").args(arguments).current_dir(&place.directory).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     output.stdout
 }
@@ -38,12 +38,12 @@ fn odd_entries_become_their_files_and_no_device() {
         .file("old/../last", b"end");
     layer.0.truncate(layer.0.len() - 512 + "end".len());
     let place = Place::new();
-    let [folder, _] = unpacked(&place, [layer, Layer::default()]);
-    let found = |name: &str| folder.join(name).symlink_metadata().unwrap();
+    let [directory, _] = unpacked(&place, [layer, Layer::default()]);
+    let found = |name: &str| directory.join(name).symlink_metadata().unwrap();
     assert_eq!(found("two\nlines").uid(), found("last").uid() + 7);
     assert!(found("pipe").file_type().is_fifo() && found("old").is_dir());
     assert!(found("jail/disk").file_type().is_socket() && found("jail/twin").file_type().is_socket());
-    assert_eq!(std::fs::read(folder.join("last")).unwrap(), b"end");
+    assert_eq!(std::fs::read(directory.join("last")).unwrap(), b"end");
 }
 
 fn long_names_and_holes_are_read_in_every_format_of_gnu_tar() {
@@ -56,8 +56,8 @@ fn long_names_and_holes_are_read_in_every_format_of_gnu_tar() {
     let formats = [("gnu", "1.0"), ("pax", "0.0"), ("pax", "0.1"), ("pax", "1.0")];
     let layer = |(format, holes)| Layer(tar(&place, &["--format", format, "--sparse-version", holes, &name, "link"]));
     let expected = std::fs::read(place.path(&name)).unwrap();
-    for (folder, format) in unpacked(&place, formats.map(layer)).iter().zip(formats) {
-        assert!(std::fs::read(folder.join("link")).unwrap() == expected, "{format:?}");
+    for (directory, format) in unpacked(&place, formats.map(layer)).iter().zip(formats) {
+        assert!(std::fs::read(directory.join("link")).unwrap() == expected, "{format:?}");
     }
 }
 

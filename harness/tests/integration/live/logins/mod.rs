@@ -3,7 +3,7 @@
 use crate::support::Place;
 use std::process::Command;
 
-const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/integration/live/logins");
+const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/integration/live/logins");
 
 /// Parts of the passwords of the fixtures.
 const SECRETS: &str = "orchard|quince-meadow|made-up-[0-9]";
@@ -11,7 +11,7 @@ const SECRETS: &str = "orchard|quince-meadow|made-up-[0-9]";
 fn assert_ends(file: &str, code: i32, says: &[&str]) {
     live_test::require_root();
     let place = Place::new();
-    let path = format!("{FOLDER}/{file}");
+    let path = format!("{DIRECTORY}/{file}");
     let ended = place.gauntlet(&["run", &path, "--only", "pod.kill", "--nodes", "1", "--ideal"]);
     let words = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
     ended.assert_in(&words, code, says);

@@ -1,14 +1,14 @@
 //! Runs on repositories, and the order of Flux and Argo CD.
 
 use super::operators::with_files;
-use crate::support::{Ended, Place, assert_says, copy_folder, in_harness};
+use crate::support::{Ended, Place, assert_says, copy_directory, in_harness};
 
 const WAVES: &str = include_str!("waves.yaml");
 
 fn in_flux_repository(arguments: &[&str]) -> Ended {
     let place = Place::new();
     let repository = in_harness("tests/integration/live/repositories/flux");
-    copy_folder(&repository, &place.path(""));
+    copy_directory(&repository, &place.path(""));
     place.gauntlet(arguments)
 }
 

@@ -18,7 +18,7 @@ fn system() -> Place {
     live_test::require_root();
     let fixed = INDEX.replace("until mkdir /data/lock; do sleep 1; done", "mkdir -p /data/lock");
     assert_ne!(fixed, INDEX);
-    // Reports within this folder would change its digest.
+    // Reports within this directory would change its digest.
     Place::with_files(&[("index/system.yaml", CONTRACT), ("index/broken.yaml", INDEX), ("index/fixed.yaml", &fixed)])
 }
 

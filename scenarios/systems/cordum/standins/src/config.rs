@@ -120,8 +120,8 @@ mod tests {
 
     #[test]
     fn unknown_key_is_an_error_and_a_missing_file_is_not() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("timeouts.yaml");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("timeouts.yaml");
         assert_eq!(read_file::<Timeouts>(&path).unwrap().reconciler_interval_seconds, 5);
         std::fs::write(&path, "runing_timeout_seconds: 3").unwrap();
         let error = format!("{:#}", read_file::<Timeouts>(&path).unwrap_err());

@@ -84,11 +84,11 @@ mod tests {
 
     #[test]
     fn the_concurrency_is_a_positive_number_from_the_config_map() {
-        let folder = tempfile::tempdir().unwrap();
-        assert_eq!(concurrency(folder.path()).unwrap(), 10);
+        let directory = tempfile::tempdir().unwrap();
+        assert_eq!(concurrency(directory.path()).unwrap(), 10);
         for (text, expected) in [("3\n", Some(3)), ("0", None), ("many", None)] {
-            std::fs::write(folder.path().join("worker-concurrency"), text).unwrap();
-            assert_eq!(concurrency(folder.path()).ok(), expected, "{text}");
+            std::fs::write(directory.path().join("worker-concurrency"), text).unwrap();
+            assert_eq!(concurrency(directory.path()).ok(), expected, "{text}");
         }
     }
 }

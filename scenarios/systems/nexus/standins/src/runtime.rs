@@ -63,12 +63,12 @@ mod tests {
 
     #[tokio::test]
     async fn an_execution_needs_a_cache_that_can_be_written() {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let runtime = |cache: PathBuf| Runtime::new(cache, NonZeroU16::MIN, Duration::ZERO);
-        let with = runtime(folder.path().into());
-        let without = runtime(folder.path().join("missing"));
+        let with = runtime(directory.path().into());
+        let without = runtime(directory.path().join("missing"));
         let digest = with.execute("../panel").await.unwrap();
-        assert_eq!(std::fs::read_to_string(folder.path().join(digest)).unwrap(), "../panel");
+        assert_eq!(std::fs::read_to_string(directory.path().join(digest)).unwrap(), "../panel");
         assert!(without.execute("panel").await.unwrap_err().to_string().contains("missing"));
         assert_eq!((with.executions(), without.executions()), ((1, 0), (0, 1)));
     }

@@ -76,8 +76,8 @@ mod tests {
         let volume = tempfile::tempdir().unwrap();
         let other = tempfile::tempdir().unwrap();
         store(volume.path(), "m-1", b"hello").unwrap();
-        for (folder, id, expected) in [(&volume, "m-1", true), (&volume, "..", false), (&other, "m-1", false)] {
-            assert_eq!(is_stored(folder.path(), id).unwrap(), expected, "{id}");
+        for (directory, id, expected) in [(&volume, "m-1", true), (&volume, "..", false), (&other, "m-1", false)] {
+            assert_eq!(is_stored(directory.path(), id).unwrap(), expected, "{id}");
         }
         assert!(store(&volume.path().join("not-mounted"), "m-2", b"").is_err());
     }

@@ -39,7 +39,7 @@ spec:
             - name: POSTGRES_PASSWORD
               valueFrom:
                 secretKeyRef: {name: db, key: password}
-            # The root of a volume may have a lost+found, and initdb needs an empty folder.
+            # The root of a volume may have a lost+found, and initdb needs an empty directory.
             - {name: PGDATA, value: /var/lib/postgresql/data/votes}
           ports:
             - {name: postgres, containerPort: 5432}

@@ -113,18 +113,18 @@ impl HostPaths {
     }
 }
 
-fn mount_devices(folder: &Path) -> io::Result<()> {
+fn mount_devices(directory: &Path) -> io::Result<()> {
     let none = None::<&str>;
     for name in DEVICES {
-        let target = folder.join(name);
+        let target = directory.join(name);
         fs::write(&target, "")?;
         mount(Some(&Path::new("/dev").join(name)), &target, none, MsFlags::MS_BIND, none)?;
     }
     for (name, target) in DEVICE_LINKS {
-        symlink(Path::new("/proc/self").join(target), folder.join(name))?;
+        symlink(Path::new("/proc/self").join(target), directory.join(name))?;
     }
-    mount(Some("devpts"), &folder.join("pts"), Some("devpts"), MsFlags::empty(), Some("ptmxmode=0666,mode=0620"))?;
-    symlink("pts/ptmx", folder.join("ptmx"))
+    mount(Some("devpts"), &directory.join("pts"), Some("devpts"), MsFlags::empty(), Some("ptmxmode=0666,mode=0620"))?;
+    symlink("pts/ptmx", directory.join("ptmx"))
 }
 
 fn open(root: &Path, spec: &Value) -> Result<OwnedFd, String> {

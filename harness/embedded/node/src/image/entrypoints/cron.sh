@@ -1,5 +1,5 @@
 #!/bin/sh
-# crond and crontab as Alpine has them. Debian's BusyBox makes no folder for the tables, and has no option -d.
+# crond and crontab as Alpine has them. Debian's BusyBox makes no directory for the tables, and has no option -d.
 tables=/var/spool/cron/crontabs
 [ -d $tables ] || tables=/etc/crontabs
 mkdir -p $tables

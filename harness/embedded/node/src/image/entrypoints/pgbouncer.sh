@@ -24,8 +24,8 @@ if [ -n "${DATABASE_URL:-}" ]; then
   case "$place" in */?*) DB_NAME=${place#*/} ;; esac
 fi
 : "${DB_HOST:?is not set, and no $settings is mounted}"
-folder=$(mktemp -d /dev/shm/pgbouncer.XXXXXX)
-users=${AUTH_FILE:-$folder/userlist.txt}
+directory=$(mktemp -d /dev/shm/pgbouncer.XXXXXX)
+users=${AUTH_FILE:-$directory/userlist.txt}
 [ -e "$users" ] || printf '"%s" "%s"\n' "${DB_USER:-postgres}" "${DB_PASSWORD:-}" > "$users"
 {
   printf '[databases]\n%s = host=%s port=%s\n' "${DB_NAME:-*}" "$DB_HOST" "${DB_PORT:-5432}"
@@ -38,5 +38,5 @@ users=${AUTH_FILE:-$folder/userlist.txt}
     eval "value=\${$name:-}"
     [ -z "$value" ] || printf '%s = %s\n' "$(printf '%s' "$name" | tr '[:upper:]' '[:lower:]')" "$value"
   done
-} > "$folder/pgbouncer.ini"
-exec pgbouncer "$folder/pgbouncer.ini"
+} > "$directory/pgbouncer.ini"
+exec pgbouncer "$directory/pgbouncer.ini"

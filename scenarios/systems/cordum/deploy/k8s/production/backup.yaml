@@ -81,7 +81,7 @@ data:
       kill $server
       wait $server || true
     done
-  # nats-<time> holds a folder for each stream, and the checksums of everything in it. It gets its name when all is whole.
+  # nats-<time> holds a directory for each stream, and the checksums of everything in it. It gets its name when all is whole.
   nats.sh: |
     set -eu
     stamp=$(date -u +%Y%m%dT%H%M%SZ)
@@ -114,14 +114,14 @@ data:
       command nats --server "$NATS_URL" --tlscacert /etc/nats/tls/ca.crt --tlscert /etc/nats/tls/tls.crt \
         --tlskey /etc/nats/tls/tls.key --timeout 20s "$@"
     }
-    for folder in *.snapshot; do
-      stream=${folder%.snapshot}
+    for directory in *.snapshot; do
+      stream=${directory%.snapshot}
       for attempt in 1 2 3 4 5; do
         # NetworkPolicies admit a new pod a moment after its start.
         names=$(nats stream ls --names) || { sleep 1; continue; }
         # The server removes the remains of a failed restore, but may not answer.
         if echo "$names" | grep -qx "$stream"; then nats stream rm "$stream" --force || continue; fi
-        if nats stream restore "/backup/nats-$BACKUP/$folder"; then continue 2; fi
+        if nats stream restore "/backup/nats-$BACKUP/$directory"; then continue 2; fi
         # The server gives a failed restore up after 5 s, and then deletes the stream of that name, even a restored one.
         sleep 7
       done

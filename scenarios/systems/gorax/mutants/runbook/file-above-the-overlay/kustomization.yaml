@@ -1,4 +1,4 @@
-# The overlay names the database's file instead of its folder. The objects are the same, but `kubectl apply -k` refuses
+# The overlay names the database's file instead of its directory. The objects are the same, but `kubectl apply -k` refuses
 # files above the overlay.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -1,4 +1,4 @@
-# An init container makes a folder and fails where there is one. After its node was off, a pod is prepared again, and its files
+# An init container makes a directory and fails where there is one. After its node was off, a pod is prepared again, and its files
 # are still there.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -19,7 +19,7 @@ patches:
         template:
           spec:
             initContainers:
-              - name: folders
+              - name: directories
                 image: busybox:1.36
                 command: [mkdir, /tmp/work]
                 volumeMounts:
@@ -32,7 +32,7 @@ patches:
       - op: add
         path: /spec/template/spec/initContainers
         value:
-          - name: folders
+          - name: directories
             image: busybox:1.36
             command: [mkdir, /tmp/work]
             volumeMounts: [{name: tmp, mountPath: /tmp}]

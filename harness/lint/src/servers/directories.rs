@@ -1,4 +1,4 @@
-//! Two servers on one data folder. A lock file with a process id does not protect it, since each container counts
+//! Two servers on one data directory. A lock file with a process id does not protect it, since each container counts
 //! its own processes; with a real lock the second server never starts.
 
 use super::Server;
@@ -12,12 +12,12 @@ use gauntlet_core::manifests::{known_images, list};
 use std::path::{Path, PathBuf};
 
 findings! {
-    FolderInUpdate { program: String, folder: String } = "folder-shared-in-update" => format!(
-        "an update starts a second {program} on the folder {folder}, which two servers must never share; \
+    DirectoryInUpdate { program: String, directory: String } = "directory-shared-in-update" => format!(
+        "an update starts a second {program} on the directory {directory}, which two servers must never share; \
          use the strategy Recreate"
     );
-    FolderShared { program: String, folder: String, with: String } = "folder-shared" => format!(
-        "{program} shares the folder {folder} with {with}, which two servers must never do; \
+    DirectoryShared { program: String, directory: String, with: String } = "directory-shared" => format!(
+        "{program} shares the directory {directory} with {with}, which two servers must never do; \
          give each a volume of its own"
     );
 }
@@ -30,7 +30,8 @@ enum Storage<'a> {
     Node,
 }
 
-/// A warning if the pods may be on different nodes' disks, or if a script or an unknown image may choose their folders.
+/// A warning if the pods may be on different nodes' disks, or if a script or an unknown image may choose their
+/// directories.
 pub fn shared<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
     // These have the same remedies.
     if lint.shared_claim(workload).or_else(|| lint.contested_claim(workload)).is_some() {
@@ -50,29 +51,29 @@ fn sharing(lint: &Lint<'_, '_>, server: &Server<'_>) -> Option<Finding> {
     let own = location(server)?;
     let is_local = own.0 == Storage::Node;
     let program = server.needs.program.to_owned();
-    let folder = server.needs.folder.clone()?;
+    let directory = server.needs.directory.clone()?;
     let earlier = lint.servers.iter().take_while(|it| !it.runs_in(workload));
     let mut alike = earlier.filter(|it| !is_local && it.needs.program == program);
     if let Some(other) = alike.find(|it| location(it).is_some_and(|it| it == own)) {
         let other = other.container.workload;
-        return Some(FolderShared { program, folder, with: format!("{} {}", other.kind, other.name) }.into());
+        return Some(DirectoryShared { program, directory, with: format!("{} {}", other.kind, other.name) }.into());
     }
     if is_local && must_spread(workload) && !stays_on_a_node(workload) {
         return None;
     }
     if workload.replicas() > 1 {
         let with = if is_local { "the other replicas on its node" } else { "the other replicas" }.to_owned();
-        return Some(FolderShared { program, folder, with }.into());
+        return Some(DirectoryShared { program, directory, with }.into());
     }
-    (workload.rollout_limits(1)?.surge > 0).then(|| FolderInUpdate { program, folder }.into())
+    (workload.rollout_limits(1)?.surge > 0).then(|| DirectoryInUpdate { program, directory }.into())
 }
 
-/// Where a server's folder is; `None` if no second pod can have it.
+/// Where a server's directory is; `None` if no second pod can have it.
 fn location<'m>(server: &Server<'m>) -> Option<(Storage<'m>, PathBuf)> {
     let workload = server.container.workload;
-    let folder = Path::new(server.needs.folder.as_ref()?);
+    let directory = Path::new(server.needs.directory.as_ref()?);
     let mounts = list(server.container.spec, "volumeMounts");
-    let above = mounts.filter_map(|mount| Some((mount, folder.strip_prefix(mount["mountPath"].as_str()?).ok()?)));
+    let above = mounts.filter_map(|mount| Some((mount, directory.strip_prefix(mount["mountPath"].as_str()?).ok()?)));
     let (mount, below) = above.min_by_key(|(_, below)| below.components().count())?;
     let mut templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates");
     let is_own = mount["subPathExpr"].is_string() || templates.any(|it| it["metadata"]["name"] == mount["name"]);

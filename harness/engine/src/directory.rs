@@ -1,4 +1,4 @@
-//! A run's files: its report folder, and a separate record by which `gauntlet clean` finds a dead run's leftovers.
+//! A run's files: its report directory, and a separate record by which `gauntlet clean` finds a dead run's leftovers.
 
 use gauntlet_chaos::Journal;
 use gauntlet_chaos::open_faults::still_open;
@@ -11,13 +11,13 @@ use std::path::{Path, PathBuf};
 
 /// `reports/<run-id>/`. Accessible only to its owner, since a deployment's logs may contain sensitive data.
 #[derive(Debug, Clone)]
-pub struct Folder {
+pub struct Directory {
     path: PathBuf,
 }
 
-impl Folder {
+impl Directory {
     /// # Errors
-    /// The folder cannot be created, or another run has it.
+    /// The directory cannot be created, or another run has it.
     pub fn create(reports: &Path, run: &RunId) -> Result<Self, Error> {
         let path = reports.join(run.as_str());
         let make = || {
@@ -26,13 +26,13 @@ impl Folder {
             give_to_caller(&path)
         };
         make().map_err(|error| {
-            Error::input(format!("cannot create the report folder {}: {error}", path.display()))
-                .hint("choose another folder with --report DIR")
+            Error::input(format!("cannot create the report directory {}: {error}", path.display()))
+                .hint("choose another directory with --report DIR")
         })?;
         Ok(Self { path })
     }
 
-    /// The folder of a past run.
+    /// The directory of a past run.
     pub fn existing(path: PathBuf) -> Self {
         Self { path }
     }
@@ -58,17 +58,17 @@ impl Folder {
         self.path.join("scenarios").join(file_name(name))
     }
 
-    /// The diagnostics folder of one scenario, relative to the run's folder.
+    /// The diagnostics directory of one scenario, relative to the run's directory.
     pub fn diagnostics(name: &str) -> PathBuf {
         Path::new("diagnostics").join(file_name(name))
     }
 }
 
-/// Under `sudo`, transfers ownership of the folder to the invoking user.
-fn give_to_caller(folder: &Path) -> std::io::Result<()> {
+/// Under `sudo`, transfers ownership of the directory to the invoking user.
+fn give_to_caller(directory: &Path) -> std::io::Result<()> {
     let id = |name| std::env::var(name).ok().and_then(|id| id.parse::<u32>().ok());
     match (id("SUDO_UID"), id("SUDO_GID")) {
-        (Some(user), group) if folder.metadata()?.uid() == 0 => chown(folder, Some(user), group),
+        (Some(user), group) if directory.metadata()?.uid() == 0 => chown(directory, Some(user), group),
         _ => Ok(()),
     }
 }
@@ -145,7 +145,7 @@ impl RunRecord {
     /// stands for a record whose lock cannot be tested.
     ///
     /// # Errors
-    /// The folder of records cannot be read.
+    /// The directory of records cannot be read.
     pub fn dead(state_dir: &Path) -> Result<Vec<Result<Self, Error>>, Error> {
         Ok(entries(state_dir)?.into_iter().filter_map(|path| Self::claim(path).transpose()).collect())
     }
@@ -153,7 +153,7 @@ impl RunRecord {
     /// Ids of the active runs, and of those whose lock cannot be tested.
     ///
     /// # Errors
-    /// The folder of records cannot be read.
+    /// The directory of records cannot be read.
     pub fn alive(state_dir: &Path) -> Result<Vec<String>, Error> {
         let dead = Self::dead(state_dir)?;
         let is_dead = |run: &String| dead.iter().flatten().any(|dead| dead.run() == run);
@@ -255,17 +255,17 @@ mod tests {
     }
 
     #[test]
-    fn only_the_owner_may_look_into_the_folder_of_a_run() {
+    fn only_the_owner_may_look_into_the_directory_of_a_run() {
         let reports = tempfile::tempdir().unwrap();
-        let folder = Folder::create(&reports.path().join("new"), &RunId::new(0, 1)).unwrap();
-        assert_eq!(folder.path().metadata().unwrap().mode() & 0o777, 0o700);
+        let directory = Directory::create(&reports.path().join("new"), &RunId::new(0, 1)).unwrap();
+        assert_eq!(directory.path().metadata().unwrap().mode() & 0o777, 0o700);
     }
 
     #[test]
-    fn two_runs_never_share_a_folder() {
+    fn two_runs_never_share_a_directory() {
         let reports = tempfile::tempdir().unwrap();
-        Folder::create(reports.path(), &RunId::new(0, 1)).unwrap();
-        assert!(Folder::create(reports.path(), &RunId::new(0, 1)).is_err());
+        Directory::create(reports.path(), &RunId::new(0, 1)).unwrap();
+        assert!(Directory::create(reports.path(), &RunId::new(0, 1)).is_err());
     }
 
     #[test]
