@@ -5,7 +5,7 @@
 //! - `console`: error output and logging
 //! - `interrupt`: Ctrl-C
 //!
-//! The same program is the server of the embedded cluster, and in its pods the agent and the stand-ins.
+//! The same program is the server of the embedded cluster, and in its pods the agent and the stubs.
 
 mod cli;
 mod commands;
@@ -19,7 +19,7 @@ use gauntlet_core::ExitCode;
 
 fn main() -> std::process::ExitCode {
     gauntlet_provider_embedded::dispatch();
-    if let Some(exit) = bundled_standins::dispatch() {
+    if let Some(exit) = bundled_stubs::dispatch() {
         return exit;
     }
     match cli::parse().and_then(start) {

@@ -1,4 +1,4 @@
-//! Server-sent events for stand-ins: a stream that stays open and sends heartbeats.
+//! Server-sent events for stubs: a stream that stays open and sends heartbeats.
 
 use std::convert::Infallible;
 use std::time::Duration;

@@ -1,5 +1,5 @@
-//! A job queue for stand-ins, where one program accepts work and another executes it. Each job is a row in the
-//! system's own PostgreSQL. The stand-in names the tables and the path, and sets the [`Pace`] of its workers.
+//! A job queue for stubs, where one program accepts work and another executes it. Each job is a row in the
+//! system's own PostgreSQL. The stub names the tables and the path, and sets the [`Pace`] of its workers.
 //!
 //! A job is accepted once its row is committed. A worker holds it for a visibility timeout, after which other workers
 //! may claim it, since the first may have died. Every completed run is counted, even if another worker has claimed the
@@ -42,7 +42,7 @@ use tokio_util::sync::CancellationToken;
 use crate::settings::{env, millis};
 use crate::stores::postgres::link::{self as postgres_link, with_cause};
 
-/// The format in which a system reports a job's runs. Also used by system-specific stand-ins.
+/// The format in which a system reports a job's runs. Also used by system-specific stubs.
 pub use gauntlet_histories::history::JobRun;
 
 /// The names of a queue's tables. They are interpolated into SQL.

@@ -9,7 +9,7 @@
 //! - [`self_test`]: whether a cluster gives a pod what it may expect.
 //! - [`handshake`]: the TLS versions and the certificate of a server.
 //! - [`confinement`]: how the processes of another container are confined; [`attempts`]: what it is refused.
-//! - [`listener`]: the stand-in for any service of which only the ports are known; [`jobs`], [`migrations`]: its
+//! - [`listener`]: the stub for any service of which only the ports are known; [`jobs`], [`migrations`]: its
 //!   optional job queue and database migrations.
 //! - [`node`]: privileged operations on a node's pods, as long as the lease is renewed.
 //! - [`dataset`]: the files of backups and volumes.
@@ -17,7 +17,7 @@
 //! - [`unsynced`]: how much disks lose in a power cut.
 //! - [`websocket`], [`event_stream`], [`tls`], [`http_client`],
 //!   [`http_server`], [`lifecycle`], [`settings`], `output`: I/O code shared by these modules and by the
-//!   system-specific stand-ins (`scenarios/systems/<name>/standins`).
+//!   system-specific stubs (`scenarios/systems/<name>/stubs`).
 //!
 //! This crate contains nothing specific to one system.
 

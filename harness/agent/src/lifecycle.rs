@@ -39,7 +39,7 @@ pub fn run_program(name: &str, level: &str, program: impl Future<Output = Result
     })
 }
 
-/// Holds 4 MiB of memory until the process exits. Stand-ins need less than any real server, and would otherwise survive
+/// Holds 4 MiB of memory until the process exits. Stubs need less than any real server, and would otherwise survive
 /// memory limits that get the real one OOM-killed.
 pub fn occupy_memory() {
     std::hint::black_box(vec![1_u8; 4 << 20].leak());

@@ -1,8 +1,8 @@
-//! `agent listener`: the stand-in for any service of which only the ports are known. It answers every HTTP request,
+//! `agent listener`: the stub for any service of which only the ports are known. It answers every HTTP request,
 //! serves server-sent events on request, echoes WebSocket messages, and reports `SERVING` for every gRPC health check.
 //! Clients may use TLS or plaintext. After SIGTERM it keeps serving for `DRAIN_MS`, and longer while clients keep
 //! connecting: the real program's shutdown behavior is unknown, and the manifests must not be blamed for the
-//! stand-in's.
+//! stub's.
 //!
 //! If the contract says so, it also accepts or executes jobs ([`jobs`]), or migrates the database and exits
 //! ([`migrations`]).
@@ -32,7 +32,7 @@ use crate::tls_or_plain::TlsOrPlain;
 use crate::{event_stream, http_server, lifecycle, migrations, settings, websocket};
 
 /// Prometheus parses this as a comment with no metrics.
-const ANSWER: &str = "# a stand-in that only answers\n";
+const ANSWER: &str = "# a stub that only answers\n";
 
 /// A request header with the seconds by which to delay the response, like a long-running operation.
 pub const DELAY_HEADER: &str = "x-gauntlet-delay";
@@ -72,7 +72,7 @@ pub async fn run(args: ListenerArgs) -> Result<ExitCode> {
         return migrations::run(variable).await;
     }
     if args.ends {
-        println!("a stand-in for a program that runs to completion: nothing to do");
+        println!("a stub for a program that runs to completion: nothing to do");
         return Ok(ExitCode::SUCCESS);
     }
     let shutdown = lifecycle::shutdown_on_signal()?;
@@ -87,12 +87,12 @@ pub async fn run(args: ListenerArgs) -> Result<ExitCode> {
         }
         (None, None) => router(),
     };
-    tracing::info!(ports = ?args.ports, "a stand-in that only answers");
+    tracing::info!(ports = ?args.ports, "a stub that only answers");
     serve_until(&shutdown, &args.ports, router).await.map(|()| ExitCode::SUCCESS)
 }
 
-/// Serves a stand-in's routes on the ports until `shutdown`, and then until clients have left. Also used by
-/// system-specific stand-ins.
+/// Serves a stub's routes on the ports until `shutdown`, and then until clients have left. Also used by
+/// system-specific stubs.
 ///
 /// # Errors
 /// `DRAIN_MS` is malformed, or a port is taken.
@@ -114,7 +114,7 @@ async fn serve(port: u16, router: Router, stop: &CancellationToken, last: &LastC
     http_server::serve(TlsOrPlain::new(listener, last.clone())?, router, stop.clone()).await
 }
 
-/// The stand-in's routes.
+/// The stub's routes.
 pub fn router() -> Router {
     let answer = |request: Request| async move {
         if let Some(headers) = echo(request.headers()) {

@@ -1,4 +1,4 @@
-//! Database migrations for stand-ins of programs that change the schema of the system's own PostgreSQL for a release.
+//! Database migrations for stubs of programs that change the schema of the system's own PostgreSQL for a release.
 //! Each release has numbered steps. Each step is atomic, and a run skips steps that are already applied, so a later run
 //! completes an interrupted one. Only one migration runs at a time.
 //!

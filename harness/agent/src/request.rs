@@ -31,7 +31,7 @@ pub struct RequestArgs {
     /// Open a WebSocket, leave it idle for this many seconds, then send a message and expect a reply.
     #[arg(long, value_name = "SECONDS")]
     pub idle: Option<u64>,
-    /// Ask a stand-in to delay its response by this many seconds, and wait for it.
+    /// Ask a stub to delay its response by this many seconds, and wait for it.
     #[arg(long, value_name = "SECONDS", conflicts_with = "idle")]
     pub delay: Option<u64>,
     /// Send a CORS preflight request with this origin.

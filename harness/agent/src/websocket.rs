@@ -1,4 +1,4 @@
-//! A WebSocket echo server for stand-ins.
+//! A WebSocket echo server for stubs.
 
 use axum::body::Body;
 use axum::extract::Request;
@@ -41,7 +41,7 @@ mod tests {
     use crate::{http_server, listener};
 
     #[tokio::test]
-    async fn a_stand_in_answers_over_http_and_over_a_websocket() {
+    async fn a_stub_answers_over_http_and_over_a_websocket() {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let listener = http_server::bind("127.0.0.1:0".parse().unwrap()).await.unwrap();
         let at = listener.local_addr().unwrap();

@@ -1,4 +1,4 @@
-//! Rolls out a release's database migration that fails in the middle of a step, in every attempt. Stand-ins run the
+//! Rolls out a release's database migration that fails in the middle of a step, in every attempt. Stubs run the
 //! migration, since a real program cannot be made to fail halfway. Scenarios check that the old release goes on
 //! serving, and that it can be restored.
 

@@ -16,7 +16,7 @@ pub enum Server {
     Program,
     /// Its clients retry, and it exits immediately on SIGTERM.
     Store,
-    /// A stand-in, or a controller in front of the Service: single failures say nothing about the program.
+    /// A stub, or a controller in front of the Service: single failures say nothing about the program.
     Other,
 }
 

@@ -1,5 +1,5 @@
 //! A harness pod in place of a cluster component: in its namespace, with the labels that policies select. An agent
-//! container always runs beside the stand-in program and sends requests to it.
+//! container always runs beside the stub program and sends requests to it.
 
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::exec::{self, ContainerRef};

@@ -1,7 +1,7 @@
 //! Replaces a system's images with what runs in their place.
 //!
-//! The embedded cluster finds stand-ins by the names of the images that they replace. A cluster that pulls images needs
-//! the agent's image instead, with a command that runs the stand-in.
+//! The embedded cluster finds stubs by the names of the images that they replace. A cluster that pulls images needs
+//! the agent's image instead, with a command that runs the stub.
 //!
 //! A listener knows only its ports, so anything that needs the real program is removed: the command, and probes and
 //! hooks that run a program of the image. In a container that runs to completion, a listener exits immediately.
@@ -65,7 +65,7 @@ fn allow_low_ports(spec: &mut Value) {
     }
 }
 
-/// Adapts the objects to a cluster that finds stand-ins by image name: listeners get their ports as arguments.
+/// Adapts the objects to a cluster that finds stubs by image name: listeners get their ports as arguments.
 pub fn listening(mut objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
     each_container(&mut objects, |container, context| {
         let Some(image) = image(container, images) else { return };
@@ -82,7 +82,7 @@ pub fn listening(mut objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
 fn as_listener(image: &Image, ends: bool) -> Option<(&[u16], &[JobPart])> {
     match &image.runs {
         ImageSource::Listener(ports) => Some((ports, &image.jobs)),
-        ImageSource::Standin(_) if ends && image.jobs.iter().any(JobPart::ends) => Some((&[], &image.jobs)),
+        ImageSource::Stub(_) if ends && image.jobs.iter().any(JobPart::ends) => Some((&[], &image.jobs)),
         _ => None,
     }
 }
@@ -151,13 +151,13 @@ pub fn entry<'a>(name: &str, images: &'a [Image]) -> Option<&'a Image> {
 }
 
 /// Whether something else runs under the name of an image.
-pub fn has_stand_in(name: &str, images: &[Image]) -> bool {
-    entry(name, images).is_some_and(|image| image.stand_in().is_some())
+pub fn has_stub(name: &str, images: &[Image]) -> bool {
+    entry(name, images).is_some_and(|image| image.stub().is_some())
 }
 
-/// Whether a deployed container runs a stand-in, on any kind of cluster.
+/// Whether a deployed container runs a stub, on any kind of cluster.
 pub fn is_substitute(container: &Value, images: &[Image]) -> bool {
-    container["command"][0] == PROGRAM || has_stand_in(container["image"].as_str().unwrap_or_default(), images)
+    container["command"][0] == PROGRAM || has_stub(container["image"].as_str().unwrap_or_default(), images)
 }
 
 /// The images of an object's containers.
@@ -245,7 +245,7 @@ fn is_own(host: &str) -> bool {
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback() || address.is_unspecified())
 }
 
-/// The initial sleep of a `preStop` hook in seconds, which a stand-in keeps. It is capped, because the API rejects a
+/// The initial sleep of a `preStop` hook in seconds, which a stub keeps. It is capped, because the API rejects a
 /// sleep action longer than the grace period, whereas a command is just killed.
 fn wait(hook: &Value, killed_after_seconds: u64) -> Option<u64> {
     let by_command = || Some(hook::sleep(hook)?.seconds.min(killed_after_seconds)).filter(|seconds| *seconds > 0);
@@ -261,9 +261,9 @@ fn replace(container: &mut Value, images: &[Image], agent_image: &str, context: 
     match image.map(|image| &image.runs) {
         None | Some(ImageSource::Program | ImageSource::Nearest(_) | ImageSource::Listener(_)) => {}
         Some(ImageSource::Image(real)) => container["image"] = real.as_str().into(),
-        Some(ImageSource::Standin(standin)) => {
+        Some(ImageSource::Stub(stub)) => {
             run_agent(container, agent_image);
-            container["command"] = json!([PROGRAM, "standin", standin]);
+            container["command"] = json!([PROGRAM, "stub", stub]);
             if let Some(container) = container.as_object_mut() {
                 container.remove("args");
             }
@@ -284,7 +284,7 @@ mod tests {
     /// The images of a contract whose dashboard runs this.
     fn images_with(runs: &str) -> Vec<Image> {
         let text = include_str!("../../../scenarios/systems/cordum/system.yaml");
-        gauntlet_core::Contract::parse("c", &text.replacen("runs: {standin: dashboard}", runs, 1)).unwrap().images
+        gauntlet_core::Contract::parse("c", &text.replacen("runs: {stub: dashboard}", runs, 1)).unwrap().images
     }
 
     fn images() -> Vec<Image> {
@@ -298,22 +298,22 @@ mod tests {
     }
 
     #[test]
-    fn a_stand_in_runs_this_program_with_the_service_name() {
+    fn a_stub_runs_this_program_with_the_service_name() {
         let container = container("cordum-api-gateway:v2");
         assert_eq!(container["image"], "example.com/agent:1");
-        assert_eq!(container["command"], json!(["/gauntlet", "standin", "gateway"]));
+        assert_eq!(container["command"], json!(["/gauntlet", "stub", "gateway"]));
         assert!(container.get("args").is_none());
         assert_eq!(container["imagePullPolicy"], "IfNotPresent");
     }
 
     #[test]
-    fn a_listener_migrates_for_a_stand_in_in_containers_that_run_to_completion() {
-        let images = "[{name: api, runs: {standin: api}, jobs: {migrate: URL}}]";
+    fn a_listener_migrates_for_a_stub_in_containers_that_run_to_completion() {
+        let images = "[{name: api, runs: {stub: api}, jobs: {migrate: URL}}]";
         let images: Vec<Image> = gauntlet_core::yaml::parse("images", images).unwrap();
         let container = json!([{"name": "api", "image": "api:1"}]);
         let pod = json!({"kind": "Pod", "spec": {"initContainers": container, "containers": container}});
         let pulled = replaced(vec![pod.clone()], &images, "agent:1").remove(0);
-        assert_eq!(pulled["spec"]["containers"][0]["command"], json!([PROGRAM, "standin", "api"]));
+        assert_eq!(pulled["spec"]["containers"][0]["command"], json!([PROGRAM, "stub", "api"]));
         for pod in [pulled, listening(vec![pod], &images).remove(0)] {
             assert!(
                 migrates(&pod["spec"]["initContainers"][0]) && !is_listener(&pod["spec"]["containers"][0]),
@@ -399,7 +399,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stand_in_waits_as_long_as_the_hook_of_its_program() {
+    fn a_stub_waits_as_long_as_the_hook_of_its_program() {
         for (hook, seconds) in [
             (json!({"sleep": {"seconds": 5}}), Some(5)),
             (json!({"exec": {"command": ["sleep", "5"]}}), Some(5)),

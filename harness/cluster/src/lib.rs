@@ -5,7 +5,7 @@
 //! - [`progress`]: progress reporting for waits; [`poll`]: polling for state that cannot be watched
 //! - [`overlay`], [`render`], [`chart`], [`apply_order`], [`apply`]:
 //!   from an overlay or a chart to objects in the cluster
-//! - [`images`]: replacing a system's images with stand-ins; [`agent_pod`]: harness pods
+//! - [`images`]: replacing a system's images with stubs; [`agent_pod`]: harness pods
 //! - [`ownership`]: which objects belong to the run on a shared cluster; [`retained_volumes`]: those without its label
 //! - [`prerequisites`], [`tls`]: objects that must exist before the overlay is applied
 //! - [`view`], [`ready`]: the live state of the cluster, and which pods are ready; [`running`]: which containers run

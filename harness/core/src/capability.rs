@@ -38,7 +38,7 @@ pub enum Capability {
     EnforcePolicies,
     /// Cordon and drain nodes without affecting anything but the system under test.
     DrainNodes,
-    /// Add ephemeral containers to running pods, and create stand-in pods beside them.
+    /// Add ephemeral containers to running pods, and create stub pods beside them.
     EnterPods,
     /// Let pods look busy to autoscalers.
     LoadPods,
@@ -52,6 +52,6 @@ pub enum Capability {
     FillVolumes,
     /// Keep pods from reaching hosts outside of the cluster, and let a pod answer for such hosts.
     DivertHosts,
-    /// Run a stand-in under the name of the image that it replaces, with any tag.
+    /// Run a stub under the name of the image that it replaces, with any tag.
     MapImages,
 }

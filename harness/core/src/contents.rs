@@ -14,7 +14,7 @@ pub struct Contents {
     pub objects: BTreeMap<String, String>,
     /// The containers in all pod templates.
     pub containers: usize,
-    /// Those of them that run their own image, and neither a stand-in nor a packaged program.
+    /// Those of them that run their own image, and neither a stub nor a packaged program.
     pub real_containers: usize,
 }
 

@@ -31,7 +31,7 @@ pub enum Program {
     Real,
     /// The program of the same name from this machine's packages.
     Packaged,
-    StandIn,
+    Stub,
 }
 
 /// A kind of requests, from those that show most to those that show least.
@@ -75,7 +75,7 @@ pub enum Data {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Gap {
-    StandIn,
+    Stub,
     /// It keeps data, and no client can write to it.
     NoDriver,
     /// It has a Service, and the contract describes no requests that write.

@@ -1,4 +1,4 @@
-//! The environment variables and exit code of the stand-in that runs a release's database migration.
+//! The environment variables and exit code of the stub that runs a release's database migration.
 
 /// The variable that names the release to migrate to: letters, digits and `-`. Steps that were already applied are
 /// skipped.

@@ -117,9 +117,9 @@ pub struct RunHeader {
     /// The promises of the system's contract.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub promises: Vec<Promised>,
-    /// Images whose real programs do not run, each with its stand-in.
+    /// Images whose real programs do not run, each with its stub.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub stand_ins: BTreeMap<String, String>,
+    pub stubs: BTreeMap<String, String>,
     /// Whether the deployment's own programs ran, or stores that its contract makes promises about.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_real_programs: bool,
@@ -132,9 +132,9 @@ pub struct RunHeader {
 }
 
 impl RunHeader {
-    /// Whether stand-ins replaced all of the deployment's own programs, so that only its manifests were tested.
+    /// Whether stubs replaced all of the deployment's own programs, so that only its manifests were tested.
     pub fn is_of_manifests_only(&self) -> bool {
-        !self.stand_ins.is_empty() && !self.has_real_programs
+        !self.stubs.is_empty() && !self.has_real_programs
     }
 
     /// The contract's promises, excluding the expectations that apply to every deployment.
@@ -146,9 +146,9 @@ impl RunHeader {
     pub fn absent_program(&self, result: &CheckResult) -> Option<&str> {
         let promised = self.promises.iter().find(|promised| promised.id == result.check.promise)?;
         let program = promised.absent_program.as_deref()?;
-        // Without a stand-in, the cluster may provide the program, and the observed behaviour counts.
+        // Without a stub, the cluster may provide the program, and the observed behaviour counts.
         let is_setting = result.finding.is::<Compared>();
-        (is_setting || self.stand_ins.contains_key(program)).then_some(program)
+        (is_setting || self.stubs.contains_key(program)).then_some(program)
     }
 
     /// Ids of the promises that no person has confirmed.
@@ -271,7 +271,7 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         differs: Vec<String>,
     },
-    /// What runs for the images that have no stand-in, on a cluster to which Gauntlet supplies them.
+    /// What runs for the images that have no stub, on a cluster to which Gauntlet supplies them.
     Images {
         images: crate::supply::Supplies,
     },

@@ -26,7 +26,7 @@
 //! - [`login`]: how a client logs in to a store
 //! - [`node_agent`]: requests and responses of the node agent
 //! - [`ingress_probe`]: what the agent reports of a proxy
-//! - [`database_migration`]: requests and responses of the stand-in that migrates a database schema
+//! - [`database_migration`]: requests and responses of the stub that migrates a database schema
 //! - [`search`]: the progress, the findings and the coverage of a search
 //! - [`seed`]: random choices that a run can repeat
 //! - [`run`]: names of runs, and exit codes

@@ -1,4 +1,4 @@
-//! What a cluster of this machine runs for each image of a deployment, apart from stand-ins.
+//! What a cluster of this machine runs for each image of a deployment, apart from stubs.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -32,7 +32,7 @@ pub(crate) struct Connections {
 impl Connections {
     /// Begins with the calls that the settings declare.
     pub fn new(cluster: Arc<dyn Cluster>, release: &Release, emitter: Emitter) -> Self {
-        // As rendered, since stand-ins have other arguments; and what operators have created.
+        // As rendered, since stubs have other arguments; and what operators have created.
         let created = release.deployed.get(release.objects.len()..).unwrap_or_default();
         let manifests = Manifest::rendered(&[release.system.known_objects(), created].concat());
         let graph = declared::graph(&Manifests::new(&manifests));

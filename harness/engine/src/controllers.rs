@@ -52,7 +52,7 @@ const CHANCE_FAILURES: i32 = 2;
 /// How often controllers may change their set of workloads.
 const STEPS: usize = 50;
 
-/// Whether anything may be created for a release. Stand-ins are no controllers.
+/// Whether anything may be created for a release. Stubs are no controllers.
 pub(crate) fn are_expected(release: &Release) -> bool {
     let system = &release.system;
     let all = Manifest::rendered(system.known_objects());

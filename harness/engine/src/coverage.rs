@@ -70,7 +70,7 @@ pub(crate) fn of_scenario(ctx: &ResultContext, seen: &Observations) -> Vec<Cover
 
 fn program(ctx: &DeploymentContext, container: &Value) -> Program {
     match ctx.deployed_release().system.supplies.get(container["image"].as_str().unwrap_or_default()) {
-        _ if images::is_substitute(container, &ctx.release.system.contract.images) => Program::StandIn,
+        _ if images::is_substitute(container, &ctx.release.system.contract.images) => Program::Stub,
         Some(Supply::Packaged { .. }) => Program::Packaged,
         _ => Program::Real,
     }
@@ -114,9 +114,9 @@ impl<'a> Scene<'a> {
         let held = self.held_data(workload, &writers).filter(|_| !assists_store);
         let data = self.checked_data(workload, &writers).or(was_at_risk.then_some(Data::LossNotJudged)).or(held);
         let is_unwritten =
-            writers.is_empty() && !assists_store && workload.is_serving() && programs != [Program::StandIn].into();
+            writers.is_empty() && !assists_store && workload.is_serving() && programs != [Program::Stub].into();
         let gaps = [
-            (Gap::StandIn, programs.contains(&Program::StandIn)),
+            (Gap::Stub, programs.contains(&Program::Stub)),
             (Gap::NoDriver, is_unwritten && held.is_some()),
             (Gap::NoRecords, is_unwritten && held.is_none() && self.lacks_records(workload)),
         ];

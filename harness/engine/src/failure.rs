@@ -24,7 +24,7 @@ pub type Explain = fn(Failure<'_>) -> Vec<Explanation>;
 #[derive(Clone, Copy)]
 pub struct Failure<'a> {
     pub deployment: Deployment<'a>,
-    /// As they were rendered, without stand-ins.
+    /// As they were rendered, without stubs.
     pub manifests: &'a [Manifest],
     pub endpoints: &'a [Endpoint],
     pub observations: &'a Observations,

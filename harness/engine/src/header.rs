@@ -41,7 +41,7 @@ pub(crate) fn header(options: &Options) -> RunHeader {
         options: options.rerun.command.clone(),
         document: options.system.contract.document_url.as_ref().map(|url| url.value.clone()),
         promises: promised(&options.system, &options.known_scenarios),
-        stand_ins: stand_ins(&options.system.contract, options.system.known_objects()),
+        stubs: stubs(&options.system.contract, options.system.known_objects()),
         has_real_programs: ran_own_programs(&options.system.contract, options.system.known_objects()),
         accepted: options.system.accepted.to_vec(),
         remarks: options.system.remarks.clone(),
@@ -53,7 +53,7 @@ pub(crate) fn contents(options: &Options, objects: &[Value]) -> Contents {
     let system = &options.system;
     let is_real = |name: &&str| match system.supplies.get(*name) {
         Some(supply) => matches!(supply, Supply::Real { .. }),
-        None => options.provider.pulls_images() && !images::has_stand_in(name, &system.contract.images),
+        None => options.provider.pulls_images() && !images::has_stub(name, &system.contract.images),
     };
     let names = || objects.iter().flat_map(images::names);
     Contents {
@@ -83,21 +83,21 @@ pub fn redactor(contract: &Contract, rerun: &RerunCommand, scenarios: &[Planned]
 }
 
 /// What runs in place of each image. Images that only other overlays use are left out.
-fn stand_ins(contract: &Contract, objects: &[Value]) -> BTreeMap<String, String> {
+fn stubs(contract: &Contract, objects: &[Value]) -> BTreeMap<String, String> {
     let used = objects.iter().flat_map(images::containers).filter_map(|container| container["image"].as_str());
     let used: Vec<&str> = used.map(without_tag).collect();
     let is_unused =
         |image: &Image| !used.is_empty() && !used.iter().any(|name| pattern::matches(&image.name.value, name));
-    let name = |image: &Image| Some((image.name.value.clone(), image.stand_in()?));
+    let name = |image: &Image| Some((image.name.value.clone(), image.stub()?));
     contract.images.iter().filter(|image| !is_unused(image)).filter_map(name).collect()
 }
 
-/// Whether the run tests more than the manifests: the deployment's own program, a purpose-built stand-in, or stores
-/// that the contract lists. Official images alone, such as a Redis next to stand-ins, do not count.
+/// Whether the run tests more than the manifests: the deployment's own program, a purpose-built stub, or stores
+/// that the contract lists. Official images alone, such as a Redis next to stubs, do not count.
 fn ran_own_programs(contract: &Contract, objects: &[Value]) -> bool {
-    let listed = stand_ins(contract, objects);
+    let listed = stubs(contract, objects);
     let does_work = |image: &Image| match image.runs {
-        ImageSource::Standin(_) => listed.contains_key(&image.name.value),
+        ImageSource::Stub(_) => listed.contains_key(&image.name.value),
         _ => matches!(image.runs, ImageSource::Image(_)),
     };
     let is_replaced = |name: &str| contract.images.iter().any(|image| pattern::matches(&image.name.value, name));
@@ -179,18 +179,18 @@ mod tests {
     }
 
     #[test]
-    fn a_stand_in_program_of_another_overlay_is_not_listed() {
+    fn a_stub_program_of_another_overlay_is_not_listed() {
         let text = "{name: shop, title: shop, document: d, overlays: {o: {path: d, default: true}}, promises: [], \
-            prerequisites: {namespaces: []}, workloads: [], images: [{name: shop/web, runs: {standin: gateway}}]}";
+            prerequisites: {namespaces: []}, workloads: [], images: [{name: shop/web, runs: {stub: gateway}}]}";
         let contract = Contract::parse("c", text).unwrap();
         let pod = |image: &str| serde_json::json!({"kind": "Pod", "spec": {"containers": [{"image": image}]}});
         for (objects, expected) in [(vec![pod("shop/web:1")], 1), (vec![pod("redis:7")], 0), (vec![], 1)] {
-            assert_eq!(stand_ins(&contract, &objects).len(), expected, "{objects:?}");
+            assert_eq!(stubs(&contract, &objects).len(), expected, "{objects:?}");
         }
     }
 
     #[test]
-    fn official_images_beside_stand_ins_are_no_programs_of_the_deployment() {
+    fn official_images_beside_stubs_are_no_programs_of_the_deployment() {
         let listener = "{name: shop/web, runs: {listener: [80]}}";
         let text = |images: &str| {
             format!(
@@ -204,8 +204,8 @@ mod tests {
             (listener, vec!["shop/web:1", "docker.io/library/postgres:16", "nginx"], false),
             (listener, vec!["shop/web:1", "shop/api:1"], true),
             (listener, vec!["shop/web:1", "bitnami/redis:7"], true),
-            ("{name: shop/web, runs: {standin: gateway}}", vec!["shop/web:1"], true),
-            ("{name: shop/web, runs: {standin: gateway}}", vec!["redis:7"], false),
+            ("{name: shop/web, runs: {stub: gateway}}", vec!["shop/web:1"], true),
+            ("{name: shop/web, runs: {stub: gateway}}", vec!["redis:7"], false),
             ("{name: shop/web, runs: {image: 'example.com/web:1'}}", vec!["shop/web:1"], true),
         ] {
             let contract = Contract::parse("c", &text(images)).unwrap();

@@ -81,7 +81,7 @@ pub(crate) fn may_depend_on_values(cause: &StartupCause) -> bool {
 }
 
 /// The prerequisites that a pod uses, as `secret/key` or `secret`: any container may pass them on to the one that
-/// failed. A stand-in reads none.
+/// failed. A stub reads none.
 fn used(prerequisites: &Prerequisites, pod: Value, failed: Option<&str>) -> Vec<String> {
     let manifest = Manifest { object: pod, file: String::new() };
     let Some(pod) = Workload::from_pod(&manifest) else { return vec![] };

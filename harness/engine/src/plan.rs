@@ -154,7 +154,7 @@ pub fn judges(all: &[&'static dyn Scenario], deployment: Deployment<'_>) -> BTre
 /// The scenarios that may need a cluster for the system, whose rendered manifests are `objects`.
 pub fn on_cluster(planned: &[Planned], system: &System, objects: &[Value]) -> Vec<&'static dyn Scenario> {
     let objects = [objects, &system.left_out].concat();
-    // Which images get stand-ins is not known before programs are installed.
+    // Which images get stubs is not known before programs are installed.
     let with_programs = system.with_programs(true);
     let needs_cluster = |scenario: &&'static dyn Scenario| {
         let lacks_previous = scenario.info().cluster == ClusterNeed::PreviousRelease && system.previous.is_none();

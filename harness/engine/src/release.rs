@@ -6,7 +6,7 @@ use crate::system::{System, used_supplies};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::chart::command::Ended;
 use gauntlet_cluster::chart::{Package, hooks};
-use gauntlet_cluster::images::{has_stand_in, listens_on};
+use gauntlet_cluster::images::{has_stub, listens_on};
 use gauntlet_cluster::ready::lacks_role;
 use gauntlet_cluster::startup::{Search, WorkloadRef, workloads};
 use gauntlet_cluster::view::Snapshot;
@@ -52,7 +52,7 @@ pub struct Release {
     pub workloads: Arc<[WorkloadRef]>,
     /// Its Services, as clients reach them.
     pub endpoints: Arc<[Endpoint]>,
-    /// Ports on which stand-ins answer and the real programs may not.
+    /// Ports on which stubs answer and the real programs may not.
     pub(crate) undeclared_ports: Arc<[UndeclaredPort]>,
     /// The objects, and on a cluster also those that operators have created.
     pub(crate) deployed: Arc<[Value]>,
@@ -248,7 +248,7 @@ fn endpoints(system: &System, objects: &[Value]) -> Arc<[Endpoint]> {
     let objectives = system.deployment().into_iter().flat_map(|deployment| deployment.endpoints());
     let mut endpoints = objective::with_request_settings(endpoint::endpoints(objects), objectives);
     let is_real =
-        |container: &Value| !has_stand_in(container["image"].as_str().unwrap_or_default(), &system.contract.images);
+        |container: &Value| !has_stub(container["image"].as_str().unwrap_or_default(), &system.contract.images);
     endpoints.extend(entrance::endpoints(objects, &endpoints, is_real));
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);

@@ -18,7 +18,7 @@ use std::path::Path;
 pub(crate) const WAYS_OUT: [&str; 3] = [
     "give the image to the run: --image-archive FILE, from `docker save`; or --image NAME=OTHER",
     "or let the run pull it: --pull missing, `docker login`, --registry-mirror, --registry-ca, --insecure-registry",
-    "or test only the manifests, with a listener in its place: --stand-ins",
+    "or test only the manifests, with a listener in its place: --stubs",
 ];
 
 /// What Bash, the runtime and the C library say of a command or a file that is not there.

@@ -218,7 +218,7 @@ impl System {
     }
 
     /// Chooses what runs for each image: the image itself if the cluster pulls images, otherwise this machine's
-    /// programs in place of stand-ins, where the contract names them.
+    /// programs in place of stubs, where the contract names them.
     #[must_use]
     pub(crate) fn with_programs(&self, pulls_images: bool) -> Self {
         let changed = if pulls_images { programs::with_pulled } else { programs::with_own };
@@ -336,7 +336,7 @@ pub(crate) fn used_supplies(all: &Supplies, system: &System, objects: &[Value]) 
         .iter()
         .chain(&hooks)
         .flat_map(images::names)
-        .filter(|name| !images::has_stand_in(name, &system.contract.images));
+        .filter(|name| !images::has_stub(name, &system.contract.images));
     names.filter_map(|name| Some((name.to_owned(), all.get(name)?.clone()))).collect()
 }
 

@@ -16,6 +16,6 @@ pub enum Outcome {
     Unconfirmed,
     /// Broken, which is known and accepted, so that it decides nothing.
     Accepted,
-    /// A stand-in ran, and only the real program could decide: it is reported and decides nothing.
+    /// A stub ran, and only the real program could decide: it is reported and decides nothing.
     NotJudged,
 }

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Adds a listener for each of the images with these `names`, on every port that its workloads serve. A misspelt
 /// official image gets none: it would run here and nowhere else. Returns a remark on what the listeners hide.
-pub fn add_stand_ins(contract: &mut Contract, objects: &[Value], names: &BTreeSet<&str>) -> Option<Finding> {
+pub fn add_stubs(contract: &mut Contract, objects: &[Value], names: &BTreeSet<&str>) -> Option<Finding> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
     let name_of = |container: &'_ Value| without_tag(container["image"].as_str().unwrap_or_default()).to_owned();

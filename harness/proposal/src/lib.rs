@@ -6,7 +6,7 @@
 //! - [`inventory`], [`budgets`]: workloads; the quorums that PDBs imply
 //! - [`stores`]: data stores that their kinds recognise, and their quorums
 //! - [`network`]: NetworkPolicies as rows of a table
-//! - [`images`]: the stand-ins that `--stand-ins` adds
+//! - [`images`]: the stubs that `--stubs` adds
 //! - [`needs`]: objects that the manifests use but do not define; [`invented`]: values for such Secrets
 //! - [`definitions`]: definitions for third-party kinds
 //! - [`row`]: how an entry is written
@@ -27,7 +27,7 @@ mod startup_timeout;
 mod stores;
 mod undecided;
 
-pub use images::add_stand_ins;
+pub use images::add_stubs;
 pub use inventory::unlisted_entry;
 pub use model::operators::{AbsentOperators, Dependents, OperatorAbsent};
 pub use model::{Model, check_names};

@@ -153,11 +153,11 @@ pub fn is_store(manifests: &Manifests<'_>, workload: &Workload<'_>) -> bool {
     main_container(manifests, workload).is_some_and(stores::is_store)
 }
 
-/// Removes the inferred endpoints whose servers have stand-ins: a listener speaks no protocol.
+/// Removes the inferred endpoints whose servers have stubs: a listener speaks no protocol.
 pub fn remove_replaced(contract: &mut Contract, manifests: &Manifests<'_>) {
     let is_replaced = |container: &Value| {
         let name = without_tag(container["image"].as_str().unwrap_or_default());
-        contract.images.iter().any(|image| image.stand_in().is_some() && pattern::matches(&image.name, name))
+        contract.images.iter().any(|image| image.stub().is_some() && pattern::matches(&image.name, name))
     };
     for workload in &manifests.workloads {
         let store = recognise(manifests, workload).map(|found| found.container);

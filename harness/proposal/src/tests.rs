@@ -3,10 +3,10 @@
 mod network;
 mod stores;
 
-use super::{Manifest, Model, Source, add_stand_ins, propose};
+use super::{Manifest, Model, Source, add_stubs, propose};
 use crate::model::NoReplicas;
 use crate::model::supplied::{ClassKind, ClassesCreated, IncompleteManifests};
-use crate::undecided::{HiddenByStandIns, JobSidecar};
+use crate::undecided::{HiddenByStubs, JobSidecar};
 use gauntlet_core::Contract;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::contract::workload::ImageSource;
@@ -334,20 +334,20 @@ fn model(manifests: &[Manifest], is_simulated: bool) -> Model {
     Model::new(empty.deployment(None).unwrap(), manifests, is_simulated, &[]).unwrap()
 }
 
-/// The model with stand-ins for all images, and what they hide.
-fn with_stand_ins(text: &str) -> (Contract, Option<Finding>) {
+/// The model with stubs for all images, and what they hide.
+fn with_stubs(text: &str) -> (Contract, Option<Finding>) {
     let manifests = manifests(text);
     let known = gauntlet_core::manifests::Manifests::new(&manifests);
     let names =
         known.workloads.iter().flat_map(|it| it.all_containers()).filter_map(|it| it["image"].as_str()).collect();
     let mut run = model(&manifests, true);
-    let remark = add_stand_ins(&mut run.contract, &run.objects, &names);
+    let remark = add_stubs(&mut run.contract, &run.objects, &names);
     (run.contract, remark)
 }
 
 #[test]
-fn a_stand_in_listens_on_every_port_of_an_image_that_has_no_packaged_program() {
-    let images: Vec<_> = with_stand_ins(SHOP).0.images.into_iter().map(|it| (it.name.value, it.runs)).collect();
+fn a_stub_listens_on_every_port_of_an_image_that_has_no_packaged_program() {
+    let images: Vec<_> = with_stubs(SHOP).0.images.into_iter().map(|it| (it.name.value, it.runs)).collect();
     let listener =
         |name, ports: &[u16]| (format!("example.com:5000/shop/{name}"), ImageSource::Listener(ports.to_vec()));
     assert_eq!(images, [listener("migrate", &[]), listener("web", &[3000, 3001, 3002])]);
@@ -480,7 +480,7 @@ fn zero_replica_workloads_are_reported_and_not_expected_to_run() {
 }
 
 #[test]
-fn behaviour_hidden_by_stand_ins_is_reported() {
+fn behaviour_hidden_by_stubs_is_reported() {
     let text = r#"
 apiVersion: apps/v1
 kind: Deployment
@@ -496,18 +496,18 @@ spec:
           livenessProbe: {exec: {command: [check]}}
           lifecycle: {preStop: {exec: {command: [sh, -c, sleep 5]}}, postStart: {exec: {command: [warm-up]}}}
 "#;
-    let hidden = Finding::from(HiddenByStandIns {
+    let hidden = Finding::from(HiddenByStubs {
         jobs: vec![],
         with_exec_probes: vec!["web".into()],
         with_hooks: vec!["web".into()],
         without_pre_stop: vec![],
         sidecars: vec![],
     });
-    assert_eq!(with_stand_ins(text).1, Some(hidden));
+    assert_eq!(with_stubs(text).1, Some(hidden));
 }
 
 #[test]
-fn hooks_dropped_by_stand_ins_are_reported() {
+fn hooks_dropped_by_stubs_are_reported() {
     for (hooks, is_reported) in [
         ("{preStop: {exec: {command: [sh, -c, sleep 5]}}}", false),
         ("{preStop: {sleep: {seconds: 5}}}", false),
@@ -521,9 +521,9 @@ fn hooks_dropped_by_stand_ins_are_reported() {
              spec: {{selector: {{matchLabels: {{a: w}}}}, template: {{metadata: {{labels: {{a: w}}}}, \
              spec: {{containers: [{{name: x, image: shop/web, lifecycle: {hooks}}}]}}}}}}}}\n"
         );
-        let remarks = with_stand_ins(&text).1;
+        let remarks = with_stubs(&text).1;
         let is_it =
-            |it: &Finding| matches!(it.read(), Some(HiddenByStandIns { with_hooks, .. }) if *with_hooks == ["web"]);
+            |it: &Finding| matches!(it.read(), Some(HiddenByStubs { with_hooks, .. }) if *with_hooks == ["web"]);
         assert_eq!(remarks.iter().any(is_it), is_reported, "{hooks}: {remarks:?}");
     }
 }
@@ -535,7 +535,7 @@ fn server_sidecar_in_a_job_is_reported() {
         let spec = format!("{{restartPolicy: Never, containers: [{work}{beside}]}}");
         let job =
             "{apiVersion: batch/v1, kind: Job, metadata: {name: report, namespace: shop}, spec: {template: {spec: ";
-        with_stand_ins(&format!("{job}{spec}}}}}}}")).1
+        with_stubs(&format!("{job}{spec}}}}}}}")).1
     };
     for (beside, is_reported) in [
         ("", false),
@@ -546,7 +546,7 @@ fn server_sidecar_in_a_job_is_reported() {
         let output = remarks(beside);
         let proxy = JobSidecar { job: "report".into(), container: "proxy".into() };
         let is_it =
-            |it: &Finding| matches!(it.read(), Some(HiddenByStandIns { sidecars, .. }) if sidecars.contains(&proxy));
+            |it: &Finding| matches!(it.read(), Some(HiddenByStubs { sidecars, .. }) if sidecars.contains(&proxy));
         assert_eq!(output.iter().any(is_it), is_reported, "{beside}: {output:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! Behaviour that depends on an image's real program and so is not judged when a stand-in runs. Ports that no container
+//! Behaviour that depends on an image's real program and so is not judged when a stub runs. Ports that no container
 //! declares are [reported with the results](gauntlet_core::manifests::undeclared).
 
 use gauntlet_core::contract::workload::Image;
@@ -13,13 +13,13 @@ use serde_json::Value;
 
 findings! {
     #[derive(Deserialize)]
-    pub HiddenByStandIns {
+    pub HiddenByStubs {
         jobs: Vec<String>,
         with_exec_probes: Vec<String>,
         with_hooks: Vec<String>,
         without_pre_stop: Vec<String>,
         sidecars: Vec<JobSidecar>,
-    } = "hidden-by-stand-ins"
+    } = "hidden-by-stubs"
         => hidden([jobs, with_exec_probes, with_hooks, without_pre_stop], sidecars);
 }
 
@@ -44,7 +44,7 @@ const SERVERS: [&str; 12] = [
 pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
     let is_replaced = |container: &Value| {
         let name = image::without_tag(container["image"].as_str().unwrap_or_default());
-        images.iter().find(|image| pattern::matches(&image.name.value, name)).is_some_and(|it| it.stand_in().is_some())
+        images.iter().find(|image| pattern::matches(&image.name.value, name)).is_some_and(|it| it.stub().is_some())
     };
     let workloads_where = |is_it: &dyn Fn(&Workload<'_>, &Value) -> bool| {
         let has_it = |workload: &&Workload<'_>| workload.containers().any(|it| is_replaced(it) && is_it(workload, it));
@@ -52,13 +52,13 @@ pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
     };
     let by_command =
         |_: &Workload<'_>, container: &Value| PROBES.iter().any(|probe| !container[probe]["exec"].is_null());
-    // Stand-ins emulate only the initial sleep of a `preStop` hook.
+    // Stubs emulate only the initial sleep of a `preStop` hook.
     let only_waits = |hook: &Value| !hook["sleep"].is_null() || hook::sleep(hook).is_some_and(|sleep| sleep.is_all);
     let hooked = |_: &Workload<'_>, container: &Value| {
         let [first, last] = ["postStart", "preStop"].map(|at| &container["lifecycle"][at]);
         !first.is_null() || (!last.is_null() && !only_waits(last))
     };
-    // Stand-ins keep serving briefly after SIGTERM.
+    // Stubs keep serving briefly after SIGTERM.
     let unwarned = |workload: &Workload<'_>, container: &Value| {
         let answers = list(container, "ports").next().is_some() || workload.containers().count() == 1;
         let is_served = known.services(workload).next().is_some();
@@ -74,10 +74,10 @@ pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
     let sidecars: Vec<JobSidecar> = all_jobs.flat_map(|job| awaited_servers(job, &is_replaced)).collect();
     let is_any = lists.iter().any(|workloads| !workloads.is_empty()) || !sidecars.is_empty();
     let [jobs, with_exec_probes, with_hooks, without_pre_stop] = lists;
-    is_any.then_some(Finding::from(HiddenByStandIns { jobs, with_exec_probes, with_hooks, without_pre_stop, sidecars }))
+    is_any.then_some(Finding::from(HiddenByStubs { jobs, with_exec_probes, with_hooks, without_pre_stop, sidecars }))
 }
 
-/// Sidecars of a Job that appear to run forever. Their stand-ins exit, which would hide that the Job never completes.
+/// Sidecars of a Job that appear to run forever. Their stubs exit, which would hide that the Job never completes.
 fn awaited_servers(job: &Workload<'_>, is_replaced: &dyn Fn(&Value) -> bool) -> Vec<JobSidecar> {
     let is_server = |container: &&Value| {
         let program = image::program(container["image"].as_str().unwrap_or_default());
@@ -110,5 +110,5 @@ fn hidden([jobs, with_exec_probes, with_hooks, without_pre_stop]: [&[String]; 4]
         ("that programs without a preStop hook keep serving after SIGTERM until traffic stops", without_pre_stop),
     ]);
     parts.extend(sidecars.iter().map(|it| format!("Job {} ends only if its container {} does", it.job, it.container)));
-    format!("not judged, since stand-ins run: {}", parts.join("; "))
+    format!("not judged, since stubs run: {}", parts.join("; "))
 }

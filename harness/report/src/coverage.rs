@@ -57,7 +57,7 @@ fn program(program: Program) -> &'static str {
     match program {
         Program::Real => "real",
         Program::Packaged => "packaged",
-        Program::StandIn => "stand-in",
+        Program::Stub => "stub",
     }
 }
 
@@ -88,7 +88,7 @@ fn data(seen: &BTreeSet<Data>) -> &'static str {
 
 fn gap(gap: Gap, workloads: &str) -> String {
     match gap {
-        Gap::StandIn => format!("stand-ins ran in place of the programs of {workloads}"),
+        Gap::Stub => format!("stubs ran in place of the programs of {workloads}"),
         Gap::NoDriver => format!("no driver writes to {workloads}, so a loss of data there may go unnoticed"),
         Gap::NoRecords => format!("without `records` in a contract, nothing is written through {workloads}"),
     }

@@ -148,8 +148,7 @@ fn run_properties(run: &RunModel) -> Vec<Property> {
     let remarks = header.remarks.iter().chain(&run.remarks);
     properties.extend(remarks.map(|remark| Property::new("remark", remark.to_string())));
     properties.extend(header.unconfirmed().into_iter().map(|id| Property::new("unconfirmed promise", id)));
-    properties
-        .extend(header.stand_ins.iter().map(|(image, runs)| Property::new(format!("stand-in.{image}"), runs.as_str())));
+    properties.extend(header.stubs.iter().map(|(image, runs)| Property::new(format!("stub.{image}"), runs.as_str())));
     let supplies = run.supplies.iter();
     properties.extend(supplies.map(|(image, it)| Property::new(format!("image.{image}"), text::supply::supply(it))));
     if let Some((digest, differs)) = &run.deployed {

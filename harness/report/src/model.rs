@@ -23,7 +23,7 @@ pub struct RunModel {
     /// The deployment's digest, and its differences from the expected digest.
     pub deployed: Option<(Digest, Vec<String>)>,
     pub contents: Option<Contents>,
-    /// What was supplied for the images without a stand-in.
+    /// What was supplied for the images without a stub.
     pub supplies: Supplies,
     pub kubernetes: Option<String>,
     pub nodes: Vec<String>,
@@ -243,7 +243,7 @@ impl RunModel {
         caveats
     }
 
-    /// Each image without a stand-in, with its digest and source or what became of it.
+    /// Each image without a stub, with its digest and source or what became of it.
     pub fn images(&self) -> impl Iterator<Item = (&str, String)> {
         // Packaged programs that a contract has asked for need no explanation.
         let listed =
@@ -251,7 +251,7 @@ impl RunModel {
         listed.map(|(name, supply)| (name.as_str(), text::supply::supply(supply)))
     }
 
-    /// Whether a cluster was started. Otherwise nothing ran, and no stand-in either.
+    /// Whether a cluster was started. Otherwise nothing ran, and no stub either.
     pub fn has_cluster(&self) -> bool {
         self.kubernetes.is_some()
     }
@@ -260,10 +260,10 @@ impl RunModel {
     fn substitutes(&self, header: &RunHeader) -> Vec<String> {
         let mut caveats = Vec::new();
         if header.is_of_manifests_only() {
-            let images: Vec<String> = header.stand_ins.keys().cloned().collect();
-            caveats.push(format!("stand-ins ran for these images: {}", images.join(", ")));
-        } else if !header.stand_ins.is_empty() {
-            let list: Vec<String> = header.stand_ins.iter().map(|(image, runs)| format!("{image}: {runs}")).collect();
+            let images: Vec<String> = header.stubs.keys().cloned().collect();
+            caveats.push(format!("stubs ran for these images: {}", images.join(", ")));
+        } else if !header.stubs.is_empty() {
+            let list: Vec<String> = header.stubs.iter().map(|(image, runs)| format!("{image}: {runs}")).collect();
             caveats.push(format!("the real programs of these images were not run: {}", list.join("; ")));
         }
         let packaged = self.supplies.iter().filter(|(_, supply)| matches!(supply, Supply::Packaged { .. }));

@@ -143,7 +143,7 @@ pub(crate) fn an_unconfirmed_promise_looks_broken() -> RunModel {
 pub(crate) fn unconfirmed_events() -> Vec<Event> {
     let Event::RunStarted(mut header) = header(&["a"]) else { unreachable!("a header") };
     header.promises[0].unconfirmed = true;
-    header.stand_ins.insert("shop/web".into(), "a stand-in that answers on 80 and does nothing".into());
+    header.stubs.insert("shop/web".into(), "a stub that answers on 80 and does nothing".into());
     // For example, the server of its store.
     header.has_real_programs = true;
     let mut seen = observations(Outcome::Broken);
@@ -162,14 +162,14 @@ fn cluster_ready() -> Event {
 }
 
 #[test]
-fn unconfirmed_promises_and_stand_ins_are_caveats() {
+fn unconfirmed_promises_and_stubs_are_caveats() {
     assert_eq!(every_verdict().caveats(), Vec::<String>::new());
     let run = an_unconfirmed_promise_looks_broken();
     assert_eq!(
         run.caveats(),
         [
             "1 of 1 promises are unconfirmed and affect no verdict: redis.failover",
-            "the real programs of these images were not run: shop/web: a stand-in that answers on 80 and does nothing",
+            "the real programs of these images were not run: shop/web: a stub that answers on 80 and does nothing",
         ]
     );
     let lines = run.outcomes[0].unconfirmed();
@@ -198,12 +198,11 @@ fn a_reason_for_not_judging_is_reported_once() {
 }
 
 #[test]
-fn a_run_of_stand_ins_alone_has_passed_for_its_manifests_only() {
+fn a_run_of_stubs_alone_has_passed_for_its_manifests_only() {
     let Event::RunStarted(header) = header(&["a"]) else { unreachable!("a header") };
-    let stand_ins =
-        ["nginx", "shop/web"].map(|image| (image.to_owned(), "a stand-in that does nothing".to_owned())).into();
+    let stubs = ["nginx", "shop/web"].map(|image| (image.to_owned(), "a stub that does nothing".to_owned())).into();
     let remarks = vec![Finding::quote("custom resources without a definition were left out: 1 Certificate")];
-    let header = RunHeader { stand_ins, remarks, ..header };
+    let header = RunHeader { stubs, remarks, ..header };
     let held = observations(Outcome::Held);
     let events = [Event::RunStarted(header), cluster_ready(), finished("a", held.judge(), held)];
     let run = model(events);
@@ -216,15 +215,14 @@ fn a_run_of_stand_ins_alone_has_passed_for_its_manifests_only() {
 }
 
 #[test]
-fn stand_ins_are_reported_only_if_a_cluster_was_started() {
+fn stubs_are_reported_only_if_a_cluster_was_started() {
     let Event::RunStarted(header) = header(&["a"]) else { unreachable!("a header") };
-    let stand_ins: BTreeMap<String, String> =
-        [("shop/web".to_owned(), "a stand-in that does nothing".to_owned())].into();
+    let stubs: BTreeMap<String, String> = [("shop/web".to_owned(), "a stub that does nothing".to_owned())].into();
     for (promises, expected) in [
-        (vec![], "the real programs of these images were not run: shop/web: a stand-in"),
-        (header.promises.clone(), "the real programs of these images were not run: shop/web: a stand-in"),
+        (vec![], "the real programs of these images were not run: shop/web: a stub"),
+        (header.promises.clone(), "the real programs of these images were not run: shop/web: a stub"),
     ] {
-        let header = RunHeader { stand_ins: stand_ins.clone(), has_real_programs: true, promises, ..header.clone() };
+        let header = RunHeader { stubs: stubs.clone(), has_real_programs: true, promises, ..header.clone() };
         let mut run = RunModel::from_records(&[Record::new(0, Event::RunStarted(header))]);
         assert_eq!(run.caveats(), [""; 0], "nothing has run without a cluster");
         run.add(&Record::new(0, cluster_ready()));

@@ -13,8 +13,8 @@ fn run(scenarios: &[&str], change: impl Fn(&mut Promised), events: Vec<Event>) -
     let Event::RunStarted(mut header) = header(scenarios) else { unreachable!("a header") };
     header.promises[0].judged_by = BTreeSet::from(["a".to_owned()]);
     change(&mut header.promises[0]);
-    let stand_in = header.promises[0].absent_program.clone().map(|program| (program, "a stand-in".to_owned()));
-    header.stand_ins.extend(stand_in);
+    let stub = header.promises[0].absent_program.clone().map(|program| (program, "a stub".to_owned()));
+    header.stubs.extend(stub);
     model(std::iter::once(Event::RunStarted(header)).chain(events))
 }
 
@@ -87,10 +87,10 @@ fn a_promise_does_not_hold_after_an_unproven_fault() {
 #[test]
 fn a_promise_of_which_something_was_not_judged_has_held_in_part() {
     let mut seen = observations(Outcome::Held);
-    let open = seen.checks[0].check.named("other").not_judged(Finding::quote("a stand-in answers"));
+    let open = seen.checks[0].check.named("other").not_judged(Finding::quote("a stub answers"));
     seen.checks.push(open);
     let run = run(&["a"], |_| {}, vec![finished("a", seen.judge(), seen)]);
-    assert_eq!(word_and_reason(&run), ("partly judged", "what was judged held; open: a stand-in answers".to_owned()));
+    assert_eq!(word_and_reason(&run), ("partly judged", "what was judged held; open: a stub answers".to_owned()));
 }
 
 #[test]

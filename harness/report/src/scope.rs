@@ -79,12 +79,10 @@ fn substituted(run: &RunModel) -> Option<String> {
     let header = run.header.as_ref()?;
     let contents = run.contents.as_ref()?;
     if header.is_of_manifests_only() {
-        return Some(
-            "only the manifests were tested: stand-ins ran in place of the deployment's own programs".to_owned(),
-        );
+        return Some("only the manifests were tested: stubs ran in place of the deployment's own programs".to_owned());
     }
     let others = contents.containers - contents.real_containers;
-    let what = if header.stand_ins.is_empty() { "packaged programs" } else { "stand-ins or packaged programs" };
+    let what = if header.stubs.is_empty() { "packaged programs" } else { "stubs or packaged programs" };
     (others > 0).then(|| {
         format!("{what} ran in {others} of {}, in place of their images", plural(contents.containers, "container"))
     })

@@ -171,7 +171,7 @@ pub struct RunArgs {
 
     /// Run a listener for each image that cannot be had, which tests only its manifests
     #[arg(long, hide_short_help = true, help_heading = IMAGES)]
-    pub stand_ins: bool,
+    pub stubs: bool,
 
     #[command(flatten)]
     pub images: ImageArgs,
@@ -247,7 +247,7 @@ pub struct RunArgs {
     )]
     pub dns_ttl: Option<u32>,
 
-    /// Image of Gauntlet's agent, which runs clients and stand-ins. Required with --cluster kubeconfig:
+    /// Image of Gauntlet's agent, which runs clients and stubs. Required with --cluster kubeconfig:
     /// `gauntlet agent-image` builds it. With --cluster kind it is built from this program by default
     #[arg(
         long,

@@ -202,7 +202,7 @@ fn print_summary(arguments: &InitArgs, contract: &Contract, files: &[(PathBuf, V
     let state = if contract.promises.is_empty() { "" } else { ", all of it unconfirmed" };
     print_line(format!(
         "read {objects} objects; proposed{state}: workloads {}, promises {}, images replaced by \
-         stand-ins {listeners}",
+         stubs {listeners}",
         contract.workloads.len(),
         contract.promises.len(),
     ));

@@ -85,7 +85,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.options("--registry-ca", images.registry_ca.iter().map(|file| file.display()));
     words.options("--insecure-registry", &images.insecure_registry);
     words.options("--allow-host", &images.allow_host);
-    words.flag("--stand-ins", arguments.stand_ins);
+    words.flag("--stubs", arguments.stubs);
     words.flag("--allow-node-faults", arguments.allow_node_faults);
     words.flag("--allow-run", arguments.allow_run);
     words.flag("--allow-host-access", arguments.allow_host_access);
@@ -223,7 +223,7 @@ mod tests {
             "gauntlet run ./chart --values a.yaml --values 'b c.yaml' --from ./old",
             "gauntlet run ./live --load-restrictor LoadRestrictionsNone",
             "gauntlet run install.yaml -n argocd",
-            "gauntlet run shop --image a=b:1 --pull always --stand-ins --allow-host a.example:1=b:2 \
+            "gauntlet run shop --image a=b:1 --pull always --stubs --allow-host a.example:1=b:2 \
              --registry-ca a.pem",
             "gauntlet run shop --registry-mirror a.example=b:1/c --insecure-registry b:1",
             "gauntlet run --fail-fast --keep --allow-host-access",

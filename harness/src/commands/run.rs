@@ -53,7 +53,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         dns_ttl: arguments.dns_ttl,
         nodes: arguments.nodes,
         images: Some(&arguments.images),
-        stand_ins: arguments.stand_ins,
+        stubs: arguments.stubs,
         reuse: arguments.reuse,
         no_install: arguments.no_install,
     };
@@ -80,8 +80,8 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         versions = prepare => versions?,
         () = interrupted.cancelled() => return Ok(ExitCode::Interrupted),
     };
-    if arguments.stand_ins {
-        system = deployment::images::with_stand_ins(system, &provider.supplies().await).await;
+    if arguments.stubs {
+        system = deployment::images::with_stubs(system, &provider.supplies().await).await;
     }
     let id = super::run_id::unused(&arguments.report);
     let seed = arguments.seed.map_or_else(|| Seed::short(uuid::Uuid::new_v4().as_u64_pair().1), Seed);

@@ -1,4 +1,4 @@
-//! What the command line puts in place of a deployment's images: other images, and stand-ins.
+//! What the command line puts in place of a deployment's images: other images, and stubs.
 
 use gauntlet_cluster::images::names;
 use gauntlet_core::contract::workload::{Image, ImageSource};
@@ -7,7 +7,7 @@ use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::supply::{Supplies, Supply};
 use gauntlet_core::{Error, suggest};
 use gauntlet_engine::system::System;
-use gauntlet_proposal::add_stand_ins;
+use gauntlet_proposal::add_stubs;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -37,7 +37,7 @@ pub async fn replaced(mut system: System, replacements: &[(String, String)]) -> 
 }
 
 /// The system and its previous release with a listener for each image that cannot be had.
-pub async fn with_stand_ins(mut system: System, supplies: &Supplies) -> System {
+pub async fn with_stubs(mut system: System, supplies: &Supplies) -> System {
     let lacking = supplies.iter().filter(|(_, it)| matches!(it, Supply::Unavailable { .. } | Supply::Missing { .. }));
     let lacking: BTreeSet<&str> = lacking.map(|(name, _)| name.as_str()).collect();
     if let Some(previous) = &mut system.previous {
@@ -50,6 +50,6 @@ pub async fn with_stand_ins(mut system: System, supplies: &Supplies) -> System {
 async fn add(system: &mut System, names: &BTreeSet<&str>) {
     // The run reports an overlay that does not render.
     let Ok(objects) = system.all_objects().await else { return };
-    let remark = add_stand_ins(Arc::make_mut(&mut system.contract), &objects, names);
+    let remark = add_stubs(Arc::make_mut(&mut system.contract), &objects, names);
     system.remarks.extend(remark);
 }

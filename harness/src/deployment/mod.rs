@@ -1,7 +1,7 @@
 //! Resolves what a run deploys: a bundled system, a directory with a contract, or manifests without one.
 //! They differ only in how they are read. Each then gets its model in the same way.
 //!
-//! - [`images`]: images and stand-ins that the command line chooses
+//! - [`images`]: images and stubs that the command line chooses
 //! - `inputs`: manifests that the command line names; [`overlays`]: those that a contract names
 //! - [`manifests`]: manifests as objects, each with its file
 //! - [`namespace`]: advice on `--namespace` for objects that set none

@@ -1,4 +1,4 @@
-//! The release that `--from` names. It has the stand-ins and prerequisites of the new one's contract, so that the two
+//! The release that `--from` names. It has the stubs and prerequisites of the new one's contract, so that the two
 //! differ only where their manifests do.
 
 use super::revision::Checkout;
@@ -107,7 +107,7 @@ workloads:
 ";
 
     #[test]
-    fn the_previous_release_has_the_stand_ins_of_the_contract_and_no_workload_that_is_new() {
+    fn the_previous_release_has_the_stubs_of_the_contract_and_no_workload_that_is_new() {
         let deployment = |name| json!({"kind": "Deployment", "metadata": {"namespace": "shop", "name": name}});
         let old = [deployment("web"), deployment("legacy")];
         let new = [deployment("web"), deployment("search")];

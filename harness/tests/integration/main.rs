@@ -30,7 +30,7 @@ mod workflows;
 fn main() -> std::process::ExitCode {
     // For the experiments and the faults, this program is the cluster's server, and the agent and the stubs in pods.
     gauntlet_provider_embedded::dispatch();
-    if let Some(exit) = bundled_standins::dispatch() {
+    if let Some(exit) = bundled_stubs::dispatch() {
         return exit;
     }
     let _ = rustls::crypto::ring::default_provider().install_default();

@@ -53,6 +53,6 @@ endpoints:
   - {name: ingress-events, service: web, url: 'sses://shop.example/', promise: outside}
   - {name: ingress-grpc, service: web, url: 'grpcs://shop.example:443', promise: outside}
   - {name: gateway-https, service: web, url: 'https://cart.example/', expect: 200, promise: outside}
-  # Inside the cluster, whose stand-ins speak TLS on the same port.
+  # Inside the cluster, whose stubs speak TLS on the same port.
   - {name: inside-https, service: web, url: 'https://web.outside.svc:80/', expect: 200, promise: outside}
 steadyState: {within: 2m, completedJobs: [controller]}

@@ -282,21 +282,21 @@ prerequisites:
         REDIS_PASSWORD: {random-hex: 32}
       overlays: [production]
 
-# The application images are not public: stand-ins of the agent do the work of the path instead. To test real images,
-# replace `standin: NAME` by `image: REGISTRY/NAME:TAG`.
+# The application images are not public: stubs of the agent do the work of the path instead. To test real images,
+# replace `stub: NAME` by `image: REGISTRY/NAME:TAG`.
 images:
   - name: cordum-api-gateway
-    runs: {standin: gateway}
+    runs: {stub: gateway}
   - name: cordum-scheduler
-    runs: {standin: scheduler}
+    runs: {stub: scheduler}
   - name: cordum-safety-kernel
-    runs: {standin: safety-kernel}
+    runs: {stub: safety-kernel}
   - name: cordum-workflow-engine
-    runs: {standin: workflow-engine}
+    runs: {stub: workflow-engine}
   - name: cordum-context-engine
-    runs: {standin: context-engine}
+    runs: {stub: context-engine}
   - name: cordum-dashboard
-    runs: {standin: dashboard}
+    runs: {stub: dashboard}
 
 security:
   - name: hardened

@@ -207,13 +207,13 @@ prerequisites:
         encryption-key: {random-hex: 16}
       overlays: [production, printed]
 
-# The images are not public, so the programs in standins/ run in their place. The Job runs Gauntlet's own migration steps.
+# The images are not public, so the programs in stubs/ run in their place. The Job runs Gauntlet's own migration steps.
 images:
   - name: gorax/api
-    runs: {standin: gorax-api}
+    runs: {stub: gorax-api}
     jobs: {migrate: DATABASE_URL}
   - name: gorax/worker
-    runs: {standin: gorax-worker}
+    runs: {stub: gorax-worker}
 
 security:
   - name: restricted
@@ -404,7 +404,7 @@ stores:
     password: {secret: postgres, key: POSTGRES_PASSWORD, inManifests: true}
     overlays: [production, printed]
 
-# The guide has no paths of the API: these are the stand-in's. In staging, workflows are started by webhooks.
+# The guide has no paths of the API: these are the stub's. In staging, workflows are started by webhooks.
 pipelines:
   - name: workflows
     workload: dev-gorax-api

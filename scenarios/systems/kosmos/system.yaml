@@ -86,7 +86,7 @@ promises:
   - id: edge
     says: The API is reached over HTTPS by its host name, at 100 requests a second, from one origin
     reference: kosmos.md, Ingress Configuration, Traefik IngressRoute
-    # The route is tested with a Traefik that Gauntlet starts. The deployment's own is a stand-in.
+    # The route is tested with a Traefik that Gauntlet starts. The deployment's own is a stub.
     enforcedBy: Traefik
     overlays: [production, printed, canary]
   - id: rolling.update
@@ -152,18 +152,18 @@ prerequisites:
       # In canary only the Rollout uses it, which is not seen as something that runs pods: that overlay brings its own.
       overlays: [production, printed, staging]
 
-# Images of the system are not public: the programs in standins/ run in their place. None of the others is pulled either, so
-# stand-ins answer on their ports where it has neither the program itself, as those of PostgreSQL, NATS and Prometheus, nor one
+# Images of the system are not public: the programs in stubs/ run in their place. None of the others is pulled either, so
+# stubs answer on their ports where it has neither the program itself, as those of PostgreSQL, NATS and Prometheus, nor one
 # that speaks the same protocol.
 images:
   - name: nuvanta/kosmos-zeus
-    runs: {standin: kosmos-zeus}
+    runs: {stub: kosmos-zeus}
   - name: nuvanta/kosmos-athena
-    runs: {standin: kosmos-agent}
+    runs: {stub: kosmos-agent}
   - name: nuvanta/kosmos-hermes
-    runs: {standin: kosmos-agent}
+    runs: {stub: kosmos-agent}
   - name: nuvanta/kosmos-chronos
-    runs: {standin: kosmos-agent}
+    runs: {stub: kosmos-agent}
   - name: dragonflydb/dragonfly
     runs: {listener: [6379]}
     nearest: redis-for-dragonfly

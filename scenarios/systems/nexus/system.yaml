@@ -80,10 +80,10 @@ prerequisites:
       values:
         JWT_SECRET: {random-hex: 32}
 
-# The image is not public. A stand-in serves /health, /metrics, WebSockets and the protected path /execute/report.
+# The image is not public. A stub serves /health, /metrics, WebSockets and the protected path /execute/report.
 images:
   - name: nexus-runtime
-    runs: {standin: nexus-runtime}
+    runs: {stub: nexus-runtime}
 
 security:
   - name: hardened

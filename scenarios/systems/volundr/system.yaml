@@ -193,15 +193,15 @@ prerequisites:
         github-token: {random-hex: 20}
       overlays: [production, alternatives]
 
-# The system's own images are not public: the programs in standins/ run in their place. Of the others only Envoy has to do its work.
+# The system's own images are not public: the programs in stubs/ run in their place. Of the others only Envoy has to do its work.
 images:
   - name: volundr-api
-    runs: {standin: volundr-api}
+    runs: {stub: volundr-api}
   - name: volundr-migrations
     runs: {listener: []}
     jobs: {migrate: DATABASE_URL}
   - name: volundr-skuld
-    runs: {standin: volundr-skuld}
+    runs: {stub: volundr-skuld}
   - name: envoyproxy/envoy
     program: envoy
     runs: {listener: [8000]}

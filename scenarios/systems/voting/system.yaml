@@ -115,7 +115,7 @@ stores:
     password: {secret: db, key: password, inManifests: true}
     promise: database
 
-# The paths and states are those of the stand-ins. The README gives no time limits.
+# The paths and states are those of the stubs. The README gives no time limits.
 pipelines:
   - name: votes
     workload: vote

@@ -2,7 +2,7 @@
 //!
 //! - `settings`: what the job is told; `endpoint`: the endpoints in that
 //! - `keys`: the values with which it may sign its requests
-//! - `stand_in`: the server that answers for outside endpoints; `deployed`: a server of the deployment
+//! - `stub`: the server that answers for outside endpoints; `deployed`: a server of the deployment
 //! - `reach`: whether the job may run; `excuses`: failures that are not the deployment's
 
 mod deployed;
@@ -11,7 +11,7 @@ mod excuses;
 mod keys;
 mod reach;
 mod settings;
-mod stand_in;
+mod stub;
 
 use endpoint::{Endpoint, Place};
 use gauntlet_cluster::exec::{self, ContainerRef};
@@ -25,9 +25,9 @@ use k8s_openapi::api::batch::v1::CronJob;
 use kube::ResourceExt;
 use serde_json::{Value, json};
 use settings::Settings;
-use stand_in::StandIn;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
+use stub::Stub;
 
 findings! {
     MayWriteOutside { cron_job: String, why: String } = "may-write-outside"
@@ -77,10 +77,10 @@ pub struct Bucket<'a> {
     settings: Settings,
     refusal: Option<Finding>,
     deployed: Vec<Server>,
-    stand_in: Option<StandIn>,
+    stub: Option<Stub>,
     /// Why one of the places that the job may upload to cannot be read.
     unread: Option<String>,
-    is_stand_in_used: AtomicBool,
+    is_stub_used: AtomicBool,
 }
 
 impl<'a> Bucket<'a> {
@@ -95,9 +95,9 @@ impl<'a> Bucket<'a> {
             settings: Settings::read(ctx, namespace, &pod["spec"]).await?,
             refusal: None,
             deployed: Vec::new(),
-            stand_in: None,
+            stub: None,
             unread: None,
-            is_stand_in_used: AtomicBool::new(false),
+            is_stub_used: AtomicBool::new(false),
         };
         bucket.refusal = bucket.set_up(&pod).await.err();
         Ok(bucket)
@@ -132,13 +132,13 @@ impl<'a> Bucket<'a> {
         }
         match (outside.is_empty(), can_divert) {
             (true, _) => {}
-            (false, true) => self.stand_in = Some(self.answer_for(pod, &outside).await?),
+            (false, true) => self.stub = Some(self.answer_for(pod, &outside).await?),
             (false, false) => self.unread = Some("Gauntlet never reads a real bucket".to_owned()),
         }
         Ok(())
     }
 
-    async fn answer_for(&self, pod: &Value, endpoints: &[Endpoint]) -> Result<StandIn, Finding> {
+    async fn answer_for(&self, pod: &Value, endpoints: &[Endpoint]) -> Result<Stub, Finding> {
         let job = End { pod: Some(Subject::from_pod(pod)), address: None };
         for endpoint in endpoints {
             if let Some(rules) = reach::undecided_rules(self.ctx.deployed_objects(), &job, endpoint) {
@@ -146,7 +146,7 @@ impl<'a> Bucket<'a> {
             }
         }
         let keys = keys::of_job(self.ctx, &self.namespace, &self.settings).await?;
-        StandIn::start(self.ctx, endpoints, keys).await.map_err(|error| NoBucketServer { why: error.message }.into())
+        Stub::start(self.ctx, endpoints, keys).await.map_err(|error| NoBucketServer { why: error.message }.into())
     }
 
     /// Why no job of the CronJob may be started.
@@ -155,14 +155,14 @@ impl<'a> Bucket<'a> {
     }
 
     fn servers(&self) -> Vec<&Server> {
-        self.deployed.iter().chain(self.stand_in.as_ref().map(|it| &it.server)).collect()
+        self.deployed.iter().chain(self.stub.as_ref().map(|it| &it.server)).collect()
     }
 
     /// Adapts a Job that is about to be created, and returns the objects that exist.
     pub async fn prepare(&self, job: &mut Value) -> Result<Objects, Error> {
-        if let Some(stand_in) = &self.stand_in {
-            stand_in.answer(self.ctx).await?;
-            stand_in.admit(&mut job["spec"]["template"], &self.settings);
+        if let Some(stub) = &self.stub {
+            stub.answer(self.ctx).await?;
+            stub.admit(&mut job["spec"]["template"], &self.settings);
         }
         let mut before = Vec::new();
         for server in self.servers() {
@@ -182,9 +182,9 @@ impl<'a> Bucket<'a> {
 
     async fn download(&self, before: &Objects) -> Result<BTreeMap<String, Vec<u8>>, Error> {
         let access = self.ctx.access();
-        if let Some(stand_in) = &self.stand_in
-            && !stand_in.server.buckets(access).await?.is_empty()
-            && !self.is_stand_in_used.swap(true, Ordering::Relaxed)
+        if let Some(stub) = &self.stub
+            && !stub.server.buckets(access).await?.is_empty()
+            && !self.is_stub_used.swap(true, Ordering::Relaxed)
         {
             self.ctx.remark(BucketReplaced { cron_job: self.cron_job.clone() });
         }
@@ -212,13 +212,13 @@ impl<'a> Bucket<'a> {
 
     /// Whether [`Self::written`] has read the server that the job uses.
     pub fn is_watched(&self) -> bool {
-        self.unread.is_none() && (!self.deployed.is_empty() || self.is_stand_in_used.load(Ordering::Relaxed))
+        self.unread.is_none() && (!self.deployed.is_empty() || self.is_stub_used.load(Ordering::Relaxed))
     }
 
     /// Why Gauntlet's server has refused a request since this was last asked.
     pub async fn last_refusal(&self) -> Result<Option<Refusal>, Error> {
-        let Some(stand_in) = &self.stand_in else { return Ok(None) };
-        Ok(match stand_in.last_refusal(self.ctx).await?.as_str() {
+        let Some(stub) = &self.stub else { return Ok(None) };
+        Ok(match stub.last_refusal(self.ctx).await?.as_str() {
             "" => None,
             "AccessDenied" => Some(Refusal::Unsigned),
             code => Some(Refusal::WrongKey(SignatureRefused { code: code.to_owned() }.into())),
@@ -228,7 +228,7 @@ impl<'a> Bucket<'a> {
     /// Why the failure of a Job, which still exists, says nothing about the deployment.
     pub async fn excuse(&self, job: &str, refusal: Option<&Refusal>) -> Option<Finding> {
         let unsigned = matches!(refusal, Some(Refusal::Unsigned)).then(|| excuses::UnsignedRequest.into());
-        excuses::in_log(&self.log(job).await, self.stand_in.is_some()).or(unsigned)
+        excuses::in_log(&self.log(job).await, self.stub.is_some()).or(unsigned)
     }
 
     async fn log(&self, job: &str) -> String {
@@ -252,8 +252,8 @@ impl<'a> Bucket<'a> {
 
     /// Removes the server that was started, with its objects.
     pub async fn close(&self) -> Result<(), Error> {
-        match &self.stand_in {
-            Some(stand_in) => stand_in.stop(self.ctx).await,
+        match &self.stub {
+            Some(stub) => stub.stop(self.ctx).await,
             None => Ok(()),
         }
     }

@@ -234,7 +234,7 @@ fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> O
 }
 
 /// Checks that a planned replacement always leaves a ready pod, however short the gap: real programs start more slowly
-/// than their stand-ins.
+/// than their stubs.
 #[derive(Serialize, Deserialize)]
 pub struct AlwaysAPod {
     check: Check,

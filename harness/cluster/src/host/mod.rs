@@ -29,7 +29,7 @@ pub async fn ensure(
         ensure_busybox(no_install).await;
     }
     for release in programs::own(contract) {
-        try_to_fetch(&release, "a stand-in takes its place", no_install).await?;
+        try_to_fetch(&release, "a stub takes its place", no_install).await?;
     }
     let has_route = objects.iter().any(|object| object["kind"] == "IngressRoute");
     if has_route && Tool::IngressProxy.is_used(tools, objects) {

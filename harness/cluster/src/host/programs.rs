@@ -179,7 +179,7 @@ pub async fn packaged_version(image: &str) -> Option<String> {
     gauntlet_programs::version::first(&version(program).await?).map(|version| format!("{name} {version}"))
 }
 
-/// Optional programs that replace stand-ins if installed: the images' own programs.
+/// Optional programs that replace stubs if installed: the images' own programs.
 pub fn own(contract: &Contract) -> Vec<Release> {
     let mut releases: Vec<Release> = contract.images.iter().filter_map(own_release).collect();
     releases.dedup_by_key(|release| release.name);
@@ -193,7 +193,7 @@ fn own_release(image: &Image) -> Option<Release> {
     })
 }
 
-/// Adapts the contract to an embedded cluster on this machine: installed programs replace their stand-ins.
+/// Adapts the contract to an embedded cluster on this machine: installed programs replace their stubs.
 #[must_use]
 pub fn with_own(mut contract: Contract) -> Contract {
     for image in &mut contract.images {
@@ -208,7 +208,7 @@ pub fn with_own(mut contract: Contract) -> Contract {
 }
 
 /// Adapts the contract to a cluster that pulls images: an image with its own or a nearest program runs as itself, since
-/// its stand-in is only a fallback. MinIO's image keeps the stand-in: its makers have deleted it.
+/// its stub is only a fallback. MinIO's image keeps the stub: its makers have deleted it.
 #[must_use]
 pub fn with_pulled(mut contract: Contract) -> Contract {
     let published = contract.images.iter_mut().filter(|image| image.name.as_str() != "minio/minio");
@@ -280,13 +280,13 @@ mod tests {
     }
 
     #[test]
-    fn a_program_that_has_a_stand_in_is_wanted_and_not_needed() {
+    fn a_program_that_has_a_stub_is_wanted_and_not_needed() {
         let text = include_str!("../../../../scenarios/systems/volundr/system.yaml");
         let contract = Contract::parse("c", text).unwrap();
         assert_eq!(own(&contract)[0].programs, ["envoy"]);
         assert!(needed(&contract, &[], &Tool::ALL, &[]).iter().all(|program| program.name != "envoy"));
         let pulled = with_pulled(contract);
-        let real = pulled.images.iter().filter(|image| image.stand_in().is_none());
+        let real = pulled.images.iter().filter(|image| image.stub().is_none());
         assert_eq!(real.map(|image| image.name.as_str()).collect::<Vec<_>>(), ["envoyproxy/envoy"]);
     }
 
@@ -294,7 +294,7 @@ mod tests {
     fn the_deleted_image_of_minio_is_not_pulled() {
         let text = include_str!("../../../../scenarios/systems/kosmos/system.yaml");
         let pulled = with_pulled(Contract::parse("k", text).unwrap());
-        assert!(crate::images::has_stand_in("minio/minio:1", &pulled.images));
+        assert!(crate::images::has_stub("minio/minio:1", &pulled.images));
     }
 
     #[test]
@@ -303,11 +303,11 @@ mod tests {
         let mut contract = Contract::parse("c", text).unwrap();
         contract.images[0].nearest = Some(NearestProgram::RedisForDragonfly);
         let pulled = with_pulled(contract);
-        assert_eq!((&pulled.images[0].runs, pulled.images[0].stand_in()), (&ImageSource::Program, None));
+        assert_eq!((&pulled.images[0].runs, pulled.images[0].stub()), (&ImageSource::Program, None));
         assert_ne!(pulled.images[1].runs, ImageSource::Program);
         let nearest =
             Image { runs: ImageSource::Nearest(NearestProgram::RedisForDragonfly), ..pulled.images[0].clone() };
-        assert!(nearest.stand_in().unwrap().contains("Redis"), "reports name it");
+        assert!(nearest.stub().unwrap().contains("Redis"), "reports name it");
     }
 
     #[test]

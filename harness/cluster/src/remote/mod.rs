@@ -117,7 +117,7 @@ impl Cluster for RemoteCluster {
             Capability::StressContainer => Some("node agents cannot join the cgroups of containers".to_owned()),
             Capability::FillVolumes => Some("its volumes may share a disk with their node".to_owned()),
             Capability::DivertHosts => Some("its pods reach real hosts".to_owned()),
-            Capability::MapImages => Some("its stand-ins have images of their own".to_owned()),
+            Capability::MapImages => Some("its stubs have images of their own".to_owned()),
             Capability::StopApi => Some("this provider cannot stop and restart the API server".to_owned()),
             Capability::LoadPods => Some("this provider cannot simulate CPU load on pods".to_owned()),
             Capability::MeasureProcessors => Some("its nodes may run on other machines".to_owned()),

@@ -1,4 +1,4 @@
-//! Whether to wait for a job to complete: with a stand-in its completion proves nothing, and some commands never exit.
+//! Whether to wait for a job to complete: with a stub its completion proves nothing, and some commands never exit.
 
 use super::endless::endless;
 use super::problems::{WorkloadRef, has_succeeded};
@@ -82,9 +82,9 @@ impl WorkloadRef {
         !self.is_serving() && has_failed
     }
 
-    /// Whether this is a running job with a stand-in: only the real programs can show whether it completes.
+    /// Whether this is a running job with a stub: only the real programs can show whether it completes.
     pub fn is_undecided(&self, snapshot: &Snapshot) -> bool {
-        !self.is_serving() && self.pods(snapshot).any(|pod| runs_with_stand_in(pod))
+        !self.is_serving() && self.pods(snapshot).any(|pod| runs_with_stub(pod))
     }
 
     /// A command of this job that never exits by itself.
@@ -117,14 +117,14 @@ fn running(pod: &Pod) -> impl Iterator<Item = &Container> {
     pod.spec.iter().flat_map(|spec| &spec.containers).filter(runs)
 }
 
-fn runs_with_stand_in(pod: &Pod) -> bool {
+fn runs_with_stub(pod: &Pod) -> bool {
     let mut all = pod.spec.iter().flat_map(|spec| spec.init_containers.iter().flatten().chain(&spec.containers));
-    // A stand-in for finite work exits at once.
-    let is_about_to_end = |it: &Container| is_stand_in(it) && it.command.iter().flatten().any(|word| word == ENDS);
-    pod.metadata.deletion_timestamp.is_none() && all.any(is_stand_in) && running(pod).any(|it| !is_about_to_end(it))
+    // A stub for finite work exits at once.
+    let is_about_to_end = |it: &Container| is_stub(it) && it.command.iter().flatten().any(|word| word == ENDS);
+    pod.metadata.deletion_timestamp.is_none() && all.any(is_stub) && running(pod).any(|it| !is_about_to_end(it))
 }
 
-fn is_stand_in(container: &Container) -> bool {
+fn is_stub(container: &Container) -> bool {
     container.command.iter().flatten().next().is_some_and(|program| program == PROGRAM)
 }
 
@@ -165,10 +165,10 @@ mod tests {
     }
 
     #[test]
-    fn a_running_job_with_a_stand_in_is_not_awaited() {
+    fn a_running_job_with_a_stub_is_not_awaited() {
         let real = json!(["sh", "-c", "until nc -z db 5432; do sleep 1; done"]);
         let ends = json!([PROGRAM, "agent", "listener", ENDS]);
-        let stays = json!([PROGRAM, "standin", "worker"]);
+        let stays = json!([PROGRAM, "stub", "worker"]);
         for (containers, is_awaited) in [
             (vec![("main", real.clone(), true)], true),
             (vec![("main", ends.clone(), true)], true),

@@ -71,7 +71,7 @@ const NO_ROOM_FOR: Duration = Duration::from_secs(10);
 /// How long a ready pod may hold another pod's volume: an update may be about to terminate it.
 const IN_USE_FOR: Duration = Duration::from_secs(5);
 
-/// How long unready pods may stay unchanged on a simulated cluster, beyond their probes' initial delay. Stand-ins and
+/// How long unready pods may stay unchanged on a simulated cluster, beyond their probes' initial delay. Stubs and
 /// the packaged programs that a contract asks for start at once.
 const STILL_FOR: Duration = Duration::from_secs(60);
 

@@ -54,12 +54,12 @@ impl Contract {
         self.promises.iter().find(says_so).map_or(id, |promise| &promise.id.value)
     }
 
-    /// The program that enforces the promise, if it does not run: a stand-in replaces it, or only its CRDs are
+    /// The program that enforces the promise, if it does not run: a stub replaces it, or only its CRDs are
     /// installed. Such a promise can only be shown to be configured.
     pub fn absent_program<'a>(&self, promise: &'a Promise) -> Option<&'a str> {
         let program = promise.enforced_by.as_ref()?;
         let mut images = self.images.iter().filter(|image| image.name.value == program.value);
-        let runs = images.any(|image| image.stand_in().is_none());
+        let runs = images.any(|image| image.stub().is_none());
         (!runs).then_some(program.value.as_str())
     }
 
@@ -239,7 +239,7 @@ images:
 ";
 
     #[test]
-    fn a_program_is_absent_where_a_stand_in_runs_or_nothing() {
+    fn a_program_is_absent_where_a_stub_runs_or_nothing() {
         let contract = Contract::parse("system.yaml", SHOP).unwrap();
         let absent = |id: &str| contract.absent_program(contract.promise(id).unwrap());
         let expected = [("runs", None), ("rights", Some("shop/web")), ("policies", Some("Kyverno")), ("fast", None)];

@@ -226,7 +226,7 @@ pub struct Promise {
     #[serde(default)]
     pub expectations: Vec<Located<String>>,
     /// The program that enforces the promise: the name of an image under `images`, or a `from` under `crds`. If a
-    /// stand-in or nothing runs in its place, a promise that holds is reported as *configured, not proven*.
+    /// stub or nothing runs in its place, a promise that holds is reported as *configured, not proven*.
     #[serde(default)]
     pub enforced_by: Option<Ref>,
     /// The bundled system whose contract judges it, since it is not about what is deployed here.

@@ -155,16 +155,16 @@ pub struct Security {
 pub struct Image {
     /// The image's name as in the manifests, with its registry and without its tag; `*` stands for anything.
     pub name: Located<String>,
-    /// The stand-in or the other image that runs in its place.
+    /// The stub or the other image that runs in its place.
     pub runs: ImageSource,
-    /// The image's own program, which runs in place of a stand-in on an embedded cluster whose machine has it.
+    /// The image's own program, which runs in place of a stub on an embedded cluster whose machine has it.
     #[serde(default)]
     pub program: Option<OwnProgram>,
     /// The nearest program that speaks the same protocol. It runs on an embedded cluster whose machine has it,
     /// and `runs` on others. Clusters that pull images have the image itself.
     #[serde(default)]
     pub nearest: Option<NearestProgram>,
-    /// The roles of a listener in processing jobs. Another stand-in may only have `migrate`: a listener then runs in
+    /// The roles of a listener in processing jobs. Another stub may only have `migrate`: a listener then runs in
     /// its place in Jobs and init containers.
     #[serde(default, deserialize_with = "parts")]
     #[schemars(with = "Parts")]
@@ -249,9 +249,9 @@ fn parts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<JobPart>, D::
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ImageSource {
-    /// The name of a stand-in that is built into Gauntlet for a bundled system.
-    Standin(String),
-    /// A stand-in that only answers on these ports.
+    /// The name of a stub that is built into Gauntlet for a bundled system.
+    Stub(String),
+    /// A stub that only answers on these ports.
     Listener(Vec<u16>),
     /// Another image, which runs in its place.
     Image(String),
@@ -270,9 +270,9 @@ impl Image {
     }
 
     /// Describes what runs in place of the image; `None` if the real program runs.
-    pub fn stand_in(&self) -> Option<String> {
+    pub fn stub(&self) -> Option<String> {
         match &self.runs {
-            ImageSource::Standin(service) => Some(format!("a stand-in for {service}")),
+            ImageSource::Stub(service) => Some(format!("a stub for {service}")),
             ImageSource::Listener(ports) => {
                 let ports: Vec<String> = ports.iter().map(u16::to_string).collect();
                 let answers = (!ports.is_empty()).then(|| format!("answers on {}", ports.join(", ")));
@@ -281,7 +281,7 @@ impl Image {
                     parts => parts.iter().map(JobPart::does).collect(),
                 };
                 let all: Vec<String> = answers.into_iter().chain(does.into_iter().map(str::to_owned)).collect();
-                Some(format!("a stand-in that {}", all.join(" and ")))
+                Some(format!("a stub that {}", all.join(" and ")))
             }
             ImageSource::Nearest(program) => Some(program.as_str().to_owned()),
             ImageSource::Image(_) | ImageSource::Program => None,

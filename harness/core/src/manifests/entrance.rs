@@ -8,7 +8,7 @@ use crate::expectation::INGRESS_ROUTES;
 use serde_json::Value;
 
 /// An endpoint for each route that a controller of these objects serves and that leads to one of the `direct` ones.
-/// `is_real` says whether a container runs its own program: a stand-in routes nothing.
+/// `is_real` says whether a container runs its own program: a stub routes nothing.
 pub fn endpoints(objects: &[Value], direct: &[Endpoint], is_real: impl Fn(&Value) -> bool) -> Vec<Endpoint> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
@@ -131,11 +131,10 @@ mod tests {
             ("path: /api,", "path: /ap,", Some(("http://shop.example:8000/ap", false))),
             ("ingressClassName: edge", "ingressClassName: other", None),
             ("[ingresses]", "[pods]", None),
-            ("image: edge", "image: stand-in", None),
+            ("image: edge", "image: stub", None),
         ] {
             let objects = crate::yaml::parse_all("shop", &SHOP.replace(from, to)).unwrap();
-            let found =
-                endpoints(&objects, &endpoint::endpoints(&objects), |container| container["image"] != "stand-in");
+            let found = endpoints(&objects, &endpoint::endpoints(&objects), |container| container["image"] != "stub");
             assert_eq!(found.first().map(|it| (it.url.as_str(), it.is_from_contract)), expected, "{to}");
             assert!(found.iter().all(|it| it.replicas == 1), "no more than the controller has");
         }

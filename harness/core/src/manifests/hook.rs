@@ -1,4 +1,4 @@
-//! How long hook commands sleep: pods are killed during a sleep that is too long, and stand-ins sleep as long as the
+//! How long hook commands sleep: pods are killed during a sleep that is too long, and stubs sleep as long as the
 //! real program would.
 
 use super::list;

@@ -39,17 +39,17 @@ pub enum NamedBy {
     Probe,
 }
 
-/// Undeclared ports on which a stand-in responds instead of the program, as `is_stand_in_on` reports for a container
+/// Undeclared ports on which a stub responds instead of the program, as `is_stub_on` reports for a container
 /// and port.
-pub fn undeclared_ports(objects: &[Value], is_stand_in_on: impl Fn(&Value, u16) -> bool) -> Vec<UndeclaredPort> {
+pub fn undeclared_ports(objects: &[Value], is_stub_on: impl Fn(&Value, u16) -> bool) -> Vec<UndeclaredPort> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
     let mut found: Vec<UndeclaredPort> = Vec::new();
     for workload in manifests.workloads.iter().filter(|it| it.is_serving() && it.initial_replicas() > 0) {
         let declared: Vec<u16> = workload.all_containers().flat_map(container_ports).map(|(_, port)| port).collect();
         for (port, named_by) in named_ports(&manifests, workload) {
-            let is_stand_in = || workload.all_containers().any(|container| is_stand_in_on(container, port));
-            if declared.is_empty() || declared.contains(&port) || !is_stand_in() {
+            let is_stub = || workload.all_containers().any(|container| is_stub_on(container, port));
+            if declared.is_empty() || declared.contains(&port) || !is_stub() {
                 continue;
             }
             let namespace = workload.namespace.to_owned();
@@ -114,7 +114,7 @@ fn sentence_for(ports: &[UndeclaredPort]) -> String {
             NamedBy::Probe => format!("a probe of {workload} uses port {port}"),
         };
         return format!(
-            "{leads}, which no container of {workload} declares: a stand-in answers there, and the program may not"
+            "{leads}, which no container of {workload} declares: a stub answers there, and the program may not"
         );
     }
     let workloads: BTreeSet<(&str, &str)> =
@@ -125,7 +125,7 @@ fn sentence_for(ports: &[UndeclaredPort]) -> String {
         names.truncate(2);
         names.push(format!("{others} others"));
     }
-    format!("probes of {} use ports that no container declares; stand-ins answer there", crate::words::list(&names))
+    format!("probes of {} use ports that no container declares; stubs answer there", crate::words::list(&names))
 }
 
 #[cfg(test)]
@@ -134,7 +134,7 @@ mod tests {
     use serde_json::json;
 
     /// Undeclared ports of a Deployment with these declared ports, Service port and readiness probe.
-    fn found(declared: &Value, service_port: &Value, probe: &Value, is_stand_in: bool) -> Vec<UndeclaredPort> {
+    fn found(declared: &Value, service_port: &Value, probe: &Value, is_stub: bool) -> Vec<UndeclaredPort> {
         let container = json!({"name": "web", "ports": declared, "readinessProbe": probe});
         let pod = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [container]}});
         let objects = [
@@ -142,17 +142,17 @@ mod tests {
             json!({"kind": "Service", "metadata": {"name": "front", "namespace": "shop"},
                 "spec": {"selector": {"app": "web"}, "ports": [service_port]}}),
         ];
-        undeclared_ports(&objects, |_, _| is_stand_in)
+        undeclared_ports(&objects, |_, _| is_stub)
     }
 
     #[test]
-    fn undeclared_ports_of_stand_ins_are_found() {
+    fn undeclared_ports_of_stubs_are_found() {
         let http = json!([{"name": "http", "containerPort": 8080}]);
         let none = json!(null);
         let right = json!({"port": 80, "targetPort": 8080});
         let wrong = json!({"port": 80, "targetPort": 8081});
         let probe = |port: u16| json!({"httpGet": {"port": port}});
-        for (declared, service_port, probe, is_stand_in, ports) in [
+        for (declared, service_port, probe, is_stub, ports) in [
             (&http, &right, &none, true, vec![]),
             (&http, &wrong, &none, true, vec![8081]),
             (&http, &json!({"port": 80, "targetPort": "http"}), &none, true, vec![]),
@@ -165,9 +165,9 @@ mod tests {
             (&http, &right, &probe(8082), true, vec![8082]),
             (&http, &right, &json!({"tcpSocket": {"port": 8082, "host": "db"}}), true, vec![]),
         ] {
-            let found = found(declared, service_port, probe, is_stand_in);
+            let found = found(declared, service_port, probe, is_stub);
             let found: Vec<u16> = found.iter().map(|undeclared| undeclared.port).collect();
-            assert_eq!(found, ports, "{declared} {service_port} {probe} {is_stand_in}");
+            assert_eq!(found, ports, "{declared} {service_port} {probe} {is_stub}");
         }
     }
 

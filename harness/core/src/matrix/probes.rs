@@ -49,7 +49,7 @@ pub struct ProbedCell {
     /// Why the cell was not probed, if it was not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub not_probed: Option<NotProbed>,
-    /// The contract documents the port, and the program or its stand-in listens on it if the real program would.
+    /// The contract documents the port, and the program or its stub listens on it if the real program would.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub must_listen: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

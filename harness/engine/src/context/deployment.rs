@@ -139,7 +139,7 @@ impl DeploymentContext {
         !self.deployed_release().objects.contains(&workload.manifest.object)
     }
 
-    /// The deployed objects as rendered from the manifests, before stand-ins replace images and arguments.
+    /// The deployed objects as rendered from the manifests, before stubs replace images and arguments.
     ///
     /// # Errors
     /// The manifests do not render.
@@ -174,7 +174,7 @@ impl DeploymentContext {
         system.mutant.clone().unwrap_or_else(|| system.directory.join(&self.deployment().overlay.path.value))
     }
 
-    /// Ports of the deployment on which stand-ins answer and the real programs may not: nothing is judged of them.
+    /// Ports of the deployment on which stubs answer and the real programs may not: nothing is judged of them.
     pub fn undeclared_ports(&self) -> &[UndeclaredPort] {
         &self.release.undeclared_ports
     }

@@ -58,7 +58,7 @@ pub fn has_real_requests(ctx: &ScenarioContext) -> bool {
 }
 
 /// The dependencies that settings declare or that pods have used so far.
-/// A stand-in makes only the calls that were seen.
+/// A stub makes only the calls that were seen.
 ///
 /// # Errors
 /// The cluster does not answer.
@@ -67,7 +67,7 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     graph.add(ctx.recent_calls().await?.edges().to_vec());
     let all = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&all);
-    // How a stand-in takes a fault says nothing about its program, so its calls count only on request.
+    // How a stub takes a fault says nothing about its program, so its calls count only on request.
     let is_promised = |expectation: Expectation| is_promised(ctx.deployment(), expectation.id);
     let is_requested =
         ctx.is_selected || [OUTLASTS_DEPENDENCIES, BOUNDS_REQUESTS, HAS_ONE_PRIMARY].into_iter().any(is_promised);

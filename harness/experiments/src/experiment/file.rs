@@ -179,7 +179,7 @@ fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
         ctx.inapplicable(ProgramMissing { program: program.clone() });
         return false;
     }
-    let mut stubs = ctx.deployment().contract.images.iter().filter(|image| image.stand_in().is_some());
+    let mut stubs = ctx.deployment().contract.images.iter().filter(|image| image.stub().is_some());
     if let Some(image) = stubs.find(|image| entry.needs.images.contains(&image.name.value)) {
         ctx.inapplicable(ImageReplaced { image: image.name.value.clone() });
         return false;

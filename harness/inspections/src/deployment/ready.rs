@@ -55,8 +55,8 @@ findings! {
     };
     pub JobRuns { job: String, us: u64 } = "job-runs"
         => format!("job {job} had not ended after {}", human_duration(*us));
-    pub JobWithStandIn { job: String } = "job-with-stand-in" => format!(
-            "the job {job} is still running and involves a stand-in: it may finish with the real program"
+    pub JobWithStub { job: String } = "job-with-stub" => format!(
+            "the job {job} is still running and involves a stub: it may finish with the real program"
         );
     NothingCreated { resource: String, has_status: bool } = "nothing-created" => {
         let why =
@@ -261,7 +261,7 @@ fn record_dependents(ctx: &InspectionContext) {
     }
 }
 
-/// A stand-in may answer probes on a port that no container declares. Whether the real program does, so that its pods
+/// A stub may answer probes on a port that no container declares. Whether the real program does, so that its pods
 /// become ready, is recorded as not judged.
 fn record_undeclared_probes(ctx: &InspectionContext) {
     let ports = ctx.undeclared_ports().iter().filter(|port| port.named_by == NamedBy::Probe);
@@ -321,7 +321,7 @@ async fn check_running_jobs(ctx: &InspectionContext) {
     let (undecided, others): (Vec<&WorkloadRef>, Vec<&WorkloadRef>) =
         jobs.iter().partition(|job| job.is_undecided(&snapshot));
     for job in undecided {
-        let why = Finding::from(JobWithStandIn { job: job.name.clone() });
+        let why = Finding::from(JobWithStub { job: job.name.clone() });
         ctx.record(check.clone().about(Subject::workload(&job.name)).not_judged(why));
     }
     let within = ctx.deployment().contract.steady_state.within.0;

@@ -40,7 +40,7 @@ pub async fn silent(ctx: &DeploymentContext, proxy: &Proxy<'_>, routes: &[&Route
     silent
 }
 
-/// Why an answer proves nothing about the real program: a route leads to a port on which only its stand-in is known to
+/// Why an answer proves nothing about the real program: a route leads to a port on which only its stub is known to
 /// listen.
 pub fn undeclared(ctx: &DeploymentContext, routes: &[&Route]) -> Option<Finding> {
     let mut addresses = routes.iter().filter_map(|route| route.backend.as_ref().ok());

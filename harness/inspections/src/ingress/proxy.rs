@@ -18,7 +18,7 @@ const LABELS: [(&str, &str); 2] =
 /// An image with nginx. Embedded clusters run the host's nginx for it.
 const IMAGE: &str = "registry.k8s.io/ingress-nginx/controller:v1.13.2";
 
-/// An image with Traefik. Its name differs from those that deployments use, which may have stand-ins.
+/// An image with Traefik. Its name differs from those that deployments use, which may have stubs.
 const TRAEFIK: &str = "ghcr.io/traefik/traefik:v3.6.7";
 
 const STARTS_WITHIN: Duration = Duration::from_secs(90);
@@ -127,7 +127,7 @@ impl<'a> Proxy<'a> {
         Ok(Response { upstream: answer.upstream.filter(|_| !is_error), ..answer })
     }
 
-    /// Requests a URL, and asks a stand-in to delay its response by so many seconds.
+    /// Requests a URL, and asks a stub to delay its response by so many seconds.
     ///
     /// # Errors
     /// Why there was no answer.

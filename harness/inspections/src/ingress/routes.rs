@@ -25,7 +25,7 @@ use std::time::{Duration, Instant};
 
 findings! {
     ResponseNotDelayed { url: String } = "response-not-delayed"
-        => format!("{url} did not delay its response: only a stand-in does so on request");
+        => format!("{url} did not delay its response: only a stub does so on request");
     RoutesLeadOutside { urls: Vec<String> } = "routes-lead-outside"
         => format!("routes not tested, since no pods of the deployment are behind their Services: {}", urls.join(", "));
     pub NoIngress = "no-ingress" => "it has no Ingress";

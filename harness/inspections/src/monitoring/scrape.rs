@@ -40,8 +40,8 @@ check_kinds! {
 }
 
 findings! {
-    MetricOfStandIn { metric: String } = "metric-of-stand-in"
-        => format!("a stand-in without metrics runs in place of the program that exports {metric}");
+    MetricOfStub { metric: String } = "metric-of-stub"
+        => format!("a stub without metrics runs in place of the program that exports {metric}");
     NoMonitoringPromised = "no-monitoring-promised" => "the contract promises no monitoring";
 }
 
@@ -209,7 +209,7 @@ impl Judge<'_> {
                     if !images.is_empty()
                         && images.iter().all(|image| matches!(image.runs, ImageSource::Listener(_))) =>
                 {
-                    self.ctx.record(check.not_judged(MetricOfStandIn { metric: metric.name.clone() }));
+                    self.ctx.record(check.not_judged(MetricOfStub { metric: metric.name.clone() }));
                 }
                 Err(late) => self.ctx.record(self.excuses.judge(&check, Failure::MissingMetric, late.finding(None))),
             }

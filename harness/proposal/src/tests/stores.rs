@@ -102,13 +102,13 @@ fn an_applications_own_cache_is_no_store_unless_a_service_reaches_it() {
 fn plain_stores_are_probed_with_their_own_protocol() {
     let asked = |image: &str, args: &str, port: u16| {
         let text = store("db", image, 1, args, "").replace("port: 6379", &format!("port: {port}"));
-        let contract = super::with_stand_ins(&text).0;
+        let contract = super::with_stubs(&text).0;
         contract.endpoints.first().map(|endpoint| endpoint.url.as_ref().unwrap().value.clone())
     };
     assert_eq!(asked("redis:7", "[]", 6379).as_deref(), Some("redis://db.db.svc:6379"));
     assert_eq!(asked("redis:7", "[redis-sentinel, /etc/s.conf]", 26379), None);
     assert_eq!(asked("nats:2.10", "[]", 4222).as_deref(), Some("nats://db.db.svc:4222"));
-    // Another port, a stand-in, and TLS without the certificates for it.
+    // Another port, a stub, and TLS without the certificates for it.
     assert_eq!(asked("nats:2.10", "[]", 8222), None);
     assert_eq!(asked("bitnami/redis:7", "[]", 6379), None);
     assert_eq!(asked("redis:7", "[--tls-port, '6379']", 6379), None);

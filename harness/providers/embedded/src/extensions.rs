@@ -1,7 +1,7 @@
 //! Webhooks and aggregated APIs that nothing on an embedded cluster can serve. They would make the API server refuse
 //! objects for a reason that the deployment does not have elsewhere, so they are left out.
 
-use gauntlet_cluster::images::has_stand_in;
+use gauntlet_cluster::images::has_stub;
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use serde_json::{Value, json};
@@ -32,7 +32,7 @@ pub fn served(objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
     objects.into_iter().filter_map(keep).collect()
 }
 
-/// A URL leads out of the cluster, a stand-in speaks no such protocol, and an absent cert-manager injects no authority.
+/// A URL leads out of the cluster, a stub speaks no such protocol, and an absent cert-manager injects no authority.
 /// A Service that the manifests lack stays: that may be their mistake, or an operator creates it.
 fn can_serve(manifests: &Manifests<'_>, images: &[Image], object: &Value, client: &Value) -> bool {
     let mut annotations = object["metadata"]["annotations"].as_object().into_iter().flatten();
@@ -43,7 +43,7 @@ fn can_serve(manifests: &Manifests<'_>, images: &[Image], object: &Value, client
     let behind = manifests.workloads.iter().filter(|workload| manifests.services(workload).any(is_it));
     let mut names =
         behind.flat_map(|workload| workload.containers()).filter_map(|container| container["image"].as_str());
-    client["url"].is_null() && !lacks_authority && !names.any(|name| has_stand_in(name, images))
+    client["url"].is_null() && !lacks_authority && !names.any(|name| has_stub(name, images))
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Recipes for the stand-ins of a system, and for Gauntlet's own pods.
+//! Recipes for the stubs of a system, and for Gauntlet's own pods.
 
 use super::nearest;
 use gauntlet_cluster::images::{AGENT_IMAGE, PROGRAM, listener};
@@ -46,8 +46,8 @@ pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
     let mut recipes = Vec::new();
     for image in images {
         match &image.runs {
-            ImageSource::Standin(service) => {
-                recipes.push(runs(&image.name.value, vec!["standin".to_owned(), service.clone()]));
+            ImageSource::Stub(service) => {
+                recipes.push(runs(&image.name.value, vec!["stub".to_owned(), service.clone()]));
             }
             ImageSource::Listener(ports) => recipes.push(runs(&image.name.value, listener(ports))),
             // The cluster has a recipe of its own.
@@ -67,7 +67,7 @@ mod tests {
 
     fn images(runs: &str) -> Vec<Image> {
         let text = include_str!("../../../../scenarios/systems/cordum/system.yaml").replacen(
-            "runs: {standin: gateway}",
+            "runs: {stub: gateway}",
             &format!("runs: {runs}"),
             1,
         );
@@ -75,15 +75,15 @@ mod tests {
     }
 
     #[test]
-    fn a_stand_in_runs_this_program() {
-        let recipes = recipes(&images("{standin: gateway}"), Path::new("/p"));
+    fn a_stub_runs_this_program() {
+        let recipes = recipes(&images("{stub: gateway}"), Path::new("/p"));
         let gateway = recipes.iter().find(|r| r.images == ["cordum-api-gateway:*"]).unwrap();
-        assert_eq!(gateway.entrypoint, ["/gauntlet", "standin", "gateway"]);
+        assert_eq!(gateway.entrypoint, ["/gauntlet", "stub", "gateway"]);
         assert_eq!(gateway.files, [RecipeFile { host: "/p".into(), container: "/gauntlet".into() }]);
     }
 
     #[test]
-    fn a_stand_in_comes_before_the_recipe_of_a_tool() {
+    fn a_stub_comes_before_the_recipe_of_a_tool() {
         let listener = Image::new("natsio/nats-box".to_owned(), ImageSource::Listener(vec![]));
         let recipes = recipes(&[listener], Path::new("/p"));
         let first = recipes.iter().find(|recipe| recipe.images == ["natsio/nats-box:*"]).unwrap();

@@ -3,7 +3,7 @@
 //! - [`cluster`]: a running cluster and its node-level operations
 //! - [`control_plane`]: the programs of Kubernetes; [`extensions`]: webhooks that cannot be served here
 //! - [`ids`]: user and group ids that pods need
-//! - [`pulls`]: the real images of a deployment; [`images`]: recipes for its stand-ins
+//! - [`pulls`]: the real images of a deployment; [`images`]: recipes for its stubs
 //! - [`nearest`]: programs in place of others that speak the same protocol
 //! - [`silence`]: detects a hung cluster server; [`shortcomings`]: failures that come from what its nodes lack
 //! - [`room`]: the capacity that nodes advertise; [`ignored`]: settings that they do not carry out
@@ -112,7 +112,7 @@ pub struct Embedded {
     pub dns_ttl: Option<u32>,
     /// Hosts outside of the cluster that pods may reach.
     pub allowed_hosts: Vec<AllowedHost>,
-    /// Until [`Embedded::pull`] has set it, clusters run only stand-ins and packaged programs.
+    /// Until [`Embedded::pull`] has set it, clusters run only stubs and packaged programs.
     pub pulled: Pulls,
 }
 
@@ -210,7 +210,7 @@ impl Provider for Embedded {
             ("the version of Kubernetes", json!(config.kubernetes)),
             ("the number or size of nodes", json!(config.nodes)),
             ("an option of the cluster", options),
-            ("a stand-in or a tool", json!([config.images, config.programs])),
+            ("a stub or a tool", json!([config.images, config.programs])),
             ("a user id above 65535", json!(config.wanted_ids().split_off(&(ids::USUAL + 1)))),
         ])
     }
@@ -264,7 +264,7 @@ fn provision_here(class: &mut Value) {
     }
 }
 
-/// Moves pods that consist only of stand-ins from `hostNetwork` to the pod network. Embedded nodes share one network,
+/// Moves pods that consist only of stubs from `hostNetwork` to the pod network. Embedded nodes share one network,
 /// on which a DaemonSet's host ports would conflict.
 fn on_pod_network(mut object: Value) -> Value {
     if !containers(&object).all(is_listener) {
@@ -477,7 +477,7 @@ mod tests {
     }
 
     #[test]
-    fn only_stand_ins_are_moved_off_the_host_network() {
+    fn only_stubs_are_moved_off_the_host_network() {
         let set = |command: Value| {
             let container = json!({"command": command, "ports": [{"containerPort": 9100, "hostPort": 9100}]});
             json!({
@@ -485,8 +485,8 @@ mod tests {
                 "spec": {"template": {"spec": {"hostNetwork": true, "containers": [container]}}},
             })
         };
-        let stand_in = on_pod_network(set(json!([PROGRAM, "agent", "listener", "9100"])));
-        let spec = &stand_in["spec"]["template"]["spec"];
+        let stub = on_pod_network(set(json!([PROGRAM, "agent", "listener", "9100"])));
+        let spec = &stub["spec"]["template"]["spec"];
         assert_eq!(spec["hostNetwork"], false);
         assert_eq!(spec["containers"][0]["ports"], json!([{"containerPort": 9100}]));
         let real = set(json!(["redis-server"]));

@@ -39,10 +39,9 @@ impl RequiredImages {
 
     /// Adds the images of objects that are adapted to embedded clusters, apart from those that `entries` replace.
     pub fn add(&mut self, objects: &[Value], entries: &[Entry]) {
-        // Whether such a stand-in runs depends on what is installed later.
-        let is_replaced = |name: &&str| {
-            images::entry(name, entries).is_some_and(|it| it.stand_in().is_some() && it.program.is_none())
-        };
+        // Whether such a stub runs depends on what is installed later.
+        let is_replaced =
+            |name: &&str| images::entry(name, entries).is_some_and(|it| it.stub().is_some() && it.program.is_none());
         for object in objects {
             for name in images::names(object).filter(|name| !is_replaced(name)) {
                 self.wanted.entry(name.to_owned()).or_default().extend(pull_secrets(object, objects));
@@ -131,14 +130,14 @@ impl Pulled {
         self.images.iter().filter(|(_, pulled)| pulled.is_ok()).map(|(name, _)| name.clone()).collect()
     }
 
-    /// What a cluster runs for the images that `entries` give no stand-in: the image,
+    /// What a cluster runs for the images that `entries` give no stub: the image,
     /// or with `None` its packaged program.
     pub fn for_cluster(&self, entries: &[Entry]) -> BTreeMap<String, Option<Image>> {
         let runs = |(name, pulled): (&String, &Result<Image, Failure>)| match pulled {
             Ok(image) => Some((name.clone(), Some(image.clone()))),
             Err(failure) => self.is_packaged(name, failure).then(|| (name.clone(), None)),
         };
-        self.images.iter().filter(|(name, _)| !images::has_stand_in(name, entries)).filter_map(runs).collect()
+        self.images.iter().filter(|(name, _)| !images::has_stub(name, entries)).filter_map(runs).collect()
     }
 
     /// Unless a contract asks for packaged programs, only those count that are the whole program of their image.

@@ -71,7 +71,7 @@ fn the_headline_says_that_promises_held_unless_all_are_only_configured() {
     ] {
         let Event::RunStarted(mut header) = header(&["a"]) else { panic!("no header") };
         header.promises[0].absent_program = Some("shop/web".into());
-        header.stand_ins.insert("shop/web".into(), "a stand-in".into());
+        header.stubs.insert("shop/web".into(), "a stub".into());
         header.has_real_programs = true;
         let mut seen = observations(Outcome::Held);
         let mut other = seen.checks[0].clone();

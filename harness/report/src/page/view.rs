@@ -39,7 +39,7 @@ pub struct Page {
     limit: Option<String>,
     /// How many entries the filter has for each verdict.
     filters: Vec<(&'static str, usize)>,
-    /// Caveats for all verdicts: unconfirmed promises, stand-ins.
+    /// Caveats for all verdicts: unconfirmed promises, stubs.
     caveats: Vec<String>,
     failures: Vec<Failure>,
     /// What was tested of each workload.
@@ -286,7 +286,7 @@ fn facts(run: &RunModel) -> Vec<(String, String)> {
         fact("started", at.map_or(String::new(), |at| at.format("%Y-%m-%d %H:%M:%S UTC").to_string()));
         fact("took", run.finished.map_or("never finished".to_owned(), |f| duration(f.took_ms)));
         fact("seed", header.seed.to_string());
-        for (image, runs) in header.stand_ins.iter().filter(|_| run.has_cluster()) {
+        for (image, runs) in header.stubs.iter().filter(|_| run.has_cluster()) {
             fact(&format!("in place of {image}"), format!("{runs}; the real program was not run"));
         }
         for (image, supply) in &run.supplies {

@@ -1,7 +1,7 @@
-//! Adds an ephemeral probe container to every real pod. For pods that reject it, a stand-in pod probes instead, and
+//! Adds an ephemeral probe container to every real pod. For pods that reject it, a stub pod probes instead, and
 //! they serve only as destinations.
 
-use super::parties::{LIVES_FOR, Names, PREFIX, StandInPod};
+use super::parties::{LIVES_FOR, Names, PREFIX, StubPod};
 use super::plan::ProbeIdentity;
 use super::prober::{Member, ProbeSource, Role, is_opaque};
 use futures::future::join_all;
@@ -59,18 +59,18 @@ pub async fn enter_pods(ctx: &ScenarioContext) -> (Vec<ProbeSource>, Vec<Refused
     (places, refused)
 }
 
-/// The first such pod of each workload: one stand-in pod represents all of a workload's pods.
+/// The first such pod of each workload: one stub pod represents all of a workload's pods.
 pub fn one_of_each(refused: &[Refused]) -> impl Iterator<Item = &Refused> {
     let is_first = |place: usize, of: &Refused| !refused[..place].iter().any(|other| other.workload == of.workload);
     refused.iter().enumerate().filter(move |(place, of)| is_first(*place, of)).map(|(_, of)| of)
 }
 
 impl Refused {
-    /// The stand-in pod that probes in place of the workload's pods.
-    pub fn stand_in(&self, names: &Names) -> StandInPod {
+    /// The stub pod that probes in place of the workload's pods.
+    pub fn stub(&self, names: &Names) -> StubPod {
         let who = ProbeIdentity::Pods(self.workload.clone());
         let pod = serde_json::to_value(&*self.pod).unwrap_or_default();
-        StandInPod::new(who, &self.workload, &self.pod.namespace().unwrap_or_default(), &pod, names)
+        StubPod::new(who, &self.workload, &self.pod.namespace().unwrap_or_default(), &pod, names)
     }
 
     /// The pod as a destination-only member, if it has an address.
@@ -90,7 +90,7 @@ impl Refused {
     }
 }
 
-/// The workload's own ready pods, without stand-in pods, which have the same labels.
+/// The workload's own ready pods, without stub pods, which have the same labels.
 fn real_pods(workload: &WorkloadEntry, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     let pods = ready::pods_of(workload, snapshot).into_iter();
     pods.filter(|pod| !pod.name_any().starts_with(PREFIX) && ready::is_ready(pod)).collect()
@@ -113,16 +113,16 @@ mod tests {
     }
 
     #[test]
-    fn stand_in_probes_for_each_workload_whose_pods_reject_the_container() {
+    fn stub_probes_for_each_workload_whose_pods_reject_the_container() {
         let all =
             [refused("web", "web-1", Some("10.0.0.1")), refused("web", "web-2", None), refused("db", "db-0", None)];
         let names = Names::for_run("20260101-000000-4f78");
-        let stand_ins: Vec<StandInPod> = one_of_each(&all).map(|refused| refused.stand_in(&names)).collect();
-        let called: Vec<&str> = stand_ins.iter().map(|stand_in| stand_in.name.as_str()).collect();
-        assert_eq!(called, ["gauntlet-matrix-4f78-stand-in-web", "gauntlet-matrix-4f78-stand-in-db"]);
-        assert_eq!(stand_ins[0].who, ProbeIdentity::Pods("web".to_owned()));
-        assert_eq!(stand_ins[0].account.as_deref(), Some("clerk"));
-        assert_eq!(stand_ins[0].labels, [("app".to_owned(), "web".to_owned())].into());
+        let stubs: Vec<StubPod> = one_of_each(&all).map(|refused| refused.stub(&names)).collect();
+        let called: Vec<&str> = stubs.iter().map(|stub| stub.name.as_str()).collect();
+        assert_eq!(called, ["gauntlet-matrix-4f78-stub-web", "gauntlet-matrix-4f78-stub-db"]);
+        assert_eq!(stubs[0].who, ProbeIdentity::Pods("web".to_owned()));
+        assert_eq!(stubs[0].account.as_deref(), Some("clerk"));
+        assert_eq!(stubs[0].labels, [("app".to_owned(), "web".to_owned())].into());
         let members: Vec<Member> = all.iter().filter_map(Refused::member).collect();
         let members = Members { all: members, ..Members::none(names) };
         let web = ProbeIdentity::Pods("web".to_owned());

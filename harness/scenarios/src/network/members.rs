@@ -1,8 +1,8 @@
 //! Deploys and removes probers: an ephemeral container in every real pod, and harness pods for all other sources. If a
-//! pod rejects the container, a stand-in pod probes instead, and the pod serves only as a destination.
+//! pod rejects the container, a stub pod probes instead, and the pod serves only as a destination.
 
 use super::enter::{Refused, enter_pods, one_of_each};
-use super::parties::{self, Names, StandInPod};
+use super::parties::{self, Names, StubPod};
 use super::plan::{Plan, ProbeIdentity};
 use super::prober::{Member, ProbeSource, Role, is_opaque};
 use gauntlet_cluster::access::{error_message, unless_missing};
@@ -59,16 +59,15 @@ impl Members {
         let mut members = Self::none(names.clone());
         members.make_namespaces(ctx, &parties::namespaces(&parties, &peers, &names)).await?;
         let (mut places, refused) = enter_pods(ctx).await;
-        let stand_ins = members.stand_ins(ctx, &refused, peers).await?;
+        let stubs = members.stubs(ctx, &refused, peers).await?;
         let image = ctx.cluster().agent_image();
         let own = parties.iter().map(|party| party.pod(image)).chain(parties::canaries(image, &names)).collect();
-        let beside = stand_ins.iter().map(|(stand_in, uid)| stand_in.pod(image, (&names.owner(), uid))).collect();
+        let beside = stubs.iter().map(|(stub, uid)| stub.pod(image, (&names.owner(), uid))).collect();
         let placed = members.apply(ctx, own, beside).await;
         placed.map_err(|error| error.doing("cannot create the probe pods"))?;
         let own = parties.into_iter().map(|party| (party.who, party.namespace, party.name, Role::Both));
-        let stand_ins =
-            stand_ins.into_iter().map(|(stand_in, _)| (stand_in.who, stand_in.namespace, stand_in.name, Role::Source));
-        for (who, namespace, pod, role) in own.chain(stand_ins) {
+        let stubs = stubs.into_iter().map(|(stub, _)| (stub.who, stub.namespace, stub.name, Role::Source));
+        for (who, namespace, pod, role) in own.chain(stubs) {
             places.push(ProbeSource::own(who, &namespace, &pod, role));
             members.harness_pods.push((namespace, pod));
         }
@@ -80,7 +79,7 @@ impl Members {
         Ok(members)
     }
 
-    /// Creates pods in harness namespaces, and stand-in pods in the namespaces of the pods that they replace.
+    /// Creates pods in harness namespaces, and stub pods in the namespaces of the pods that they replace.
     async fn apply(&self, ctx: &ScenarioContext, own: Vec<Value>, beside: Vec<Value>) -> Result<(), Error> {
         let access = ctx.access();
         let run = &ctx.run;
@@ -97,42 +96,41 @@ impl Members {
         Ok(())
     }
 
-    /// Stand-in pods for peers, Jobs, CronJobs and pods that rejected the container, each with the uid of its owner.
-    async fn stand_ins(
+    /// Stub pods for peers, Jobs, CronJobs and pods that rejected the container, each with the uid of its owner.
+    async fn stubs(
         &mut self,
         ctx: &ScenarioContext,
         refused: &[Refused],
-        peers: Vec<StandInPod>,
-    ) -> Result<Vec<(StandInPod, String)>, Error> {
+        peers: Vec<StubPod>,
+    ) -> Result<Vec<(StubPod, String)>, Error> {
         let mut wanted = peers;
         for workload in ctx.deployment().workloads().filter(|workload| !workload.kind.is_serving()) {
             let name = &workload.name.value;
             let namespace = &workload.namespace.value;
             let who = ProbeIdentity::Jobs(name.clone());
             match template(ctx, workload).await {
-                Ok(template) => wanted.push(StandInPod::new(who, name, namespace, &template, &self.names)),
+                Ok(template) => wanted.push(StubPod::new(who, name, namespace, &template, &self.names)),
                 Err(why) => self.missing.push((who, why)),
             }
         }
         for refused in one_of_each(refused) {
-            ctx.note(format!("a stand-in pod probes for {}: {}", refused.workload, refused.why));
-            wanted.push(refused.stand_in(&self.names));
+            ctx.note(format!("a stub pod probes for {}: {}", refused.workload, refused.why));
+            wanted.push(refused.stub(&self.names));
         }
-        let mut stand_ins = Vec::new();
-        for stand_in in wanted {
-            let api: Api<Service> = Api::namespaced(ctx.access().client.clone(), &stand_in.namespace);
+        let mut stubs = Vec::new();
+        for stub in wanted {
+            let api: Api<Service> = Api::namespaced(ctx.access().client.clone(), &stub.namespace);
             let services = api.list(&ListParams::default()).await.with_context(|| "cannot list Services")?;
             let values = services.items.iter().filter_map(|service| serde_json::to_value(service).ok());
-            if values.into_iter().any(|service| parties::would_receive(&service, &stand_in.labels)) {
-                let why =
-                    "a stand-in pod would receive traffic: a Service publishes pods that are not ready".to_owned();
-                self.missing.push((stand_in.who, why));
+            if values.into_iter().any(|service| parties::would_receive(&service, &stub.labels)) {
+                let why = "a stub pod would receive traffic: a Service publishes pods that are not ready".to_owned();
+                self.missing.push((stub.who, why));
                 continue;
             }
-            let uid = self.owner(ctx, &stand_in.namespace).await?;
-            stand_ins.push((stand_in, uid));
+            let uid = self.owner(ctx, &stub.namespace).await?;
+            stubs.push((stub, uid));
         }
-        Ok(stand_ins)
+        Ok(stubs)
     }
 
     async fn owner(&mut self, ctx: &ScenarioContext, namespace: &str) -> Result<String, Error> {
@@ -142,8 +140,8 @@ impl Members {
             self.owners.push(namespace.to_owned());
         }
         let api: Api<ConfigMap> = Api::namespaced(ctx.access().client.clone(), namespace);
-        let owner = api.get(&self.names.owner()).await.with_context(|| "cannot read the owner of the stand-in pods")?;
-        owner.uid().ok_or_else(|| Error::harness("the owner of the stand-in pods has no uid"))
+        let owner = api.get(&self.names.owner()).await.with_context(|| "cannot read the owner of the stub pods")?;
+        owner.uid().ok_or_else(|| Error::harness("the owner of the stub pods has no uid"))
     }
 
     async fn running(&mut self, ctx: &ScenarioContext, places: &[ProbeSource]) -> Result<(), Error> {

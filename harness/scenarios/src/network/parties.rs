@@ -1,8 +1,8 @@
-//! Harness pods for the matrix: unlabelled pods, foreign pods, look-alikes, peers, and stand-in pods for Jobs.
+//! Harness pods for the matrix: unlabelled pods, foreign pods, look-alikes, peers, and stub pods for Jobs.
 //!
-//! Peer pods also represent pods that Gauntlet does not own, so they are stand-in pods too.
+//! Peer pods also represent pods that Gauntlet does not own, so they are stub pods too.
 //!
-//! A stand-in pod has the labels, namespace and service account of the pods that it replaces, so it must neither
+//! A stub pod has the labels, namespace and service account of the pods that it replaces, so it must neither
 //! receive their traffic nor be adopted. It is never ready (its readiness gate is never set), so no Service routes to
 //! it; it is not created if a Service publishes not-ready addresses. Its controller is a harness ConfigMap, and
 //! controllers adopt only pods that have none.
@@ -40,9 +40,9 @@ impl Names {
         format!("{}{what}", self.prefix)
     }
 
-    /// The name of the ConfigMap that controls stand-in pods.
+    /// The name of the ConfigMap that controls stub pods.
     pub fn owner(&self) -> String {
-        self.beside("stand-ins")
+        self.beside("stubs")
     }
 }
 
@@ -70,7 +70,7 @@ pub struct Party {
     pub listen: Vec<u16>,
 }
 
-/// Every harness pod that a plan needs, except stand-in pods, which need a lookup first.
+/// Every harness pod that a plan needs, except stub pods, which need a lookup first.
 pub fn for_plan(deployment: Deployment<'_>, plan: &Plan, names: &Names) -> Vec<Party> {
     let harness_pod = |who: ProbeIdentity, name: String, labels: Labels, listen: Vec<u16>| Party {
         who,
@@ -107,15 +107,15 @@ pub fn for_plan(deployment: Deployment<'_>, plan: &Plan, names: &Names) -> Vec<P
     parties
 }
 
-/// Stand-in pods for peers, whose namespaces may already exist and contain other pods.
-pub fn peers(network: &Network, plan: &Plan, names: &Names) -> Vec<StandInPod> {
+/// Stub pods for peers, whose namespaces may already exist and contain other pods.
+pub fn peers(network: &Network, plan: &Plan, names: &Names) -> Vec<StubPod> {
     let called = plan.sources.iter().filter_map(|source| match &source.who {
         ProbeIdentity::Peer(name) => Some(name),
         _ => None,
     });
     let peers = called.filter_map(|name| plan::peer(network, name));
     peers
-        .map(|peer| StandInPod {
+        .map(|peer| StubPod {
             who: ProbeIdentity::Peer(peer.name.value.clone()),
             namespace: peer.namespace.clone(),
             name: names.beside(&peer.name.value),
@@ -133,7 +133,7 @@ pub fn canaries(image: &str, names: &Names) -> Vec<Value> {
 }
 
 /// Namespaces that the harness pods need.
-pub fn namespaces<'a>(parties: &'a [Party], peers: &'a [StandInPod], names: &'a Names) -> BTreeSet<&'a str> {
+pub fn namespaces<'a>(parties: &'a [Party], peers: &'a [StubPod], names: &'a Names) -> BTreeSet<&'a str> {
     let own = parties.iter().map(|party| party.namespace.as_str());
     own.chain(peers.iter().map(|peer| peer.namespace.as_str())).chain([names.namespace.as_str()]).collect()
 }
@@ -144,9 +144,9 @@ impl Party {
     }
 }
 
-/// The identity of a stand-in pod.
+/// The identity of a stub pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StandInPod {
+pub struct StubPod {
     pub who: ProbeIdentity,
     pub namespace: String,
     pub name: String,
@@ -155,20 +155,20 @@ pub struct StandInPod {
     pub account: Option<String>,
 }
 
-impl StandInPod {
+impl StubPod {
     /// `template` is the pod template of the replaced pods, or one of those pods.
     pub fn new(who: ProbeIdentity, workload: &str, namespace: &str, template: &Value, names: &Names) -> Self {
         let labels = labels_of(&template["metadata"]["labels"]);
         Self {
             who,
             namespace: namespace.to_owned(),
-            name: names.beside(&format!("stand-in-{workload}")),
+            name: names.beside(&format!("stub-{workload}")),
             labels: labels.into_iter().filter(|(key, _)| !is_of_controllers(key)).collect(),
             account: Some(service_account(&template["spec"])).filter(|name| *name != "default").map(str::to_owned),
         }
     }
 
-    /// The stand-in pod, controlled by the harness ConfigMap with that name and uid.
+    /// The stub pod, controlled by the harness ConfigMap with that name and uid.
     pub fn pod(&self, image: &str, (owner, uid): (&str, &str)) -> Value {
         let mut pod = pod(image, &self.namespace, &self.name, &self.labels, &[]);
         if let Some(account) = &self.account {
@@ -195,7 +195,7 @@ fn is_of_controllers(key: &str) -> bool {
     THEIRS.contains(&key) || key.starts_with("batch.kubernetes.io/")
 }
 
-/// The ConfigMap that controls stand-in pods.
+/// The ConfigMap that controls stub pods.
 pub fn owner(name: &str, namespace: &str) -> Value {
     json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": namespace}})
 }
@@ -206,7 +206,7 @@ fn labels_of(map: &Value) -> Labels {
     entries.map(|(key, value)| (key.clone(), value.as_str().unwrap_or_default().to_owned())).collect()
 }
 
-/// Whether a Service would send traffic to a stand-in pod with these labels:
+/// Whether a Service would send traffic to a stub pod with these labels:
 /// only one that publishes pods that are not ready.
 pub fn would_receive(service: &Value, labels: &Labels) -> bool {
     let selector = labels_of(&service["spec"]["selector"]);
@@ -245,10 +245,10 @@ pub fn pod(image: &str, namespace: &str, name: &str, labels: &Labels, listen: &[
 mod tests {
     use super::*;
 
-    fn stand_in() -> StandInPod {
+    fn stub() -> StubPod {
         let labels = json!({"app": "backup", "batch.kubernetes.io/job-name": "b-1", "job-name": "b-1"});
         let template = json!({"metadata": {"labels": labels}, "spec": {"serviceAccountName": "shop"}});
-        StandInPod::new(
+        StubPod::new(
             ProbeIdentity::Jobs("backup".to_owned()),
             "backup",
             "shop",
@@ -258,8 +258,8 @@ mod tests {
     }
 
     #[test]
-    fn stand_in_has_the_identity_but_no_traffic_and_is_not_adopted() {
-        let pod = stand_in().pod("agent:1", ("stand-ins", "u-1"));
+    fn stub_has_the_identity_but_no_traffic_and_is_not_adopted() {
+        let pod = stub().pod("agent:1", ("stubs", "u-1"));
         assert_eq!(pod["metadata"]["labels"], json!({"app": "backup"}));
         assert_eq!(pod["spec"]["containers"][0]["image"], "agent:1");
         assert_eq!(pod["spec"]["serviceAccountName"], "shop");
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_service_with_not_ready_addresses_would_reach_a_stand_in() {
+    fn only_a_service_with_not_ready_addresses_would_reach_a_stub() {
         let service = |publishes: bool, app: &str| {
             json!({
                 "spec": {"publishNotReadyAddresses": publishes, "selector": {"app": app}},
@@ -289,7 +289,7 @@ mod tests {
             (service(true, "other"), false),
             (json!({"spec": {"publishNotReadyAddresses": true}}), false),
         ] {
-            assert_eq!(would_receive(&service, &stand_in().labels), receives, "{service}");
+            assert_eq!(would_receive(&service, &stub().labels), receives, "{service}");
         }
     }
 
@@ -319,9 +319,8 @@ mod tests {
         let placed = |run: &str| -> BTreeSet<(String, String)> {
             let names = Names::for_run(run);
             let own = for_plan(deployment, &plan, &names).into_iter().map(|party| (party.namespace, party.name));
-            let stand_ins =
-                peers(network, &plan, &names).into_iter().map(|stand_in| (stand_in.namespace, stand_in.name));
-            own.chain(stand_ins).collect()
+            let stubs = peers(network, &plan, &names).into_iter().map(|stub| (stub.namespace, stub.name));
+            own.chain(stubs).collect()
         };
         assert!(placed("20260101-000000-4f78").is_disjoint(&placed("20260101-000000-a3b1")));
     }

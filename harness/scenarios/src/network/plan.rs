@@ -24,7 +24,7 @@ const NODE_PORT: u16 = 10_250;
 pub enum ProbeIdentity {
     /// The pods of a serving workload.
     Pods(String),
-    /// The short-lived pods of a Job or CronJob, represented by a stand-in pod.
+    /// The short-lived pods of a Job or CronJob, represented by a stub pod.
     Jobs(String),
     /// A pod without labels in a namespace of the system.
     Stranger(String),

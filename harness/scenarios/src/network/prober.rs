@@ -40,7 +40,7 @@ pub fn is_opaque(pod: &Pod) -> bool {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
     Both,
-    /// A stand-in pod: only a source, with the identity of the pods that it replaces.
+    /// A stub pod: only a source, with the identity of the pods that it replaces.
     Source,
     /// A real pod that rejected the ephemeral container: only a destination.
     Destination,

@@ -147,7 +147,7 @@ impl MatrixProbePlan<'_> {
     }
 }
 
-/// Whether a destination must listen on a port because the contract documents it. A stand-in listener answers only on
+/// Whether a destination must listen on a port because the contract documents it. A stub listener answers only on
 /// ports declared in the manifests, so a refusal on other ports proves nothing.
 pub fn must_listen(deployment: Deployment<'_>, objects: &[Value], what: &DestinationKind, port: u16) -> bool {
     let (DestinationKind::Pods(ProbeIdentity::Pods(workload)) | DestinationKind::Service { workload, .. }) = what
@@ -182,18 +182,18 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_program_listens_on_documented_ports_and_a_stand_in_on_those_of_the_manifests() {
+    fn a_program_listens_on_documented_ports_and_a_stub_on_those_of_the_manifests() {
         let contract = crate::systems::load("cordum").unwrap().contract;
         let deployment = contract.deployment(None).unwrap();
         let program = json!(null);
-        let stand_in = json!(["/gauntlet", "agent", "listener", "6379"]);
+        let stub = json!(["/gauntlet", "agent", "listener", "6379"]);
         let redis = DestinationKind::Pods(ProbeIdentity::Pods("cordum-redis".into()));
         let foreign = DestinationKind::Pods(ProbeIdentity::Foreign);
         for (what, command, declared, port, expected) in [
             (&redis, &program, 9121, 9121, true),
             (&redis, &program, 9122, 9121, true),
-            (&redis, &stand_in, 9121, 9121, true),
-            (&redis, &stand_in, 9122, 9121, false),
+            (&redis, &stub, 9121, 9121, true),
+            (&redis, &stub, 9122, 9121, false),
             (&redis, &program, 4444, 4444, false),
             (&foreign, &program, 9121, 9121, false),
         ] {

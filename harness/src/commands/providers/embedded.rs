@@ -38,7 +38,7 @@ impl CommandLineProvider for Embedded {
             wanted.add(&adapted, &system.contract.images);
             objects.extend(adapted);
         }
-        if arguments.stand_ins {
+        if arguments.stubs {
             wanted.allow_own_commands(&objects);
         }
         let lacking = host::unobtainable(contract, &objects, &tools).join(", ");

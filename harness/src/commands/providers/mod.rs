@@ -67,7 +67,7 @@ pub struct Details<'a> {
     pub nodes: Option<u8>,
     pub images: Option<&'a ImageArgs>,
     /// Listeners run for the images that an embedded cluster cannot have.
-    pub stand_ins: bool,
+    pub stubs: bool,
     /// The cluster of an earlier run is used again.
     pub reuse: bool,
     /// Missing programs are not fetched.
@@ -136,7 +136,7 @@ fn check_options(arguments: &ClusterArgs, details: &Details<'_>) -> Result<(), E
         ("--registry-ca", !images.registry_ca.is_empty(), &["embedded"]),
         ("--insecure-registry", !images.insecure_registry.is_empty(), &["embedded"]),
         ("--allow-host", !images.allow_host.is_empty(), &["embedded"]),
-        ("--stand-ins", details.stand_ins, &["embedded"]),
+        ("--stubs", details.stubs, &["embedded"]),
         ("--reuse", details.reuse, &["embedded"]),
         ("--ready-within", kind.ready_within.is_some(), &["kind"]),
     ];

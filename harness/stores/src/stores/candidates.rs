@@ -4,7 +4,7 @@ use super::section::SECTION;
 use crate::clients::inferred;
 use crate::driver;
 use gauntlet_cluster::exec::{self, ContainerRef};
-use gauntlet_cluster::images::has_stand_in;
+use gauntlet_cluster::images::has_stub;
 use gauntlet_core::contract::store::{Inferred, Store};
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, custom, stores};
@@ -19,7 +19,7 @@ use serde_json::json;
 use std::time::Duration;
 
 findings! {
-    StoreReplaced = "store-replaced" => "a stand-in runs in its place";
+    StoreReplaced = "store-replaced" => "a stub runs in its place";
     StoreIsNew = "store-is-new" => "the release that runs does not have it";
     StoreMoved = "store-moved" => "the release that runs does not have it at the same address";
     TransientServers { pods: Vec<String> } = "transient-servers" => format!(
@@ -143,7 +143,7 @@ async fn is_replaced(ctx: &ResultContext, store: &Store) -> Result<bool, Error> 
     let all = Manifest::rendered(ctx.rendered_objects().await?);
     let manifests = Manifests::new(&all);
     let image = inferred::server(&manifests, store).and_then(|server| server.spec["image"].as_str());
-    Ok(image.is_some_and(|image| has_stand_in(image, &ctx.deployment().contract.images)))
+    Ok(image.is_some_and(|image| has_stub(image, &ctx.deployment().contract.images)))
 }
 
 /// The store as it is recognised with the cluster's Secrets, which may hold the names of its user and its database.

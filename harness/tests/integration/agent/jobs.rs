@@ -1,4 +1,4 @@
-//! Tests the job queue stand-ins with workers that are killed.
+//! Tests the job queue stubs with workers that are killed.
 
 use gauntlet_engine::bus::now_us;
 use std::time::Duration;

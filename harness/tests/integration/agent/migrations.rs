@@ -1,4 +1,4 @@
-//! Tests the migration stand-in when a run fails in the middle of a step.
+//! Tests the migration stub when a run fails in the middle of a step.
 
 use std::path::Path;
 

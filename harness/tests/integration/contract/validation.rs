@@ -89,8 +89,8 @@ fn mistakes_are_located_and_explained() {
         ("- id: replicas", "- id: inventory", "a second promise is called `inventory`"),
         ("doneState: succeeded", "doneState: done", "doneState `done` is not among finalStates"),
         (
-            "runs: {standin: gateway}",
-            "runs: {standin: gateway}\n    jobs: {do: DATABASE_URL}",
+            "runs: {stub: gateway}",
+            "runs: {stub: gateway}\n    jobs: {do: DATABASE_URL}",
             "`jobs` is for images that run a listener",
         ),
         ("{of: nats, window: 15s}", "{of: nats, window: 15s, cutAtMost: 0}", "`cutAtMost` is for pipelines"),
@@ -119,11 +119,11 @@ fn mistakes_are_located_and_explained() {
     }
 }
 
-fn stand_ins_and_volumes_that_cannot_be_tested_are_refused() {
+fn stubs_and_volumes_that_cannot_be_tested_are_refused() {
     let volundr = include_str!("../../../../scenarios/systems/volundr/system.yaml");
     let kosmos = include_str!("../../../../scenarios/systems/kosmos/system.yaml");
     for (text, from, to, expected) in [
-        (volundr, "{standin: volundr-skuld}", "{standin: volundr-skuld}\n    jobs: {do: URL}", "may only `migrate`"),
+        (volundr, "{stub: volundr-skuld}", "{stub: volundr-skuld}\n    jobs: {do: URL}", "may only `migrate`"),
         (kosmos, "boundToNode: true", "boundToNode: false", "promises nothing about its volumes"),
     ] {
         let problems =
@@ -174,7 +174,7 @@ pub fn tests() -> Vec<live_test::Test> {
         document_anchor_must_be_a_fragment_of_a_known_url,
         overlays_resolve_what_they_override_and_leave_out,
         mistakes_are_located_and_explained,
-        stand_ins_and_volumes_that_cannot_be_tested_are_refused,
+        stubs_and_volumes_that_cannot_be_tested_are_refused,
         dangling_reference_is_reported_with_its_position,
         every_mistake_is_reported_at_once,
         an_unknown_key_or_value_is_reported_with_all_that_are_allowed_there,

@@ -120,10 +120,10 @@ fn a_port_that_policies_close_is_not_reported_to_answer() {
     assert_has(&found, &expected);
 }
 
-fn no_stand_in_is_reported_to_have_run_without_a_cluster() {
+fn no_stub_is_reported_to_have_run_without_a_cluster() {
     let place = Place::with_files(&[("shop.yaml", SHOP)]);
     let ended = place.gauntlet(&["run", "shop.yaml", "--only", "deployment.manifests"]);
-    assert!(ended.stdout.contains("passed") && !ended.stdout.contains("stand-ins ran"), "{}", ended.stdout);
+    assert!(ended.stdout.contains("passed") && !ended.stdout.contains("stubs ran"), "{}", ended.stdout);
 }
 
 pub fn tests() -> Vec<live_test::Test> {
@@ -133,6 +133,6 @@ pub fn tests() -> Vec<live_test::Test> {
         a_promised_expectation_about_what_is_not_deployed_is_broken,
         #[slow]
         a_port_that_policies_close_is_not_reported_to_answer,
-        no_stand_in_is_reported_to_have_run_without_a_cluster,
+        no_stub_is_reported_to_have_run_without_a_cluster,
     ]
 }

@@ -138,7 +138,7 @@ fn accept_requires_an_existing_proposal() {
 }
 
 fn matrix(place: &Place) -> Ended {
-    place.gauntlet(&["run", "./gauntlet", "--nodes", "2", "--stand-ins", "--only", "network.matrix"])
+    place.gauntlet(&["run", "./gauntlet", "--nodes", "2", "--stubs", "--only", "network.matrix"])
 }
 
 fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
@@ -158,7 +158,7 @@ fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
             "network.matrix  passed",
             "unconfirmed, looks broken: ",
             "1 of 1 promises are unconfirmed and affect no verdict: network",
-            "stand-ins ran in place of the programs of",
+            "stubs ran in place of the programs of",
         ],
     );
     assert!(!unconfirmed.stderr.contains("BROKEN"), "{}", unconfirmed.stderr);

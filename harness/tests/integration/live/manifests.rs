@@ -34,13 +34,13 @@ spec:
 
 fn ended(place: &Place, manifests: &str, only: &str) -> Ended {
     std::fs::write(place.path("shop.yaml"), manifests).expect("the manifests can be written");
-    place.gauntlet(&["run", "shop.yaml", "--nodes", "2", "--stand-ins", "--only", only])
+    place.gauntlet(&["run", "shop.yaml", "--nodes", "2", "--stubs", "--only", only])
 }
 
 fn a_healthy_deployment_passes_and_generated_secrets_are_reported() {
     live_test::require_root();
     let ended = ended(&Place::new(), &shop("settings"), "deployment.ready,release.restart");
-    let says = ["2 passed (manifests only)", "random values or certificates: shop/web", "stand-ins ran in place of"];
+    let says = ["2 passed (manifests only)", "random values or certificates: shop/web", "stubs ran in place of"];
     assert_says(&ended, 0, &says);
 }
 
@@ -117,7 +117,7 @@ fn a_chart_is_rendered_with_the_values_that_are_given() {
     place.write("chart/templates/all.yaml", &shop("{{ .Values.settings }}"));
     place.write("chart/values.yaml", "settings: elsewhere\n");
     place.write("live.yaml", "settings: settings\n");
-    let ended = place.gauntlet(&["run", "chart", "--values", "live.yaml", "--nodes", "1", "--stand-ins", "--smoke"]);
+    let ended = place.gauntlet(&["run", "chart", "--values", "live.yaml", "--nodes", "1", "--stubs", "--smoke"]);
     assert_says(&ended, 0, &["2 passed (manifests only)"]);
     let ended = place.gauntlet(&["lint", "chart"]);
     assert_says(&ended, 1, &["chart/templates/all.yaml", "its pods need ConfigMap elsewhere, which is missing"]);
@@ -160,7 +160,7 @@ fn an_upgrade_is_judged_against_the_previous_release() {
     std::fs::write(place.path("old.yaml"), format!("{old}{}", job("one"))).expect("it can be written");
     let upgrade = |new: &str, code: i32, says: &[&str]| {
         std::fs::write(place.path("new.yaml"), new).expect("it can be written");
-        let only = ["--from", "old.yaml", "--nodes", "2", "--stand-ins", "--only", "release.upgrade"];
+        let only = ["--from", "old.yaml", "--nodes", "2", "--stubs", "--only", "release.upgrade"];
         assert_says(&place.gauntlet(&[&["run", "new.yaml"], &only[..]].concat()), code, says);
     };
     upgrade(&old.replace("web:1", "web:2"), 0, &["1 passed (manifests only)"]);
@@ -187,7 +187,7 @@ fn an_upgrade_recreates_chart_hooks() {
         let manifests = format!("{}{hook}", shop("settings").replace("web:1", tag));
         place.write(&format!("{chart}/templates/all.yaml"), &manifests);
     }
-    let only = ["--nodes", "2", "--stand-ins", "--only", "release.upgrade"];
+    let only = ["--nodes", "2", "--stubs", "--only", "release.upgrade"];
     let ended = place.gauntlet(&[&["run", "new", "--from", "old"], &only[..]].concat());
     assert_says(&ended, 0, &["1 passed (manifests only)"]);
 }
@@ -230,7 +230,7 @@ fn warnings_of_the_api_are_reported_with_their_objects() {
     assert_says(&ended(&Place::new(), &manifests, "release.restart"), 0, &says);
 }
 
-fn a_misspelt_official_image_gets_no_stand_in() {
+fn a_misspelt_official_image_gets_no_stub() {
     live_test::require_root();
     let manifests = shop("settings").replace("example.com/shop/web:1", "ngnix:1.27");
     assert_says(&ended(&Place::new(), &manifests, "deployment.ready"), 3, &["image ngnix:1.27", "did you mean nginx?"]);
@@ -340,7 +340,7 @@ pub fn tests() -> Vec<live_test::Test> {
         a_failure_to_start_is_reported_under_deployment_ready_whichever_scenario_was_selected,
         a_failure_with_an_invented_value_names_it_and_is_inconclusive,
         scenarios_without_a_cluster_need_no_programs,
-        a_misspelt_official_image_gets_no_stand_in,
+        a_misspelt_official_image_gets_no_stub,
         #[slow]
         images_of_tools_have_what_scripts_use,
         manifests_are_taken_from_standard_input,

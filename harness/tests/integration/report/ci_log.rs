@@ -37,7 +37,7 @@ fn header(scenarios: &[&str], promises: Vec<Promised>) -> Event {
         rerun: "gauntlet run cordum --seed 42".to_owned(),
         expected_ms: scenarios.iter().map(|name| ((*name).to_owned(), 60_000)).collect(),
         promises,
-        stand_ins: BTreeMap::from([("cordum/gateway".to_owned(), "a stand-in that answers on 8080".to_owned())]),
+        stubs: BTreeMap::from([("cordum/gateway".to_owned(), "a stub that answers on 8080".to_owned())]),
         has_real_programs: true,
         remarks: vec![Finding::from(OverlayNote { text: "a remark that is as long as remarks are ".repeat(6) })],
         ..RunHeader::default()

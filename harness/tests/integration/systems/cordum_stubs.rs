@@ -1,4 +1,4 @@
-//! The stand-ins and the pipeline client together, on real servers: an accepted job ends, once, whatever fails.
+//! The stubs and the pipeline client together, on real servers: an accepted job ends, once, whatever fails.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -60,7 +60,7 @@ impl Cordum {
         env.push(("HOSTNAME".into(), name.into()));
         self.ports.extend(ports.iter().map(|(variable, port)| (format!("{name} {variable}"), *port)));
         env.extend(ports.iter().map(|(variable, port)| ((*variable).to_owned(), format!("127.0.0.1:{port}"))));
-        Process::start(name, self.directory.path(), PROGRAM, &strings(&["standin", service]), &env)
+        Process::start(name, self.directory.path(), PROGRAM, &strings(&["stub", service]), &env)
     }
 }
 
@@ -234,7 +234,7 @@ fn job_that_policy_forbids_is_refused_and_a_stranger_is_not_let_in() {
 fn gateway_without_key_ends_at_once_and_says_why() {
     let directory = tempfile::tempdir().unwrap();
     let env = [("API_KEY".to_owned(), String::new())];
-    let mut gateway = Process::start("gateway", directory.path(), PROGRAM, &strings(&["standin", "gateway"]), &env);
+    let mut gateway = Process::start("gateway", directory.path(), PROGRAM, &strings(&["stub", "gateway"]), &env);
     wait_until("the gateway complains", Duration::from_secs(5), || {
         let log = gateway.log();
         if log.contains("API_KEY is not set") { Ok(()) } else { Err(log) }
@@ -248,8 +248,7 @@ fn scheduler_that_cannot_reach_redis_ends_and_says_why() {
         ("REDIS_URL".to_owned(), format!("redis://127.0.0.1:{}", free_port())),
         ("STARTUP_DEADLINE_MS".to_owned(), "500".to_owned()),
     ];
-    let mut scheduler =
-        Process::start("scheduler", directory.path(), PROGRAM, &strings(&["standin", "scheduler"]), &env);
+    let mut scheduler = Process::start("scheduler", directory.path(), PROGRAM, &strings(&["stub", "scheduler"]), &env);
     assert_eq!(scheduler.exit_code(), Some(1));
     assert!(scheduler.log().contains("redis could not be reached within 500ms"), "{}", scheduler.log());
 }
@@ -265,7 +264,7 @@ fn dashboard_starts_where_there_are_no_certificate_authorities() {
         ("HTTP_ADDR", format!("127.0.0.1:{port}")),
     ];
     let env = env.map(|(name, value)| (name.to_owned(), value));
-    let arguments = strings(&["standin", "dashboard"]);
+    let arguments = strings(&["stub", "dashboard"]);
     let mut dashboard = Process::start("dashboard", directory.path(), PROGRAM, &arguments, &env);
     wait_until("the dashboard listens", Duration::from_secs(10), || {
         dashboard.assert_running();
@@ -274,7 +273,7 @@ fn dashboard_starts_where_there_are_no_certificate_authorities() {
 }
 
 fn unknown_service_is_a_usage_error_with_a_suggestion() {
-    let output = std::process::Command::new(PROGRAM).args(["standin", "gatway"]).output().unwrap();
+    let output = std::process::Command::new(PROGRAM).args(["stub", "gatway"]).output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{stderr}");
     assert!(stderr.contains("gateway"), "{stderr}");

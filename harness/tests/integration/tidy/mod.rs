@@ -38,9 +38,7 @@ fn scenario_files() -> Vec<PathBuf> {
 fn own_dependencies(manifest: &str) -> Vec<String> {
     let is_own = |name: &&str| {
         let is_listed = ["gauntlet", "test-servers"].contains(name);
-        is_listed
-            || ["gauntlet-", "embedded-"].iter().any(|start| name.starts_with(start))
-            || name.ends_with("-standins")
+        is_listed || ["gauntlet-", "embedded-"].iter().any(|start| name.starts_with(start)) || name.ends_with("-stubs")
     };
     let names = manifest.lines().filter_map(|line| line.split(['.', ' ', '=']).next());
     names.filter(is_own).map(str::to_owned).collect()
@@ -133,21 +131,14 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("harness/experiments", &for_experiments),
         ("harness/scenarios", &for_scenarios),
         (
-            "scenarios/standins",
-            &[
-                "gauntlet-agent",
-                "cordum-standins",
-                "gorax-standins",
-                "kosmos-standins",
-                "nexus-standins",
-                "volundr-standins",
-            ],
+            "scenarios/stubs",
+            &["gauntlet-agent", "cordum-stubs", "gorax-stubs", "kosmos-stubs", "nexus-stubs", "volundr-stubs"],
         ),
-        ("scenarios/systems/cordum/standins", &["gauntlet-agent"]),
-        ("scenarios/systems/gorax/standins", &["gauntlet-agent"]),
-        ("scenarios/systems/kosmos/standins", &["gauntlet-agent"]),
-        ("scenarios/systems/nexus/standins", &["gauntlet-agent"]),
-        ("scenarios/systems/volundr/standins", &["gauntlet-agent"]),
+        ("scenarios/systems/cordum/stubs", &["gauntlet-agent"]),
+        ("scenarios/systems/gorax/stubs", &["gauntlet-agent"]),
+        ("scenarios/systems/kosmos/stubs", &["gauntlet-agent"]),
+        ("scenarios/systems/nexus/stubs", &["gauntlet-agent"]),
+        ("scenarios/systems/volundr/stubs", &["gauntlet-agent"]),
     ]);
     for (directory, allowed) in allowed {
         let manifest = manifest(directory);

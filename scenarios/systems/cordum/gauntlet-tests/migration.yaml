@@ -2,7 +2,7 @@
 description: The steps of deploy/k8s/migrate lead from base.yaml to production, with all keys, messages and jobs (finding 35).
 promise: migration
 overlays: [production]
-# The stand-ins have to run for the images that kubectl applies.
+# The stubs have to run for the images that kubectl applies.
 needs: {cluster: [restore-data, map-images]}
 # The stores are replaced by others with other addresses.
 impact: data-loss

@@ -3,7 +3,7 @@ description: The runtime serves only requests with a current token that is signe
 promise: authentication
 impact: read-only
 steps:
-  # The document names no protected path. This one is the stand-in's.
+  # The document names no protected path. This one is the stub's.
   - http:
       url: &report http://nexus-runtime:3000/execute/report
       token: {name: user}

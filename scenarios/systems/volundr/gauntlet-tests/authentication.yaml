@@ -39,7 +39,7 @@ overlays: [production, alternatives]
 impact: read-only
 needs: {images: [envoyproxy/envoy]}
 steps:
-  # The API's stand-in returns the values of the header that `x-gauntlet-echo` names.
+  # The API's stub returns the values of the header that `x-gauntlet-echo` names.
   - http: &impersonation
       url: http://volundr:8000/api/v1/volundr/sessions
       token: {name: user, claims: {sub: alice}}

@@ -240,7 +240,7 @@ fn a_store_may_lose_writes_with_a_member_in_any_of_its_workloads() {
 }
 
 #[test]
-fn the_members_of_a_store_stand_in_for_each_other_across_workloads() {
+fn the_members_of_a_store_stub_for_each_other_across_workloads() {
     let members: BTreeSet<String> = ["shop/db".to_owned(), "shop/copy".to_owned()].into();
     let role = Role { failover: Some(FAILOVER), members: members.clone(), ..Role::default() };
     for (lost, servers, expected) in [

@@ -150,12 +150,11 @@ fn images(validation: &mut Validation<'_>) {
     for image in &validation.contract.images {
         let fits = |part: &JobPart| match image.runs {
             ImageSource::Listener(_) => true,
-            ImageSource::Standin(_) => part.ends(),
+            ImageSource::Stub(_) => part.ends(),
             _ => false,
         };
         if !image.jobs.iter().all(fits) {
-            validation
-                .add(&image.name, "`jobs` is for images that run a listener; another stand-in may only `migrate`");
+            validation.add(&image.name, "`jobs` is for images that run a listener; another stub may only `migrate`");
         }
     }
 }

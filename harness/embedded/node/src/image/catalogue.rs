@@ -1,4 +1,4 @@
-//! What runs for an image name: a real image, a stand-in of the cluster's configuration, or a packaged program.
+//! What runs for an image name: a real image, a stub of the cluster's configuration, or a packaged program.
 
 use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};

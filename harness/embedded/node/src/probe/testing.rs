@@ -1,4 +1,4 @@
-//! Stand-ins for the network and the container runtime, for tests of probes.
+//! Stubs for the network and the container runtime, for tests of probes.
 
 use std::collections::VecDeque;
 use std::io;

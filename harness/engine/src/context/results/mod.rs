@@ -73,13 +73,13 @@ impl ResultContext {
         Check::new(self.info.name, kind, self.contract.promise_of(promise))
     }
 
-    /// Records a result. Unconfirmed promises and accepted failures do not affect the verdict. A stand-in's responses
+    /// Records a result. Unconfirmed promises and accepted failures do not affect the verdict. A stub's responses
     /// on an undeclared port are not judged, and a limit narrowly exceeded on an overloaded machine, or while Service
     /// rules were late, is unknown.
     pub fn record(&self, result: CheckResult) {
         let Grading { is_strict, accepted, processors, late_rules } = &*self.grading;
         let result = self.unless_operator_absent(result.strict(*is_strict));
-        let result = match self.answered_by_stand_in(&result) {
+        let result = match self.answered_by_stub(&result) {
             Some(finding) => CheckResult { outcome: Outcome::NotJudged, finding, ..result },
             None => result,
         };
@@ -94,9 +94,9 @@ impl ResultContext {
         self.observe(|observations| observations.checks.push(result));
     }
 
-    /// A finding if a check held only because a stand-in answered on an undeclared port, which says nothing about the
+    /// A finding if a check held only because a stub answered on an undeclared port, which says nothing about the
     /// real program.
-    fn answered_by_stand_in(&self, result: &CheckResult) -> Option<Finding> {
+    fn answered_by_stub(&self, result: &CheckResult) -> Option<Finding> {
         // Pods are ready or not, whatever port they listen on.
         let is_of_answers = result.outcome == Outcome::Held && !result.check.is(ALWAYS_A_POD);
         let Some(Subject::Client(name)) = result.check.subject.as_ref().filter(|_| is_of_answers) else { return None };

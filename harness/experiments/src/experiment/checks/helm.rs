@@ -10,7 +10,7 @@ use gauntlet_engine::startup::HELM_SUCCEEDS;
 findings! {
     pub NoChart = "no-chart" => "it is not installed by Helm";
     TestsNeedProgram { image: String } = "tests-need-program"
-        => format!("the chart's tests need the real programs, and a stand-in runs for {image}");
+        => format!("the chart's tests need the real programs, and a stub runs for {image}");
 }
 
 /// Returns `false` if Helm has installed nothing.
@@ -42,7 +42,7 @@ async fn test(ctx: &ScenarioContext, chart: &Package) -> Result<(), Error> {
         ctx.note(format!("the chart {} has no tests", chart.name));
         return Ok(());
     }
-    let replaced = all().flat_map(images::names).find(|it| images::has_stand_in(it, &ctx.deployment().contract.images));
+    let replaced = all().flat_map(images::names).find(|it| images::has_stub(it, &ctx.deployment().contract.images));
     let Some(image) = replaced else { return ctx.check_helm(Step::Test, chart).await };
     let check =
         ctx.check(HELM_SUCCEEDS, expectation::HELM.id).about(Subject::object(format!("helm test {}", chart.name)));

@@ -73,7 +73,7 @@ fn a_password_comes_from_a_pull_secret_or_from_docker_and_reaches_no_report() {
     let registry = Registry::start(&place, |config| config["auth"] = auth);
     let host = registry.host.as_str();
     let pulled = format!("from the registry {}", registry.host);
-    assert_says(&pull(&place, host, ":1"), 3, &["wants a login", "docker login", "--stand-ins"]);
+    assert_says(&pull(&place, host, ":1"), 3, &["wants a login", "docker login", "--stubs"]);
 
     let mut objects = only_getting(&format!("{host}/shop/web:1"));
     let login = json!({"auths": {host: {"auth": BASIC}}});
@@ -204,7 +204,7 @@ fn nothing_runs_in_place_of_an_image_whose_registry_is_busy() {
     let registry = Registry::start(&place, |_| {});
     let host = registry.front(|_, _, client| drop(write!(client, "HTTP/1.0 429 Later\r\nretry-after: 900\r\n\r\n")));
     let objects = [super::deployment("cache", json!({"image": format!("{host}/library/redis:7")}))];
-    let ended = run(&place, &objects, &["--pull", "always", "--insecure-registry", &host, "--stand-ins"]);
+    let ended = run(&place, &objects, &["--pull", "always", "--insecure-registry", &host, "--stubs"]);
     assert_says(&ended, 3, &["cannot run the image", "HTTP status 429, and it asks to wait 900 s"]);
 }
 

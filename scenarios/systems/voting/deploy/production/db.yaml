@@ -1,11 +1,11 @@
-# The real worker and result app need the password `postgres` (finding 9). The stand-ins take any, and reports would redact that word.
+# The real worker and result app need the password `postgres` (finding 9). The stubs take any, and reports would redact that word.
 apiVersion: v1
 kind: Secret
 metadata:
   name: db
 stringData:
   password: only-for-tests
-  # For the stand-ins. The real programs do not read it.
+  # For the stubs. The real programs do not read it.
   url: postgresql://postgres:only-for-tests@db/postgres
 ---
 apiVersion: v1

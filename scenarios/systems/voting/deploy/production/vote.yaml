@@ -24,7 +24,7 @@ spec:
       containers:
         - name: vote
           image: dockersamples/examplevotingapp_vote
-          # For the stand-in.
+          # For the stub.
           env:
             - name: DATABASE_URL
               valueFrom:

@@ -14,7 +14,7 @@ spec:
       containers:
         - name: worker
           image: dockersamples/examplevotingapp_worker
-          # For the stand-in.
+          # For the stub.
           env:
             - name: DATABASE_URL
               valueFrom:

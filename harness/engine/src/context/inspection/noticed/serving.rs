@@ -1,4 +1,4 @@
-//! The number of serving pods of each Service over the course of a scenario. Stand-ins start instantly and real
+//! The number of serving pods of each Service over the course of a scenario. Stubs start instantly and real
 //! programs do not, so any time without a serving pod matters, not only the unavailability that clients saw.
 
 use crate::context::InspectionContext;
@@ -18,7 +18,7 @@ pub struct ServingPods(BTreeMap<String, Vec<(u64, usize)>>);
 impl ServingPods {
     pub fn observe(&mut self, endpoints: &[Endpoint], snapshot: &Snapshot, at_us: u64) {
         for endpoint in endpoints {
-            // Terminating pods do not count: a `preStop` hook may outlast a stand-in's startup, but no real program's.
+            // Terminating pods do not count: a `preStop` hook may outlast a stub's startup, but no real program's.
             let serving = snapshot.pods.iter().filter(|pod| is_of(endpoint, pod) && is_ready(pod)).count();
             let moments = self.0.entry(endpoint.name.clone()).or_default();
             if moments.last().is_none_or(|(_, last)| *last != serving) {

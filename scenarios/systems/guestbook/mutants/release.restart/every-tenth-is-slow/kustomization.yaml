@@ -11,7 +11,7 @@ resources:
 patches:
   - target: {kind: Deployment, name: frontend}
     patch: |
-      # An image that has Perl and is not replaced by a stand-in.
+      # An image that has Perl and is not replaced by a stub.
       - op: replace
         path: /spec/template/spec/containers/0/image
         value: docker.io/redis:6.0.5

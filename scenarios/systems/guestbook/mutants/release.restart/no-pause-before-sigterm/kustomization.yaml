@@ -11,7 +11,7 @@ resources:
 patches:
   - target: {kind: Deployment, name: frontend}
     patch: |
-      # A real server in place of the stand-in.
+      # A real server in place of the stub.
       - op: replace
         path: /spec/template/spec/containers/0/image
         value: busybox:1.36

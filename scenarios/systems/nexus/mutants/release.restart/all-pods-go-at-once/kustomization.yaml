@@ -1,4 +1,4 @@
-# An update stops both pods before it starts new ones. These are there again within a second or two, as a stand-in is; the real program
+# An update stops both pods before it starts new ones. These are there again within a second or two, as a stub is; the real program
 # takes longer.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -1,0 +1,181 @@
+//! The pod that answers for S3 endpoints outside of the deployment: rclone's server behind the agent's gateway.
+
+use super::endpoint::{Endpoint, OF_AWS};
+use super::settings::Settings;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use gauntlet_cluster::agent_pod::{self, AGENT_LABEL};
+use gauntlet_cluster::own_pods::{self, Namespaces};
+use gauntlet_cluster::s3::{Login, Server};
+use gauntlet_cluster::traffic::{Diversion, diversion};
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{apply, forward, namespaces, ownership, ready};
+use gauntlet_core::Error;
+use gauntlet_core::manifests::list;
+use gauntlet_engine::ScenarioContext;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+const IMAGE: &str = "ghcr.io/rclone/rclone:1.73.3";
+const GATEWAY_PORT: u16 = 9000;
+const SERVER_PORT: u16 = 9001;
+const READY_WITHIN: Duration = Duration::from_secs(120);
+const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
+
+/// The name of the annotation, the volume and the directory that bring the certificate authority into a job.
+const AUTHORITY: &str = "gauntlet-bucket-authority";
+
+/// Where OpenSSL and Go, curl, the AWS CLI and Node.js look for further authorities.
+const TRUST: [&str; 4] = ["SSL_CERT_FILE", "CURL_CA_BUNDLE", "REQUESTS_CA_BUNDLE", "NODE_EXTRA_CA_CERTS"];
+
+/// These replace the authority of a private endpoint. They are not added: rclone fails with the first.
+const TRUST_OF_S3: [&str; 3] = ["AWS_CA_BUNDLE", "RCLONE_CA_CERT", "RESTIC_CACERT"];
+
+pub struct Stub {
+    pub server: Server,
+    pod: Value,
+    /// The Secret with the keys that the gateway accepts.
+    keys: Value,
+    /// How the endpoints lead to it, once it runs.
+    diversion: Option<Diversion>,
+    /// In PEM.
+    authority: String,
+}
+
+impl Stub {
+    /// Starts an empty server for these endpoints and for those of AWS. It accepts signatures with the `keys`.
+    pub async fn start(
+        ctx: &ScenarioContext,
+        endpoints: &[Endpoint],
+        mut keys: BTreeSet<String>,
+    ) -> Result<Self, Error> {
+        static STARTED: AtomicUsize = AtomicUsize::new(0);
+        let name = format!("gauntlet-bucket-{}", STARTED.fetch_add(1, Ordering::Relaxed));
+        let login = Login { key: name.clone(), secret: name.clone(), region: "any".to_owned() };
+        keys.insert(name.clone());
+        let server = Server { namespace: ownership::name(&ctx.run, "buckets"), pod: name, port: GATEWAY_PORT, login };
+        let hosts = endpoints.iter().map(|it| it.host.clone()).chain(OF_AWS.map(str::to_owned)).collect();
+        let ports = endpoints.iter().filter_map(|it| it.port).chain([80, 443]).collect();
+        let keys = json!({"apiVersion": "v1", "kind": "Secret",
+            "metadata": {"name": server.pod, "namespace": server.namespace},
+            "data": {"keys": STANDARD.encode(Vec::from_iter(keys).join("\n"))}});
+        let pod = pod(ctx, &server, &hosts);
+        let mut stub = Self { pod, keys, server, diversion: None, authority: String::new() };
+        match stub.serve(ctx, hosts, ports).await {
+            Ok(()) => Ok(stub),
+            Err(error) => stub.stop(ctx).await.and(Err(error)),
+        }
+    }
+
+    async fn serve(
+        &mut self,
+        ctx: &ScenarioContext,
+        hosts: BTreeSet<String>,
+        ports: BTreeSet<u16>,
+    ) -> Result<(), Error> {
+        let objects = vec![namespaces::object(&self.server.namespace), self.keys.clone(), self.pod.clone()];
+        own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, READY_WITHIN, ctx.progress()).await?;
+        let address =
+            ctx.view().until("the S3 server to run", READY_WITHIN, ctx.progress(), |it| self.address(it)).await??;
+        self.authority = self.ask(ctx, "/_authority").await?;
+        self.diversion = Some(Diversion { hosts, ports, to: SocketAddr::new(address, GATEWAY_PORT) });
+        Ok(())
+    }
+
+    /// Leads its endpoints to this server, in place of that of another CronJob.
+    pub async fn answer(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+        ctx.cluster().divert(self.diversion.clone()).await
+    }
+
+    /// The outer error means that the pod may still become ready.
+    fn address(&self, snapshot: &Snapshot) -> Result<Result<IpAddr, Error>, String> {
+        let pod = snapshot.pod(&self.server.namespace, &self.server.pod).ok_or("it does not exist")?;
+        match ready::pod_problem(pod) {
+            Some(problem) if problem.contains("BackOff") => Ok(Err(Error::harness(problem))),
+            Some(problem) => Err(problem),
+            None => {
+                let address = pod.status.as_ref().and_then(|it| it.pod_ip.as_ref()?.parse().ok());
+                address.map(Ok).ok_or_else(|| "it has no address".to_owned())
+            }
+        }
+    }
+
+    async fn ask(&self, ctx: &ScenarioContext, path: &str) -> Result<String, Error> {
+        Ok(forward::get(ctx.access(), self.server.port(), path, ANSWERS_WITHIN).await?.body)
+    }
+
+    /// The error code of the last request that it has refused since the previous call; empty if there was none.
+    pub async fn last_refusal(&self, ctx: &ScenarioContext) -> Result<String, Error> {
+        self.ask(ctx, "/_refusal").await
+    }
+
+    /// Lets the pods of a template find the server and trust it. Their commands and endpoints stay as they are.
+    pub fn admit(&self, template: &mut Value, settings: &Settings) {
+        template["metadata"]["labels"][diversion::LABEL] = json!("true");
+        template["metadata"]["annotations"][AUTHORITY] = json!(self.authority);
+        let spec = &mut template["spec"];
+        let item = json!({"path": "ca.crt", "fieldRef": {"fieldPath": format!("metadata.annotations['{AUTHORITY}']")}});
+        put(spec, "volumes", json!({"name": AUTHORITY, "downwardAPI": {"items": [item]}}));
+        let is_set = |name: &&str| settings.variables.contains_key(*name);
+        // The job may need its own values to trust its store.
+        let added = TRUST.into_iter().filter(|name| !is_set(name));
+        let names: Vec<&str> = added.chain(TRUST_OF_S3.into_iter().filter(is_set)).collect();
+        for kind in ["initContainers", "containers"] {
+            for container in spec.get_mut(kind).and_then(Value::as_array_mut).into_iter().flatten() {
+                put(container, "volumeMounts", json!({"name": AUTHORITY, "mountPath": format!("/{AUTHORITY}")}));
+                // Programs in Go read it as well, and so also if a script sets SSL_CERT_FILE.
+                if !is_set(&"SSL_CERT_DIR") {
+                    put(container, "env", json!({"name": "SSL_CERT_DIR", "value": format!("/{AUTHORITY}")}));
+                }
+                for name in &names {
+                    put(container, "env", json!({"name": name, "value": format!("/{AUTHORITY}/ca.crt")}));
+                }
+            }
+        }
+    }
+
+    pub async fn stop(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+        ctx.cluster().divert(None).await?;
+        apply::delete(ctx.access(), &[self.pod.clone(), self.keys.clone()]).await
+    }
+}
+
+/// Adds an entry to a list, in place of one with the same name.
+fn put(object: &mut Value, field: &str, entry: Value) {
+    let mut entries: Vec<Value> = list(object, field).filter(|it| it["name"] != entry["name"]).cloned().collect();
+    entries.push(entry);
+    object[field] = entries.into();
+}
+
+fn pod(ctx: &ScenarioContext, place: &Server, hosts: &BTreeSet<String>) -> Value {
+    let container = |name: &str, image: &str, port: u16, arguments: String| {
+        let mut container = agent_pod::container(name, image);
+        container["args"] = arguments.split(' ').collect();
+        container["readinessProbe"] = json!({"tcpSocket": {"port": port}, "periodSeconds": 1});
+        container
+    };
+    let hosts = Vec::from_iter(hosts.iter().cloned()).join(" ");
+    let arguments =
+        format!("s3-gateway --port {GATEWAY_PORT} --server 127.0.0.1:{SERVER_PORT} --keys /s3/keys {hosts}");
+    let mut gateway = container("gateway", ctx.cluster().agent_image(), GATEWAY_PORT, arguments);
+    gateway["volumeMounts"] = json!([{"name": "keys", "mountPath": "/s3"}]);
+    let arguments = format!("serve s3 /data --addr :{SERVER_PORT} --config /dev/null");
+    let mut server = container("server", IMAGE, SERVER_PORT, arguments);
+    server["volumeMounts"] = json!([{"name": "data", "mountPath": "/data"}]);
+    json!({
+        "apiVersion": "v1", "kind": "Pod",
+        "metadata": {"name": place.pod, "namespace": place.namespace, "labels": {AGENT_LABEL: "bucket"}},
+        "spec": {
+            "automountServiceAccountToken": false,
+            "terminationGracePeriodSeconds": 1,
+            "securityContext": agent_pod::security(),
+            "affinity": ctx.cluster().reserved_node().map(agent_pod::on_node),
+            "tolerations": [{"operator": "Exists", "effect": "NoSchedule"}],
+            "containers": [gateway, server],
+            "volumes": [{"name": "data", "emptyDir": {}}, {"name": "keys", "secret": {"secretName": place.pod}}],
+        },
+    })
+}

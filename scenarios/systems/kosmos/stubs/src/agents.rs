@@ -1,0 +1,54 @@
+//! Stubs for the agents: `PROGRAM stub kosmos-zeus`, and `PROGRAM stub kosmos-agent` for Athena, Hermes and
+//! Chronos.
+//!
+//! The document says that Zeus is the API and that it uses PostgreSQL; its policies let no agent call another. So Zeus
+//! writes each task to the table `agent_tasks`, and the other agents execute tasks from there. The document does not
+//! say what an agent does with a task, nor which of them uses Dragonfly, NATS or MinIO: none does here.
+//!
+//! | stub | request, on 8000 | does |
+//! |---|---|---|
+//! | Zeus | `POST /api/v1/tasks` | accepts a task once its row is committed |
+//! | | `GET /api/v1/tasks/{id}` | reports its state and its runs |
+//! | all | `GET /metrics` | `kosmos_tasks_pending` |
+//! | | anything else | as the general listener: `/health` and `/ready` answer |
+//!
+//! `POSTGRES_HOST` and `POSTGRES_PASSWORD` are required. The agents also have the variables of
+//! [`gauntlet_agent::jobs`].
+
+use gauntlet_agent::jobs::{self, Jobs, Pace, Tables, Worker};
+use gauntlet_agent::{lifecycle, listener};
+use std::process::ExitCode;
+
+/// The names of the stubs in a contract.
+pub const ZEUS: &str = "kosmos-zeus";
+pub const AGENT: &str = "kosmos-agent";
+
+/// The document names neither the user nor the database.
+const DATABASE: &str = "postgresql://postgres:{POSTGRES_PASSWORD}@{POSTGRES_HOST}/postgres";
+
+const TABLES: Tables = Tables { jobs: "agent_tasks", runs: "agent_runs" };
+
+const PENDING: &str = "kosmos_tasks_pending";
+
+const PORTS: [u16; 1] = [8000];
+
+/// Runs Zeus until TERM. The exit code is 1 if a setting is missing.
+pub fn run_zeus() -> ExitCode {
+    lifecycle::run_program(ZEUS, "info", async {
+        let tasks = Jobs::new(DATABASE, TABLES)?;
+        let own = jobs::api("/api/v1/tasks", tasks.clone()).merge(jobs::metrics(PENDING, tasks));
+        let router = listener::router().merge(own);
+        listener::serve_until(&lifecycle::shutdown_on_signal()?, &PORTS, router).await.map(|()| ExitCode::SUCCESS)
+    })
+}
+
+/// Runs an agent until TERM. The exit code is 1 if a setting is missing or invalid.
+pub fn run_agent() -> ExitCode {
+    lifecycle::run_program(AGENT, "info", async {
+        let tasks = Jobs::new(DATABASE, TABLES)?;
+        let shutdown = lifecycle::shutdown_on_signal()?;
+        tokio::spawn(Worker::from_env(Pace::default())?.run(tasks.clone(), shutdown.clone()));
+        let router = listener::router().merge(jobs::metrics(PENDING, tasks));
+        listener::serve_until(&shutdown, &PORTS, router).await.map(|()| ExitCode::SUCCESS)
+    })
+}

@@ -1,0 +1,41 @@
+//! The stub for the API. It is stateless: a request for a session is a row of `sessions`,
+//! which any replica completes. It creates no pods; the overlays have two static sessions.
+//!
+//! | request, on 8080, below `/api/v1/volundr` | does |
+//! |---|---|
+//! | `POST /sessions` | accepts a session once its row is committed |
+//! | `GET /sessions/{id}` | reports its state |
+//! | `GET /sessions/stream` | keeps a stream of server-sent events open, which has only heartbeats |
+//! | anything else | as the general listener: `/health` and `/events/health` answer |
+//!
+//! `ANTHROPIC_API_KEY` is required and not used. `DATABASE_HOST`, `_PORT`, `_NAME`, `_USERNAME` and `_PASSWORD` name
+//! the database. It also has the variables of [`gauntlet_agent::jobs`].
+
+use axum::routing::get_service;
+use gauntlet_agent::jobs::{self, Jobs, Pace, Tables, Worker};
+use gauntlet_agent::{lifecycle, listener, settings};
+use std::process::ExitCode;
+
+/// The name of the stub in a contract.
+pub const API: &str = "volundr-api";
+
+const DATABASE: &str =
+    "postgresql://{DATABASE_USERNAME}:{DATABASE_PASSWORD}@{DATABASE_HOST}:{DATABASE_PORT}/{DATABASE_NAME}";
+
+const TABLES: Tables = Tables { jobs: "sessions", runs: "session_starts" };
+
+const SESSIONS: &str = "/api/v1/volundr/sessions";
+
+/// Runs the API until TERM. The exit code is 1 if a setting is missing or invalid.
+pub fn run_api() -> ExitCode {
+    lifecycle::run_program(API, "info", async {
+        settings::required("ANTHROPIC_API_KEY")?;
+        let shutdown = lifecycle::shutdown_on_signal()?;
+        tokio::spawn(Worker::from_env(Pace::default())?.run(Jobs::new(DATABASE, TABLES)?, shutdown.clone()));
+        let general = listener::router();
+        let router = jobs::api(SESSIONS, Jobs::new(DATABASE, TABLES)?)
+            .route(SESSIONS, get_service(general.clone()))
+            .route(&format!("{SESSIONS}/stream"), get_service(general.clone()));
+        listener::serve_until(&shutdown, &[8080], general.merge(router)).await.map(|()| ExitCode::SUCCESS)
+    })
+}
