@@ -75,7 +75,7 @@ fn all(signers: &Signers, deployment: Deployment<'_>, directory: &Path) -> Resul
     let mut objects = definitions(deployment, directory)?;
     objects.extend(namespaces(deployment));
     let mut data = certificates(signers, deployment)?;
-    // An invented Secret may have a certificate beside other values.
+    // A generated Secret may have a certificate beside other values.
     for wanted in deployment.secrets() {
         data.entry((wanted.namespace.value.clone(), wanted.name.value.clone())).or_default().extend(values(wanted));
     }
@@ -171,8 +171,8 @@ fn sourced_secret(sourced: &SourcedSecret, mut data: BTreeMap<String, String>) -
 fn text(piece: &Piece) -> String {
     static DRAWN: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
     match piece {
-        Piece::Given(text) | Piece::Invented { value: SecretValue::Literal(text), .. } => text.clone(),
-        Piece::Invented { id, value: SecretValue::RandomHex(bytes) } => {
+        Piece::Given(text) | Piece::Generated { value: SecretValue::Literal(text), .. } => text.clone(),
+        Piece::Generated { id, value: SecretValue::RandomHex(bytes) } => {
             DRAWN.lock().entry(id.clone()).or_insert_with(|| random_hex(*bytes)).clone()
         }
     }
@@ -208,7 +208,7 @@ mod tests {
 
     #[test]
     fn only_pieces_with_the_same_id_get_the_same_text() {
-        let drawn = |id: &str| text(&Piece::Invented { id: id.to_owned(), value: SecretValue::RandomHex(16) });
+        let drawn = |id: &str| text(&Piece::Generated { id: id.to_owned(), value: SecretValue::RandomHex(16) });
         assert_eq!(drawn("db#password"), drawn("db#password"));
         assert_ne!(drawn("db#password"), drawn("db#token"));
     }

@@ -19,7 +19,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
         let listing = Listed { keys, is_required: !secret.optional };
         listed.insert((secret.namespace.as_str(), secret.name.as_str()), listing);
     }
-    // Those with aliases are invented, and not of the document.
+    // Those with aliases are generated, and not of the document.
     for certificate in deployment.certificates().filter(|it| it.aliases.is_empty()) {
         let keys = certificate.keys.iter().map(|key| key.name()).collect();
         let listing = Listed { keys, is_required: true };

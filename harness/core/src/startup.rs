@@ -19,10 +19,10 @@ findings! {
         may_be_too_early: bool,
         /// Delays that affected the pod and may be the cause.
         delays: Vec<Delay>,
-        /// Values that Gauntlet invented for the pod and that may be the cause, as `secret/key` or a whole `secret`.
-        invented: Vec<String>,
+        /// Values that Gauntlet generated for the pod and that may be the cause, as `secret/key` or a whole `secret`.
+        generated: Vec<String>,
     } = "not-started"
-        => [detail(pod, container, cause, log), invented_hint(invented), late(*may_be_too_early, delays)].concat();
+        => [detail(pod, container, cause, log), generated_hint(generated), late(*may_be_too_early, delays)].concat();
 }
 
 impl NotStarted {
@@ -35,7 +35,7 @@ impl NotStarted {
             log: vec![],
             may_be_too_early: false,
             delays: vec![],
-            invented: vec![],
+            generated: vec![],
         }
     }
 
@@ -161,13 +161,13 @@ fn late(may_be_too_early: bool, delays: &[Delay]) -> String {
     if delays.is_empty() { general.to_owned() } else { format!("{general}\nhint: {}", delayed(delays)) }
 }
 
-/// The hint for a pod that may have failed because of values that Gauntlet invented.
-fn invented_hint(values: &[String]) -> String {
+/// The hint for a pod that may have failed because of values that Gauntlet generated.
+fn generated_hint(values: &[String]) -> String {
     if values.is_empty() {
         return String::new();
     }
     format!(
-        "\nhint: the cause may be what Gauntlet invented for Secrets that the manifests lack: {}; name plain test \
+        "\nhint: the cause may be what Gauntlet generated for Secrets that the manifests lack: {}; name plain test \
          Secrets as a further input, or give their values in a contract (gauntlet init)",
         list(values)
     )
@@ -309,8 +309,8 @@ mod tests {
     }
 
     #[test]
-    fn invented_values_are_named() {
-        assert_eq!(invented_hint(&[]), "");
-        assert!(invented_hint(&["db/user".into(), "tls".into()]).contains("the manifests lack: db/user and tls;"));
+    fn generated_values_are_named() {
+        assert_eq!(generated_hint(&[]), "");
+        assert!(generated_hint(&["db/user".into(), "tls".into()]).contains("the manifests lack: db/user and tls;"));
     }
 }

@@ -63,7 +63,7 @@ pub(crate) fn are_expected(release: &Release) -> bool {
 /// The custom resources that controllers may act upon. A contract names the workloads of those that it only assumes.
 pub(crate) fn resources(release: &Release) -> Vec<Manifest> {
     let applied = Manifest::rendered(&release.objects);
-    custom::active(&applied, !release.system.invents_prerequisites()).into_iter().cloned().collect()
+    custom::active(&applied, !release.system.generates_prerequisites()).into_iter().cloned().collect()
 }
 
 /// The controllers on one cluster.

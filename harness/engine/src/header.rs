@@ -122,7 +122,7 @@ fn public(contract: &Contract) -> Vec<String> {
     });
     let values = contract.prerequisites.secrets.iter().flat_map(|secret| secret.values.values());
     let pieces = contract.prerequisites.sourced.iter().flat_map(|secret| secret.values.values().flatten());
-    let literals = values.chain(pieces.filter_map(Piece::invented)).filter_map(|value| match value {
+    let literals = values.chain(pieces.filter_map(Piece::generated)).filter_map(|value| match value {
         SecretValue::Literal(text) => Some(text.clone()),
         SecretValue::RandomHex(_) => None,
     });

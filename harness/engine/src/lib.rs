@@ -17,7 +17,7 @@
 //! - `controllers`: waiting for what they create
 //! - [`phases`]: the order in which it is applied; `phase_run`: hooks and waits; `removal`: deleting old workloads
 //! - [`startup`]: why a system does not come up
-//! - [`invented`]: failures that values which Gauntlet invented may have caused
+//! - [`generated`]: failures that values which Gauntlet generated may have caused
 //! - [`histories`]: client histories and check inputs, as files
 //! - [`listing`]: the files of a system, by digest
 //! - [`header`]: the run header
@@ -53,9 +53,9 @@ pub mod directory;
 mod excerpt;
 pub mod experiment;
 pub mod failure;
+pub mod generated;
 mod header;
 pub mod histories;
-pub mod invented;
 mod killed;
 pub mod listing;
 mod options;

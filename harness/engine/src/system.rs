@@ -267,8 +267,8 @@ impl System {
         !self.contract.promises.is_empty()
     }
 
-    /// Whether Gauntlet invents what the manifests need and lack, since no contract lists it.
-    pub(crate) fn invents_prerequisites(&self) -> bool {
+    /// Whether Gauntlet generates what the manifests need and lack, since no contract lists it.
+    pub(crate) fn generates_prerequisites(&self) -> bool {
         !self.contract.origin.lists_prerequisites
     }
 

@@ -7,17 +7,17 @@
 //! - [`stores`]: data stores that their kinds recognise, and their quorums
 //! - [`network`]: NetworkPolicies as rows of a table
 //! - [`images`]: the stubs that `--stubs` adds
-//! - [`needs`]: objects that the manifests use but do not define; [`invented`]: values for such Secrets
+//! - [`needs`]: objects that the manifests use but do not define; [`generated`]: values for such Secrets
 //! - [`definitions`]: definitions for third-party kinds
 //! - [`row`]: how an entry is written
 //! - [`model`]: what a run tests: the same entries, unwritten, with the contract laid over them
 
 mod budgets;
 mod definitions;
+mod generated;
 #[cfg(test)]
 mod hostile_tests;
 mod images;
-mod invented;
 mod inventory;
 mod model;
 mod needs;

@@ -1,6 +1,6 @@
 //! Prerequisites: objects that the manifests use but do not define, which an installation guide would list.
 
-use super::invented;
+use super::generated;
 use super::row::{Draft, Row, flow, one_line, section};
 use gauntlet_core::manifests::image::short_name;
 use gauntlet_core::manifests::pod_template::{Place, service_account};
@@ -55,7 +55,7 @@ pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&s
     for source in secret_source::sources(manifests) {
         let keys = Vec::from_iter(source.keys.keys().map(String::as_str).chain((!source.is_complete).then_some("…")));
         let secret = format!("Secret {}/{} ({}: {})", source.namespace, source.name, source.tool(), keys.join(", "));
-        let _ = writeln!(text, "  # {} gets invented values, except those under `secrets`.", one_line(&secret));
+        let _ = writeln!(text, "  # {} gets generated values, except those under `secrets`.", one_line(&secret));
     }
     let claims: Vec<Row> = missing(manifests, "PersistentVolumeClaim").into_iter().map(claim).collect();
     section(text, "  ", "claims", "Used but not in the manifests; the sizes are placeholders.", &claims);
@@ -160,7 +160,7 @@ fn secret(
     ((namespace, name), (from, keys)): (NamespacedName<'_>, (String, BTreeSet<&str>)),
 ) -> Row {
     let values: BTreeMap<&str, Value> =
-        keys.into_iter().map(|key| (key, invented::value(manifests, (namespace, name), key))).collect();
+        keys.into_iter().map(|key| (key, generated::value(manifests, (namespace, name), key))).collect();
     let unknown = values.is_empty().then_some(KEYS_UNKNOWN);
     let row = Row::new(from).with_question(unknown).with("name", name).with("namespace", namespace);
     row.with("values", json!(values))

@@ -27,7 +27,7 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// Reads them from the cluster, which also has the Secrets that were invented or generated.
+    /// Reads them from the cluster, which also has the Secrets that were generated or generated.
     pub async fn read(ctx: &ScenarioContext, namespace: &str, spec: &Value) -> Result<Self, Error> {
         let mut settings = Self::default();
         for container in containers(spec) {

@@ -40,8 +40,8 @@ pub struct Contract {
     /// The guarantees that the system is tested against. Other entries refer to them by id.
     #[serde(default)]
     pub promises: Vec<Promise>,
-    /// What a run creates before it applies the overlay. Without this key, it invents the Secrets and classes that the
-    /// manifests lack, and leaves out custom resources without a definition.
+    /// What a run creates before it applies the overlay. Without this key, it generates the Secrets and classes that
+    /// the manifests lack, and leaves out custom resources without a definition.
     #[serde(default)]
     pub prerequisites: Prerequisites,
     /// What runs in place of images that are not available.
@@ -124,7 +124,7 @@ fn unnamed() -> Located<String> {
 pub struct Origin {
     /// The file's name in messages. `None` for manifests without a contract.
     pub file: Option<String>,
-    /// It has the key `prerequisites`, and so lists all that the manifests need: nothing is invented.
+    /// It has the key `prerequisites`, and so lists all that the manifests need: nothing is generated.
     pub lists_prerequisites: bool,
     /// It sets `steadyState.within`.
     pub limits_startup: bool,

@@ -77,7 +77,7 @@ pub struct Certificate {
     /// The keys that the Secret gets. One for an Ingress usually has no `ca.crt`.
     #[serde(default = "all_tls_keys")]
     pub keys: Vec<TlsKey>,
-    /// For an invented Secret: further keys under which pods expect the same values.
+    /// For a generated Secret: further keys under which pods expect the same values.
     #[serde(skip)]
     pub aliases: BTreeMap<String, TlsKey>,
     /// The overlays to which this entry applies; empty means all.
@@ -164,14 +164,14 @@ pub enum Piece {
     /// Text of the manifests, which may be secret.
     Given(String),
     /// Pieces with the same `id` get the same text.
-    Invented { id: String, value: SecretValue },
+    Generated { id: String, value: SecretValue },
 }
 
 impl Piece {
-    pub fn invented(&self) -> Option<&SecretValue> {
+    pub fn generated(&self) -> Option<&SecretValue> {
         match self {
             Self::Given(_) => None,
-            Self::Invented { value, .. } => Some(value),
+            Self::Generated { value, .. } => Some(value),
         }
     }
 }

@@ -7,7 +7,7 @@ use regex::Regex;
 use serde_json::Value;
 use std::sync::LazyLock;
 
-/// What to do about an object whose encrypted fields cannot be invented.
+/// What to do about an object whose encrypted fields cannot be generated.
 pub const TO_READ: &str = "let SOPS encrypt only values (encrypted_regex: ^(data|stringData)$), or pipe in the \
     output of `sops decrypt` and name `-` as the input";
 

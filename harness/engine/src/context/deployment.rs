@@ -189,9 +189,9 @@ impl DeploymentContext {
         &self.release.created.unfinished
     }
 
-    /// The values that Gauntlet invented and that may be the cause of a problem:
-    /// see [`crate::invented::unless_invented`].
-    pub fn invented_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
-        self.release.system.invented_values(problem, snapshot)
+    /// The values that Gauntlet generated and that may be the cause of a problem:
+    /// see [`crate::generated::unless_generated`].
+    pub fn generated_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
+        self.release.system.generated_values(problem, snapshot)
     }
 }

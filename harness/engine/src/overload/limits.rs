@@ -153,7 +153,7 @@ mod tests {
                 log: vec![],
                 may_be_too_early: false,
                 delays: [].into(),
-                invented: [].into(),
+                generated: [].into(),
             });
             let result = Check::new("a.b", "workload-starts", "p").broken(finding);
             let result = unless_start_overloaded(result, &readings(runnable), 0, seconds * 1_000_000);

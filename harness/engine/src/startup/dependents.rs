@@ -2,7 +2,7 @@
 //! mistakes count. All other workloads are judged as usual.
 
 use super::{NAMED, Start, last_lines, result};
-use crate::invented::may_depend_on_values;
+use crate::generated::may_depend_on_values;
 use crate::system::System;
 use gauntlet_cluster::connections;
 use gauntlet_cluster::startup::{Existing, Problem, WorkloadRef, unready};

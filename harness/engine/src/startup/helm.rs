@@ -193,16 +193,17 @@ impl HelmRun<'_> {
         judged
     }
 
-    /// Whether a Secret is missing that the chart leaves to its user. Gauntlet invents only those of the installation.
+    /// Whether a Secret is missing that the chart leaves to its user. Gauntlet generates only those of the
+    /// installation.
     fn lacks_secret_of_user(&self, cause: &StartupCause) -> bool {
         let StartupCause::MissingObject { object } = cause else { return false };
         let mut secrets = self.chart.objects.iter().chain(&self.chart.later_hooks).filter(|it| it["kind"] == "Secret");
-        self.start.system.invents_prerequisites()
+        self.start.system.generates_prerequisites()
             && object.strip_prefix("Secret ").is_some_and(|name| secrets.all(|it| it["metadata"]["name"] != name))
     }
 }
 
-/// A hook that would wait for ever for a Secret of its own chart. The invented Secret exists too early to show that.
+/// A hook that would wait for ever for a Secret of its own chart. The generated Secret exists too early to show that.
 fn hook_before_source(objects: &[Value]) -> Option<Finding> {
     let is_early = |it: &Manifest| {
         it.object["metadata"]["annotations"][HOOK].as_str().is_some_and(|events| events.contains("pre-install"))

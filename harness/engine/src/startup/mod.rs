@@ -10,7 +10,7 @@ pub(crate) use helm::HelmRun;
 pub(crate) use part::Part;
 
 use crate::bus::Emitter;
-use crate::invented::{excuse_dependents, unless_invented};
+use crate::generated::{excuse_dependents, unless_generated};
 use crate::killed;
 use crate::overload::Processors;
 use crate::release::Release;
@@ -282,9 +282,9 @@ impl Start<'_> {
         let all = problems.drain(..).map(|problem| (problem, Outcome::Broken));
         let all = all.chain(others.into_iter().map(|problem| (problem, Outcome::Unknown)));
         let (mut all, of_dependents) = self.set_dependents_aside(deployment, all.collect()).await;
-        // However many others wait for it, a workload with invented values is named.
-        let has_invented = |problem: &Problem| !self.system.invented_values(problem, &snapshot).is_empty();
-        if let Some(at) = all.iter().position(|(problem, _)| has_invented(problem)).filter(|at| *at >= NAMED) {
+        // However many others wait for it, a workload with generated values is named.
+        let has_generated = |problem: &Problem| !self.system.generated_values(problem, &snapshot).is_empty();
+        if let Some(at) = all.iter().position(|(problem, _)| has_generated(problem)).filter(|at| *at >= NAMED) {
             all.swap(at, NAMED - 1);
         }
         all.truncate(NAMED);
@@ -323,8 +323,9 @@ impl Start<'_> {
             let delays = met_delays(self.cluster, &problem, &snapshot, &policies).await;
             let late = (may_be_too_early(&problem, &snapshot, &policies), delays);
             let busy = self.why_late(&problem, &snapshot, processors).await;
-            let invented = self.system.invented_values(&problem, &snapshot);
-            let mut result = unless_invented(result(self.scenario, deployment, problem, outcome, log, late), invented);
+            let generated = self.system.generated_values(&problem, &snapshot);
+            let mut result =
+                unless_generated(result(self.scenario, deployment, problem, outcome, log, late), generated);
             if let Some(why) = excuse.as_ref().and_then(|error| error.message.lines().next()) {
                 result.finding = result.finding.hint(why);
             }
@@ -571,7 +572,7 @@ fn result(
 /// The finding of a problem, with the container's last log lines and the delays of the cluster that it has met.
 pub fn not_started(problem: Problem, log: Vec<String>, (may_be_too_early, delays): (bool, Vec<Delay>)) -> Finding {
     let Problem { pod, container, cause, .. } = problem;
-    NotStarted { pod, container, cause, log, may_be_too_early, delays, invented: vec![] }.into()
+    NotStarted { pod, container, cause, log, may_be_too_early, delays, generated: vec![] }.into()
 }
 
 #[cfg(test)]

@@ -32,7 +32,7 @@ pub(super) fn is_judged(problem: &Problem, beside: &[WorkloadRef], present: &[Pr
 }
 
 impl Start<'_> {
-    /// Invented Secrets exist from the beginning, and would hide that their sources are in a later wave.
+    /// Generated Secrets exist from the beginning, and would hide that their sources are in a later wave.
     ///
     /// # Errors
     /// The workloads that need such a Secret.
@@ -44,8 +44,8 @@ impl Start<'_> {
         let mut results = Vec::new();
         for found in deadlock::in_waves(&synced) {
             let own = input_of(&found.workload.manifest.object, inputs);
-            let is_invented = |it: &Manifest| !self.system.known_objects().contains(&it.object);
-            if found.definitions.iter().all(|it| input_of(&it.object, inputs) == own && is_invented(it)) {
+            let is_generated = |it: &Manifest| !self.system.known_objects().contains(&it.object);
+            if found.definitions.iter().all(|it| input_of(&it.object, inputs) == own && is_generated(it)) {
                 let cause = StartupCause::MissingObject { object: found.object };
                 let problem = Problem { workload: found.workload.into(), pod: None, container: None, cause };
                 let mut result = result(self.scenario, deployment, problem, Outcome::Broken, vec![], (false, vec![]));

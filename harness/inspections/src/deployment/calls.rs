@@ -26,7 +26,7 @@ pub(super) async fn check(ctx: &ResultContext) {
         return ctx.record(check.broken(InManifests { mistakes }));
     }
     let mut mistakes: BTreeMap<String, Vec<Finding>> = BTreeMap::new();
-    // A name may belong to another deployment, or come from a Secret that Gauntlet invented.
+    // A name may belong to another deployment, or come from a Secret that Gauntlet generated.
     for (caller, obstacle) in calls.obstacles().filter(|(_, obstacle)| !obstacle.is::<NotResolved>()) {
         mistakes.entry(caller.to_string()).or_default().push(obstacle.clone());
     }

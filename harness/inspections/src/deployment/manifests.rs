@@ -63,7 +63,7 @@ impl Scenario for Manifests {
         manifests.extend(deployment.claims().map(claim));
         let Findings { mut mistakes, mut unchecked } =
             gauntlet_lint::check(&manifests, refusals.as_deref().unwrap_or_default(), gauntlet_stores::stores::needs);
-        // A remark of the run names them as invented.
+        // A remark of the run names them as generated.
         unchecked.retain(|it| !it.problem.kind.is::<EncryptedValues>());
         let origin = &deployment.contract.origin;
         let definitions = Manifest::rendered(if origin.twins.is_empty() { objects } else { &origin.twins });

@@ -32,7 +32,7 @@ use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::startup::StartupCause;
 use gauntlet_core::words::human_duration;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, expectation, findings};
-use gauntlet_engine::invented::unless_invented;
+use gauntlet_engine::generated::unless_generated;
 use gauntlet_engine::startup::{self, last_lines, not_started};
 use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use gauntlet_stores::driver::survey::may_be_replicated;
@@ -183,7 +183,7 @@ impl Ready {
             let Some(result) = workload.result(ctx, &failed) else { continue };
             // A watch that was cut short cannot show that a promise holds.
             if !is_cut_short || result.outcome != Outcome::Held {
-                let result = unless_crashed_with_invented(ctx, watched, result).await;
+                let result = unless_crashed_with_generated(ctx, watched, result).await;
                 ctx.record(ctx.unless_overloaded(result, &watched.namespace, &pods).await);
             }
         }
@@ -207,8 +207,8 @@ async fn check_members(planned: &InspectionContext, listed: &InspectionContext) 
     check_replication(&planned.with_contract(confirmed.as_ref().clone())).await
 }
 
-/// A program may look ready before it rejects a value that Gauntlet invented.
-async fn unless_crashed_with_invented(
+/// A program may look ready before it rejects a value that Gauntlet generated.
+async fn unless_crashed_with_generated(
     ctx: &InspectionContext,
     workload: &WorkloadRef,
     result: CheckResult,
@@ -219,12 +219,12 @@ async fn unless_crashed_with_invented(
     let has_ended = result.finding.is::<Restarted>() || result.finding.is::<NoLongerReady>();
     let crash = workload.last_crash(&snapshot).filter(|crash| result.is_broken() && has_ended && has_exited(crash));
     let Some(crash) = crash else { return result };
-    let invented = ctx.invented_values(&crash, &snapshot);
-    if invented.is_empty() {
+    let generated = ctx.generated_values(&crash, &snapshot);
+    if generated.is_empty() {
         return result;
     }
     let log = last_lines(ctx.access(), &snapshot, &ctx.redactor, &crash).await;
-    unless_invented(CheckResult { finding: not_started(crash, log, (false, vec![])), ..result }, invented)
+    unless_generated(CheckResult { finding: not_started(crash, log, (false, vec![])), ..result }, generated)
 }
 
 /// A scenario begins only once the API has accepted every object and every workload that serves is ready.
@@ -313,8 +313,8 @@ async fn check_running_jobs(ctx: &InspectionContext) {
             let late = (may_be_too_early(&problem, &snapshot, &policies), delays);
             let log = last_lines(ctx.access(), &snapshot, &ctx.redactor, &problem).await;
             let check = check.clone().about(Subject::workload(&problem.workload.name));
-            let invented = ctx.invented_values(&problem, &snapshot);
-            ctx.record(unless_invented(check.broken(not_started(problem, log, late)), invented));
+            let generated = ctx.generated_values(&problem, &snapshot);
+            ctx.record(unless_generated(check.broken(not_started(problem, log, late)), generated));
         }
     }
     let snapshot = ctx.view().snapshot();

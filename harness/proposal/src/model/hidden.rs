@@ -1,9 +1,9 @@
-//! Invents the values that are encrypted or in a vault. A Secret with the same keys takes the place of each
+//! Generates the values that are encrypted or in a vault. A Secret with the same keys takes the place of each
 //! [source](SecretSource), also beside its operator: that would lack the private key or the vault.
 
 use super::Model;
 use super::secrets::{certificate, files_read, read, tls_keys};
-use crate::{invented, needs};
+use crate::{generated, needs};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::prerequisites::{Piece, Prerequisites, SecretValue, SourcedSecret, TlsKey};
 use gauntlet_core::manifests::secret_source::{self, Hidden, Part, SecretSource};
@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 
 findings! {
     HiddenValues { objects: Vec<String> } = "hidden-values"
-        => format!("values that are encrypted or in a vault were invented: {}", objects.join(", "));
+        => format!("values that are encrypted or in a vault were generated: {}", objects.join(", "));
 }
 
 /// The keys of the built-in types: <https://kubernetes.io/docs/concepts/configuration/secret/#secret-types>.
@@ -56,7 +56,7 @@ pub(super) fn add(
         model.contract.prerequisites.sourced.push(secret(source, secret_type, &values));
     }
     for object in model.objects.iter_mut().filter(|it| sops::has_ciphertext(it)) {
-        *object = sops::with_values(object, &invented::setting);
+        *object = sops::with_values(object, &generated::setting);
         let [kind, name] = [&object["kind"], &object["metadata"]["name"]].map(|it| it.as_str().unwrap_or_default());
         objects.push(format!("{kind} {name} (SOPS)"));
     }
@@ -88,7 +88,7 @@ fn add_used_keys(known: &Manifests<'_>, source: &mut SecretSource<'_>) {
     }
 }
 
-/// Removes the keys whose values the contract gives. Returns whether anything is left to invent.
+/// Removes the keys whose values the contract gives. Returns whether anything is left to generate.
 fn without_listed_keys(written: Deployment<'_>, source: &mut SecretSource<'_>) -> bool {
     let place = (source.namespace, source.name);
     let secrets = written.secrets().filter(|it| (it.namespace.as_str(), it.name.as_str()) == place);
@@ -137,9 +137,9 @@ fn values(known: &Manifests<'_>, sources: &[SecretSource<'_>]) -> BTreeMap<Hidde
                 let Part::Hidden(hidden) = part else { continue };
                 let remote = if hidden.name.is_empty() { &hidden.place } else { &hidden.name };
                 let name = if parts.len() == 1 { key } else { remote };
-                let form = invented::form(known, (source.namespace, source.name), name);
-                let chosen = values.entry(hidden.clone()).or_insert(invented::TOKEN);
-                if *chosen == invented::TOKEN || form == invented::PASSWORD {
+                let form = generated::form(known, (source.namespace, source.name), name);
+                let chosen = values.entry(hidden.clone()).or_insert(generated::TOKEN);
+                if *chosen == generated::TOKEN || form == generated::PASSWORD {
                     *chosen = form;
                 }
             }
@@ -151,7 +151,7 @@ fn values(known: &Manifests<'_>, sources: &[SecretSource<'_>]) -> BTreeMap<Hidde
 fn secret(source: SecretSource<'_>, secret_type: String, values: &BTreeMap<Hidden, SecretValue>) -> SourcedSecret {
     let piece = |part| match part {
         Part::Plain(text) => Piece::Given(text),
-        Part::Hidden(id) => Piece::Invented { value: values[&id].clone(), id: format!("{}#{}", id.place, id.name) },
+        Part::Hidden(id) => Piece::Generated { value: values[&id].clone(), id: format!("{}#{}", id.place, id.name) },
     };
     let labels = source.template["metadata"]["labels"].as_object().into_iter().flatten();
     let labels = labels.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned())));
@@ -213,7 +213,7 @@ data: {tls.crt: YQ==, tls.key: 'ENC[AES256_GCM,data:YQ==,iv:Yg==,tag:Yw==,type:s
     }
 
     #[test]
-    fn a_value_that_the_contract_gives_is_not_invented() {
+    fn a_value_that_the_contract_gives_is_not_generated() {
         let model =
             model("prerequisites: {secrets: [{name: server, namespace: default, values: {word: {literal: a}}}]}");
         assert!(model.contract.prerequisites.sourced[1].values.is_empty());

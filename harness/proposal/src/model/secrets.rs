@@ -1,8 +1,8 @@
-//! Invents the Secrets that the manifests lack. One authority signs all certificates, each for servers and for clients,
-//! so that any two of them work for mutual TLS.
+//! Generates the Secrets that the manifests lack. One authority signs all certificates, each for servers and for
+//! clients, so that any two of them work for mutual TLS.
 
 use super::parse;
-use crate::invented;
+use crate::generated;
 use gauntlet_core::connections::declared;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::prerequisites::{Prerequisites, TlsKey};
@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const AUTHORITY: &str = "gauntlet";
 
 /// The prerequisites for these `missing` Secrets, which are entries of a contract with the keys that pods refer to.
-pub(super) fn invent(
+pub(super) fn generate(
     written: Deployment<'_>,
     known: &Manifests<'_>,
     namespaces: &BTreeSet<&str>,
@@ -30,7 +30,7 @@ pub(super) fn invent(
         let mut values = secret["values"].as_object().cloned().unwrap_or_default();
         let is_unknown = values.is_empty();
         for key in files_read(known, namespace, name) {
-            values.entry(key.clone()).or_insert_with(|| invented::value(known, (namespace, name), &key));
+            values.entry(key.clone()).or_insert_with(|| generated::value(known, (namespace, name), &key));
         }
         let parts = tls_keys(values.keys());
         values.retain(|key, _| !parts.contains_key(key));
@@ -66,7 +66,7 @@ pub(super) fn read(
 pub(super) fn certificate(known: &Manifests<'_>, namespace: &str, secret: &str) -> Value {
     let requests = known.by_kind("Certificate").filter(|it| it.namespace() == namespace);
     let request = requests.map(|it| &it.object["spec"]).find(|it| it["secretName"] == secret).unwrap_or(&Value::Null);
-    let mut names = invented::dns_names(known, namespace);
+    let mut names = generated::dns_names(known, namespace);
     let entries = known.by_kind("Ingress").flat_map(|it| list(&it.object["spec"], "tls"));
     let hosts = entries.filter(|it| it["secretName"] == secret).flat_map(|it| list(it, "hosts"));
     let listeners = known.by_kind("Gateway").flat_map(|it| list(&it.object["spec"], "listeners"));
@@ -102,7 +102,7 @@ fn tls_key(name: &str) -> Option<TlsKey> {
 }
 
 /// The files of a Secret that is mounted whole: those of a `subPath`, and those that settings name, as far as their
-/// contents can be invented.
+/// contents can be generated.
 pub(super) fn files_read(known: &Manifests<'_>, namespace: &str, secret: &str) -> BTreeSet<String> {
     let is_whole = |source: &Value, field: &str| source[field] == secret && source["items"][0].is_null();
     let mut files = BTreeSet::new();
@@ -165,12 +165,12 @@ mod tests {
         let empty = Contract::empty("shop", "live", "deploy").unwrap();
         let missing = [json!({"name": "db", "namespace": "default"})];
         let written = empty.deployment(None).unwrap();
-        let invented = invent(written, &Manifests::new(&all), &["default"].into(), &missing).unwrap();
-        let certificate = &invented.certificates[0];
+        let generated = generate(written, &Manifests::new(&all), &["default"].into(), &missing).unwrap();
+        let certificate = &generated.certificates[0];
         let aliases: Vec<_> = certificate.aliases.iter().map(|(key, part)| (key.as_str(), part.name())).collect();
         assert_eq!(aliases, [("root.crt", "ca.crt"), ("server-key.pem", "tls.key"), ("server.pem", "tls.crt")]);
         assert_eq!(certificate.common_name, "shop");
-        assert_eq!(Vec::from_iter(invented.secrets[0].values.keys()), ["password"]);
+        assert_eq!(Vec::from_iter(generated.secrets[0].values.keys()), ["password"]);
     }
 
     #[test]

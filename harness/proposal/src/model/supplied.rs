@@ -2,7 +2,7 @@
 //! without a definition.
 
 use super::Model;
-use super::secrets::invent;
+use super::secrets::generate;
 use crate::needs;
 use crate::row::Row;
 use gauntlet_core::connections::declared;
@@ -36,7 +36,7 @@ pub(super) fn add(
     let mut namespaces = known.namespaces();
     namespaces.extend(known.foreign_namespaces().into_keys());
     namespaces.extend(written.contract.prerequisites.namespaces.iter().map(|name| name.as_str()));
-    model.contract.prerequisites = invent(written, known, &namespaces, &secrets)?;
+    model.contract.prerequisites = generate(written, known, &namespaces, &secrets)?;
     model.left_out = left_out.into_iter().map(|manifest| manifest.object.clone()).collect();
     model.objects.retain(|object| !model.left_out.contains(object));
     if is_simulated {

@@ -14,7 +14,7 @@ spec:
     metadata: {labels: {app: web}}
     spec:
       priorityClassName: high
-      containers: [{name: web, env: [{name: A, valueFrom: {secretKeyRef: {name: invented, key: token}}}]}]
+      containers: [{name: web, env: [{name: A, valueFrom: {secretKeyRef: {name: generated, key: token}}}]}]
 ---
 {kind: Service, metadata: {name: web, namespace: shop}, spec: {selector: {app: web}, ports: [{port: 8080}]}}
 ---
@@ -36,7 +36,7 @@ fn model(entries: &str) -> Model {
 }
 
 #[test]
-fn nothing_is_invented_or_left_out_if_the_contract_lists_prerequisites() {
+fn nothing_is_generated_or_left_out_if_the_contract_lists_prerequisites() {
     for (entries, count) in [("promises: [{id: up, says: It is up}]", 1), ("prerequisites: {}", 0)] {
         let Model { contract, objects, left_out, .. } = model(entries);
         let classes = objects.iter().filter(|object| object["kind"] == "PriorityClass").count();
@@ -78,7 +78,7 @@ fn names_that_stand_for_nothing_are_found() {
         (records("shop.example.com", "") + "endpoints: [{service: web, url: 'http://shop.example.com/'}]", ""),
         (records("news", "") + "prerequisites: {}", ""),
         (secret("login", "password"), ""),
-        (secret("invented", "token"), ""),
+        (secret("generated", "token"), ""),
         (secret("logn", "password"), "did you mean `login`?"),
         (secret("login", "pasword"), "the Secret `login` has no key `pasword`"),
         ("endpoints: [{service: wbe}]".to_owned(), "no Service is called `wbe`"),

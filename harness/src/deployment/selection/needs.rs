@@ -93,7 +93,7 @@ fn likely(all: &[Application], siblings: &[usize], wanted: &Reference) -> Option
     };
     first(&|it| custom::active(manifests_of(it), false).into_iter().any(is_its_resource))
         .or_else(|| first(&|it| is_unread(it) && it.declaration.iter().any(|it| wanted.is_named_after(it))))
-        // Other Secrets are invented.
+        // Other Secrets are generated.
         .or_else(|| first(&is_unread).filter(|_| wanted.kind != "Secret"))
 }
 

@@ -293,10 +293,10 @@ fn a_failure_to_start_is_reported_under_deployment_ready_whichever_scenario_was_
     assert!(!ended.stderr.contains("[release.restart] failed"), "{}", ended.stderr);
 }
 
-fn a_failure_with_an_invented_value_names_it_and_is_inconclusive() {
+fn a_failure_with_a_generated_value_names_it_and_is_inconclusive() {
     live_test::require_root();
     let job = failing_job("env: [{name: LICENSE, valueFrom: {secretKeyRef: {name: vendor, key: license}}}]");
-    assert_says(&ended(&Place::new(), &job, "deployment.ready"), 3, &["Gauntlet invented", "vendor/license"]);
+    assert_says(&ended(&Place::new(), &job, "deployment.ready"), 3, &["Gauntlet generated", "vendor/license"]);
 }
 
 fn scenarios_without_a_cluster_need_no_programs() {
@@ -338,7 +338,7 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         warnings_of_the_api_are_reported_with_their_objects,
         a_failure_to_start_is_reported_under_deployment_ready_whichever_scenario_was_selected,
-        a_failure_with_an_invented_value_names_it_and_is_inconclusive,
+        a_failure_with_a_generated_value_names_it_and_is_inconclusive,
         scenarios_without_a_cluster_need_no_programs,
         a_misspelt_official_image_gets_no_stub,
         #[slow]

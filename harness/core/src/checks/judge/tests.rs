@@ -1,4 +1,4 @@
-//! Tests of the judge on invented faults and histories. Times are in seconds.
+//! Tests of the judge on generated faults and histories. Times are in seconds.
 
 use super::*;
 use crate::checks::input::{Allowance, Model};

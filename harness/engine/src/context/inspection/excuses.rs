@@ -1,4 +1,4 @@
-//! Causes of a failure that are not the system's: an overloaded machine, and values that Gauntlet invented.
+//! Causes of a failure that are not the system's: an overloaded machine, and values that Gauntlet generated.
 
 use super::InspectionContext;
 use crate::killed;

@@ -23,7 +23,7 @@ fn a_redis_is_used_with_the_certificate_and_the_restricted_user_of_its_caller() 
     assert_ends("", 0, &["writes lost (orders) 0", "clients use TLS with orders"]);
 }
 
-fn other_stores_are_used_with_invented_certificates_or_the_login_of_a_contract() {
+fn other_stores_are_used_with_generated_certificates_or_the_login_of_a_contract() {
     let says = ["TLS with events", "TLS with ledger", "TLS with locks", "TLS with users", "locked packaged writes"];
     assert_ends("others", 0, &says);
 }
@@ -37,7 +37,7 @@ pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         a_redis_is_used_with_the_certificate_and_the_restricted_user_of_its_caller,
         #[slow]
-        other_stores_are_used_with_invented_certificates_or_the_login_of_a_contract,
+        other_stores_are_used_with_generated_certificates_or_the_login_of_a_contract,
         #[slow]
         a_store_without_a_known_login_is_inconclusive,
     ]

@@ -28,10 +28,10 @@ fn lint_names_encrypted_objects_and_finds_no_mistake_in_their_ciphertext() {
 }
 
 fn pods_get_the_keys_of_sources_and_no_ciphertext() {
-    assert_says(&smoke(SOURCES), 0, &["encrypted or in a vault were invented"]);
+    assert_says(&smoke(SOURCES), 0, &["encrypted or in a vault were generated"]);
 }
 
-fn a_key_that_its_source_lacks_is_not_invented() {
+fn a_key_that_its_source_lacks_is_not_generated() {
     let ended = smoke(&SOURCES.replace("key: PASSWORD", "key: PASSWD"));
     assert_says(&ended, 1, &["deployment.ready failed", "has only PASSWORD"]);
 }
@@ -54,7 +54,7 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         pods_get_the_keys_of_sources_and_no_ciphertext,
         #[slow]
-        a_key_that_its_source_lacks_is_not_invented,
+        a_key_that_its_source_lacks_is_not_generated,
         #[slow]
         a_dependent_of_an_absent_operator_is_inconclusive_whether_it_starts_or_not,
         #[slow]

@@ -1,4 +1,4 @@
-# Stores that require TLS, whose Secrets have to be invented.
+# Stores that require TLS, whose Secrets have to be generated.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: settings}

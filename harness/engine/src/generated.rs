@@ -1,4 +1,4 @@
-//! Values that Gauntlet invented where no contract lists them. A failure that they may have caused is not the
+//! Values that Gauntlet generated where no contract lists them. A failure that they may have caused is not the
 //! deployment's.
 
 use crate::system::System;
@@ -17,16 +17,16 @@ use std::collections::BTreeSet;
 const NOT_RUN: [i32; 3] = [126, 127, 128];
 
 impl System {
-    /// The invented values that may be the cause of a problem. The values of a contract are its author's.
-    pub(crate) fn invented_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
+    /// The generated values that may be the cause of a problem. The values of a contract are its author's.
+    pub(crate) fn generated_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
         let may_be_cause = may_depend_on_values(&problem.cause) && problem.workload.endless_command(snapshot).is_none();
         let Some(pod) = problem.pod_in(snapshot).filter(|_| may_be_cause) else { return vec![] };
-        let mut invented = self.contract.prerequisites.clone();
-        if !self.invents_prerequisites() {
-            invented.secrets.clear();
-            invented.certificates.retain(|it| !it.aliases.is_empty());
+        let mut generated = self.contract.prerequisites.clone();
+        if !self.generates_prerequisites() {
+            generated.secrets.clear();
+            generated.certificates.retain(|it| !it.aliases.is_empty());
         }
-        let mut values = used(&invented, json!(pod), problem.container.as_deref());
+        let mut values = used(&generated, json!(pod), problem.container.as_deref());
         values.extend(self.encrypted_settings(&problem.workload, json!(pod)));
         values
     }
@@ -46,21 +46,21 @@ impl System {
     }
 }
 
-/// Names these invented values in the result on a workload that does not start, whose outcome is then unknown.
-pub fn unless_invented(result: CheckResult, invented: Vec<String>) -> CheckResult {
-    match result.finding.read::<NotStarted>().filter(|_| !invented.is_empty()) {
+/// Names these generated values in the result on a workload that does not start, whose outcome is then unknown.
+pub fn unless_generated(result: CheckResult, generated: Vec<String>) -> CheckResult {
+    match result.finding.read::<NotStarted>().filter(|_| !generated.is_empty()) {
         Some(seen) => {
-            CheckResult { outcome: Outcome::Unknown, finding: NotStarted { invented, ..seen }.into(), ..result }
+            CheckResult { outcome: Outcome::Unknown, finding: NotStarted { generated, ..seen }.into(), ..result }
         }
         None => result,
     }
 }
 
-/// If invented values may keep one workload from starting, the programs of the others may only be waiting for it.
+/// If generated values may keep one workload from starting, the programs of the others may only be waiting for it.
 /// That explains no crash of the `isolated` ones, which call nothing.
 pub(crate) fn excuse_dependents(results: &mut [CheckResult], isolated: &BTreeSet<String>) {
     let not_started = |result: &CheckResult| result.finding.read::<NotStarted>();
-    if results.iter().filter_map(not_started).all(|it| it.invented.is_empty()) {
+    if results.iter().filter_map(not_started).all(|it| it.generated.is_empty()) {
         return;
     }
     for result in results {
@@ -90,14 +90,14 @@ fn used(prerequisites: &Prerequisites, pod: Value, failed: Option<&str>) -> Vec<
     }
     let secrets = prerequisites.secrets.iter().map(|it| (it.namespace.as_str(), it.name.as_str()));
     let certificates = prerequisites.certificates.iter().map(|it| (it.namespace.as_str(), it.secret.as_str()));
-    let invented: Vec<(&str, &str)> = secrets.chain(certificates).collect();
+    let generated: Vec<(&str, &str)> = secrets.chain(certificates).collect();
     let name = |it: RequiredObject<'_>| it.key.map_or_else(|| it.name.to_owned(), |key| format!("{}/{key}", it.name));
     let is_hidden = |needed: &RequiredObject<'_>| {
         let sourced = prerequisites.sourced.iter().filter(|it| it.namespace == pod.namespace && it.name == needed.name);
         let values = sourced.flat_map(|it| &it.values).filter(|(key, _)| needed.key.is_none_or(|it| it == *key));
-        values.flat_map(|(_, pieces)| pieces).any(|piece| piece.invented().is_some())
+        values.flat_map(|(_, pieces)| pieces).any(|piece| piece.generated().is_some())
     };
-    let used = pod.secrets().filter(|needed| invented.contains(&(pod.namespace, needed.name)) || is_hidden(needed));
+    let used = pod.secrets().filter(|needed| generated.contains(&(pod.namespace, needed.name)) || is_hidden(needed));
     used.map(name).collect::<BTreeSet<String>>().into_iter().collect()
 }
 
@@ -107,18 +107,18 @@ mod tests {
     use gauntlet_core::{Check, yaml};
 
     #[test]
-    fn the_invented_values_of_others_do_not_excuse_a_crash_without_calls() {
+    fn the_generated_values_of_others_do_not_excuse_a_crash_without_calls() {
         let crash = |name: &str| {
             let check = Check::new("a.b", "workload-starts", "p").about(gauntlet_core::Subject::workload(name));
             check.broken(StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) })
         };
-        let mut results = [unless_invented(crash("db"), vec!["db/user".to_owned()]), crash("web"), crash("mailer")];
+        let mut results = [unless_generated(crash("db"), vec!["db/user".to_owned()]), crash("web"), crash("mailer")];
         excuse_dependents(&mut results, &["db".to_owned(), "mailer".to_owned()].into());
         assert_eq!(results.map(|it| it.is_broken()), [false, false, true]);
     }
 
     #[test]
-    fn only_invented_values_that_a_real_program_gets_are_named() {
+    fn only_generated_values_that_a_real_program_gets_are_named() {
         let text = "{namespaces: [shop], secrets: [{name: db, namespace: shop, values: {user: {literal: a}}}],
             certificates: [{secret: tls, namespace: shop, authority: a, commonName: a, usage: [server]}]}";
         let prerequisites: Prerequisites = yaml::parse("p", text).unwrap();
@@ -134,12 +134,12 @@ mod tests {
     }
 
     #[test]
-    fn an_invented_value_excuses_programs_that_failed_and_nothing_else() {
+    fn a_generated_value_excuses_programs_that_failed_and_nothing_else() {
         let broken = |cause| Check::new("a.b", "workload-starts", "p").broken(cause);
         let crash = |code| broken(StartupCause::CrashLoop { restarts: 2, exit_code: Some(code) });
         for (values, is_excused) in [(vec!["db/user".to_owned()], true), (vec![], false)] {
             let missing = broken(StartupCause::MissingObject { object: "ConfigMap a".into() });
-            let mut results = [unless_invented(crash(1), values), crash(1), crash(127), missing];
+            let mut results = [unless_generated(crash(1), values), crash(1), crash(127), missing];
             excuse_dependents(&mut results, &BTreeSet::new());
             assert_eq!(results.map(|it| it.outcome == Outcome::Unknown), [is_excused, is_excused, false, false]);
         }
