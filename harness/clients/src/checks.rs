@@ -146,7 +146,7 @@ pub fn served(ctx: &InspectionContext, histories: &Histories, check: Check, serv
         proxy: None,
         groups: served.groups,
         window: served.window,
-        excused: vec![],
+        tolerated: vec![],
         limit_us: micros(served.limit),
         metric: served.metric.map(str::to_owned),
         pods: ctx.pod_addresses(),

@@ -86,11 +86,11 @@ pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
         let Comparison { properties, differences } = fewer_replicas(context, promised)?;
         let own = promised.replicas_promise.as_ref().filter(|_| promised.replicas_in.contains_key(overlay_name));
         let promise = own.or(promised.promise.as_ref()).map_or(expectation::STARTS.id, |promise| promise.as_str());
-        let is_excused =
+        let is_tolerated =
             contract.is_unconfirmed(promise) || contract.accepted.iter().any(|it| it.promise.value == promise);
         let check = Check::new(context.scenario, REPLICAS, promise).when(Situation::NoFault);
         let check = check.about(Subject::workload(promised.name.as_str()));
-        (!differences.is_empty() && !is_excused).then(|| check.broken(Compared { properties, differences }))
+        (!differences.is_empty() && !is_tolerated).then(|| check.broken(Compared { properties, differences }))
     });
     broken.collect()
 }

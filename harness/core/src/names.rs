@@ -3,7 +3,7 @@
 pub const ACKNOWLEDGED_WRITES_LOST: &str = "acknowledged-writes-lost";
 pub const ACKNOWLEDGEMENTS_FORGOTTEN: &str = "acknowledgements-forgotten";
 pub const DRAIN_TIME: &str = "drain-time";
-pub const EXCUSED_OUTAGE: &str = "excused-outage";
+pub const TOLERATED_OUTAGE: &str = "tolerated-outage";
 pub const FAILED_REQUESTS: &str = "failed-requests";
 pub const FAILOVER_TIME: &str = "failover-time";
 pub const FEWEST_READY: &str = "fewest-ready";

@@ -137,11 +137,11 @@ mod tests {
     fn a_generated_value_excuses_programs_that_failed_and_nothing_else() {
         let broken = |cause| Check::new("a.b", "workload-starts", "p").broken(cause);
         let crash = |code| broken(StartupCause::CrashLoop { restarts: 2, exit_code: Some(code) });
-        for (values, is_excused) in [(vec!["db/user".to_owned()], true), (vec![], false)] {
+        for (values, is_tolerated) in [(vec!["db/user".to_owned()], true), (vec![], false)] {
             let missing = broken(StartupCause::MissingObject { object: "ConfigMap a".into() });
             let mut results = [unless_generated(crash(1), values), crash(1), crash(127), missing];
             excuse_dependents(&mut results, &BTreeSet::new());
-            assert_eq!(results.map(|it| it.outcome == Outcome::Unknown), [is_excused, is_excused, false, false]);
+            assert_eq!(results.map(|it| it.outcome == Outcome::Unknown), [is_tolerated, is_tolerated, false, false]);
         }
     }
 }

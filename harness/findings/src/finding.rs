@@ -167,7 +167,7 @@ findings! {
     pub OneReadyPod = "one-ready-pod" => "its Service has only one ready pod, which serves every client";
     /// A limit was exceeded, and the machine's speed may be the cause.
     #[derive(Deserialize)]
-    pub Excused { cause: Finding, seen: Finding } = "excused" => {
+    pub Tolerated { cause: Finding, seen: Finding } = "tolerated" => {
         let (first, examples) = seen.message.split_at(seen.message.find('\n').unwrap_or(seen.message.len()));
         format!("{cause}: {first}; {RELIEF}{examples}")
     };

@@ -268,15 +268,15 @@ fn repetitions(repeated: &Repeated) -> String {
 /// The most relevant metrics that fit in `room` characters, ordered by how close each is to its limit.
 fn metrics(outcome: &ScenarioOutcome, room: usize) -> String {
     let share = |metric: &Metric| match metric.id.as_str() {
-        // What is excused comes right after what is broken.
-        names::EXCUSED_OUTAGE | names::UNSYNCED_WRITES_LOST => 1.0,
+        // What is tolerated comes right after what is broken.
+        names::TOLERATED_OUTAGE | names::UNSYNCED_WRITES_LOST => 1.0,
         _ => metric.limit.map_or(-1.0, |limit| metric.value / limit.max(f64::MIN_POSITIVE)),
     };
     // Tiny values are shown only if they have a limit.
     let says_something = |metric: &&Metric| metric.limit.is_some() || !is_negligible(metric);
     let mut metrics: Vec<&Metric> = outcome.metrics.iter().filter(says_something).collect();
-    // A share of failures leaves out excused requests, and would seem to deny their outage.
-    if metrics.iter().any(|metric| metric.id.as_str() == names::EXCUSED_OUTAGE) {
+    // A share of failures leaves out tolerated requests, and would seem to deny their outage.
+    if metrics.iter().any(|metric| metric.id.as_str() == names::TOLERATED_OUTAGE) {
         metrics.retain(|metric| metric.id.as_str() != names::FAILED_REQUESTS || metric.value > 0.0);
     }
     // Among metrics without a limit, the longest unavailability comes first.

@@ -8,7 +8,7 @@ use crate::period::{BETWEEN_FAULTS, Period, StatedLimits};
 use crate::{Client, Fleet, Histories, allowance};
 use gauntlet_core::checks::answers::why_late;
 use gauntlet_core::checks::findings::WithoutPods;
-use gauntlet_core::checks::judge::{Demand, Excusable, Limit, UNAVAILABILITY};
+use gauntlet_core::checks::judge::{Demand, Limit, Tolerable, UNAVAILABILITY};
 use gauntlet_core::checks::kinds::ALWAYS_A_POD;
 use gauntlet_core::duration::micros;
 use gauntlet_core::finding::AsExpected;
@@ -95,7 +95,7 @@ impl Part<'_> {
     }
 
     /// Only the default limit of unavailability, for a client of this name.
-    fn usual(&self, ctx: &InspectionContext, name: &str, promise: &str, excusable: Excusable) -> Demand {
+    fn usual(&self, ctx: &InspectionContext, name: &str, promise: &str, tolerable: Tolerable) -> Demand {
         let is_silent = self.impacts().into_iter().any(|it| it.is_of_node() || it == Impact::Paused);
         let limit = if is_silent { LIMIT_WITH_SILENT_PODS } else { SHORTEST_LIMIT };
         Demand {
@@ -106,7 +106,7 @@ impl Part<'_> {
             window: self.window,
             servers: BTreeSet::new(),
             needs_spread: false,
-            unavailable_us: Limit { at_most: micros(limit), excusable },
+            unavailable_us: Limit { at_most: micros(limit), tolerable },
             failed_percent: None,
             follows_stores: false,
             p99_us: None,
@@ -117,8 +117,8 @@ impl Part<'_> {
 
     fn for_store(&self, ctx: &InspectionContext, client: Client<'_>) -> Demand {
         let is_pinned = matches!(client, Client::Pinned(..));
-        let excusable = if is_pinned { Excusable::LossOfMember } else { Excusable::Failover };
-        let usual = self.usual(ctx, client.name(), &promise_to_recover(ctx.deployment(), client), excusable);
+        let tolerable = if is_pinned { Tolerable::LossOfMember } else { Tolerable::Failover };
+        let usual = self.usual(ctx, client.name(), &promise_to_recover(ctx.deployment(), client), tolerable);
         let proxy = if let Client::Proxied(_, proxy) = client { Some(proxy.service.clone()) } else { None };
         Demand { servers: servers::behind_client(ctx, client), proxy, ..usual }
     }
@@ -126,18 +126,18 @@ impl Part<'_> {
     /// Real requests have the limits of their Service, also if that has one replica.
     fn for_application(&self, ctx: &InspectionContext, client: Client<'_>) -> Demand {
         // A user's own client may connect to a store.
-        let excusable = if matches!(client, Client::Own(_)) { Excusable::Failover } else { Excusable::Downtime };
+        let tolerable = if matches!(client, Client::Own(_)) { Tolerable::Failover } else { Tolerable::Downtime };
         let situation = self.situation();
         let endpoint = servers::hosts(client).first().and_then(|host| servers::endpoint_of(ctx, host));
         let promise = endpoint.map_or(expectation::SERVES.id, |it| allowance::promise(ctx, it, &situation));
-        let mut demand = self.usual(ctx, client.name(), promise, excusable);
+        let mut demand = self.usual(ctx, client.name(), promise, tolerable);
         demand.servers = servers::behind_client(ctx, client);
         let stated = endpoint.and_then(|it| self.stated(&it.name));
         let promised = endpoint.and_then(|it| allowance::promised_errors(ctx, it, &situation, self.is_planned()));
         let has_default = self.has_default_share(client.name()) && stated.is_none();
         let share = stated.and_then(|it| it.errors_at_most).or(promised);
         let share = share.or_else(|| has_default.then(|| allowance::default_errors(ctx, endpoint)));
-        demand.failed_percent = share.map(|share| Limit { at_most: share.0, excusable });
+        demand.failed_percent = share.map(|share| Limit { at_most: share.0, tolerable });
         let promised = endpoint.and_then(|it| Some(ctx.deployment().serving(it)?.unavailable_at_most?.0));
         if let Some(limit) = stated.and_then(|it| it.unavailable_at_most).or(promised) {
             demand.unavailable_us.at_most = micros(limit);
@@ -148,20 +148,20 @@ impl Part<'_> {
     /// `None` if a result says that the machine was too busy.
     fn for_endpoint(&self, ctx: &InspectionContext, endpoint: &Endpoint, histories: &Histories) -> Option<Demand> {
         let is_replicated = endpoint.replicas > 1;
-        let excusable = match is_replicated {
-            false => Excusable::LossOfMember,
+        let tolerable = match is_replicated {
+            false => Tolerable::LossOfMember,
             // The members of a store are not ready while it has no primary or no quorum.
             true if self.impacts().into_iter().any(Impact::is_absence) && servers::is_of_store(ctx, endpoint) => {
-                Excusable::Failover
+                Tolerable::Failover
             }
-            true => Excusable::Downtime,
+            true => Tolerable::Downtime,
         };
         let mut demand = Demand {
             client: SERVICES.to_owned(),
             group: Some(OperationGroup::Service(endpoint.name.clone())),
             servers: servers::behind_endpoint(ctx, endpoint),
             needs_spread: true,
-            ..self.usual(ctx, &endpoint.name, allowance::promise(ctx, endpoint, &self.situation()), excusable)
+            ..self.usual(ctx, &endpoint.name, allowance::promise(ctx, endpoint, &self.situation()), tolerable)
         };
         if endpoint.is_headless {
             demand.unavailable_us.at_most += micros(ADDRESSES_KEPT_FOR);
@@ -176,7 +176,7 @@ impl Part<'_> {
             return None;
         }
         let objective = ctx.deployment().serving(endpoint);
-        let stated = |time: Duration| Limit { at_most: micros(time), excusable: Excusable::Impairment };
+        let stated = |time: Duration| Limit { at_most: micros(time), tolerable: Tolerable::Impairment };
         match objective.and_then(|it| it.unavailable_at_most) {
             Some(limit) => demand.unavailable_us = stated(limit.0),
             None if is_replicated && self.situation().is_planned() => {
@@ -193,13 +193,13 @@ impl Part<'_> {
 
     fn failures_at(&self, ctx: &InspectionContext, endpoint: &Endpoint) -> Option<Limit<f64>> {
         if let Some(share) = allowance::promised_errors(ctx, endpoint, &self.situation(), self.is_planned()) {
-            return Some(Limit { at_most: share.0, excusable: Excusable::Impairment });
+            return Some(Limit { at_most: share.0, tolerable: Tolerable::Impairment });
         }
         // On the path of a probe every response is a success, also while a dependency is down.
         let is_real = ctx.deployment().serving(endpoint).is_some_and(|objective| objective.url.is_some());
-        let excusable = if is_real { Excusable::Downtime } else { Excusable::Impairment };
+        let tolerable = if is_real { Tolerable::Downtime } else { Tolerable::Impairment };
         let is_limited = self.has_default_share(&endpoint.name) && endpoint.replicas > 1 && !endpoint.is_headless;
-        is_limited.then(|| Limit { at_most: allowance::default_errors(ctx, Some(endpoint)).0, excusable })
+        is_limited.then(|| Limit { at_most: allowance::default_errors(ctx, Some(endpoint)).0, tolerable })
     }
 
     fn stated(&self, subject: &str) -> Option<&StatedLimits> {
@@ -213,13 +213,13 @@ impl Part<'_> {
 
     fn apply_stated_limits(&self, ctx: &InspectionContext, demand: &mut Demand) {
         let Some(stated) = self.stated(demand.check.subject_name()) else { return };
-        let excusable = Excusable::Nothing;
+        let tolerable = Tolerable::Nothing;
         demand.check.promise = ctx.deployment().contract.promise_of(&stated.promise).to_owned();
         if let Some(share) = stated.errors_at_most {
-            demand.failed_percent = Some(Limit { at_most: share.0, excusable });
+            demand.failed_percent = Some(Limit { at_most: share.0, tolerable });
         }
         if let Some(limit) = stated.unavailable_at_most {
-            demand.unavailable_us = Limit { at_most: micros(limit), excusable };
+            demand.unavailable_us = Limit { at_most: micros(limit), tolerable };
         }
     }
 }

@@ -108,7 +108,7 @@ pub struct Startup {
     begun: Option<Instant>,
     /// The pods' last observed state, and when it last changed.
     last_change: Option<(Vec<PodState>, Instant)>,
-    /// The names whose stale DNS answers have excused a crash loop.
+    /// The names whose stale DNS answers have tolerated a crash loop.
     stale_names: HashSet<String>,
 }
 
@@ -166,17 +166,17 @@ impl Startup {
 
     /// Whether a problem that seemed certain may still resolve: a program may exit until DNS stops giving it stale
     /// answers. Crashes then count again once those have expired. `met` are the delays of the problem's pod.
-    pub fn is_excused(&mut self, now: Instant, problem: &Problem, met: &[Delay]) -> bool {
+    pub fn is_tolerated(&mut self, now: Instant, problem: &Problem, met: &[Delay]) -> bool {
         let mut stale = met.iter().filter(|delay| delay.kind == DelayKind::DnsCache).peekable();
         if !matches!(problem.cause, StartupCause::CrashLoop { .. }) || stale.peek().is_none() {
             return false;
         }
         for answer in stale {
             if self.stale_names.insert(answer.of.clone()) {
-                self.standstill.excused_until = Some(now + DNS_CACHED_FOR);
+                self.standstill.tolerated_until = Some(now + DNS_CACHED_FOR);
             }
         }
-        self.standstill.excused_until.is_some_and(|until| now < until)
+        self.standstill.tolerated_until.is_some_and(|until| now < until)
     }
 
     /// Takes note of the last lines that a starting workload has written, each with its timestamp.

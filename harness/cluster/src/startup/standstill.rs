@@ -50,7 +50,7 @@ pub(super) struct Standstill {
     /// How long a running job may show no sign of work.
     job_quiet_for: Duration,
     /// Until then, programs may fail because of the cluster.
-    pub excused_until: Option<Instant>,
+    pub tolerated_until: Option<Instant>,
     workloads: HashMap<WorkloadRef, WorkloadProgress>,
     begun: Option<Instant>,
 }
@@ -97,7 +97,7 @@ impl Standstill {
     /// When anything last made progress.
     pub fn progress(&self) -> Option<Instant> {
         let reached = self.workloads.values().flat_map(|seen| seen.reached.values().copied());
-        reached.chain(self.begun).chain(self.excused_until).max()
+        reached.chain(self.begun).chain(self.tolerated_until).max()
     }
 
     /// Whether a container of the workload has crashed again in an attempt that began after `moment`.

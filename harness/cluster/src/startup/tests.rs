@@ -118,7 +118,7 @@ fn a_crash_loop_with_stale_dns_answers_is_certain_only_after_they_have_expired()
             let snapshot = snapshot(&waiting("CrashLoopBackOff", *restarts), true);
             let problems = problems(&workloads, &snapshot, &Existing::default());
             let certain = startup.permanent_problems(now, &workloads, &snapshot, &problems);
-            certain.iter().any(|problem| !startup.is_excused(now, problem, &met))
+            certain.iter().any(|problem| !startup.is_tolerated(now, problem, &met))
         };
         let found = [(0, 1), (11, 2), (12, 2), (31, 3), (45, 3), (71, 4)].into_iter().find(is_certain);
         assert_eq!(found.map(|(at, _)| at), expected, "{kind:?}");

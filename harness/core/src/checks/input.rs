@@ -39,7 +39,7 @@ pub struct Writes {
     pub tolerated: Vec<TimeWindow>,
     /// Writes acknowledged in these windows may be lost in addition to the allowance.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub excused: Vec<TimeWindow>,
+    pub tolerated: Vec<TimeWindow>,
 }
 
 /// Checks that acknowledged messages are stored once and in order.
@@ -50,7 +50,7 @@ pub struct Messages {
     pub stream: String,
     /// Messages acknowledged in these windows may be lost.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub excused: Vec<TimeWindow>,
+    pub tolerated: Vec<TimeWindow>,
 }
 
 /// Checks that a durable consumer kept its position.
@@ -61,7 +61,7 @@ pub struct Consumer {
     pub stream: String,
     pub consumer: String,
     /// Acknowledgements confirmed in these windows may be rolled back.
-    pub excused: Vec<TimeWindow>,
+    pub tolerated: Vec<TimeWindow>,
 }
 
 /// Checks that no accepted job was lost, and separately that none completed twice or was rerun unnecessarily.
@@ -106,7 +106,7 @@ pub struct Unavailability {
     pub window: TimeWindow,
     /// These times do not count.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub excused: Vec<TimeWindow>,
+    pub tolerated: Vec<TimeWindow>,
     pub limit_us: u64,
     /// The name of the metric that records the longest period.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -140,7 +140,7 @@ pub struct Failures {
     pub window: TimeWindow,
     /// Requests that are under way in these times do not count.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub excused: Vec<TimeWindow>,
+    pub tolerated: Vec<TimeWindow>,
     pub limit_percent: f64,
 }
 
@@ -155,7 +155,7 @@ pub struct Latency {
     pub window: TimeWindow,
     /// Requests that are under way in these times do not count.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub excused: Vec<TimeWindow>,
+    pub tolerated: Vec<TimeWindow>,
     pub limit_us: u64,
 }
 

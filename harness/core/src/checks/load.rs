@@ -128,7 +128,7 @@ impl Writes {
         let waited = if self.has_replicas { NEEDED } else { 0 };
         let mut report = writes::check(history, writes::Needs { plain: NEEDED, waited });
         let lost_before = report.lost_waited.len() + report.lost_plain.len();
-        report.excuse(&self.excused);
+        report.excuse(&self.tolerated);
         let all_lost = [report.lost_waited.as_slice(), &report.lost_plain].concat();
         let [replicated, mut acknowledged] = [self.replicated(&report), self.plain(&report)].map(|result| {
             if result.is_broken() || report.insufficient.is_empty() {
@@ -137,7 +137,7 @@ impl Writes {
             let finding = Insufficient { reasons: report.insufficient.clone() }.into();
             CheckResult { outcome: Outcome::Unknown, finding, ..result }
         });
-        if !self.excused.is_empty() {
+        if !self.tolerated.is_empty() {
             let unsynced = lost_before - all_lost.len();
             acknowledged.metrics.push(Metric::new(names::UNSYNCED_WRITES_LOST, unsynced as f64, Unit::Writes));
         }
@@ -209,7 +209,7 @@ impl Messages {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
         let mut report = nats::check(history, &self.stream, NEEDED);
-        report.excuse(&self.excused);
+        report.excuse(&self.tolerated);
         concluded(
             &self.check,
             (history, &self.client),
@@ -222,7 +222,7 @@ impl Messages {
 impl Consumer {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
-        let report = nats_consumer::check(history, &self.stream, &self.consumer, NEEDED, &self.excused);
+        let report = nats_consumer::check(history, &self.stream, &self.consumer, NEEDED, &self.tolerated);
         let forgotten = Metric::new(names::ACKNOWLEDGEMENTS_FORGOTTEN, report.forgotten as f64, Unit::Messages);
         let confirmed = (report.confirmed, "messages that a consumer of {subject} had acknowledged");
         concluded(&self.check, (history, &self.client), report.conclude(), confirmed).with(forgotten)
@@ -256,19 +256,19 @@ fn failed_dump(history: &History) -> Option<String> {
 }
 
 /// The result for the keys that the client of a store has overwritten and deleted; `None` if it has none.
-/// Reads are not called current if some times are `excused`: then there is only a broken result.
+/// Reads are not called current if some times are `tolerated`: then there is only a broken result.
 pub(super) fn changed_keys(
     check: &crate::check::Check,
     client: &str,
     history: &History,
     consistency: Consistency,
-    excused: &[TimeWindow],
+    tolerated: &[TimeWindow],
 ) -> Option<CheckResult> {
-    let report = shared::check_outside(history, consistency, excused);
+    let report = shared::check_outside(history, consistency, tolerated);
     let conclusion = Conclusion::new(&report.anomalies(), &report.insufficient);
     let keys = (report.created, "changed records of {subject}");
     let result = concluded(&check.named(READS_CURRENT), (history, client), conclusion, keys);
-    (result.is_broken() || (report.created > 0 && excused.is_empty())).then_some(result)
+    (result.is_broken() || (report.created > 0 && tolerated.is_empty())).then_some(result)
 }
 
 impl Records {
@@ -365,9 +365,9 @@ impl Unavailability {
         };
         let (_, worst) = report.worst();
         let outages = availability::outages(history, self.window, by_worker, concerned).into_iter();
-        let outages = outages.flat_map(|(group, gap)| self.unexcused(gap).map(move |part| (group, part)));
+        let outages = outages.flat_map(|(group, gap)| self.untolerated(gap).map(move |part| (group, part)));
         let (too_long, others): (Vec<_>, Vec<_>) = outages.partition(|(_, gap)| gap.length_us() > self.limit_us);
-        let may_be_too_long = self.unexcused(worst.longest_gap).any(|gap| gap.length_us() > self.limit_us);
+        let may_be_too_long = self.untolerated(worst.longest_gap).any(|gap| gap.length_us() > self.limit_us);
         // An idle client shows no unavailability and no availability. What it saw at other times stands.
         if too_long.is_empty() && may_be_too_long && !report.insufficient.is_empty() {
             return self.check.unknown(Insufficient { reasons: report.insufficient.clone() });
@@ -389,8 +389,8 @@ impl Unavailability {
         self.metric.iter().map(|id| Metric::seconds(id, seconds).limit(limit)).fold(result, CheckResult::with)
     }
 
-    fn unexcused(&self, gap: Gap) -> impl Iterator<Item = Gap> {
-        let parts = TimeWindow { from_us: gap.from_us, to_us: gap.to_us }.without(&self.excused);
+    fn untolerated(&self, gap: Gap) -> impl Iterator<Item = Gap> {
+        let parts = TimeWindow { from_us: gap.from_us, to_us: gap.to_us }.without(&self.tolerated);
         parts.into_iter().map(|TimeWindow { from_us, to_us }| Gap { from_us, to_us, untried_us: 0 })
     }
 
@@ -435,17 +435,17 @@ impl Unavailability {
 /// dilute the failures of one Service. In microseconds.
 const SHARE_OVER_US: u64 = 15_000_000;
 
-/// Whether an attempt is of the group, if there is one, and was not under way at an excused time.
-fn counts(attempt: &Attempt, group: Option<&OperationGroup>, excused: &[TimeWindow]) -> bool {
+/// Whether an attempt is of the group, if there is one, and was not under way at a tolerated time.
+fn counts(attempt: &Attempt, group: Option<&OperationGroup>, tolerated: &[TimeWindow]) -> bool {
     let to_us = attempt.completed.unwrap_or(attempt.invoked).wall_us;
     let under_way = TimeWindow { from_us: attempt.invoked.wall_us, to_us };
-    (group.is_none() || attempt.group.as_ref() == group) && !excused.iter().any(|window| window.overlaps(under_way))
+    (group.is_none() || attempt.group.as_ref() == group) && !tolerated.iter().any(|window| window.overlaps(under_way))
 }
 
 impl Failures {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
-        let requests = |attempt: &Attempt| counts(attempt, self.group.as_ref(), &self.excused);
+        let requests = |attempt: &Attempt| counts(attempt, self.group.as_ref(), &self.tolerated);
         // A single failure among few requests exceeds a small limit but is not significant.
         let significant = if self.limit_percent > 0.0 { (100.0 / self.limit_percent).ceil() as u64 } else { 0 };
         let needed_for = |failed: u64| if failed == 1 { NEEDED.max(significant) } else { NEEDED };
@@ -518,7 +518,7 @@ impl Cuts {
 impl Latency {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
-        let seen = latency::sorted_micros(history, self.window, |it| counts(it, self.group.as_ref(), &self.excused));
+        let seen = latency::sorted_micros(history, self.window, |it| counts(it, self.group.as_ref(), &self.tolerated));
         let requests = seen.len() as u64;
         let Some(p99_us) = quantile(&seen, 99).filter(|_| requests >= NEEDED) else {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: requests, needed: NEEDED };

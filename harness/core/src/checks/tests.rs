@@ -34,14 +34,14 @@ fn writes() -> Writes {
     let allowance = Allowance { plain_percent: 1.0, replicated: 0 };
     let check = check("writes");
     let client = "redis".to_owned();
-    let excused = vec![];
+    let tolerated = vec![];
     Writes {
         check,
         client,
         has_replicas: true,
         allowance,
         tolerated: vec![TimeWindow { from_us: 0, to_us: u64::MAX }],
-        excused,
+        tolerated,
     }
 }
 
@@ -124,7 +124,7 @@ fn shard(name: &str) -> OperationGroup {
 
 fn unavailability(groups: Option<Vec<OperationGroup>>) -> Unavailability {
     Unavailability {
-        excused: vec![],
+        tolerated: vec![],
         pods: vec![],
         depends_on: vec![],
         check: check("served"),
@@ -254,7 +254,7 @@ fn failures(limit_percent: f64) -> Failures {
         check: check("few"),
         client: "services".into(),
         group: Some(shard("a")),
-        excused: vec![],
+        tolerated: vec![],
         window: TimeWindow { from_us: 0, to_us: 4_950_000 },
         limit_percent,
     }
@@ -312,7 +312,7 @@ fn latency(limit_us: u64) -> Latency {
         check: check("time"),
         client: "services".into(),
         group: Some(shard("a")),
-        excused: vec![],
+        tolerated: vec![],
         window,
         limit_us,
     }
@@ -405,7 +405,7 @@ fn messages() -> Messages {
     let check = check("messages");
     let client = "nats".to_owned();
     let stream = "S".to_owned();
-    Messages { check, client, stream, excused: vec![] }
+    Messages { check, client, stream, tolerated: vec![] }
 }
 
 #[test]
@@ -428,7 +428,7 @@ fn messages_that_are_gone_are_found() {
 }
 
 #[test]
-fn writes_acknowledged_in_an_excused_window_may_be_lost() {
+fn writes_acknowledged_in_a_tolerated_window_may_be_lost() {
     // Write 3 is acknowledged at 35 us, message 7 at 12 us.
     let lossy = written(&["p3"]);
     let missing = [7_u64];
@@ -438,11 +438,11 @@ fn writes_acknowledged_in_an_excused_window_may_be_lost() {
     for (from_us, to_us, expected) in [(0, 100, Outcome::Held), (0, 11, Outcome::Broken), (36, 100, Outcome::Broken)] {
         let times = vec![TimeWindow { from_us, to_us }];
         let mut of_writes = writes();
-        (of_writes.excused, of_writes.allowance.plain_percent) = (times.clone(), 0.0);
+        (of_writes.tolerated, of_writes.allowance.plain_percent) = (times.clone(), 0.0);
         let checked = of_writes.judge(&|_| Some(&lossy));
         assert_eq!(outcomes(&checked), [Outcome::Held, expected, Outcome::Held], "{from_us} {to_us}");
         let mut of_messages = messages();
-        of_messages.excused = times;
+        of_messages.tolerated = times;
         assert_eq!(outcomes(&of_messages.judge(&|_| Some(&messages_left))), [expected]);
     }
 }
@@ -673,7 +673,7 @@ fn a_redelivery_after_a_confirmed_acknowledgement_breaks_the_check_of_the_consum
         client: "nats".into(),
         stream: "S".into(),
         consumer: "C".into(),
-        excused: vec![],
+        tolerated: vec![],
     };
     let ack = || Operation::Ack { stream: "S".into(), consumer: "C".into(), sequence: 1, delivery: 1 };
     for (deliveries, expected) in [(1, false), (2, true)] {

@@ -32,7 +32,7 @@ const SUSTAINED_US: u64 = 60_000_000;
 /// clients were not served for any length of time.
 pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
     let pressure = excuse(&result, readings, now_us).or_else(|| starvation(&result, readings, now_us));
-    excused(result, pressure)
+    tolerated(result, pressure)
 }
 
 /// Changes the outcome to unknown if a workload stayed unready or kept restarting during a long start under extreme CPU
@@ -41,13 +41,13 @@ pub fn unless_start_overloaded(result: CheckResult, readings: &Readings, from_us
     let cause = result.finding.read::<NotStarted>().map(|it| it.cause);
     let may_be_late = matches!(cause, Some(StartupCause::NotReady { .. } | StartupCause::CrashLoop { .. }));
     let is_slow = result.is_broken() && may_be_late && to_us.saturating_sub(from_us) >= SLOW_START_US;
-    excused(result, readings.during(from_us, to_us).filter(|pressure| is_slow && pressure.explains_any_delay()))
+    tolerated(result, readings.during(from_us, to_us).filter(|pressure| is_slow && pressure.explains_any_delay()))
 }
 
 /// Changes a broken result about failed probes or restarts to unknown if it follows sustained extreme pressure.
 pub fn unless_pods_starved(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
     let at_us = moment_us(&result, now_us);
-    excused(result, sustained(readings, at_us, at_us))
+    tolerated(result, sustained(readings, at_us, at_us))
 }
 
 /// Results without a moment are recorded as soon as they are seen.
@@ -55,9 +55,9 @@ fn moment_us(result: &CheckResult, now_us: u64) -> u64 {
     result.moment.as_ref().map_or(now_us, |moment| moment.at_ms * 1000)
 }
 
-fn excused(result: CheckResult, pressure: Option<Pressure>) -> CheckResult {
+fn tolerated(result: CheckResult, pressure: Option<Pressure>) -> CheckResult {
     let Some(pressure) = pressure else { return result };
-    result.excused(Overloaded {
+    result.tolerated(Overloaded {
         // The value is small and not negative.
         runnable: pressure.runnable.round() as u32,
         processors: u32::try_from(pressure.processors).unwrap_or(u32::MAX),

@@ -138,7 +138,7 @@ impl HelmRun<'_> {
                 &snapshot,
                 &start.problems(&snapshot, &existing),
             );
-            if start.is_any_excused(&mut startup, &certain, &snapshot).await {
+            if start.is_any_tolerated(&mut startup, &certain, &snapshot).await {
                 certain.retain(|problem| !problem.is_crash());
             }
             certain.extend(startup.stalled_problems(Instant::now(), &workloads, &snapshot, &existing));

@@ -217,7 +217,7 @@ impl Start<'_> {
             let (awaited, present) = patience.judged(&all, all.problems(&snapshot, &existing)).await;
             let mut certain = startup.permanent_problems(Instant::now(), &awaited, &snapshot, &present);
             certain.retain(|problem| part::is_judged(problem, &beside, &present, &snapshot));
-            if self.is_any_excused(&mut startup, &certain, &snapshot).await {
+            if self.is_any_tolerated(&mut startup, &certain, &snapshot).await {
                 // The other programs may be waiting for that one.
                 certain.retain(|problem| !problem.is_crash());
             }
@@ -243,15 +243,15 @@ impl Start<'_> {
     }
 
     /// Whether the next attempt of a container that crashes may succeed, because it met a delay of the cluster.
-    async fn is_any_excused(&self, startup: &mut Startup, certain: &[Problem], snapshot: &Snapshot) -> bool {
-        let mut is_excused = false;
+    async fn is_any_tolerated(&self, startup: &mut Startup, certain: &[Problem], snapshot: &Snapshot) -> bool {
+        let mut is_tolerated = false;
         for crash in certain.iter().filter(|problem| problem.is_crash()) {
             let Some(pod) = &crash.pod else { continue };
             let met = self.cluster.met_delays(&crash.workload.namespace, pod).await;
-            is_excused |= startup.is_excused(Instant::now(), crash, &met)
+            is_tolerated |= startup.is_tolerated(Instant::now(), crash, &met)
                 || may_be_too_early(crash, snapshot, &late_policies(self.cluster).await);
         }
-        is_excused
+        is_tolerated
     }
 
     fn problems(&self, snapshot: &Snapshot, existing: &Existing) -> Vec<Problem> {
@@ -311,7 +311,7 @@ impl Start<'_> {
             }
             if all.iter().all(|(_, outcome)| *outcome == Outcome::Unknown) {
                 let names = all.iter().map(|(problem, _)| problem.workload.name.clone()).collect();
-                return StartupFailure::Error(excused(error, &all[at].0.workload, names));
+                return StartupFailure::Error(tolerated(error, &all[at].0.workload, names));
             }
         }
         let mut results = Vec::new();
@@ -478,7 +478,7 @@ fn creators(problems: &[(Problem, Outcome)], snapshot: &Snapshot, objects: &[Val
 }
 
 /// The error for a workload with an excuse. It names the others of those that have problems.
-fn excused(excuse: Error, workload: &WorkloadRef, mut with_problems: BTreeSet<String>) -> Error {
+fn tolerated(excuse: Error, workload: &WorkloadRef, mut with_problems: BTreeSet<String>) -> Error {
     with_problems.remove(&workload.name);
     let error = excuse.doing(does_not_start(workload));
     if with_problems.is_empty() {

@@ -314,10 +314,10 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// Removes `excused` lost operations from both counts.
-    pub(super) fn leave_out(&mut self, excused: u64) {
-        self.acked -= excused;
-        self.lost -= excused;
+    /// Removes `tolerated` lost operations from both counts.
+    pub(super) fn leave_out(&mut self, tolerated: u64) {
+        self.acked -= tolerated;
+        self.lost -= tolerated;
     }
 
     /// Lost ones as a share of acknowledged ones, 0 to 1; `None` where nothing was acknowledged.

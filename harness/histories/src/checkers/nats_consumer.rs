@@ -1,7 +1,7 @@
 //! Checks a durable consumer's deliveries and reported ack floors against its acknowledgements.
 //!
 //! An acknowledgement counts once the server has confirmed it. From then on its message must not be redelivered, and
-//! the ack floor must not drop below it. Confirmations that a leader had not replicated to its peers are excused:
+//! the ack floor must not drop below it. Confirmations that a leader had not replicated to its peers are tolerated:
 //! servers confirm before replicating, so losing a consumer's leader rolls back its last moments, and an isolated
 //! leader keeps confirming until it notices. The caller supplies those time windows.
 
@@ -22,7 +22,7 @@ pub struct Report {
     pub confirmed: u64,
     /// Messages that were redelivered although they were acknowledged.
     pub redelivered: Vec<Anomaly>,
-    /// Number of excused redeliveries of acknowledged messages.
+    /// Number of tolerated redeliveries of acknowledged messages.
     pub forgotten: u64,
     /// Observed regressions of the ack floor.
     pub floors: Vec<Anomaly>,
@@ -40,8 +40,8 @@ impl Report {
 }
 
 /// Judges the consumer; at least `needed` acknowledgements must have been confirmed. Confirmations and floors reported
-/// in the `excused` windows may be rolled back.
-pub fn check(history: &History, stream: &str, consumer: &str, needed: u64, excused: &[TimeWindow]) -> Report {
+/// in the `tolerated` windows may be rolled back.
+pub fn check(history: &History, stream: &str, consumer: &str, needed: u64, tolerated: &[TimeWindow]) -> Report {
     let mine = |op: &Operation| match op {
         Operation::Ack { stream: s, consumer: c, .. } | Operation::Floor { stream: s, consumer: c } => {
             s == stream && c == consumer
@@ -51,11 +51,11 @@ pub fn check(history: &History, stream: &str, consumer: &str, needed: u64, excus
     let attempts: Vec<&Attempt> = history.attempts.iter().filter(|attempt| mine(&attempt.op)).collect();
     let given: Vec<(u64, &Attempt)> = attempts.iter().filter_map(|a| Some((sequence(a)?, *a))).collect();
     let clock = Clock::new(history);
-    let confirmed = confirmed(&clock, &given, excused);
+    let confirmed = confirmed(&clock, &given, tolerated);
     let mut report = Report { confirmed: confirmed.len() as u64, ..Report::default() };
     report.judge_redelivered(&clock, &given, &confirmed);
     let last = history.observations.iter().rev().find_map(|seen| final_floor(seen, stream, consumer));
-    report.judge_floors(&floors(&clock, &attempts), &prefixes(&given, &confirmed), excused, last);
+    report.judge_floors(&floors(&clock, &attempts), &prefixes(&given, &confirmed), tolerated, last);
     report.judge_undelivered(history, stream, consumer, &given);
     if report.confirmed < needed {
         let seen = report.confirmed;
@@ -76,19 +76,19 @@ fn sequence(attempt: &Attempt) -> Option<u64> {
 struct Confirmed {
     /// When it was first confirmed.
     first_us: u64,
-    /// When it was first confirmed outside the excused windows.
+    /// When it was first confirmed outside the tolerated windows.
     binding_us: Option<u64>,
 }
 
 /// When the acknowledgement of each message was confirmed.
-fn confirmed(clock: &Clock<'_>, given: &[(u64, &Attempt)], excused: &[TimeWindow]) -> BTreeMap<u64, Confirmed> {
+fn confirmed(clock: &Clock<'_>, given: &[(u64, &Attempt)], tolerated: &[TimeWindow]) -> BTreeMap<u64, Confirmed> {
     let mut times: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
     for (sequence, attempt) in given {
         if let Some(at_us) = clock.succeeded(attempt) {
             times.entry(*sequence).or_default().push(at_us);
         }
     }
-    let is_binding = |at: &u64| !is_excused(*at, excused);
+    let is_binding = |at: &u64| !is_tolerated(*at, tolerated);
     let confirmation = |at: Vec<u64>| {
         let first_us = at.iter().copied().min()?;
         Some(Confirmed { first_us, binding_us: at.iter().copied().filter(is_binding).min() })
@@ -96,13 +96,13 @@ fn confirmed(clock: &Clock<'_>, given: &[(u64, &Attempt)], excused: &[TimeWindow
     times.into_iter().filter_map(|(sequence, at)| Some((sequence, confirmation(at)?))).collect()
 }
 
-fn is_excused(at_us: u64, excused: &[TimeWindow]) -> bool {
-    excused.iter().any(|span| span.from_us <= at_us && at_us <= span.to_us)
+fn is_tolerated(at_us: u64, tolerated: &[TimeWindow]) -> bool {
+    tolerated.iter().any(|span| span.from_us <= at_us && at_us <= span.to_us)
 }
 
 /// `(time, sequence)` pairs: from `time` on, every delivered message up to `sequence` was confirmed. The list stops at
-/// the first delivered message that was never confirmed. An excused confirmation whose message was never redelivered
-/// counts once a later message was confirmed after it, outside the excused windows: until then, a server that has not
+/// the first delivered message that was never confirmed. A tolerated confirmation whose message was never redelivered
+/// counts once a later message was confirmed after it, outside the tolerated windows: until then, a server that has not
 /// yet replicated it may report the floor.
 fn prefixes(given: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) -> Vec<(u64, u64)> {
     let mut deliveries: BTreeMap<u64, u64> = BTreeMap::new();
@@ -110,18 +110,18 @@ fn prefixes(given: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) -> 
         *deliveries.entry(*sequence).or_default() += 1;
     }
     let mut since = 0;
-    let mut excused_us = None;
+    let mut tolerated_us = None;
     let mut prefixes = Vec::new();
     for (sequence, times) in deliveries {
         match confirmed.get(&sequence) {
             Some(Confirmed { binding_us: Some(at), .. }) => {
                 since = since.max(*at);
-                if Some(*at) > excused_us {
+                if Some(*at) > tolerated_us {
                     prefixes.push((since, sequence));
                 }
             }
             Some(Confirmed { binding_us: None, first_us }) if times == 1 => {
-                excused_us = excused_us.max(Some(*first_us))
+                tolerated_us = tolerated_us.max(Some(*first_us))
             }
             _ => break,
         }
@@ -154,11 +154,12 @@ impl Report {
 
     /// A floor must not stay below what was confirmed before it was queried, nor below a previously reported floor.
     /// `last` is the floor after the final drain.
-    fn judge_floors(&mut self, floors: &[Floor], prefixes: &[(u64, u64)], excused: &[TimeWindow], last: Option<u64>) {
+    fn judge_floors(&mut self, floors: &[Floor], prefixes: &[(u64, u64)], tolerated: &[TimeWindow], last: Option<u64>) {
         for (index, answer) in floors.iter().enumerate() {
             let known = prefixes[..prefixes.partition_point(|(since, _)| *since < answer.asked_us)].last();
-            let counts =
-                |earlier: &&Floor| earlier.answered_us < answer.asked_us && !is_excused(earlier.answered_us, excused);
+            let counts = |earlier: &&Floor| {
+                earlier.answered_us < answer.asked_us && !is_tolerated(earlier.answered_us, tolerated)
+            };
             let reported = floors[..index].iter().filter(counts).map(|earlier| earlier.floor);
             let before = reported.chain(known.map(|(_, up_to)| *up_to)).max().unwrap_or(0);
             if answer.floor < before && stays_below(before, answer, &floors[index + 1..], last) {

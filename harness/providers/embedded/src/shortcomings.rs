@@ -125,7 +125,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_failure_is_excused_only_if_it_names_what_the_nodes_lack() {
+    fn a_failure_is_tolerated_only_if_it_names_what_the_nodes_lack() {
         let volume = |name: &str| json!({"name": name, "hostPath": {"path": format!("/{name}")}});
         let spec = json!({"volumes": [volume("proc"), volume("data")]});
         let mounting = |name: &str| json!({"volumeMounts": [{"name": name, "mountPath": "/host"}]});

@@ -37,12 +37,12 @@ pub fn excuse_bases(entries: &[Entry], report: &mut Report) {
     for base in selected().filter(|base| selected().any(|it| base.overlays.contains(&it.name))) {
         let is_of_overlay = |it: &&Located| it.applications.iter().any(|name| base.overlays.contains(name));
         let of_overlays: Vec<Located> = report.found.iter().filter(is_of_overlay).cloned().collect();
-        let is_excused = |it: &mut Located| {
+        let is_tolerated = |it: &mut Located| {
             it.applications.contains(&base.name) && !of_overlays.iter().any(|other| is_same_cause(it, other))
         };
-        for mut excused in report.found.extract_if(.., is_excused) {
-            excused.problem.kind = UnlessOverlay { mistake: excused.problem.kind }.into();
-            report.unchecked.push(excused);
+        for mut tolerated in report.found.extract_if(.., is_tolerated) {
+            tolerated.problem.kind = UnlessOverlay { mistake: tolerated.problem.kind }.into();
+            report.unchecked.push(tolerated);
         }
     }
 }

@@ -75,7 +75,7 @@ fn assert_example(overlay: &str, code: i32, texts: &[&str]) -> Place {
 
 fn writes_of_a_majority_survive_a_partition_of_the_primary() {
     // Only the partition of a primary causes an outage.
-    assert_rechecked(&assert_example("majority", 0, &["excused outage (documents)"]), "passed");
+    assert_rechecked(&assert_example("majority", 0, &["tolerated outage (documents)"]), "passed");
 }
 
 fn writes_of_one_member_are_rolled_back_after_a_partition_of_the_primary() {

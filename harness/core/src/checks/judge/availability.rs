@@ -1,7 +1,7 @@
-//! Whether requests were served within their limits, whenever no fault excused them.
+//! Whether requests were served within their limits, whenever no fault tolerated them.
 
 use super::Judgement;
-use super::excuses::{Excusable, Excuse, PAUSE_US, StoreOutages, is_lost_together};
+use super::excuses::{Excuse, PAUSE_US, StoreOutages, Tolerable, is_lost_together};
 use crate::checks::input::{Failures, Latency, Unavailability};
 use crate::words::seconds;
 use crate::{Check, CheckResult, Finding, Metric, Outcome, check_kinds, findings, names};
@@ -18,9 +18,9 @@ check_kinds! {
 }
 
 findings! {
-    AllExcused = "all-excused" => "a fault excused nearly all requests, so their failures and latency say nothing";
-    ExcusedOutage { us: u64, reason: String, otherwise: Finding } = "excused-outage"
-        => format!("an outage of {} is excused, since {reason}; otherwise {otherwise}", seconds(*us));
+    AllTolerated = "all-tolerated" => "a fault tolerated nearly all requests, so their failures and latency say nothing";
+    ToleratedOutage { us: u64, reason: String, otherwise: Finding } = "tolerated-outage"
+        => format!("an outage of {} is tolerated, since {reason}; otherwise {otherwise}", seconds(*us));
 }
 
 /// The share of requests that may fail once an application has had its time to follow its store. One that keeps
@@ -60,7 +60,7 @@ pub struct Demand {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Limit<T> {
     pub at_most: T,
-    pub excusable: Excusable,
+    pub tolerable: Tolerable,
 }
 
 impl Demand {
@@ -71,21 +71,21 @@ impl Demand {
         histories: impl Fn(&str) -> Option<&'h History>,
     ) -> Vec<CheckResult> {
         let history = histories(&self.client);
-        let excused = |excusable| windows(&self.excuses(judgement, outages, excusable));
+        let tolerated = |tolerable| windows(&self.excuses(judgement, outages, tolerable));
         let mut results = vec![self.unavailability(judgement, outages, histories)];
         let failures = |limit: Limit<f64>| Failures {
             check: self.check.named(FEW_REQUESTS_FAIL),
             client: self.client.clone(),
             group: self.group.clone(),
             window: self.window,
-            excused: excused(limit.excusable),
+            tolerated: tolerated(limit.tolerable),
             limit_percent: limit.at_most,
         };
         if let Some(failures) = self.failed_percent.map(failures) {
-            results.push(unless_excused(failures.check(history), &failures.excused));
+            results.push(unless_tolerated(failures.check(history), &failures.tolerated));
         } else if self.follows_stores && !results[0].is_broken() {
             // A fault is healed once the application is served, which leaves too few requests to say that this holds.
-            let limit = Limit { at_most: FAILED_AFTER_FOLLOWING_PERCENT, excusable: Excusable::Downtime };
+            let limit = Limit { at_most: FAILED_AFTER_FOLLOWING_PERCENT, tolerable: Tolerable::Downtime };
             results.extend(Some(failures(limit).check(history)).filter(CheckResult::is_broken));
         }
         if let Some(limit) = self.p99_us {
@@ -94,20 +94,20 @@ impl Demand {
                 client: self.client.clone(),
                 group: self.group.clone(),
                 window: self.window,
-                excused: excused(limit.excusable),
+                tolerated: tolerated(limit.tolerable),
                 limit_us: limit.at_most,
             };
-            results.push(unless_excused(latency.check(history), &latency.excused));
+            results.push(unless_tolerated(latency.check(history), &latency.tolerated));
         }
         results
     }
 
-    fn excuses<'j>(&self, judgement: &'j Judgement, outages: &StoreOutages, excusable: Excusable) -> Vec<Excuse<'j>> {
+    fn excuses<'j>(&self, judgement: &'j Judgement, outages: &StoreOutages, tolerable: Tolerable) -> Vec<Excuse<'j>> {
         let is_own_defect = |excuse: &Excuse<'_>| {
             let mut own = excuse.fault.targets.iter().filter(|target| self.servers.contains(&target.key()));
             self.needs_spread && own.any(is_lost_together)
         };
-        let mut excuses = judgement.excuses(&self.servers, excusable, outages);
+        let mut excuses = judgement.excuses(&self.servers, tolerable, outages);
         excuses.retain(|excuse| excuse.window.overlaps(self.window) && !is_own_defect(excuse));
         excuses
     }
@@ -118,36 +118,36 @@ impl Demand {
         outages: &StoreOutages,
         histories: impl Fn(&str) -> Option<&'h History>,
     ) -> CheckResult {
-        let excuses = self.excuses(judgement, outages, self.unavailable_us.excusable);
-        let outage = histories(&self.client).and_then(|history| self.longest_excused(history, &excuses));
+        let excuses = self.excuses(judgement, outages, self.unavailable_us.tolerable);
+        let outage = histories(&self.client).and_then(|history| self.longest_tolerated(history, &excuses));
         let input = Unavailability {
             check: self.check.named(UNAVAILABILITY),
             client: self.client.clone(),
             proxy: self.proxy.clone(),
             groups: self.group.clone().map(|group| vec![group]),
             window: self.window,
-            excused: windows(&excuses),
+            tolerated: windows(&excuses),
             limit_us: self.unavailable_us.at_most,
             metric: Some(names::LONGEST_UNAVAILABILITY.to_owned()),
             pods: self.pods.clone(),
             depends_on: self.depends_on.clone(),
         };
         let mut result = input.check(histories);
-        // Nothing was measured if all the time is excused.
+        // Nothing was measured if all the time is tolerated.
         result.metrics.retain(|metric| metric.value > 0.0);
         let Some((us, reason)) = outage else { return result };
         if result.outcome == Outcome::Held {
-            result.finding = ExcusedOutage { us, reason, otherwise: result.finding }.into();
+            result.finding = ToleratedOutage { us, reason, otherwise: result.finding }.into();
         }
-        result.with(Metric::seconds(names::EXCUSED_OUTAGE, us as f64 / 1e6))
+        result.with(Metric::seconds(names::TOLERATED_OUTAGE, us as f64 / 1e6))
     }
 
-    /// The excused length of the outage that has most of it, and the reason that began closest to it.
-    fn longest_excused(&self, history: &History, excuses: &[Excuse<'_>]) -> Option<(u64, String)> {
+    /// The tolerated length of the outage that has most of it, and the reason that began closest to it.
+    fn longest_tolerated(&self, history: &History, excuses: &[Excuse<'_>]) -> Option<(u64, String)> {
         let is_selected = |attempt: &Attempt| self.group.is_none() || attempt.group == self.group;
-        let excused = windows(excuses);
-        let excused_us = |outage: &TimeWindow| {
-            outage.length_us() - outage.without(&excused).into_iter().map(TimeWindow::length_us).sum::<u64>()
+        let tolerated = windows(excuses);
+        let tolerated_us = |outage: &TimeWindow| {
+            outage.length_us() - outage.without(&tolerated).into_iter().map(TimeWindow::length_us).sum::<u64>()
         };
         let failures = history.attempts.iter().filter(|attempt| is_selected(attempt) && !attempt.is_ok());
         let failures_us: BTreeSet<u64> = failures.map(|attempt| attempt.invoked.wall_us).collect();
@@ -155,10 +155,10 @@ impl Demand {
             |gap: &TimeWindow| failures_us.range(gap.from_us..).next().is_some_and(|at| gap.contains(*at));
         let gaps = availability::outages(history, self.window, self.group.is_some(), is_selected).into_iter();
         let gaps = gaps.map(|(_, gap)| TimeWindow { from_us: gap.from_us, to_us: gap.to_us });
-        let outage = gaps.filter(|gap| gap.length_us() > PAUSE_US || has_failure(gap)).max_by_key(excused_us)?;
+        let outage = gaps.filter(|gap| gap.length_us() > PAUSE_US || has_failure(gap)).max_by_key(tolerated_us)?;
         let reasons = excuses.iter().filter(|excuse| excuse.window.overlaps(outage));
         let closest = reasons.min_by_key(|excuse| excuse.window.from_us.abs_diff(outage.from_us))?;
-        Some((excused_us(&outage), closest.reason()))
+        Some((tolerated_us(&outage), closest.reason()))
     }
 }
 
@@ -167,6 +167,10 @@ fn windows(excuses: &[Excuse<'_>]) -> Vec<TimeWindow> {
 }
 
 /// Not judged if excuses leave too few requests for a result.
-fn unless_excused(result: CheckResult, excused: &[TimeWindow]) -> CheckResult {
-    if result.outcome == Outcome::Unknown && !excused.is_empty() { result.check.not_judged(AllExcused) } else { result }
+fn unless_tolerated(result: CheckResult, tolerated: &[TimeWindow]) -> CheckResult {
+    if result.outcome == Outcome::Unknown && !tolerated.is_empty() {
+        result.check.not_judged(AllTolerated)
+    } else {
+        result
+    }
 }

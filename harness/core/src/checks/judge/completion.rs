@@ -1,7 +1,7 @@
 //! Whether accepted jobs succeed while pods are only stopped in order. A job that ends as failed is not lost, and its
 //! submission is no failed request, so no other check sees it.
 
-use super::excuses::{Excusable, StoreOutages};
+use super::excuses::{StoreOutages, Tolerable};
 use super::{Judgement, SETTLES_WITHIN_US};
 use crate::duration::micros;
 use crate::interval::{Impact, Target};
@@ -19,7 +19,7 @@ check_kinds! {
 }
 
 findings! {
-    FailedJobsExcused { failed: usize } = "failed-jobs-excused"
+    FailedJobsTolerated { failed: usize } = "failed-jobs-tolerated"
         => format!("{} ended as failed, which the fault excuses", plural(*failed, "job"));
 }
 
@@ -40,12 +40,12 @@ impl Completion {
     /// Judges the time of acceptance and the final state of each job. `None` if all have succeeded.
     pub(super) fn check(&self, judgement: &Judgement, jobs: &[(u64, &str)]) -> Option<CheckResult> {
         let has_failed = |job: &&(u64, &str)| !job.1.eq_ignore_ascii_case(&self.done_state);
-        let windows = self.unexcused(judgement);
+        let windows = self.untolerated(judgement);
         let judged = || jobs.iter().filter(|(at_us, _)| windows.iter().any(|window| window.contains(*at_us)));
         let check = self.check.named(JOBS_DONE);
         if judged().filter(has_failed).count() * 100 <= judged().count() * INTERRUPTED_PERCENT {
             let failed = jobs.iter().filter(has_failed).count();
-            return (failed > 0).then(|| check.not_judged(FailedJobsExcused { failed }));
+            return (failed > 0).then(|| check.not_judged(FailedJobsTolerated { failed }));
         }
         let mut states = BTreeMap::<String, u64>::new();
         judged().filter(has_failed).for_each(|(_, state)| *states.entry((*state).to_owned()).or_default() += 1);
@@ -56,14 +56,14 @@ impl Completion {
     }
 
     /// When jobs were accepted that met only orderly stops. Any workload may have a part in a job.
-    fn unexcused(&self, judgement: &Judgement) -> Vec<TimeWindow> {
+    fn untolerated(&self, judgement: &Judgement) -> Vec<TimeWindow> {
         let targets = || judgement.faults.iter().flat_map(|fault| &fault.targets);
         let settled = |target: &Target| target.window.widened(0, SETTLES_WITHIN_US);
         let downtimes =
-            judgement.excuses(&targets().map(Target::key).collect(), Excusable::Failover, &StoreOutages::new());
+            judgement.excuses(&targets().map(Target::key).collect(), Tolerable::Failover, &StoreOutages::new());
         let abrupt = targets().filter(|target| target.impact != Impact::Stopped).map(settled);
-        let excused = downtimes.iter().map(|excuse| excuse.window).chain(abrupt);
-        let excused: Vec<TimeWindow> = excused.map(|window| window.widened(micros(self.done_within), 0)).collect();
-        targets().flat_map(|target| settled(target).without(&excused)).collect()
+        let tolerated = downtimes.iter().map(|excuse| excuse.window).chain(abrupt);
+        let tolerated: Vec<TimeWindow> = tolerated.map(|window| window.widened(micros(self.done_within), 0)).collect();
+        targets().flat_map(|target| settled(target).without(&tolerated)).collect()
     }
 }

@@ -137,15 +137,15 @@ impl StoreData {
         if let Some(share) = share.filter(|_| windows.unsynced.is_empty()) {
             check.promise.clone_from(&share.promise);
         }
-        let excused = [windows.tolerated.as_slice(), &windows.unsynced].concat();
-        let may_lose = !excused.is_empty();
+        let tolerated = [windows.tolerated.as_slice(), &windows.unsynced].concat();
+        let may_lose = !tolerated.is_empty();
         let writes = Writes {
             check: check.clone(),
             client: client.clone(),
             has_replicas: self.confirms_by_replica,
             allowance: share.map_or(Allowance::ONLY_UNCONFIRMED, |share| share.allowance),
             tolerated: windows.tolerated,
-            excused: windows.unsynced,
+            tolerated: windows.unsynced,
         };
         let mut results = writes.check(history);
         // A loss of writes that is already reported also takes overwrites and deletes back.
@@ -153,7 +153,8 @@ impl StoreData {
         // A store with revisions promises one order of all operations (etcd, "API guarantees").
         let is_ordered = matches!(self.model, Model::Revisions) && !may_lose;
         let consistency = if is_ordered { Consistency::Linearizable } else { Consistency::Current };
-        let of_changes = without_loss.and_then(|history| changed_keys(&check, &client, history, consistency, &excused));
+        let of_changes =
+            without_loss.and_then(|history| changed_keys(&check, &client, history, consistency, &tolerated));
         match self.model {
             Model::Revisions => results.push(Revisions { check: check.named(REVISIONS_KEPT), client }.check(history)),
             Model::Transactions => results.extend(Transactions { check, client, may_lose }.check(history)),
@@ -178,14 +179,14 @@ impl StoreData {
             check: writer.check.named(MESSAGES_INTACT),
             client: writer.client.clone(),
             stream: self.stream.clone(),
-            excused: windows.unsynced,
+            tolerated: windows.unsynced,
         };
         let consumer = consumer.map(|consumer| Consumer {
             check: writer.check.named(CONSUMER_RESUMES),
             client: writer.client.clone(),
             stream: self.stream.clone(),
             consumer: consumer.name.clone(),
-            excused: hits.iter().map(|hit| self.unreplicated_acknowledgements(consumer, hit)).collect(),
+            tolerated: hits.iter().map(|hit| self.unreplicated_acknowledgements(consumer, hit)).collect(),
         });
         std::iter::once(messages.check(history)).chain(consumer.map(|consumer| consumer.check(history))).collect()
     }

@@ -35,7 +35,7 @@ pub struct Role {
 /// What excuses requests that are not served. Each includes those before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Excusable {
+pub enum Tolerable {
     Nothing,
     /// A fault takes the network, the DNS or the disk space of the server, or of something that it calls.
     Impairment,
@@ -92,7 +92,7 @@ impl Judgement {
     pub(super) fn excuses(
         &self,
         servers: &BTreeSet<String>,
-        excusable: Excusable,
+        tolerable: Tolerable,
         outages: &StoreOutages,
     ) -> Vec<Excuse<'_>> {
         let answering = self.with_members(servers);
@@ -101,13 +101,13 @@ impl Judgement {
         let mut excuses = Vec::new();
         for workload in answering.union(&callees) {
             let is_callee = !answering.contains(workload);
-            let excusable = if is_callee && excusable >= Excusable::Downtime { Excusable::Failover } else { excusable };
+            let tolerable = if is_callee && tolerable >= Tolerable::Downtime { Tolerable::Failover } else { tolerable };
             let Role { failover, members, .. } = self.workloads.get(workload).unwrap_or(&unknown);
-            let has_others = excusable == Excusable::Failover && !members.is_empty() && members.is_subset(servers);
+            let has_others = tolerable == Tolerable::Failover && !members.is_empty() && members.is_subset(servers);
             for hit in hits(&self.faults, workload, members).into_iter().filter(|hit| hit.target.key() == *workload) {
                 let is_last = !has_others && leaves_no_replica(&hit);
                 let followed = is_callee.then(|| outages.get(workload).map_or(&[][..], Vec::as_slice));
-                let windows = downtimes(&hit, excusable, *failover, followed, is_last).into_iter();
+                let windows = downtimes(&hit, tolerable, *failover, followed, is_last).into_iter();
                 excuses.extend(windows.map(|window| Excuse { window, fault: hit.fault, target: hit.target }));
             }
         }
@@ -136,18 +136,18 @@ impl Judgement {
 /// the outages of its store. The hit `is_last` if it takes the last pod that the requests can reach.
 fn downtimes(
     hit: &Hit<'_>,
-    excusable: Excusable,
+    tolerable: Tolerable,
     failover: Option<Failover>,
     followed: Option<&[TimeWindow]>,
     is_last: bool,
 ) -> Vec<TimeWindow> {
     let impact = hit.target.impact;
     let whole = hit.target.window.widened(NOTICED_WITHIN_US, SETTLES_WITHIN_US);
-    let is_excused = (excusable >= Excusable::Impairment && matches!(impact, Impact::Impaired | Impact::Partitioned))
-        || (excusable >= Excusable::Downtime && is_last)
-        || (excusable >= Excusable::LossOfMember && hit.target.replicas > 1);
-    match (failover.filter(|_| excusable >= Excusable::Failover), followed) {
-        _ if is_excused => vec![whole],
+    let is_tolerated = (tolerable >= Tolerable::Impairment && matches!(impact, Impact::Impaired | Impact::Partitioned))
+        || (tolerable >= Tolerable::Downtime && is_last)
+        || (tolerable >= Tolerable::LossOfMember && hit.target.replicas > 1);
+    match (failover.filter(|_| tolerable >= Tolerable::Failover), followed) {
+        _ if is_tolerated => vec![whole],
         (None, _) => vec![],
         (Some(failover), _) if hit.lost > failover.spare => vec![whole],
         (Some(_), Some(outages)) => following(hit, outages, whole),

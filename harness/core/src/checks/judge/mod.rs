@@ -25,7 +25,7 @@ use std::time::Duration;
 pub use availability::{ANSWERS_IN_TIME, Demand, FEW_REQUESTS_FAIL, Limit, UNAVAILABILITY};
 pub use completion::{Completion, JOBS_DONE};
 pub use data::{Data, DurableConsumer, MESSAGES_INTACT, StoreData, Writer};
-pub use excuses::{Excusable, Role};
+pub use excuses::{Role, Tolerable};
 pub use tolerance::{Failover, Persistence, Replicas, Share, Tolerance, WRITTEN_BACK, unsynced_time};
 
 /// How long after a target's return its clients may still notice the fault. DNS keeps an address for up to 30 s, and

@@ -253,7 +253,7 @@ fn the_members_of_a_store_stub_for_each_other_across_workloads() {
             workloads: members.iter().map(|key| (key.clone(), role.clone())).collect(),
             ..Judgement::default()
         };
-        let excuses = judgement.excuses(&servers, Excusable::Failover, &Default::default());
+        let excuses = judgement.excuses(&servers, Tolerable::Failover, &Default::default());
         assert_eq!(excuses.iter().any(|it| it.window.contains(150 * SECOND)), expected, "{lost:?} {servers:?}");
     }
 }
@@ -266,7 +266,7 @@ fn without_a_fault_only_a_loss_is_a_result() {
 
 /// The results of requests to `server`. `web` calls `api`, which calls the store `db`.
 /// A demand on `server`, where `web` calls `api`, and `api` calls the store `db`.
-fn judgement(server: &str, excusable: Excusable, fault: FaultInterval) -> Judgement {
+fn judgement(server: &str, tolerable: Tolerable, fault: FaultInterval) -> Judgement {
     let caller = |callee: &str| Role { calls: [callee.to_owned()].into(), ..Role::default() };
     let store = Role { failover: Some(FAILOVER), ..Role::default() };
     let roles = [("shop/web", caller("shop/api")), ("shop/api", caller("shop/db")), ("shop/db", store)];
@@ -278,8 +278,8 @@ fn judgement(server: &str, excusable: Excusable, fault: FaultInterval) -> Judgem
         window: window(100, LENGTH - 2),
         servers: [format!("shop/{server}")].into(),
         needs_spread: true,
-        unavailable_us: Limit { at_most: 5 * SECOND, excusable },
-        failed_percent: Some(Limit { at_most: 0.0, excusable }),
+        unavailable_us: Limit { at_most: 5 * SECOND, tolerable },
+        failed_percent: Some(Limit { at_most: 0.0, tolerable }),
         follows_stores: false,
         p99_us: None,
         pods: vec![],
@@ -289,14 +289,14 @@ fn judgement(server: &str, excusable: Excusable, fault: FaultInterval) -> Judgem
     Judgement { faults: vec![fault], workloads, demands: vec![demand], ..Judgement::default() }
 }
 
-fn requests(server: &str, excusable: Excusable, fault: FaultInterval, failed: Range<u64>) -> Vec<CheckResult> {
+fn requests(server: &str, tolerable: Tolerable, fault: FaultInterval, failed: Range<u64>) -> Vec<CheckResult> {
     let history = history(failed, 0..0);
-    judgement(server, excusable, fault).check(|_| Some(&history))
+    judgement(server, tolerable, fault).check(|_| Some(&history))
 }
 
 #[test]
-fn an_application_is_excused_for_as_long_as_its_store_does_not_serve_and_half_a_minute() {
-    let mut judgement = judgement("web", Excusable::Downtime, fault("db", KeptDown, 1, 3));
+fn an_application_is_tolerated_for_as_long_as_its_store_does_not_serve_and_half_a_minute() {
+    let mut judgement = judgement("web", Tolerable::Downtime, fault("db", KeptDown, 1, 3));
     let store = StoreData {
         workload: "shop/db".to_owned(),
         members: BTreeSet::new(),
@@ -325,7 +325,7 @@ fn an_application_is_excused_for_as_long_as_its_store_does_not_serve_and_half_a_
 
 #[test]
 fn an_application_that_keeps_sending_some_requests_to_a_lost_member_fails() {
-    let mut judgement = judgement("web", Excusable::Downtime, fault("db", KeptDown, 1, 3));
+    let mut judgement = judgement("web", Tolerable::Downtime, fault("db", KeptDown, 1, 3));
     judgement.demands[0].failed_percent = None;
     judgement.demands[0].follows_stores = true;
     for (failing, is_broken) in [(100..130, false), (100..200, true)] {
@@ -336,7 +336,7 @@ fn an_application_that_keeps_sending_some_requests_to_a_lost_member_fails() {
 }
 
 #[test]
-fn an_application_is_excused_only_by_its_only_replica_its_network_or_what_it_calls() {
+fn an_application_is_tolerated_only_by_its_only_replica_its_network_or_what_it_calls() {
     let mut surge = fault("web", Stopped, 1, 1);
     surge.targets[0].remaining = 1;
     let mut beside_its_database = fault("web", PoweredOff, 2, 2);
@@ -367,7 +367,7 @@ fn an_application_is_excused_only_by_its_only_replica_its_network_or_what_it_cal
         (on_several_lost_nodes.clone(), 100..200, HELD),
         (on_several_lost_nodes, 100..290, BROKEN),
     ] {
-        let results = requests("web", Excusable::Downtime, fault.clone(), failed.clone());
+        let results = requests("web", Tolerable::Downtime, fault.clone(), failed.clone());
         let outcomes: Vec<_> = results.iter().map(|result| Some(result.outcome)).collect();
         assert_eq!(outcomes, [expected; 2], "{fault:?} {failed:?}");
     }
@@ -376,22 +376,22 @@ fn an_application_is_excused_only_by_its_only_replica_its_network_or_what_it_cal
 #[test]
 fn a_store_must_answer_after_its_failover_unless_too_many_members_are_lost() {
     for (pods, failed, expected) in [(1, 100..120, HELD), (1, 100..140, BROKEN), (2, 100..200, HELD)] {
-        let results = requests("db", Excusable::Failover, fault("db", PoweredOff, pods, 3), failed);
+        let results = requests("db", Tolerable::Failover, fault("db", PoweredOff, pods, 3), failed);
         assert_eq!(Some(results[0].outcome), expected, "{pods}");
     }
 }
 
 #[test]
 fn a_limit_of_an_experiment_has_no_excuse() {
-    assert!(requests("web", Excusable::Nothing, fault("web", Impaired, 2, 2), 100..116)[0].is_broken());
+    assert!(requests("web", Tolerable::Nothing, fault("web", Impaired, 2, 2), 100..116)[0].is_broken());
 }
 
 #[test]
 fn an_excuse_is_shown_with_its_length() {
-    let result = requests("web", Excusable::Downtime, fault("db", Killed, 1, 1), 101..116).remove(0);
+    let result = requests("web", Tolerable::Downtime, fault("db", Killed, 1, 1), 101..116).remove(0);
     assert!(result.finding.message.starts_with("an outage of 16"), "{}", result.finding);
-    assert!(result.finding.message.contains("is excused, since db-0 was killed"), "{}", result.finding);
-    assert!(result.metrics.iter().any(|metric| metric.id.as_str() == names::EXCUSED_OUTAGE && metric.value == 16.0));
+    assert!(result.finding.message.contains("is tolerated, since db-0 was killed"), "{}", result.finding);
+    assert!(result.metrics.iter().any(|metric| metric.id.as_str() == names::TOLERATED_OUTAGE && metric.value == 16.0));
 }
 
 #[test]

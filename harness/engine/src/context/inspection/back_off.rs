@@ -35,7 +35,7 @@ struct Exit {
 
 impl Exit {
     /// How much of the time for which it `waited` was left over from faults that had hindered its run.
-    fn excused_us(&self, waited: TimeWindow, hindrances: &[TimeWindow]) -> u64 {
+    fn tolerated_us(&self, waited: TimeWindow, hindrances: &[TimeWindow]) -> u64 {
         // The API has whole seconds.
         let met = hindrances.iter().filter(|it| it.from_us < self.ended_us + SECOND_US && self.started_us <= it.to_us);
         let Some(free_us) = met.map(|hindrance| hindrance.to_us).max() else { return 0 };
@@ -82,11 +82,11 @@ impl BackOffs {
         }
     }
 
-    /// The longest time that is excused so far, and its pod.
-    fn excused(&self, intervals: &Intervals, now_us: u64) -> Option<(u64, &str)> {
+    /// The longest time that is tolerated so far, and its pod.
+    fn tolerated(&self, intervals: &Intervals, now_us: u64) -> Option<(u64, &str)> {
         let each = self.0.iter().map(|(exit, waited)| {
             let so_far = TimeWindow { to_us: waited.to_us.min(now_us), ..*waited };
-            (exit.excused_us(so_far, &intervals.hindrances(&exit.workload)), exit.pod.as_str())
+            (exit.tolerated_us(so_far, &intervals.hindrances(&exit.workload)), exit.pod.as_str())
         });
         each.max().filter(|(us, _)| *us >= SECOND_US)
     }
@@ -114,14 +114,14 @@ impl InspectionContext {
                 condition(snapshot)
             };
             let waited = self.view().wait_for(what, limit.saturating_sub(began.elapsed()), self.progress(), look).await;
-            let (excused_us, pod) = back_offs.excused(&self.intervals(), now_us()).unwrap_or_default();
-            let extended = within + Duration::from_secs(excused_us.div_ceil(SECOND_US));
+            let (tolerated_us, pod) = back_offs.tolerated(&self.intervals(), now_us()).unwrap_or_default();
+            let extended = within + Duration::from_secs(tolerated_us.div_ceil(SECOND_US));
             if waited.is_err() && extended > limit {
                 limit = extended;
                 continue;
             }
             if limit > within {
-                self.note(format!("not counted: {} of back-off that the fault caused in {pod}", seconds(excused_us)));
+                self.note(format!("not counted: {} of back-off that the fault caused in {pod}", seconds(tolerated_us)));
             }
             return waited.map_err(|late| late.in_all(limit));
         }
@@ -133,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_back_off_that_outlasts_the_fault_of_its_run_is_excused() {
+    fn only_the_back_off_that_outlasts_the_fault_of_its_run_is_tolerated() {
         let window = |from: u64, to: u64| TimeWindow { from_us: from * SECOND_US, to_us: to.saturating_mul(SECOND_US) };
         for (case, run, waited, fault, expected) in [
             ("exited under the fault", window(15, 16), window(20, 56), window(10, 20), 36),
@@ -145,7 +145,7 @@ mod tests {
             ("never restarted", window(15, 16), window(20, 900), window(10, 20), 300),
         ] {
             let exit = Exit { workload: "a".into(), pod: "a".into(), started_us: run.from_us, ended_us: run.to_us };
-            assert_eq!(exit.excused_us(waited, &[fault]), expected * SECOND_US, "{case}");
+            assert_eq!(exit.tolerated_us(waited, &[fault]), expected * SECOND_US, "{case}");
         }
     }
 }

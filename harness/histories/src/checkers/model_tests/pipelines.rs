@@ -90,18 +90,18 @@ fn a_consumer_gets_each_message_until_its_acknowledgement_is_kept() {
     compare(|dice| {
         let sequences: Vec<u64> = (0..dice.below(6)).map(|_| 1 + dice.below(2)).collect();
         let history = consumed(sequences.iter().map(|sequence| delivery(dice, *sequence)).collect(), 2);
-        let excused = dice.one_in(2).then_some(TimeWindow { from_us: 3 * SECOND, to_us: 6 * SECOND });
+        let tolerated = dice.one_in(2).then_some(TimeWindow { from_us: 3 * SECOND, to_us: 6 * SECOND });
         let mut pending = BTreeSet::from([1, 2]);
         let mut is_correct = pending.iter().all(|sequence| sequences.contains(sequence));
         for now in (0..20).map(|second| second * SECOND) {
             let deliveries = || history.attempts.iter().zip(&sequences);
             is_correct &= deliveries().all(|(attempt, sequence)| begin(attempt) != now || pending.contains(sequence));
-            if !excused.is_some_and(|window| window.contains(now)) {
+            if !tolerated.is_some_and(|window| window.contains(now)) {
                 pending.retain(|kept| !deliveries().any(|(ack, of)| of == kept && ack.is_ok() && end(ack) == now));
             }
         }
-        let recorded = if excused.is_some() { history.clone() } else { dice.with_other_clocks(&history) };
-        let report = nats_consumer::check(&recorded, "S", "C", 0, excused.as_slice());
+        let recorded = if tolerated.is_some() { history.clone() } else { dice.with_other_clocks(&history) };
+        let report = nats_consumer::check(&recorded, "S", "C", 0, tolerated.as_slice());
         agree(is_correct, &[report.findings, report.redelivered].concat(), &history)
     });
 }

@@ -65,15 +65,15 @@ pub struct Life<'a> {
 }
 
 /// The shared records of a history, by their names.
-/// An operation that was under way at an `excused` time counts as unanswered.
-pub fn lives<'a>(history: &'a History, excused: &[TimeWindow]) -> BTreeMap<&'a str, Life<'a>> {
+/// An operation that was under way at an `tolerated` time counts as unanswered.
+pub fn lives<'a>(history: &'a History, tolerated: &[TimeWindow]) -> BTreeMap<&'a str, Life<'a>> {
     let clock = Clock::new(history);
     let mut lives: BTreeMap<&str, Life<'_>> = BTreeMap::new();
     for attempt in &history.attempts {
         let Operation::Shared { record, step } = &attempt.op else { continue };
         let life = lives.entry(record).or_default();
         let under_way = TimeWindow { from_us: attempt.invoked.wall_us, to_us: attempt.ended_us() };
-        let counts = !excused.iter().any(|window| window.overlaps(under_way));
+        let counts = !tolerated.iter().any(|window| window.overlaps(under_way));
         let event = Event {
             step,
             found: &[],

@@ -50,11 +50,11 @@ pub fn check(history: &History, consistency: Consistency) -> Report {
     check_outside(history, consistency, &[])
 }
 
-/// As [`check`], for a store that may lose the changes of the `excused` times, and answer from an old copy in them.
-pub fn check_outside(history: &History, consistency: Consistency, excused: &[TimeWindow]) -> Report {
+/// As [`check`], for a store that may lose the changes of the `tolerated` times, and answer from an old copy in them.
+pub fn check_outside(history: &History, consistency: Consistency, tolerated: &[TimeWindow]) -> Report {
     let mut report = Report::default();
     let mut unread = 0;
-    for (name, life) in lives(history, excused).iter().filter(|(_, life)| is_created(life)) {
+    for (name, life) in lives(history, tolerated).iter().filter(|(_, life)| is_created(life)) {
         report.created += 1;
         report.updated += u64::from(life.has_acknowledged(Step::is_cumulative) && !life.may_be_deleted());
         report.deleted += u64::from(life.has_acknowledged(|step| *step == Step::Delete));

@@ -103,7 +103,7 @@ fn a_record_is_unsettled_until_its_final_state_has_every_change() {
 #[test]
 fn a_window_excuses_its_own_changes_and_reads_and_no_others() {
     // The creation is stage 0.
-    for (stages, last, excused_stage, expected) in [
+    for (stages, last, tolerated_stage, expected) in [
         ("set:b, read:a", "a", 1, None),
         ("delete:, read:", "a", 1, None),
         ("set:b", "", 0, None),
@@ -114,7 +114,7 @@ fn a_window_excuses_its_own_changes_and_reads_and_no_others() {
         ("delete:, read:", "a", 2, Some(Undeleted)),
     ] {
         let history = history(stages, last);
-        let at_us = history.attempts[excused_stage].ended_us();
+        let at_us = history.attempts[tolerated_stage].ended_us();
         let report = check_outside(&history, Consistency::Current, &[TimeWindow { from_us: at_us, to_us: at_us }]);
         assert_eq!(report.anomalies().first().map(Anomaly::kind), expected, "{stages}; {last}");
     }
