@@ -1,6 +1,6 @@
-//! Judges the same probes by the deployment's claims and by the contract's rows, so that a row excuses no failure.
+//! Judges the same probes by the deployment's predictions and by the contract's rows, so that a row excuses no failure.
 
-use super::claims::Claim;
+use super::predictions::Prediction;
 use super::plan::Planned;
 use super::probes::{MatrixProbePlan, must_listen};
 use super::sweeps::Sweep;
@@ -26,7 +26,7 @@ pub struct Judgement<'a> {
     pub probe_plan: &'a MatrixProbePlan<'a>,
     pub policies: &'a Policies,
     /// One for each cell of the plan.
-    pub claims: &'a [Claim],
+    pub predictions: &'a [Prediction],
     pub sweep: Sweep,
     pub controls: BTreeMap<Target, ControlProbes>,
     pub enforcement: Enforcement,
@@ -36,13 +36,13 @@ impl Judgement<'_> {
     /// Records the results, and one matrix that shows them all.
     pub fn record(&self) {
         let promised = self.by_contract();
-        let mut shown = self.by_claims();
+        let mut shown = self.by_predictions();
         let mut suspects: BTreeMap<Concern, Vec<Cell>> = BTreeMap::new();
-        let cells = self.probe_plan.plan.cells.iter().zip(self.claims);
-        for (((cell, claim), promised), shown) in cells.zip(promised.cells).zip(&mut shown.cells) {
+        let cells = self.probe_plan.plan.cells.iter().zip(self.predictions);
+        for (((cell, prediction), promised), shown) in cells.zip(promised.cells).zip(&mut shown.cells) {
             // A warning guesses at what was meant, and a confirmed row says it.
             let is_stated = !matches!(promised.outcome, None | Some(Outcome::Unconfirmed));
-            for (concern, meant) in &claim.meant {
+            for (concern, meant) in &prediction.meant {
                 let mut judged = self.probed(cell, meant, |_| true).judged(self.enforcement);
                 if judged.outcome == Some(Outcome::Broken) && !is_stated {
                     judged.outcome = Some(Outcome::Warning);
@@ -71,10 +71,10 @@ impl Judgement<'_> {
         self.check(ctx.check(REACHABILITY, self.probe_plan.network.promise.as_str()), cells.collect())
     }
 
-    fn by_claims(&self) -> Matrix {
-        let cells = self.probe_plan.plan.cells.iter().zip(self.claims).map(|(cell, claim)| {
-            let is_denial = matches!(claim.expected, Expected::Denied(_));
-            self.probed(cell, &claim.expected, |probe| !is_denial || claim.rulings[probe].denial().is_some())
+    fn by_predictions(&self) -> Matrix {
+        let cells = self.probe_plan.plan.cells.iter().zip(self.predictions).map(|(cell, prediction)| {
+            let is_denial = matches!(prediction.expected, Expected::Denied(_));
+            self.probed(cell, &prediction.expected, |probe| !is_denial || prediction.rulings[probe].denial().is_some())
         });
         self.check(self.ctx.check(AS_DECLARED, ADMITS.id), cells.collect())
     }

@@ -2,7 +2,7 @@
 //! policies are enforced. Allowed connections must be answered. Denied ones must time out, while control probes before
 //! and after show that the target answers another source.
 
-use super::claims::{Claim, Claims};
+use super::predictions::{Prediction, Predictions};
 use super::declared::Declared;
 use super::judgement::Judgement;
 use super::members::Members;
@@ -33,7 +33,7 @@ use std::time::{Duration, Instant};
 
 findings! {
     NoPolicies = "no-network-policies" => "the deployment has no NetworkPolicy";
-    NothingClaimed = "no-connection-claimed" => "its NetworkPolicies decide no connection that can be probed";
+    NothingPredicted = "no-connection-predicted" => "its NetworkPolicies decide no connection that can be probed";
     CallsNotProbed { calls: Vec<String> } = "calls-not-probed"
         => format!("the network matrix has no probe for these calls: {}", calls.join(", "));
 }
@@ -97,31 +97,31 @@ async fn run(ctx: &ScenarioContext, written: Option<&Network>) -> Result<(), Err
     }
     let resolved = targets::resolve(ctx, &plan, &members).await?;
     let probe_plan = MatrixProbePlan { network, plan: &plan, members: &members, resolved: &resolved };
-    let judged = try_claims(ctx, &probe_plan, &declared).await;
+    let judged = try_predictions(ctx, &probe_plan, &declared).await;
     let removed = members.remove(ctx).await;
     judged.and(removed)
 }
 
-async fn try_claims(ctx: &ScenarioContext, probe_plan: &MatrixProbePlan<'_>, declared: &Declared) -> Result<(), Error> {
+async fn try_predictions(ctx: &ScenarioContext, probe_plan: &MatrixProbePlan<'_>, declared: &Declared) -> Result<(), Error> {
     let objects = &policies_and_namespaces(ctx).await?;
     let policies = &Policies::from_objects(objects);
     let Declared { needs, stores, service_ports, .. } = declared;
-    let claims = Claims { probe_plan, objects, policies, needs, stores, service_ports };
-    let left_out = declared.needs.iter().filter(|need| !claims.is_probed(need));
+    let predictions = Predictions { probe_plan, objects, policies, needs, stores, service_ports };
+    let left_out = declared.needs.iter().filter(|need| !predictions.is_probed(need));
     let left_out: BTreeSet<String> = left_out.map(ToString::to_string).collect();
     if !left_out.is_empty() {
         ctx.remark(CallsNotProbed { calls: Vec::from_iter(left_out) });
     }
     let cells = &probe_plan.plan.cells;
-    let claims: Vec<Claim> = cells.iter().map(|cell| claims.of(cell)).collect();
-    let claimed = cells.iter().zip(&claims).map(|(cell, it)| Planned { expected: it.expected.clone(), ..cell.clone() });
-    let mut judged: Vec<Planned> = claimed.chain(cells.iter().cloned()).collect();
+    let predictions: Vec<Prediction> = cells.iter().map(|cell| predictions.of(cell)).collect();
+    let predicted = cells.iter().zip(&predictions).map(|(cell, it)| Planned { expected: it.expected.clone(), ..cell.clone() });
+    let mut judged: Vec<Planned> = predicted.chain(cells.iter().cloned()).collect();
     judged.retain(|cell| !matches!(cell.expected, Expected::Open(_)));
-    if judged.is_empty() && claims.iter().all(|claim| claim.meant.is_empty()) {
-        ctx.inapplicable(NothingClaimed);
+    if judged.is_empty() && predictions.iter().all(|prediction| prediction.meant.is_empty()) {
+        ctx.inapplicable(NothingPredicted);
         return Ok(());
     }
-    Trial { ctx, probe_plan, policies, claims: &claims, judged }.run().await
+    Trial { ctx, probe_plan, policies, predictions: &predictions, judged }.run().await
 }
 
 async fn policies_and_namespaces(ctx: &ScenarioContext) -> Result<Vec<Value>, Error> {
@@ -138,14 +138,14 @@ struct Trial<'a> {
     ctx: &'a ScenarioContext,
     probe_plan: &'a MatrixProbePlan<'a>,
     policies: &'a Policies,
-    claims: &'a [Claim],
+    predictions: &'a [Prediction],
     /// The cells of which the deployment expects something, and those of which its contract does.
     judged: Vec<Planned>,
 }
 
 impl Trial<'_> {
     async fn run(&self) -> Result<(), Error> {
-        let Self { ctx, probe_plan, policies, claims, .. } = *self;
+        let Self { ctx, probe_plan, policies, predictions, .. } = *self;
         let canary = self.canary()?;
         let control: Control = canary.is_answered(ctx.fault_context()).await.into();
         let controls = probe_plan.controls(&self.judged);
@@ -178,7 +178,7 @@ impl Trial<'_> {
 
         ctx.phase(Phase::Judge);
         let controls = probe_plan.control_probes(&before, &after);
-        Judgement { ctx, probe_plan, policies, claims, sweep, controls, enforcement }.record();
+        Judgement { ctx, probe_plan, policies, predictions, sweep, controls, enforcement }.record();
         Ok(())
     }
 

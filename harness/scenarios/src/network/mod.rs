@@ -5,12 +5,12 @@
 //! - `targets`, `sweeps`: addresses, and probing from all sources concurrently
 //! - `probes`: which probes and control probes each member runs
 //! - `declared`, `needs`, `stores`, `service_ports`: the connections that the deployment needs
-//! - `ruling`, `restrictions`, `claims`: what its policies say of each cell, and what they were meant to say
+//! - `ruling`, `restrictions`, `predictions`: what its policies say of each cell, and what they were meant to say
 //! - `judgement`, `warnings`: from probes to results
 //! - `matrix`: the scenario
 //! - `prober`: one pod that takes part
 
-mod claims;
+mod predictions;
 mod declared;
 mod enter;
 mod judgement;

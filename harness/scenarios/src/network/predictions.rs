@@ -1,4 +1,4 @@
-//! What the deployment itself claims of each cell, by its policies and its needs. Pure.
+//! What the deployment itself predicts for each cell, by its policies and its needs. Pure.
 
 use super::needs::{Callee, IfDenied, Need};
 use super::plan::{DestinationKind, Planned, ProbeIdentity};
@@ -13,7 +13,7 @@ use gauntlet_core::contract::network::{Expected, Protocol};
 use gauntlet_core::matrix::ConnectionEnd;
 use serde_json::Value;
 
-pub struct Claim {
+pub struct Prediction {
     pub expected: Expected,
     /// One for each probe of the cell. The pods of a workload may differ in their labels.
     pub rulings: Vec<Ruling>,
@@ -21,7 +21,7 @@ pub struct Claim {
     pub meant: Vec<(Concern, Expected)>,
 }
 
-pub struct Claims<'a> {
+pub struct Predictions<'a> {
     pub probe_plan: &'a MatrixProbePlan<'a>,
     /// The NetworkPolicies and Namespaces of the cluster.
     pub objects: &'a [Value],
@@ -31,8 +31,8 @@ pub struct Claims<'a> {
     pub service_ports: &'a [ServicePort],
 }
 
-impl Claims<'_> {
-    pub fn of(&self, cell: &Planned) -> Claim {
+impl Predictions<'_> {
+    pub fn of(&self, cell: &Planned) -> Prediction {
         let rulings = self.rulings(cell, cell.port);
         let needs = self.needs.iter().filter(|need| self.is_for(need, cell));
         let need = needs.max_by_key(|need| need.if_denied).cloned().or_else(|| self.long_answers(cell));
@@ -42,7 +42,7 @@ impl Claims<'_> {
         let call = need.filter(|need| is_in_doubt && need.if_denied > IfDenied::Nothing);
         let call = call.map(|need| (Concern::Call(need.from), Expected::Allowed(need.why)));
         let meant = call.into_iter().chain(self.restriction(cell, &rulings)).chain(self.store(cell, &rulings));
-        Claim { expected, meant: meant.collect(), rulings }
+        Prediction { expected, meant: meant.collect(), rulings }
     }
 
     /// Whether some probe tries this need, or there is nothing to try, as between a pod and itself.
@@ -157,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn policies_are_the_claim_unless_they_certainly_deny_a_certain_need() {
+    fn policies_are_the_prediction_unless_they_certainly_deny_a_certain_need() {
         let allowed = || Ruling::Allowed(String::new());
         let denied = || Ruling::Denied(String::new());
         let need = |if_denied| Need { from: String::new(), to: Callee::Dns, port: None, why: String::new(), if_denied };
