@@ -49,7 +49,7 @@ beforeBackups:
     summary: >-
       a pod of each workload is lost: it is replaced, Services with several replicas answer
     files: [pod-kill]
-    judges: [kubernetes.replaces-pods, kubernetes.uses-claims]
+    judges: [kubernetes.replaces-pods, kubernetes.uses-pvcs]
     expected: 30s
     deadline: 60m
 

@@ -4,7 +4,7 @@ description: >-
   killed. All are replaced, and Services with several replicas keep answering.
 promise: kubernetes.replaces-pods
 checks:
-  - claim-used
+  - pvc-used
 steps:
   # The pauses let a new pod get work. They differ, so that crashes do not follow the pace of the load.
   - faults:

@@ -53,7 +53,7 @@ pub(super) async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>, k
     let control = Control::from(Proof::Shown(BackupsRestored.into()));
     let mut tried = Vec::new();
     for &damage in kinds {
-        let fault = CutFile::damaged(target.claim(ctx).await?, &file, damage);
+        let fault = CutFile::damaged(target.pvc(ctx).await?, &file, damage);
         let name = damage.to_string();
         let restored = ctx.with_fault(fault, &control, restore::restore(ctx, target, time, &name)).await?;
         tried.extend(restored.map(|result| (damage, result)));

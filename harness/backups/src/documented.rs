@@ -226,7 +226,7 @@ impl<'a> Documented<'a> {
         let job = take::job(ctx, target, "any").await?;
         let members = Members::new(ctx, target.store)?;
         let is_data = |volume: &Value| {
-            volume["persistentVolumeClaim"]["claimName"] != target.backup.claim && members.mounts(volume)
+            volume["persistentVolumeClaim"]["claimName"] != target.backup.pvc && members.mounts(volume)
         };
         let mounts_data = gauntlet_core::manifests::list(&job["spec"]["template"]["spec"], "volumes").any(is_data);
         Ok(Self { ctx, target, dataset, mounts_data, loss: Loss::Deletion, records: None, taken: None })

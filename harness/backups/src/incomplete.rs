@@ -18,10 +18,10 @@ findings! {
 }
 
 /// Runs a backup that may fail, as a Job of this name with at most one retry. Returns how the Job ended, and the
-/// claim's entries without earlier backups. A Job that does not end in time is deleted.
+/// PVC's entries without earlier backups. A Job that does not end in time is deleted.
 ///
 /// # Errors
-/// The Job cannot be created or deleted, or the claim cannot be listed.
+/// The Job cannot be created or deleted, or the PVC cannot be listed.
 pub async fn attempt(
     ctx: &ScenarioContext,
     target: Target<'_>,

@@ -22,8 +22,8 @@ pub struct Backup {
     /// The schedule that the CronJob must have, in the notation of cron.
     pub schedule: String,
     /// The PersistentVolumeClaim that the backup is written to.
-    pub claim: String,
-    /// Paths of the files that one backup run writes, relative to the claim: `{time}` stands for the time in UTC as
+    pub pvc: String,
+    /// Paths of the files that one backup run writes, relative to the PVC: `{time}` stands for the time in UTC as
     /// `YYYYMMDDTHHMMSSZ`, `{stream}` for each of the store's streams in turn.
     pub files: String,
     /// A backup can still be restored after a newer one was taken. Only for point-in-time recovery.

@@ -1,10 +1,10 @@
-//! Takes a backup with a Job created from the documented CronJob, and lists its files on the claim.
+//! Takes a backup with a Job created from the documented CronJob, and lists its files on the PVC.
 
 use super::names;
 use super::section::Backup;
 use crate::job_end::await_end;
 use gauntlet_cluster::agent_pod;
-use gauntlet_cluster::claims::{Claim, MOUNT};
+use gauntlet_cluster::pvcs::{Pvc, MOUNT};
 use gauntlet_cluster::jobs::{self, Ended};
 use gauntlet_cluster::startup::{self, Existing, late_policies, may_be_too_early, met_delays, problems};
 use gauntlet_core::contract::Deployment;
@@ -47,7 +47,7 @@ findings! {
         => format!("the job {job} failed: {}", delayed(delays));
 }
 
-/// A file or directory on the claim.
+/// A file or directory on the PVC.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Entry {
     pub path: String,
@@ -101,16 +101,16 @@ impl<'a> Target<'a> {
         found.ok_or_else(|| Error::harness(format!("there is no CronJob {name}")))
     }
 
-    /// The claim, accessed with the security context of the backup's pods.
+    /// The PVC, accessed with the security context of the backup's pods.
     ///
     /// # Errors
     /// As [`Target::cron_job`].
-    pub async fn claim(&self, ctx: &ScenarioContext) -> Result<Claim, Error> {
+    pub async fn pvc(&self, ctx: &ScenarioContext) -> Result<Pvc, Error> {
         let cron_job = self.cron_job(ctx).await?;
         let security = cron_job.spec.job_template.spec.and_then(|job| job.template.spec?.security_context);
-        Ok(Claim {
+        Ok(Pvc {
             namespace: self.namespace().to_owned(),
-            claim: self.backup.claim.clone(),
+            pvc: self.backup.pvc.clone(),
             image: ctx.cluster().agent_image().to_owned(),
             run: ctx.run.clone(),
             security: security.map_or_else(agent_pod::security, |security| json!(security)),
@@ -178,14 +178,14 @@ pub async fn remark_on_delays(ctx: &ScenarioContext, namespace: &str, name: &str
     }
 }
 
-/// Everything on the claim.
+/// Everything on the PVC.
 ///
 /// # Errors
 /// It cannot be listed.
 pub async fn list(ctx: &ScenarioContext, target: Target<'_>) -> Result<Vec<Entry>, Error> {
-    let claim = target.claim(ctx).await?;
-    let listed = claim.run_dataset_command(ctx.access(), &["files", MOUNT]).await?;
-    serde_json::from_str(&listed).with_context(|| "the claim's list cannot be read")
+    let pvc = target.pvc(ctx).await?;
+    let listed = pvc.run_dataset_command(ctx.access(), &["files", MOUNT]).await?;
+    serde_json::from_str(&listed).with_context(|| "the PVC's list cannot be read")
 }
 
 /// Whether a backup's job succeeded; it is `None` when it had not ended `within` its time.

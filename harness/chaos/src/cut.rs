@@ -5,7 +5,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
-use gauntlet_cluster::claims::{Claim, MOUNT};
+use gauntlet_cluster::pvcs::{Pvc, MOUNT};
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::proof::NotRecorded;
@@ -44,9 +44,9 @@ pub struct Content {
     pub digest: String,
 }
 
-/// Damages a file on a claim. Healing restores the file.
+/// Damages a file on a PVC. Healing restores the file.
 pub struct CutFile {
-    claim: Claim,
+    pvc: Pvc,
     /// Relative to the volume root. For a directory, its largest file is damaged.
     path: String,
     damage: Damage,
@@ -54,13 +54,13 @@ pub struct CutFile {
 }
 
 impl CutFile {
-    pub fn damaged(claim: Claim, path: impl Into<String>, damage: Damage) -> Self {
-        Self { claim, path: path.into(), damage, whole: None }
+    pub fn damaged(pvc: Pvc, path: impl Into<String>, damage: Damage) -> Self {
+        Self { pvc, path: path.into(), damage, whole: None }
     }
 
     async fn read(&self, fault_context: &FaultContext) -> Result<Content, Error> {
         let output =
-            self.claim.run_dataset_command(fault_context.cluster.access(), &["digest", MOUNT, &self.path]).await?;
+            self.pvc.run_dataset_command(fault_context.cluster.access(), &["digest", MOUNT, &self.path]).await?;
         serde_json::from_str(&output).with_context(|| format!("cannot parse the digest of {}", self.path))
     }
 
@@ -78,14 +78,14 @@ impl CutFile {
 #[async_trait]
 impl Fault for CutFile {
     fn disturbance(&self) -> Arc<dyn Disturbance> {
-        Arc::new(FileDamaged { claim: self.claim.clone(), path: self.path.clone(), damage: self.damage })
+        Arc::new(FileDamaged { pvc: self.pvc.clone(), path: self.path.clone(), damage: self.damage })
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
         self.whole = Some(self.read(fault_context).await?);
         let damage = self.damage.to_string();
         let words = ["cut", MOUNT, &self.path, "--damage", &damage];
-        self.claim.run_dataset_command(fault_context.cluster.access(), &words).await.map(drop)
+        self.pvc.run_dataset_command(fault_context.cluster.access(), &words).await.map(drop)
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
@@ -129,10 +129,10 @@ fn unexpected(whole: &Content, now: &Content) -> Finding {
     })
 }
 
-/// A file on a claim is damaged.
+/// A file on a PVC is damaged.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct FileDamaged {
-    pub claim: Claim,
+    pub pvc: Pvc,
     pub path: String,
     #[serde(default)]
     pub damage: Damage,
@@ -145,7 +145,7 @@ impl Disturbance for FileDamaged {
     }
 
     fn description(&self) -> String {
-        let place = format!("{} on {}/{}", self.path, self.claim.namespace, self.claim.claim);
+        let place = format!("{} on {}/{}", self.path, self.pvc.namespace, self.pvc.pvc);
         match self.damage {
             Damage::Half => format!("cut {place} in half"),
             Damage::Empty => format!("empty {place}"),
@@ -154,11 +154,11 @@ impl Disturbance for FileDamaged {
     }
 
     async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
-        self.claim.run_dataset_command(cluster.access(), &["mend", MOUNT, &self.path]).await.map(drop)
+        self.pvc.run_dataset_command(cluster.access(), &["mend", MOUNT, &self.path]).await.map(drop)
     }
 
     async fn heal_abandoned(&self, cluster: &dyn Cluster) -> Result<(), Error> {
-        self.claim.remove_abandoned_pods(cluster.access()).await?;
+        self.pvc.remove_abandoned_pods(cluster.access()).await?;
         self.heal(cluster).await
     }
 }

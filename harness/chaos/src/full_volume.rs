@@ -4,7 +4,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
-use gauntlet_cluster::volumes::claims_of;
+use gauntlet_cluster::volumes::pvcs_of;
 use gauntlet_core::interval::Impact;
 use gauntlet_core::words::count;
 use gauntlet_core::{Capability, Error, Finding, Proof, findings};
@@ -14,9 +14,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 findings! {
-    /// The bytes that can still be written to each claim's volume.
+    /// The bytes that can still be written to each PVC's volume.
     RoomOnVolumes { bytes: BTreeMap<String, u64> } = "room-on-volumes" => {
-        let rooms = bytes.iter().map(|(claim, bytes)| format!("{claim} has room for {} bytes", count(*bytes)));
+        let rooms = bytes.iter().map(|(pvc, bytes)| format!("{pvc} has room for {} bytes", count(*bytes)));
         rooms.collect::<Vec<_>>().join(", ")
     };
 }
@@ -27,7 +27,7 @@ const FULL_BELOW: u64 = 1 << 20;
 /// Volumes are full. This is the fault and its disturbance.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct VolumesFull {
-    /// The names of the volumes, by those of their claims.
+    /// The names of the volumes, by those of their PVCs.
     pub volumes: BTreeMap<String, String>,
 }
 
@@ -43,8 +43,8 @@ impl VolumesFull {
 
     async fn shown(&self, cluster: &dyn Cluster, is_full: bool) -> Result<Finding, Finding> {
         let mut bytes = BTreeMap::new();
-        for (claim, volume) in &self.volumes {
-            bytes.insert(claim.clone(), cluster.volumes()?.room(volume).await?);
+        for (pvc, volume) in &self.volumes {
+            bytes.insert(pvc.clone(), cluster.volumes()?.room(volume).await?);
         }
         let is_shown = bytes.values().all(|room| (*room < FULL_BELOW) == is_full);
         if is_shown { Ok(RoomOnVolumes { bytes }.into()) } else { Err(RoomOnVolumes { bytes }.into()) }
@@ -77,7 +77,7 @@ impl Disturbance for VolumesFull {
     }
 
     fn impact(&self, pod: &Pod) -> Option<Impact> {
-        claims_of(pod).iter().any(|claim| self.volumes.contains_key(claim)).then_some(Impact::Impaired)
+        pvcs_of(pod).iter().any(|pvc| self.volumes.contains_key(pvc)).then_some(Impact::Impaired)
     }
 
     fn description(&self) -> String {

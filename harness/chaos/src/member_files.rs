@@ -6,9 +6,9 @@
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::replace::live_pod;
-use crate::volumes::own_claims;
+use crate::volumes::own_pvcs;
 use async_trait::async_trait;
-use gauntlet_cluster::claims::{Claim, MOUNT};
+use gauntlet_cluster::pvcs::{Pvc, MOUNT};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::ready::{is_ready, statuses, terminations};
@@ -31,7 +31,7 @@ findings! {
     BitsFlipped { pod: String, files: Vec<String> } = "bits-flipped"
         => format!("{pod} has a flipped bit in {}: {}", plural(files.len(), "file"), files.join(", "));
     NoSuchFiles { pod: String, named: String } = "no-such-files"
-        => format!("no file on the claims of {pod} has data and matches `{named}`");
+        => format!("no file on the PVCs of {pod} has data and matches `{named}`");
     NothingToRepair { pod: String } = "nothing-to-repair" => format!("no file of {pod} was changed");
     #[derive(Deserialize)]
     pub DamageStays { pod: String } = "damage-stays" => format!("{pod} is ready, so its files stay as they are");
@@ -54,10 +54,10 @@ const ENDED_FROM_OUTSIDE: [i32; 3] = [0, 137, 143];
 pub struct MemberFilesDamaged {
     namespace: String,
     pod: String,
-    claims: Vec<Claim>,
+    pvcs: Vec<Pvc>,
     named: String,
     seed: Seed,
-    /// Those of each claim.
+    /// Those of each PVC.
     #[serde(skip)]
     flips: Vec<Vec<BitFlip>>,
     /// The number of repaired files, or `None` if the member has kept its damage.
@@ -65,17 +65,17 @@ pub struct MemberFilesDamaged {
     healing: Arc<OnceLock<Option<usize>>>,
 }
 
-/// The claims that a StatefulSet has created for the pod, to be mounted beside it with access to its files.
-pub fn claims_of(pod: &Pod, cluster: &dyn Cluster, run: &str) -> Vec<Claim> {
-    let claim = |claim| Claim {
+/// The PVCs that a StatefulSet has created for the pod, to be mounted beside it with access to its files.
+pub fn pvcs_of(pod: &Pod, cluster: &dyn Cluster, run: &str) -> Vec<Pvc> {
+    let pvc = |pvc| Pvc {
         namespace: pod.namespace().unwrap_or_default(),
-        claim,
+        pvc,
         image: cluster.agent_image().to_owned(),
         run: run.to_owned(),
         security: owner(pod),
         node: node_of(pod),
     };
-    own_claims(pod).into_iter().map(claim).collect()
+    own_pvcs(pod).into_iter().map(pvc).collect()
 }
 
 fn node_of(pod: &Pod) -> Option<String> {
@@ -103,20 +103,20 @@ fn has_given_up(pod: &Pod) -> bool {
     ends.any(|end| !ENDED_FROM_OUTSIDE.contains(&end.exit_code))
 }
 
-async fn run_on(claim: &Claim, cluster: &dyn Cluster, command: &[&str]) -> Result<Vec<BitFlip>, Error> {
-    let output = claim.run_dataset_command(cluster.access(), command).await?;
-    serde_json::from_str(&output).with_context(|| format!("cannot parse the flipped bits of {}", claim.claim))
+async fn run_on(pvc: &Pvc, cluster: &dyn Cluster, command: &[&str]) -> Result<Vec<BitFlip>, Error> {
+    let output = pvc.run_dataset_command(cluster.access(), command).await?;
+    serde_json::from_str(&output).with_context(|| format!("cannot parse the flipped bits of {}", pvc.pvc))
 }
 
 impl MemberFilesDamaged {
     pub const NEEDS: Capability = Capability::RestoreData;
 
-    /// `claims` are the [`claims_of`] the pod, and `named` is a pattern for the end of a path on them.
-    pub fn new(pod: &Pod, claims: Vec<Claim>, named: &str, seed: Seed) -> Self {
+    /// `pvcs` are the [`pvcs_of`] the pod, and `named` is a pattern for the end of a path on them.
+    pub fn new(pod: &Pod, pvcs: Vec<Pvc>, named: &str, seed: Seed) -> Self {
         Self {
             namespace: pod.namespace().unwrap_or_default(),
             pod: pod.name_any(),
-            claims,
+            pvcs,
             named: named.to_owned(),
             seed,
             flips: vec![],
@@ -150,9 +150,9 @@ impl MemberFilesDamaged {
     async fn repair(&self, cluster: &dyn Cluster) -> Result<usize, Error> {
         let node = live_pod(cluster, &self.namespace, &self.pod).await?.as_ref().and_then(node_of);
         let mut repaired = 0;
-        for (claim, flips) in self.claims.iter().zip(&self.flips).filter(|(_, flips)| !flips.is_empty()) {
-            let claim = Claim { node: node.clone(), ..claim.clone() };
-            repaired += run_on(&claim, cluster, &["restore-bits", MOUNT, &json!(flips).to_string()]).await?.len();
+        for (pvc, flips) in self.pvcs.iter().zip(&self.flips).filter(|(_, flips)| !flips.is_empty()) {
+            let pvc = Pvc { node: node.clone(), ..pvc.clone() };
+            repaired += run_on(&pvc, cluster, &["restore-bits", MOUNT, &json!(flips).to_string()]).await?.len();
         }
         Ok(repaired)
     }
@@ -167,8 +167,8 @@ impl Fault for MemberFilesDamaged {
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
         let seed = self.seed.0.to_string();
         let command = ["flip-bits", "--seed", &seed, "--", MOUNT, &self.named];
-        for claim in &self.claims {
-            self.flips.push(run_on(claim, fault_context.cluster.as_ref(), &command).await?);
+        for pvc in &self.pvcs {
+            self.flips.push(run_on(pvc, fault_context.cluster.as_ref(), &command).await?);
         }
         Ok(())
     }
@@ -216,8 +216,8 @@ impl Disturbance for MemberFilesDamaged {
     }
 
     async fn heal_abandoned(&self, cluster: &dyn Cluster) -> Result<(), Error> {
-        let Some(claim) = self.claims.first() else { return Ok(()) };
-        claim.remove_abandoned_pods(cluster.access()).await
+        let Some(pvc) = self.pvcs.first() else { return Ok(()) };
+        pvc.remove_abandoned_pods(cluster.access()).await
     }
 
     fn may_end(&self, pod: &Pod) -> bool {

@@ -1,4 +1,4 @@
-//! Deletes a StatefulSet's volumes: it is scaled to zero and its claims are deleted with their data. Healing scales it
+//! Deletes a StatefulSet's volumes: it is scaled to zero and its PVCs are deleted with their data. Healing scales it
 //! back up on new, empty volumes; the data is not restored.
 
 use crate::disturbance::Disturbance;
@@ -17,22 +17,22 @@ use std::sync::Arc;
 use std::time::Duration;
 
 findings! {
-    ClaimsGone { claims: usize } = "claims-gone"
-        => format!("no pod runs and {} {} gone", plural(*claims, "claim"), is(*claims as u64));
+    PvcsGone { pvcs: usize } = "pvcs-gone"
+        => format!("no pod runs and {} {} gone", plural(*pvcs, "PVC"), is(*pvcs as u64));
     pub NewVolumes { pods: i32 } = "new-volumes"
         => format!("new volumes are bound for {}", plural(pods.unsigned_abs() as usize, "pod"));
-    NoClaims { stateful_set: String } = "no-claims" => format!("the pods of {stateful_set} had no claims to lose");
+    NoPvcs { stateful_set: String } = "no-pvcs" => format!("the pods of {stateful_set} had no PVCs to lose");
 }
 
 /// Pods may be slow to terminate and to start again.
 pub(crate) const SHOWS_WITHIN: Duration = Duration::from_secs(180);
 
-/// Deletes the claims of a StatefulSet with everything on them.
+/// Deletes the PVCs of a StatefulSet with everything on them.
 pub struct LoseVolumes {
     namespace: String,
     stateful_set: String,
     replicas: i32,
-    /// Name and uid of each claim that is lost.
+    /// Name and uid of each PVC that is lost.
     lost: Vec<(String, String)>,
 }
 
@@ -57,8 +57,8 @@ impl LoseVolumes {
         fault_context.view.until(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), gone).await
     }
 
-    /// Waits until `is_so` holds for every deleted claim, given its old uid and the current claim of that name.
-    async fn claims(
+    /// Waits until `is_so` holds for every deleted PVC, given its old uid and the current PVC of that name.
+    async fn pvcs(
         &self,
         fault_context: &FaultContext,
         what: &str,
@@ -76,7 +76,7 @@ impl LoseVolumes {
     ) -> Result<(), String> {
         let mut not_so = Vec::new();
         for (name, uid) in &self.lost {
-            match volumes::claim(fault_context.cluster.access(), &self.namespace, name).await {
+            match volumes::pvc(fault_context.cluster.access(), &self.namespace, name).await {
                 Ok(now) if is_so(uid, now.as_ref()) => {}
                 Ok(_) => not_so.push(name.clone()),
                 Err(error) => not_so.push(error.message),
@@ -86,10 +86,10 @@ impl LoseVolumes {
     }
 }
 
-/// The claims that the StatefulSet created for this pod. Other claims are not recreated, and may hold backups.
-pub(crate) fn own_claims(pod: &Pod) -> Vec<String> {
+/// The PVCs that the StatefulSet created for this pod. Other PVCs are not recreated, and may hold backups.
+pub(crate) fn own_pvcs(pod: &Pod) -> Vec<String> {
     let end = format!("-{}", pod.name_any());
-    volumes::claims_of(pod).into_iter().filter(|claim| claim.ends_with(&end)).collect()
+    volumes::pvcs_of(pod).into_iter().filter(|pvc| pvc.ends_with(&end)).collect()
 }
 
 #[async_trait]
@@ -105,26 +105,26 @@ impl Fault for LoseVolumes {
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
         fault_context.view.complete().await;
         let access = fault_context.cluster.access();
-        for name in self.pods(&fault_context.view.snapshot()).iter().flat_map(|pod| own_claims(pod)) {
-            if let Some((uid, _)) = volumes::claim(access, &self.namespace, &name).await? {
+        for name in self.pods(&fault_context.view.snapshot()).iter().flat_map(|pod| own_pvcs(pod)) {
+            if let Some((uid, _)) = volumes::pvc(access, &self.namespace, &name).await? {
                 self.lost.push((name, uid));
             }
         }
         volumes::scale(access, &self.namespace, &self.stateful_set, 0).await?;
         self.no_pods(fault_context).await?;
         for (name, _) in &self.lost {
-            volumes::delete_claim(access, &self.namespace, name).await?;
+            volumes::delete_pvc(access, &self.namespace, name).await?;
         }
         Ok(())
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         if self.lost.is_empty() {
-            return Proof::Missing(NoClaims { stateful_set: self.stateful_set.clone() }.into());
+            return Proof::Missing(NoPvcs { stateful_set: self.stateful_set.clone() }.into());
         }
         let gone = |uid: &str, now: Option<&(String, String)>| now.is_none_or(|(other, _)| other != uid);
-        match self.claims(fault_context, "the claims to be gone", gone).await {
-            Ok(()) => Proof::Shown(ClaimsGone { claims: self.lost.len() }.into()),
+        match self.pvcs(fault_context, "the PVCs to be gone", gone).await {
+            Ok(()) => Proof::Shown(PvcsGone { pvcs: self.lost.len() }.into()),
             Err(why) => Proof::Missing(why),
         }
     }
@@ -143,7 +143,7 @@ impl Fault for LoseVolumes {
         }
         let anew =
             |uid: &str, now: Option<&(String, String)>| now.is_some_and(|(new, phase)| new != uid && phase == "Bound");
-        match self.claims(fault_context, "new claims to be bound", anew).await {
+        match self.pvcs(fault_context, "new PVCs to be bound", anew).await {
             Ok(()) => Proof::Shown(NewVolumes { pods: self.replicas }.into()),
             Err(why) => Proof::Missing(why),
         }

@@ -342,9 +342,9 @@ pub fn label(object: &mut Value, run: &str) {
             set_label(template, run);
         }
     }
-    let claims = object.pointer_mut("/spec/volumeClaimTemplates").and_then(Value::as_array_mut);
-    for claim in claims.into_iter().flatten() {
-        set_label(claim, run);
+    let pvcs = object.pointer_mut("/spec/volumeClaimTemplates").and_then(Value::as_array_mut);
+    for pvc in pvcs.into_iter().flatten() {
+        set_label(pvc, run);
     }
 }
 

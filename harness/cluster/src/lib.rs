@@ -25,7 +25,7 @@
 //! - [`node_agent`]: capabilities that the Kubernetes API does not give, by an agent on every node
 //! - [`nodes`]: cordon, evict, drain; [`node_loss`]: loss of nodes and zones
 //! - [`traffic`]: network faults between parties
-//! - [`jobs`], [`volumes`], [`claims`]: manual Jobs; claims and replicas of StatefulSets; files on a claim
+//! - [`jobs`], [`volumes`], [`pvcs`]: manual Jobs; PVCs and replicas of StatefulSets; files on a PVC
 //! - [`own_pods`], [`limit_range`]: creating harness pods within quotas; fitting their containers to LimitRanges
 //! - [`host`]: programs that this machine must have
 //! - [`diagnostics`]: redacted data for finding a cause
@@ -35,7 +35,7 @@ pub mod agent_pod;
 mod api_proxy;
 pub mod apply;
 pub mod apply_order;
-pub mod claims;
+pub mod pvcs;
 pub mod connections;
 pub mod diagnostics;
 pub mod exec;

@@ -1,5 +1,5 @@
 //! Object ownership on a shared cluster: Gauntlet owns only objects that carry a run label, and the
-//! [volumes](crate::retained_volumes) that were provisioned for its claims.
+//! [volumes](crate::retained_volumes) that were provisioned for its PVCs.
 
 use crate::access::{Access, RUN_LABEL, error_message, run_of};
 use crate::retained_volumes;

@@ -1,5 +1,5 @@
 //! The contract's prerequisites, created before the overlay is applied: namespaces, CRDs, certificates, Secrets,
-//! claims.
+//! PVCs.
 
 use crate::access::Access;
 use crate::apply;
@@ -9,7 +9,7 @@ use crate::tls::{Issuer, Signers};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::prerequisites::{Claim, Piece, Secret, SecretValue, SourcedSecret};
+use gauntlet_core::contract::prerequisites::{Pvc, Piece, Secret, SecretValue, SourcedSecret};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, yaml};
 use k8s_openapi::api::core::v1 as api;
@@ -84,17 +84,17 @@ fn all(signers: &Signers, deployment: Deployment<'_>, directory: &Path) -> Resul
         objects.push(sourced_secret(sourced, others.unwrap_or_default()));
     }
     objects.extend(data.iter().map(|((namespace, name), data)| secret(namespace, name, data)));
-    objects.extend(deployment.claims().map(claim));
+    objects.extend(deployment.pvcs().map(pvc));
     Ok(objects)
 }
 
-/// The CRDs and claims among the prerequisites: they need permissions beyond those of every run.
+/// The CRDs and PVCs among the prerequisites: they need permissions beyond those of every run.
 ///
 /// # Errors
 /// A file that cannot be read.
-pub fn crds_and_claims(deployment: Deployment<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
+pub fn crds_and_pvcs(deployment: Deployment<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
     let mut objects = definitions(deployment, directory)?;
-    objects.extend(deployment.claims().map(claim));
+    objects.extend(deployment.pvcs().map(pvc));
     Ok(objects)
 }
 
@@ -103,7 +103,7 @@ pub fn crds_and_claims(deployment: Deployment<'_>, directory: &Path) -> Result<V
 /// # Errors
 /// A file that cannot be read.
 pub fn described(deployment: Deployment<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
-    let mut all = [crds_and_claims(deployment, directory)?, namespaces(deployment)].concat();
+    let mut all = [crds_and_pvcs(deployment, directory)?, namespaces(deployment)].concat();
     all.extend(deployment.contract.prerequisites.authorities.iter().map(|it| json!([*it.name, it.common_name])));
     all.extend(deployment.secrets().map(|it| json!([*it.namespace, *it.name, format!("{:?}", it.values)])));
     all.extend(deployment.contract.prerequisites.sourced.iter().map(|it| json!(format!("{it:?}"))));
@@ -194,11 +194,11 @@ fn secret(namespace: &str, name: &str, data: &BTreeMap<String, String>) -> Value
     })
 }
 
-fn claim(claim: &Claim) -> Value {
+fn pvc(pvc: &Pvc) -> Value {
     json!({
         "apiVersion": "v1", "kind": "PersistentVolumeClaim",
-        "metadata": {"name": claim.name.value, "namespace": claim.namespace.value},
-        "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": claim.storage}}},
+        "metadata": {"name": pvc.name.value, "namespace": pvc.namespace.value},
+        "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": pvc.storage}}},
     })
 }
 

@@ -1,4 +1,4 @@
-//! Volumes that were provisioned for a run's claims and would outlive them, because their reclaim policy is `Retain`.
+//! Volumes that were provisioned for a run's PVCs and would outlive them, because their reclaim policy is `Retain`.
 //!
 //! They have no run label. Changing their policy to `Delete` makes their provisioner remove them with their data.
 
@@ -53,23 +53,23 @@ fn left(volume: &PersistentVolume, why: &str) -> Error {
         .hint(format!("see its state with `kubectl describe persistentvolume {name}`"))
 }
 
-/// Whether a volume was provisioned for the claim with this UID. Provisioners name it `pvc-UID`. Any other volume that
-/// the claim is bound to existed before, and may have another user's data.
-fn is_provisioned_for(volume: &str, claim_uid: &str) -> bool {
-    !claim_uid.is_empty() && volume.contains(claim_uid)
+/// Whether a volume was provisioned for the PVC with this UID. Provisioners name it `pvc-UID`. Any other volume that
+/// the PVC is bound to existed before, and may have another user's data.
+fn is_provisioned_for(volume: &str, pvc_uid: &str) -> bool {
+    !pvc_uid.is_empty() && volume.contains(pvc_uid)
 }
 
-/// Whether a retained volume was provisioned for a claim in this namespace. An older one was kept from an earlier
+/// Whether a retained volume was provisioned for a PVC in this namespace. An older one was kept from an earlier
 /// namespace of that name. One that the run's manifests contain was not provisioned by this run, whatever it says.
 fn is_retained_for(volume: &PersistentVolume, namespace: &Namespace) -> bool {
-    let Some((spec, claim)) = volume.spec.as_ref().and_then(|spec| Some((spec, spec.claim_ref.as_ref()?))) else {
+    let Some((spec, pvc)) = volume.spec.as_ref().and_then(|spec| Some((spec, spec.claim_ref.as_ref()?))) else {
         return false;
     };
     namespace.creation_timestamp().is_some_and(|made| volume.creation_timestamp() >= Some(made))
         && run_of(volume).is_none()
         && spec.persistent_volume_reclaim_policy.as_deref() == Some("Retain")
-        && claim.namespace == namespace.metadata.name
-        && is_provisioned_for(&volume.name_any(), claim.uid.as_deref().unwrap_or_default())
+        && pvc.namespace == namespace.metadata.name
+        && is_provisioned_for(&volume.name_any(), pvc.uid.as_deref().unwrap_or_default())
 }
 
 #[cfg(test)]

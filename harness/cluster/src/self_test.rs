@@ -29,16 +29,16 @@ const ENDS_WITHIN: Duration = Duration::from_secs(180);
 pub enum Volume {
     EmptyDir,
     /// Of the default storage class.
-    Claim,
+    Pvc,
 }
 
 impl Volume {
-    /// A cluster need not provision volumes for objects that claim none.
+    /// A cluster need not provision volumes for objects that have no PVC.
     pub fn needed_by(objects: &[Value]) -> Self {
-        let claims = |object: &Value| {
+        let pvcs = |object: &Value| {
             object["kind"] == "PersistentVolumeClaim" || object["spec"]["volumeClaimTemplates"][0].is_object()
         };
-        if objects.iter().any(claims) { Self::Claim } else { Self::EmptyDir }
+        if objects.iter().any(pvcs) { Self::Pvc } else { Self::EmptyDir }
     }
 }
 
@@ -90,7 +90,7 @@ fn object(api_version: &str, kind: &str, mut fields: Value) -> Value {
     fields
 }
 
-/// The pod's Service, its claim, and its right to watch Roles.
+/// The pod's Service, its PVC, and its right to watch Roles.
 fn surroundings(volume: Volume) -> Vec<Value> {
     const RBAC: &str = "rbac.authorization.k8s.io";
     let rule = json!({"apiGroups": [RBAC], "resources": ["roles"], "verbs": ["watch"]});
@@ -99,14 +99,14 @@ fn surroundings(volume: Volume) -> Vec<Value> {
         "subjects": [{"kind": "ServiceAccount", "namespace": NAMESPACE, "name": NAME}],
     });
     let service = json!({"selector": {AGENT_LABEL: NAME}, "ports": [{"port": PORT}], "publishNotReadyAddresses": true});
-    let claim = json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}});
+    let pvc = json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}});
     let mut objects = vec![
         object("v1", "ServiceAccount", json!({})),
         object(&format!("{RBAC}/v1"), "Role", json!({"rules": [rule]})),
         object(&format!("{RBAC}/v1"), "RoleBinding", binding),
         object("v1", "Service", json!({"spec": service})),
     ];
-    objects.extend((volume == Volume::Claim).then(|| object("v1", "PersistentVolumeClaim", json!({"spec": claim}))));
+    objects.extend((volume == Volume::Pvc).then(|| object("v1", "PersistentVolumeClaim", json!({"spec": pvc}))));
     objects
 }
 
@@ -119,7 +119,7 @@ fn pod(cluster: &dyn Cluster, volume: Volume) -> Value {
     container["resources"] = json!({"requests": {"cpu": "100m"}, "limits": {"cpu": "1", "memory": "256Mi"}});
     let volume = match volume {
         Volume::EmptyDir => json!({"name": "volume", "emptyDir": {}}),
-        Volume::Claim => json!({"name": "volume", "persistentVolumeClaim": {"claimName": NAME}}),
+        Volume::Pvc => json!({"name": "volume", "persistentVolumeClaim": {"claimName": NAME}}),
     };
     let mut spec = json!({
         "serviceAccountName": NAME,

@@ -1,4 +1,4 @@
-//! Claims of StatefulSets, and their replicas.
+//! PVCs of StatefulSets, and their replicas.
 
 use crate::access::{Access, error_message, unless_missing};
 use gauntlet_core::Error;
@@ -31,30 +31,30 @@ pub async fn scale(access: &Access, namespace: &str, stateful_set: &str, replica
         .map_err(|e| Error::harness(format!("cannot scale {stateful_set} to {replicas}: {}", error_message(&e))))
 }
 
-/// Names of the claims that a pod mounts.
-pub fn claims_of(pod: &Pod) -> Vec<String> {
+/// Names of the PVCs that a pod mounts.
+pub fn pvcs_of(pod: &Pod) -> Vec<String> {
     let volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
     volumes.filter_map(|volume| Some(volume.persistent_volume_claim.as_ref()?.claim_name.clone())).collect()
 }
 
-/// The uid and phase of a claim; `None` if it does not exist.
+/// The uid and phase of a PVC; `None` if it does not exist.
 ///
 /// # Errors
 /// The API request failed.
-pub async fn claim(access: &Access, namespace: &str, name: &str) -> Result<Option<(String, String)>, Error> {
+pub async fn pvc(access: &Access, namespace: &str, name: &str) -> Result<Option<(String, String)>, Error> {
     let api: Api<PersistentVolumeClaim> = Api::namespaced(access.client.clone(), namespace);
     let found = api.get_opt(name).await;
-    let found = found.map_err(|e| Error::harness(format!("cannot get claim {name}: {}", error_message(&e))))?;
-    Ok(found.map(|claim| {
-        let phase = claim.status.as_ref().and_then(|status| status.phase.clone()).unwrap_or_default();
-        (claim.uid().unwrap_or_default(), phase)
+    let found = found.map_err(|e| Error::harness(format!("cannot get PVC {name}: {}", error_message(&e))))?;
+    Ok(found.map(|pvc| {
+        let phase = pvc.status.as_ref().and_then(|status| status.phase.clone()).unwrap_or_default();
+        (pvc.uid().unwrap_or_default(), phase)
     }))
 }
 
 /// # Errors
-/// The API request failed. A missing claim counts as deleted.
-pub async fn delete_claim(access: &Access, namespace: &str, name: &str) -> Result<(), Error> {
+/// The API request failed. A missing PVC counts as deleted.
+pub async fn delete_pvc(access: &Access, namespace: &str, name: &str) -> Result<(), Error> {
     let api: Api<PersistentVolumeClaim> = Api::namespaced(access.client.clone(), namespace);
     unless_missing(api.delete(name, &DeleteParams::default()).await)
-        .map_err(|error| Error::harness(format!("cannot delete claim {name}: {}", error_message(&error))))
+        .map_err(|error| Error::harness(format!("cannot delete PVC {name}: {}", error_message(&error))))
 }

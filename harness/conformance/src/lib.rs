@@ -1,7 +1,7 @@
 //! Checks that manifests conform to a contract: replicas, ports, resources, security and the policies around the
 //! workloads. Uses only the rendered objects, so it needs no cluster. Other scenarios check runtime behaviour.
 //!
-//! - [`workload`]: workloads, their pods' security, and the Services and claims that belong to them
+//! - [`workload`]: workloads, their pods' security, and the Services and PVCs that belong to them
 //! - [`quotas`]: whether quotas have room for the maximum of the autoscalers
 //! - [`nodes`]: whether everything fits on the documented nodes
 //! - [`access`]: ingresses and monitoring

@@ -1,4 +1,4 @@
-//! Checks that everything fits on the documented nodes: pods by their resource requests, and claims by a node's disk
+//! Checks that everything fits on the documented nodes: pods by their resource requests, and PVCs by a node's disk
 //! size. The overhead of Kubernetes and other systems is not counted.
 
 use super::{Comparison, Context};
@@ -20,7 +20,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let result =
         |name, compared| context.result(name, Subject::workload("all workloads"), Some(&promised.promise), compared);
     let pods = result(NODES, pods_fit(context, promised));
-    pods.into_iter().chain(result(VOLUMES, claims_fit(context, promised))).collect()
+    pods.into_iter().chain(result(VOLUMES, pvcs_fit(context, promised))).collect()
 }
 
 fn amount(text: &str) -> f64 {
@@ -64,13 +64,13 @@ fn pods_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
     comparison
 }
 
-/// Checks that each claim fits on a node's local disk.
-fn claims_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
+/// Checks that each PVC fits on a node's local disk.
+fn pvcs_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
     let mut comparison = Comparison::default();
     let expected = format!("at most {}, the disk of a node", promised.storage.value);
-    for (name, storage) in claims(context) {
+    for (name, storage) in pvcs(context) {
         let fits = amount(storage) <= amount(&promised.storage);
-        comparison.expect(format!("claim {name}"), fits, expected.clone(), storage);
+        comparison.expect(format!("PVC {name}"), fits, expected.clone(), storage);
     }
     comparison
 }
@@ -112,14 +112,14 @@ fn unplaced_by_first_fit(pods: Vec<(&str, Capacity)>, mut nodes: Vec<Capacity>) 
     unschedulable
 }
 
-/// Every claim with its requested storage, including the claim templates of StatefulSets.
-fn claims<'a>(context: &Context<'a>) -> Vec<(&'a str, &'a str)> {
+/// Every PVC with its requested storage, including the PVC templates of StatefulSets.
+fn pvcs<'a>(context: &Context<'a>) -> Vec<(&'a str, &'a str)> {
     let alone = context.manifests.by_kind("PersistentVolumeClaim").map(|manifest| &manifest.object);
     let sets = context.manifests.by_kind("StatefulSet");
     let templates = sets.flat_map(|set| list(&set.object["spec"], "volumeClaimTemplates"));
-    let storage = |claim: &'a Value| {
-        let name = claim["metadata"]["name"].as_str().unwrap_or_default();
-        Some((name, claim["spec"]["resources"]["requests"]["storage"].as_str()?))
+    let storage = |pvc: &'a Value| {
+        let name = pvc["metadata"]["name"].as_str().unwrap_or_default();
+        Some((name, pvc["spec"]["resources"]["requests"]["storage"].as_str()?))
     };
     alone.chain(templates).filter_map(storage).collect()
 }

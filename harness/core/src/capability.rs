@@ -42,11 +42,11 @@ pub enum Capability {
     EnterPods,
     /// Let pods look busy to autoscalers.
     LoadPods,
-    /// Trigger backups manually, scale stores, delete their claims, and restore them.
+    /// Trigger backups manually, scale stores, delete their PVCs, and restore them.
     RestoreData,
     /// Measure the CPU load of the nodes, which run on this machine.
     MeasureProcessors,
-    /// Create claims, and inspect and change their volumes.
+    /// Create PVCs, and inspect and change their volumes.
     MakeVolumes,
     /// Leave no room on a volume, without affecting any other.
     FillVolumes,

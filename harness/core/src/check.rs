@@ -99,7 +99,7 @@ pub enum Subject {
     Pod(String),
     Node(String),
     Workload(String),
-    /// A Kubernetes object other than a pod, a node or a workload, such as an Ingress or a claim.
+    /// A Kubernetes object other than a pod, a node or a workload, such as an Ingress or a PVC.
     Object(String),
     /// An entry of the contract that is no Kubernetes object, such as an alert, a symptom or a command.
     Entry(String),

@@ -57,7 +57,7 @@ pub enum Requests {
 #[serde(rename_all = "kebab-case")]
 pub enum Data {
     NotVerified,
-    /// It is a store without a volume claim, and nothing was verified.
+    /// It is a store without a PVC, and nothing was verified.
     NoVolume,
     /// Only the place of its files was checked.
     FilesOnly,

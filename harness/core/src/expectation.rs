@@ -284,10 +284,10 @@ pub const OUTLASTS_FULL_VOLUME: Expectation = Expectation {
     page: "concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims",
 };
 
-pub const USES_CLAIMS: Expectation = Expectation {
-    id: "kubernetes.uses-claims",
-    says: "A program that writes files uses its volume claim",
-    reason: "A claim that is mounted beside the data directory stays empty, and the data is deleted with the pod",
+pub const USES_PVCS: Expectation = Expectation {
+    id: "kubernetes.uses-pvcs",
+    says: "A program that writes files uses its PVC",
+    reason: "A PVC that is mounted beside the data directory stays empty, and the data is deleted with the pod",
     reference: "Kubernetes documentation, Volumes",
     page: "concepts/storage/volumes/",
 };
@@ -335,7 +335,7 @@ pub const ALL: [Expectation; 35] = [
     HAS_ONE_PRIMARY,
     RENEWS_CERTIFICATES,
     OUTLASTS_FULL_VOLUME,
-    USES_CLAIMS,
+    USES_PVCS,
     COMPLETE,
 ];
 

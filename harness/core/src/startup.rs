@@ -83,7 +83,7 @@ pub enum StartupCause {
     },
     /// The pod's volume is held on another node by a ready pod of the same workload, which does not release it.
     VolumeInUse {
-        claim: String,
+        pvc: String,
         /// The pod that holds the volume.
         pod: String,
         /// The waiting pod is meant to replace the holder in an update.
@@ -234,10 +234,10 @@ fn cause(cause: &StartupCause) -> String {
         StartupCause::Image { image, message, .. } => format!("the image {image} is not available: {message}"),
         StartupCause::ContainerNotCreated { message } => format!("its container cannot be created: {message}"),
         StartupCause::NotScheduled { message } => format!("its pod cannot be scheduled: {message}"),
-        StartupCause::VolumeInUse { claim, pod, is_update } => {
+        StartupCause::VolumeInUse { pvc, pod, is_update } => {
             let fix =
                 if *is_update { "; with `strategy: Recreate` an update terminates the old pod first" } else { "" };
-            format!("its volume {claim} is ReadWriteOnce and in use on another node by {pod}{fix}")
+            format!("its volume {pvc} is ReadWriteOnce and in use on another node by {pod}{fix}")
         }
         StartupCause::PodsRefused { message } => format!("its pods are refused: {message}"),
         StartupCause::JobFailed { message } => format!("the job failed: {message}"),
@@ -282,7 +282,7 @@ mod tests {
         );
         let missing = StartupCause::MissingObject { object: "ConfigMap settings".into() };
         assert_eq!(summary("web", &missing, &[]), "web does not start: ConfigMap settings does not exist");
-        let in_use = |is_update| StartupCause::VolumeInUse { claim: "data".into(), pod: "web-a".into(), is_update };
+        let in_use = |is_update| StartupCause::VolumeInUse { pvc: "data".into(), pod: "web-a".into(), is_update };
         let text = "web does not start: its volume data is ReadWriteOnce and in use on another node by web-a";
         assert_eq!(summary("web", &in_use(false), &[]), text);
         assert!(summary("web", &in_use(true), &[]).contains("`strategy: Recreate`"));

@@ -80,7 +80,7 @@ fn metrics_api(authority: &str) -> Value {
     })
 }
 
-/// It lets claims grow, since it stands for a class of which nothing is known.
+/// It lets PVCs grow, since it stands for a class of which nothing is known.
 fn default_storage_class() -> Value {
     json!({
         "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass",

@@ -72,7 +72,7 @@ pub struct Config {
     /// Otherwise nodes have disks of their own, and privileges end at the container.
     pub host_access: bool,
     /// Whether each persistent volume is a file system of its own, which can be filled. Its content is in memory,
-    /// so that pods with claims have no memory limits.
+    /// so that pods with PVCs have no memory limits.
     pub separate_volumes: bool,
     /// Whether the start fails if layers of images cannot be mounted. Packaged programs run without that.
     pub needs_layers: bool,

@@ -31,7 +31,7 @@ const BOTH: [&str; 2] = [PROVISIONER, LOCAL_PROVISIONER];
 /// The class that a cluster comes with.
 const STANDARD_CLASS: &str = "standard";
 
-/// Kubernetes sets it on a claim once the provisioner is to act.
+/// Kubernetes sets it on a PVC once the provisioner is to act.
 const WANTED_FROM: &str = "volume.kubernetes.io/storage-provisioner";
 const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 const PROVISIONED_BY: &str = "pv.kubernetes.io/provisioned-by";
@@ -44,12 +44,12 @@ const RETRY: Duration = Duration::from_secs(1);
 #[derive(Debug, PartialEq)]
 enum Step {
     Create {
-        claim: Object,
+        pvc: Object,
         volume: Value,
     },
     /// A directory has no size, so only the numbers change.
     Expand {
-        claim: Object,
+        pvc: Object,
         volume: Object,
     },
     Delete(Object),
@@ -83,52 +83,52 @@ async fn run_as(provisioners: &[&str], api: Arc<dyn Api>, store: Arc<Store>, roo
 }
 
 fn plan(provisioners: &[&str], store: &Store, root: &Path) -> Vec<Step> {
-    let claims = store.list(&PERSISTENT_VOLUME_CLAIMS, None).into_iter().filter(|claim| !object::is_deleting(claim));
+    let pvcs = store.list(&PERSISTENT_VOLUME_CLAIMS, None).into_iter().filter(|pvc| !object::is_deleting(pvc));
     let released = store.list(&PERSISTENT_VOLUMES, None).into_iter().filter(|volume| is_to_delete(volume, root));
-    claims.filter_map(|claim| for_claim(provisioners, store, claim, root)).chain(released.map(Step::Delete)).collect()
+    pvcs.filter_map(|pvc| for_pvc(provisioners, store, pvc, root)).chain(released.map(Step::Delete)).collect()
 }
 
-fn for_claim(provisioners: &[&str], store: &Store, claim: Object, root: &Path) -> Option<Step> {
-    let name = format!("pvc-{}", object::uid(&claim));
+fn for_pvc(provisioners: &[&str], store: &Store, pvc: Object, root: &Path) -> Option<Step> {
+    let name = format!("pvc-{}", object::uid(&pvc));
     let Some(volume) = store.get(&PERSISTENT_VOLUMES, "", &name) else {
-        let is_wanted = is_own(annotation(&claim, WANTED_FROM)) && str_at(&claim, "/spec/volumeName").is_empty();
-        let class = store.get(&STORAGE_CLASSES, "", str_at(&claim, "/spec/storageClassName")).filter(|_| is_wanted)?;
-        let is_served = provisioners.contains(&provisioner_of(&claim, &class));
-        return is_served.then(|| Step::Create { volume: new_volume(&name, &claim, &class, root), claim });
+        let is_wanted = is_own(annotation(&pvc, WANTED_FROM)) && str_at(&pvc, "/spec/volumeName").is_empty();
+        let class = store.get(&STORAGE_CLASSES, "", str_at(&pvc, "/spec/storageClassName")).filter(|_| is_wanted)?;
+        let is_served = provisioners.contains(&provisioner_of(&pvc, &class));
+        return is_served.then(|| Step::Create { volume: new_volume(&name, &pvc, &class, root), pvc });
     };
-    let size = |pointer| claim.pointer(pointer).and_then(Quantity::from_json);
+    let size = |pointer| pvc.pointer(pointer).and_then(Quantity::from_json);
     let has_grown = size("/status/capacity/storage")? < size(REQUEST)?;
-    (has_grown && annotation(&volume, PROVISIONED_BY) == Some(PROVISIONER)).then_some(Step::Expand { claim, volume })
+    (has_grown && annotation(&volume, PROVISIONED_BY) == Some(PROVISIONER)).then_some(Step::Expand { pvc, volume })
 }
 
 fn is_own(provisioner: Option<&str>) -> bool {
     matches!(provisioner, Some(PROVISIONER | LOCAL_PROVISIONER))
 }
 
-/// The standard class serves claims for many nodes also where its other volumes are local, as on kind.
-fn provisioner_of<'a>(claim: &Value, class: &'a Value) -> &'a str {
-    let mut modes = claim["spec"]["accessModes"].as_array().into_iter().flatten();
+/// The standard class serves PVCs for many nodes also where its other volumes are local, as on kind.
+fn provisioner_of<'a>(pvc: &Value, class: &'a Value) -> &'a str {
+    let mut modes = pvc["spec"]["accessModes"].as_array().into_iter().flatten();
     let is_for_many = modes.any(|mode| mode == "ReadWriteMany" || mode == "ReadOnlyMany");
     if is_for_many && object::name(class) == STANDARD_CLASS { PROVISIONER } else { str_at(class, "/provisioner") }
 }
 
-fn new_volume(name: &str, claim: &Value, class: &Value, root: &Path) -> Value {
-    let namespace = object::namespace(claim);
-    let of = object::name(claim);
-    let provisioner = provisioner_of(claim, class);
+fn new_volume(name: &str, pvc: &Value, class: &Value, root: &Path) -> Value {
+    let namespace = object::namespace(pvc);
+    let of = object::name(pvc);
+    let provisioner = provisioner_of(pvc, class);
     let mut volume = json!({
         "apiVersion": "v1", "kind": "PersistentVolume",
         "metadata": {"name": name, "annotations": {PROVISIONED_BY: provisioner}},
         "spec": {
-            "capacity": {"storage": claim.pointer(REQUEST)},
+            "capacity": {"storage": pvc.pointer(REQUEST)},
             "hostPath": {"path": root.join(format!("{name}_{namespace}_{of}")), "type": "DirectoryOrCreate"},
-            "accessModes": claim["spec"]["accessModes"], "volumeMode": claim["spec"]["volumeMode"],
+            "accessModes": pvc["spec"]["accessModes"], "volumeMode": pvc["spec"]["volumeMode"],
             "claimRef": {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "namespace": namespace, "name": of,
-                "uid": object::uid(claim)},
+                "uid": object::uid(pvc)},
             "persistentVolumeReclaimPolicy": class["reclaimPolicy"], "storageClassName": object::name(class),
         },
     });
-    if let Some(node) = annotation(claim, SELECTED_NODE).filter(|_| provisioner == LOCAL_PROVISIONER) {
+    if let Some(node) = annotation(pvc, SELECTED_NODE).filter(|_| provisioner == LOCAL_PROVISIONER) {
         let here = json!({"key": "kubernetes.io/hostname", "operator": "In", "values": [node]});
         volume["spec"]["nodeAffinity"] = json!({"required": {"nodeSelectorTerms": [{"matchExpressions": [here]}]}});
     }
@@ -159,26 +159,26 @@ fn make(directory: &Path, is_separate: bool) -> std::io::Result<()> {
 
 async fn take(api: &dyn Api, recorder: &Recorder, step: Step, are_separate: bool) -> Result<()> {
     match step {
-        Step::Create { claim, volume } => {
+        Step::Create { pvc, volume } => {
             let path = directory(&volume);
             let made = make(path, are_separate);
             let created =
                 async { api.create(&PERSISTENT_VOLUMES, made.map(|()| &volume).map_err(Status::internal)?).await };
             match created.await {
                 Err(status) if !status.is_conflict() => {
-                    recorder.warning(&claim, "ProvisioningFailed", &status.message);
+                    recorder.warning(&pvc, "ProvisioningFailed", &status.message);
                     return Err(status);
                 }
                 created => created?,
             };
             let text = format!("Successfully provisioned volume {}", object::name(&volume));
-            recorder.normal(&claim, "ProvisioningSucceeded", text);
+            recorder.normal(&pvc, "ProvisioningSucceeded", text);
         }
-        Step::Expand { claim, volume } => {
-            let size = json!({"storage": claim.pointer(REQUEST)});
+        Step::Expand { pvc, volume } => {
+            let size = json!({"storage": pvc.pointer(REQUEST)});
             api.modify(&PERSISTENT_VOLUMES, "", volume, &|volume| volume["spec"]["capacity"] = size.clone()).await?;
-            let grow = |claim: &mut Value| claim["status"]["capacity"] = size.clone();
-            api.modify(&PERSISTENT_VOLUME_CLAIMS, "status", claim, &grow).await?;
+            let grow = |pvc: &mut Value| pvc["status"]["capacity"] = size.clone();
+            api.modify(&PERSISTENT_VOLUME_CLAIMS, "status", pvc, &grow).await?;
         }
         Step::Delete(volume) => {
             if directory(&volume).exists() {
@@ -198,7 +198,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_claim_gets_a_volume_once_kubernetes_asks_for_it_and_a_local_one_stays_on_its_node() {
+    fn a_pvc_gets_a_volume_once_kubernetes_asks_for_it_and_a_local_one_stays_on_its_node() {
         for (provisioner, is_asked, expected) in [
             (PROVISIONER, false, None),
             (PROVISIONER, true, Some(false)),
@@ -208,9 +208,9 @@ mod tests {
             let store = Store::default();
             store.add(&STORAGE_CLASSES, "", json!({"metadata": {"name": "fast"}, "provisioner": provisioner}));
             let annotations = json!({SELECTED_NODE: "node-1", WANTED_FROM: is_asked.then_some(provisioner)});
-            let claim =
+            let pvc =
                 json!({"metadata": {"name": "data", "annotations": annotations}, "spec": {"storageClassName": "fast"}});
-            store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
+            store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", pvc);
             let is_local = match &plan(&BOTH, &store, Path::new("/volumes"))[..] {
                 [Step::Create { volume, .. }] => Some(volume["spec"]["nodeAffinity"].is_object()),
                 _ => None,
@@ -220,15 +220,15 @@ mod tests {
     }
 
     #[test]
-    fn beside_a_local_provisioner_only_claims_for_many_nodes_are_served() {
+    fn beside_a_local_provisioner_only_pvcs_for_many_nodes_are_served() {
         for (mode, expected) in [("ReadWriteOnce", None), ("ReadWriteMany", Some(false))] {
             let store = Store::default();
             let class = json!({"metadata": {"name": STANDARD_CLASS}, "provisioner": LOCAL_PROVISIONER});
             store.add(&STORAGE_CLASSES, "", class);
             let annotations = json!({SELECTED_NODE: "node-1", WANTED_FROM: LOCAL_PROVISIONER});
-            let claim = json!({"metadata": {"name": "data", "annotations": annotations},
+            let pvc = json!({"metadata": {"name": "data", "annotations": annotations},
                 "spec": {"storageClassName": STANDARD_CLASS, "accessModes": [mode]}});
-            store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
+            store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", pvc);
             let is_local = match &plan(&[PROVISIONER], &store, Path::new("/volumes"))[..] {
                 [Step::Create { volume, .. }] => Some(volume["spec"]["nodeAffinity"].is_object()),
                 _ => None,

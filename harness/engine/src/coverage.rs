@@ -3,7 +3,7 @@
 use crate::confirmed::Confirmed;
 use crate::context::{DeploymentContext, ResultContext};
 use gauntlet_cluster::images;
-use gauntlet_core::checks::kinds::CLAIM_USED;
+use gauntlet_core::checks::kinds::PVC_USED;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::own_client::OwnClient;
 use gauntlet_core::coverage::{Coverage, Data, Gap, Program, Requests};
@@ -185,20 +185,20 @@ impl<'a> Scene<'a> {
 
     /// What is known of its data without any check; `None` if nothing suggests that it has any.
     fn held_data(&self, workload: &'a Workload<'a>, writers: &BTreeMap<&str, Requests>) -> Option<Data> {
-        let has_claim = workload.is_serving() && Container::all(self.manifests, workload).any(|it| it.has_claim());
+        let has_pvc = workload.is_serving() && Container::all(self.manifests, workload).any(|it| it.has_pvc());
         let is_known =
             workload.is_serving() && stores::main_container(self.manifests, workload).is_some_and(stores::is_store);
         let is_store = is_known || writers.values().any(|kind| *kind == Requests::Writes);
-        match is_store && !has_claim {
+        match is_store && !has_pvc {
             true => Some(Data::NoVolume),
-            false => (has_claim || !writers.is_empty()).then_some(Data::NotVerified),
+            false => (has_pvc || !writers.is_empty()).then_some(Data::NotVerified),
         }
     }
 
     fn checked_data(&self, workload: &Workload<'_>, writers: &BTreeMap<&str, Requests>) -> Option<Data> {
         let shown = |result: &CheckResult| {
             let subject = result.check.subject.as_ref().and_then(Subject::name)?;
-            if result.check.is(CLAIM_USED) {
+            if result.check.is(PVC_USED) {
                 return (subject == workload.name).then_some(Data::FilesOnly);
             }
             if writers.contains_key(subject) && INTEGRITY.contains(&result.check.id.name()) {

@@ -68,7 +68,7 @@ fn pods(workloads: &[Value], snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     workloads.iter().flat_map(|it| Vec::from_iter(workload(it).pods(snapshot).cloned())).collect()
 }
 
-/// No client uses them, so only pods with claims get their whole grace period.
+/// No client uses them, so only pods with PVCs get their whole grace period.
 async fn delete_pods(access: &Access, pods: &[Arc<Pod>]) -> Result<(), Error> {
     for pod in pods {
         let volumes = pod.spec.as_ref().and_then(|spec| spec.volumes.as_deref()).unwrap_or_default();

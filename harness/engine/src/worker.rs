@@ -404,7 +404,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
             release.system.later_hooks(),
             &release.system,
         ));
-        wanted.beforehand.extend(prerequisites::crds_and_claims(release.system.known_deployment()?, directory)?);
+        wanted.beforehand.extend(prerequisites::crds_and_pvcs(release.system.known_deployment()?, directory)?);
         let is_new = |image: &&Image| {
             !wanted.images.iter().any(|known| (&known.name.value, &known.runs) == (&image.name.value, &image.runs))
         };

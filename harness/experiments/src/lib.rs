@@ -42,7 +42,7 @@ gauntlet_core::check_inputs! {
     checks::workers::InterruptedRuns = "interrupted-runs", history;
     checks::termination::DirectRequests = "direct-requests", history;
     checks::termination::Shutdowns = "shutdowns", alone;
-    checks::claims::ClaimUsage = "claim-usage", alone;
+    checks::pvcs::PvcUsage = "pvc-usage", alone;
     experiment::nodes::LostPodsAvoided = "lost-pods-avoided", history;
     experiment::nodes::FurtherEviction = "further-eviction", alone;
     experiment::nodes::Scheduled = "scheduled", alone;

@@ -20,17 +20,17 @@ findings! {
 /// The labels in which Helm's and Kubernetes' conventions have the version of the chart or the application.
 const VERSION_LABELS: [&str; 3] = ["helm.sh/chart", "chart", "app.kubernetes.io/version"];
 
-/// Versions in selectors and claim templates. A workload that has the version in its name is replaced,
+/// Versions in selectors and PVC templates. A workload that has the version in its name is replaced,
 /// and never updated.
 pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
     let spec = &workload.manifest.object["spec"];
-    let claims =
-        list(spec, "volumeClaimTemplates").map(|claim| ("spec.volumeClaimTemplates", &claim["metadata"]["labels"]));
+    let pvcs =
+        list(spec, "volumeClaimTemplates").map(|pvc| ("spec.volumeClaimTemplates", &pvc["metadata"]["labels"]));
     let changes = |value: &str| {
         let version = value.trim_start_matches(|letter: char| !letter.is_ascii_digit());
         version.contains('.') && !workload.name.replace('.', "-").contains(&version.replace('.', "-"))
     };
-    let problems = claims.chain([("spec.selector", &spec["selector"]["matchLabels"])]).filter_map(|(field, labels)| {
+    let problems = pvcs.chain([("spec.selector", &spec["selector"]["matchLabels"])]).filter_map(|(field, labels)| {
         let label = VERSION_LABELS.into_iter().find(|label| labels[*label].as_str().is_some_and(changes))?;
         let finding = VersionInImmutableField { field: field.to_owned(), label: label.to_owned() };
         // Elsewhere the value may have been fixed for this very reason.

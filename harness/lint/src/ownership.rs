@@ -1,4 +1,4 @@
-//! Volume claims to which a container without root cannot write. A new disk belongs to root, while the directories that
+//! PVCs to which a container without root cannot write. A new disk belongs to root, while the directories that
 //! local provisioners hand out, like those of an embedded cluster, are open to all. So no run shows this mistake.
 
 use super::{Lint, Problem};
@@ -45,17 +45,17 @@ fn new_disks<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<&'a str> {
     let templates = templates.filter_map(|it| Some((it["metadata"]["name"].as_str()?, &it["spec"])));
     let named = list(workload.spec(), "volumes").filter_map(|volume| {
         let source = Some(&volume["persistentVolumeClaim"]).filter(|it| it["readOnly"] != true)?;
-        let claim = lint.manifests.find("PersistentVolumeClaim", workload.namespace, source["claimName"].as_str()?)?;
-        Some((volume["name"].as_str()?, &claim.object["spec"]))
+        let pvc = lint.manifests.find("PersistentVolumeClaim", workload.namespace, source["claimName"].as_str()?)?;
+        Some((volume["name"].as_str()?, &pvc.object["spec"]))
     });
-    templates.chain(named).filter(|(_, claim)| is_new_disk(claim)).map(|(name, _)| name).collect()
+    templates.chain(named).filter(|(_, pvc)| is_new_disk(pvc)).map(|(name, _)| name).collect()
 }
 
-fn is_new_disk(claim: &Value) -> bool {
-    let class = claim["storageClassName"].as_str();
+fn is_new_disk(pvc: &Value) -> bool {
+    let class = pvc["storageClassName"].as_str();
     let is_directory = class.is_some_and(|class| class.is_empty() || DIRECTORIES.iter().any(|it| class.contains(it)));
-    let exists = ["volumeName", "selector", "dataSource", "dataSourceRef"].iter().any(|key| !claim[*key].is_null());
-    !is_directory && !exists && list(claim, "accessModes").all(|mode| mode != "ReadWriteMany")
+    let exists = ["volumeName", "selector", "dataSource", "dataSourceRef"].iter().any(|key| !pvc[*key].is_null());
+    !is_directory && !exists && list(pvc, "accessModes").all(|mode| mode != "ReadWriteMany")
 }
 
 #[cfg(test)]
@@ -67,7 +67,7 @@ mod tests {
     fn a_user_other_than_root_needs_a_group_or_a_container_that_hands_the_disk_over() {
         let mounts = json!([{"name": "data", "mountPath": "/data"}]);
         let by_root = json!([{"name": "chown", "securityContext": {"runAsUser": 0}, "volumeMounts": mounts}]);
-        for (security, init, claim, expected) in [
+        for (security, init, pvc, expected) in [
             (json!({"runAsUser": 1000}), json!([]), json!({}), true),
             (
                 json!({"runAsUser": 1000}),
@@ -84,9 +84,9 @@ mod tests {
             let pod = json!({"securityContext": security, "initContainers": init,
                 "containers": [{"name": "db", "volumeMounts": mounts}]});
             let set = json!({"kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {
-                "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim}],
+                "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": pvc}],
                 "template": {"metadata": {"labels": {"app": "db"}}, "spec": pod}}});
-            assert_eq!(warned(&set.to_string()).concat().contains("fsGroup"), expected, "{pod} {claim}");
+            assert_eq!(warned(&set.to_string()).concat().contains("fsGroup"), expected, "{pod} {pvc}");
         }
     }
 }

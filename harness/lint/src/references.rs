@@ -81,15 +81,15 @@ impl<'a> Lint<'a, '_> {
         Some(Problem::warning(format!("Secret {needed}"), finding))
     }
 
-    /// Whether a StatefulSet creates this claim for one of its pods.
-    fn is_claimed(&self, namespace: &str, claim: &str) -> bool {
+    /// Whether a StatefulSet creates this PVC for one of its pods.
+    fn is_claimed(&self, namespace: &str, pvc: &str) -> bool {
         let is_ordinal = |rest: &str| !rest.is_empty() && rest.bytes().all(|byte| byte.is_ascii_digit());
         let mut sets =
             self.manifests.workloads.iter().filter(|it| (it.kind, it.namespace) == ("StatefulSet", namespace));
         sets.any(|set| {
             list(&set.manifest.object["spec"], "volumeClaimTemplates").any(|template| {
                 let template = template["metadata"]["name"].as_str().unwrap_or_default();
-                claim.strip_prefix(&format!("{template}-{}-", set.name)).is_some_and(is_ordinal)
+                pvc.strip_prefix(&format!("{template}-{}-", set.name)).is_some_and(is_ordinal)
             })
         })
     }

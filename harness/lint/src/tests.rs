@@ -388,7 +388,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata: {name: copy, namespace: shop}
-spec: {template: {spec: {containers: [{name: c}], volumes: [{name: d, persistentVolumeClaim: {claimName: CLAIM}}]}}}
+spec: {template: {spec: {containers: [{name: c}], volumes: [{name: d, persistentVolumeClaim: {claimName: PVC}}]}}}
 ";
     let token = "---
 {apiVersion: v1, kind: Secret, metadata: {name: ci, namespace: shop}, type: kubernetes.io/service-account-token}
@@ -400,8 +400,8 @@ spec: {containers: [{name: c, env: [{name: T, valueFrom: {secretKeyRef: {name: c
 ";
     let with = |further: &str| found(&format!("{SHOP}{further}"));
     assert_eq!(with(metrics), [""; 0]);
-    assert_eq!(with(&store.replace("CLAIM", "data-db-0")), [""; 0]);
-    assert_eq!(with(&store.replace("CLAIM", "data-db-old")).len(), 1);
+    assert_eq!(with(&store.replace("PVC", "data-db-0")), [""; 0]);
+    assert_eq!(with(&store.replace("PVC", "data-db-old")).len(), 1);
     assert_eq!(with(token), [""; 0]);
 }
 
@@ -425,7 +425,7 @@ spec: {template: {metadata: {labels: {app: agent}}, spec: {containers: [{name: a
 
 #[test]
 fn replicas_that_must_not_share_a_node_cannot_share_a_disk() {
-    const CLAIM: &str = "---
+    const PVC: &str = "---
 {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: shop}, spec: {accessModes: [MODE]}}
 ";
     let apart = |key: &str| {
@@ -453,7 +453,7 @@ fn replicas_that_must_not_share_a_node_cannot_share_a_disk() {
         let volumes = "volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]";
         let account = "      serviceAccountName: web\n";
         let shop = SHOP.replacen(account, &format!("{account}      {volumes}\n      {placing}\n"), 1);
-        let found = found(&(shop + &CLAIM.replace("MODE", mode)));
+        let found = found(&(shop + &PVC.replace("MODE", mode)));
         assert_eq!(found.len(), expected, "{placing} {mode}: {found:?}");
         assert!(found.iter().all(|mistake| mistake.contains("share the volume data")), "{found:?}");
     }

@@ -1,4 +1,4 @@
-//! Volume claims that are meant for a workload, and that none of its containers uses.
+//! PVCs that are meant for a workload, and that none of its containers uses.
 
 use super::{Lint, Problem, is_named_after};
 use gauntlet_core::expectation::{Expectation, KEEPS_DATA};
@@ -10,14 +10,14 @@ use gauntlet_core::manifests::{Manifest, list};
 use serde_json::Value;
 
 findings! {
-    Unmounted { claim: String } = "claim-not-mounted"
-        => format!("no container mounts its volume claim {claim}, so nothing is kept there when a pod is replaced");
-    NotUsed { workload: String } = "claim-not-used"
-        => format!("no pod uses it, and {workload} has no volume claim, so nothing is kept when its pods are replaced");
+    Unmounted { pvc: String } = "pvc-not-mounted"
+        => format!("no container mounts its PVC {pvc}, so nothing is kept there when a pod is replaced");
+    NotUsed { workload: String } = "pvc-not-used"
+        => format!("no pod uses it, and {workload} has no PVC, so nothing is kept when its pods are replaced");
 }
 
-pub(super) fn claims(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
-    // A Job may name a claim only to have it bound.
+pub(super) fn pvcs(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
+    // A Job may name a PVC only to have it bound.
     if !workload.is_serving() {
         return vec![];
     }
@@ -25,35 +25,35 @@ pub(super) fn claims(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(Expectat
     let used: Vec<&str> = mounts.filter_map(|mount| mount["name"].as_str()).collect();
     let templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates").map(|it| &it["metadata"]);
     let named = list(workload.spec(), "volumes").filter(|it| it["persistentVolumeClaim"].is_object());
-    let claims = templates.chain(named).filter_map(|it| it["name"].as_str());
-    let claims: Vec<&str> = claims.collect();
+    let pvcs = templates.chain(named).filter_map(|it| it["name"].as_str());
+    let pvcs: Vec<&str> = pvcs.collect();
     let has_other_disk =
         list(workload.spec(), "volumes").any(|it| ["hostPath", "nfs", "csi"].iter().any(|kind| it[*kind].is_object()));
     let loses_data =
-        workload.containers().any(is_store) && !has_other_disk && !claims.iter().any(|it| used.contains(it));
+        workload.containers().any(is_store) && !has_other_disk && !pvcs.iter().any(|it| used.contains(it));
     let problem =
-        |claim: &str| (KEEPS_DATA, Problem::new(claim, Unmounted { claim: claim.to_owned() }).mistake_if(loses_data));
-    claims.into_iter().filter(|claim| !used.contains(claim)).map(problem).collect()
+        |pvc: &str| (KEEPS_DATA, Problem::new(pvc, Unmounted { pvc: pvc.to_owned() }).mistake_if(loses_data));
+    pvcs.into_iter().filter(|pvc| !used.contains(pvc)).map(problem).collect()
 }
 
-/// A claim that nothing names, and whose name begins with that of a workload without any.
-pub(super) fn unused(lint: &Lint<'_, '_>, claim: &Manifest) -> Vec<(Expectation, Problem)> {
-    if lint.manifests.all.iter().any(|it| names_claim(&it.object["spec"], claim.name())) {
+/// A PVC that nothing names, and whose name begins with that of a workload without any.
+pub(super) fn unused(lint: &Lint<'_, '_>, pvc: &Manifest) -> Vec<(Expectation, Problem)> {
+    if lint.manifests.all.iter().any(|it| names_pvc(&it.object["spec"], pvc.name())) {
         return vec![];
     }
     let is_meant = |workload: &&Workload<'_>| {
-        let has_claims = list(&workload.manifest.object["spec"], "volumeClaimTemplates").next().is_some()
+        let has_pvcs = list(&workload.manifest.object["spec"], "volumeClaimTemplates").next().is_some()
             || list(workload.spec(), "volumes").any(|it| it["persistentVolumeClaim"].is_object());
-        let is_namesake = workload.namespace == claim.namespace() && is_named_after(claim.name(), workload.name);
-        is_namesake && workload.is_serving() && !has_claims
+        let is_namesake = workload.namespace == pvc.namespace() && is_named_after(pvc.name(), workload.name);
+        is_namesake && workload.is_serving() && !has_pvcs
     };
     let meant = lint.manifests.workloads.iter().filter(is_meant).max_by_key(|workload| workload.name.len());
     let workload = meant.map(|workload| format!("{} {}", workload.kind, workload.name));
     Vec::from_iter(workload.map(|workload| (KEEPS_DATA, Problem::warning(workload.clone(), NotUsed { workload }))))
 }
 
-/// Whether a field that is about claims has this name, at any depth: in a pod template, or in a custom resource.
-fn names_claim(value: &Value, name: &str) -> bool {
+/// Whether a field that is about PVCs has this name, at any depth: in a pod template, or in a custom resource.
+fn names_pvc(value: &Value, name: &str) -> bool {
     let mut fields = nested(value).filter_map(Value::as_object).flatten();
     fields.any(|(key, field)| *field == *name && ["claim", "pvc"].iter().any(|word| key.to_lowercase().contains(word)))
 }
@@ -64,7 +64,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_claim_needs_a_container_that_uses_it() {
+    fn a_pvc_needs_a_container_that_uses_it() {
         let templates = json!([{"metadata": {"name": "data"}}]);
         let named = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "db"}}]);
         for (kind, field, expected) in [
@@ -84,14 +84,14 @@ mod tests {
                 "StatefulSet" => object["spec"]["volumeClaimTemplates"] = templates.clone(),
                 _ => object["spec"]["template"]["spec"]["volumes"] = named.clone(),
             }
-            assert_eq!(warned(&object.to_string()).concat().contains("volume claim data"), expected, "{kind} {field}");
+            assert_eq!(warned(&object.to_string()).concat().contains("PVC data"), expected, "{kind} {field}");
         }
     }
 
     #[test]
-    fn a_claim_that_is_named_after_a_workload_needs_a_user() {
+    fn a_pvc_that_is_named_after_a_workload_needs_a_user() {
         let mounted = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "db-data"}}]);
-        for (claim, volumes, of_operator, expected) in [
+        for (pvc, volumes, of_operator, expected) in [
             ("db-data", json!([{"name": "data", "emptyDir": {}}]), "", true),
             ("db-data", mounted.clone(), "", false),
             ("db-restored", mounted, "", false),
@@ -102,11 +102,11 @@ mod tests {
             let pod = json!({"metadata": {"labels": {"app": "db"}}, "spec": {"containers": [{}], "volumes": volumes}});
             let objects = [
                 json!({"kind": "Deployment", "metadata": {"name": "db"}, "spec": {"template": pod}}),
-                json!({"kind": "PersistentVolumeClaim", "metadata": {"name": claim}}),
+                json!({"kind": "PersistentVolumeClaim", "metadata": {"name": pvc}}),
                 json!({"kind": "Backup", "metadata": {"name": "b"}, "spec": {"sourcePVC": of_operator}}),
             ];
             let warnings = warned(&objects.map(|object| object.to_string()).join("\n---\n")).concat();
-            assert_eq!(warnings.contains("no pod uses it"), expected, "{claim} {volumes} {of_operator}");
+            assert_eq!(warnings.contains("no pod uses it"), expected, "{pvc} {volumes} {of_operator}");
         }
     }
 }

@@ -12,14 +12,14 @@ use serde_json::Value;
 findings! {
     MissingFile { config_map: String, path: String } = "missing-file"
         => format!("its pods mount {path} of ConfigMap {config_map}, which has no such file");
-    SharedClaim { claim: String } = "shared-claim"
+    SharedPvc { pvc: String } = "shared-pvc"
         => format!(
-            "its pods have to run on different nodes and share the volume {claim}, which is ReadWriteOnce: \
+            "its pods have to run on different nodes and share the volume {pvc}, which is ReadWriteOnce: \
              only one of them starts"
         );
-    ClaimHeldInUpdate { claim: String, mode: String } = "claim-held-in-update"
+    PvcHeldInUpdate { pvc: String, mode: String } = "pvc-held-in-update"
         => format!(
-            "an update starts the new pod while the old one holds the volume {claim}, which is {mode}: {}; \
+            "an update starts the new pod while the old one holds the volume {pvc}, which is {mode}: {}; \
              use the strategy Recreate",
             if mode == ONE_POD {
                 "the update never ends"
@@ -27,8 +27,8 @@ findings! {
                 "on another node it waits forever (Multi-Attach error)"
             }
         );
-    ClaimOfReplicas { claim: String, mode: String } = "claim-of-replicas" => format!(
-        "its replicas share the volume {claim}, which is {mode}: only {}",
+    PvcOfReplicas { pvc: String, mode: String } = "pvc-of-replicas" => format!(
+        "its replicas share the volume {pvc}, which is {mode}: only {}",
         if mode == ONE_POD { "one of them starts" } else { "those on one node start (Multi-Attach error)" }
     );
 }
@@ -40,42 +40,42 @@ const HOST: &str = "kubernetes.io/hostname";
 impl<'a> Lint<'a, '_> {
     /// Replicas that must run on different nodes but share a single-node volume. If they may share a node, whether they
     /// start depends on the cluster.
-    pub(super) fn shared_claim(&self, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
+    pub(super) fn shared_pvc(&self, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
         if workload.kind != "Deployment" || workload.replicas() < 2 || !must_spread(workload) {
             return None;
         }
-        let (name, _) = self.claims_of(workload).into_iter().find(|(_, claim)| is_for_one_node(claim))?;
-        Some((STARTS, Problem::new(name, SharedClaim { claim: name.to_owned() })))
+        let (name, _) = self.pvcs_of(workload).into_iter().find(|(_, pvc)| is_for_one_node(pvc))?;
+        Some((STARTS, Problem::new(name, SharedPvc { pvc: name.to_owned() })))
     }
 
     /// A volume for one node or one pod that two pods of a workload need at once: as replicas, or during an update.
     /// The former works on a cluster with one node, and with volumes that tie their pods to a node.
-    pub(super) fn contested_claim(&self, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
-        if workload.stated_replicas() == 0 || self.shared_claim(workload).is_some() {
+    pub(super) fn contested_pvc(&self, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
+        if workload.stated_replicas() == 0 || self.shared_pvc(workload).is_some() {
             return None;
         }
-        let is_exclusive = |claim: &Value| {
-            claim["accessModes"][0] == ONE_POD || (is_for_one_node(claim) && !stays_on_a_node(workload))
+        let is_exclusive = |pvc: &Value| {
+            pvc["accessModes"][0] == ONE_POD || (is_for_one_node(pvc) && !stays_on_a_node(workload))
         };
-        let (name, spec) = self.claims_of(workload).into_iter().find(|(_, claim)| is_exclusive(claim))?;
-        let claim = name.to_owned();
+        let (name, spec) = self.pvcs_of(workload).into_iter().find(|(_, pvc)| is_exclusive(pvc))?;
+        let pvc = name.to_owned();
         let mode = spec["accessModes"][0].as_str()?.to_owned();
         let is_certain = mode == ONE_POD;
         let (breaks, finding) = match workload.replicas() {
-            2.. => (STARTS, Finding::from(ClaimOfReplicas { claim, mode })),
-            _ if workload.rollout_limits(1)?.unavailable == 0 => (RESTARTS, ClaimHeldInUpdate { claim, mode }.into()),
+            2.. => (STARTS, Finding::from(PvcOfReplicas { pvc, mode })),
+            _ if workload.rollout_limits(1)?.unavailable == 0 => (RESTARTS, PvcHeldInUpdate { pvc, mode }.into()),
             _ => return None,
         };
         Some((breaks, Problem::new(name, finding).mistake_if(is_certain)))
     }
 
-    /// The name and the spec of each claim of the manifests that all pods of a workload use.
-    fn claims_of(&self, workload: &Workload<'a>) -> Vec<(&'a str, &'a Value)> {
+    /// The name and the spec of each PVC of the manifests that all pods of a workload use.
+    fn pvcs_of(&self, workload: &Workload<'a>) -> Vec<(&'a str, &'a Value)> {
         let is_used =
             |name: &str| list(workload.spec(), "volumes").any(|it| it["persistentVolumeClaim"]["claimName"] == name);
-        let claims = self.manifests.by_kind("PersistentVolumeClaim");
-        let used = claims.filter(|claim| claim.namespace() == workload.namespace && is_used(claim.name()));
-        used.map(|claim| (claim.name(), &claim.object["spec"])).collect()
+        let pvcs = self.manifests.by_kind("PersistentVolumeClaim");
+        let used = pvcs.filter(|pvc| pvc.namespace() == workload.namespace && is_used(pvc.name()));
+        used.map(|pvc| (pvc.name(), &pvc.object["spec"])).collect()
     }
 
     /// `subPath` mounts of files that the ConfigMap lacks: pods get empty directories instead.
@@ -131,13 +131,13 @@ pub(super) fn must_spread(workload: &Workload<'_>) -> bool {
             .any(|spread| spread["topologyKey"] == HOST && is_strict(spread) && is_own(&spread["labelSelector"]))
 }
 
-/// Whether a claim can be mounted on one node only. Pre-provisioned volumes may be network file systems, which all
+/// Whether a PVC can be mounted on one node only. Pre-provisioned volumes may be network file systems, which all
 /// nodes can mount.
-fn is_for_one_node(claim: &Value) -> bool {
+fn is_for_one_node(pvc: &Value) -> bool {
     let is_made_for_it =
-        claim["volumeName"].is_null() && claim["selector"].is_null() && claim["storageClassName"] != "";
-    let has_modes = list(claim, "accessModes").next().is_some();
-    is_made_for_it && has_modes && list(claim, "accessModes").all(|mode| mode == "ReadWriteOnce")
+        pvc["volumeName"].is_null() && pvc["selector"].is_null() && pvc["storageClassName"] != "";
+    let has_modes = list(pvc, "accessModes").next().is_some();
+    is_made_for_it && has_modes && list(pvc, "accessModes").all(|mode| mode == "ReadWriteOnce")
 }
 
 /// The paths in a volume of this ConfigMap.
@@ -180,8 +180,8 @@ mod tests {
     }
 
     #[test]
-    fn dynamically_provisioned_read_write_once_claims_are_single_node() {
-        for (claim, expected) in [
+    fn dynamically_provisioned_read_write_once_pvcs_are_single_node() {
+        for (pvc, expected) in [
             (json!({"accessModes": ["ReadWriteOnce"]}), true),
             (json!({"accessModes": ["ReadWriteOnce"], "storageClassName": "fast"}), true),
             (json!({"accessModes": ["ReadWriteMany"]}), false),
@@ -190,7 +190,7 @@ mod tests {
             (json!({"accessModes": ["ReadWriteOnce"], "volumeName": "nfs"}), false),
             (json!({}), false),
         ] {
-            assert_eq!(is_for_one_node(&claim), expected, "{claim}");
+            assert_eq!(is_for_one_node(&pvc), expected, "{pvc}");
         }
     }
 

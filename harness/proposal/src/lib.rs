@@ -197,13 +197,13 @@ fn backups(manifests: &Manifests<'_>) -> Vec<Row> {
                 || COMMANDS.iter().any(|word| commands.contains(word)))
     };
     let row = |workload: &Workload<'_>| {
-        let claim = workload.needs().into_iter().find(|needed| needed.kind == "PersistentVolumeClaim");
+        let pvc = workload.needs().into_iter().find(|needed| needed.kind == "PersistentVolumeClaim");
         Row::new(workload.manifest.origin())
             .with("name", workload.name)
             .with("store", "STORE")
             .with("workload", workload.name)
             .with("schedule", workload.manifest.object["spec"]["schedule"].clone())
-            .with("claim", claim.map_or("CLAIM", |needed| needed.name))
+            .with("pvc", pvc.map_or("PVC", |needed| needed.name))
             .with("files", "FILES-{time}")
             .with("restore", json!([]))
             .off("the store, the files and the restore steps are not known")

@@ -57,8 +57,8 @@ pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&s
         let secret = format!("Secret {}/{} ({}: {})", source.namespace, source.name, source.tool(), keys.join(", "));
         let _ = writeln!(text, "  # {} gets generated values, except those under `secrets`.", one_line(&secret));
     }
-    let claims: Vec<Row> = missing(manifests, "PersistentVolumeClaim").into_iter().map(claim).collect();
-    section(text, "  ", "claims", "Used but not in the manifests; the sizes are placeholders.", &claims);
+    let pvcs: Vec<Row> = missing(manifests, "PersistentVolumeClaim").into_iter().map(pvc).collect();
+    section(text, "  ", "pvcs", "Used but not in the manifests; the sizes are placeholders.", &pvcs);
     for ((namespace, name), (users, _)) in missing(manifests, "ConfigMap") {
         let _ = writeln!(
             text,
@@ -166,7 +166,7 @@ fn secret(
     row.with("values", json!(values))
 }
 
-fn claim(((namespace, name), (from, _)): (NamespacedName<'_>, (String, BTreeSet<&str>))) -> Row {
+fn pvc(((namespace, name), (from, _)): (NamespacedName<'_>, (String, BTreeSet<&str>))) -> Row {
     Row::new(from).with("name", name).with("namespace", namespace).with("storage", "1Gi")
 }
 

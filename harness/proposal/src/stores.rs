@@ -251,7 +251,7 @@ fn omission(candidate: &Candidate) -> Option<String> {
         (inferred.is_cache && !inferred.is_named, "only its port suggests a store, so it may be a proxy"),
         (
             inferred.is_cache && candidate.redundancy.is_none(),
-            "it has no volume claim, so its data is lost with its pod",
+            "it has no PVC, so its data is lost with its pod",
         ),
         (!is_on_port, "its Service has another port than its pods"),
     ];

@@ -73,7 +73,7 @@ fn every_promise_has_a_mutant() {
 const NEVER_BROKEN: &[&str] = &[
     "client-works",
     "needs-no-spare-node",
-    "claim-used",
+    "pvc-used",
     "likely-calls",
     "stays-restricted",
     "store-closed",

@@ -70,7 +70,7 @@ impl fmt::Display for Plan<'_> {
         writeln!(f, "  remove   {end}; all of it carries the label {RUN_LABEL}")?;
         match self.keep {
             true => Ok(()),
-            false => writeln!(f, "           and volumes that were provisioned for its claims, also retained ones"),
+            false => writeln!(f, "           and volumes that were provisioned for its PVCs, also retained ones"),
         }
     }
 }

@@ -76,7 +76,7 @@ async fn try_cluster(provider: &Embedded) -> Result<(), Error> {
 }
 
 async fn try_pod(cluster: &dyn Cluster) -> Result<(), Error> {
-    self_test::run(cluster, &View::watch(cluster.access()), Volume::Claim, &Logged).await?;
+    self_test::run(cluster, &View::watch(cluster.access()), Volume::Pvc, &Logged).await?;
     print("ok", "self-test", self_test::PROOF);
     if !cluster.enforces_limits() {
         print("note", "limits", "cgroups cannot be written, so pods have no limits of CPU and memory");

@@ -4,7 +4,7 @@
 //! - [`inventory`]: what the application has in a store
 //! - [`logins`]: the logins and certificates with which a deployment uses its stores
 //! - [`clients`]: what a client is, and its pod
-//! - [`volumes`]: the promises about volumes, and claims to test them with
+//! - [`volumes`]: the promises about volumes, and PVCs to test them with
 
 pub mod clients;
 pub mod driver;

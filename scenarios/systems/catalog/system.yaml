@@ -56,7 +56,7 @@ backups:
     store: catalog
     workload: catalog-dump
     schedule: 0 2 * * *
-    claim: catalog-dumps
+    pvc: catalog-dumps
     files: catalog-{time}.sql.gz
     restore:
       - await-ready: {workload: mariadb}

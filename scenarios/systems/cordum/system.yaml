@@ -157,7 +157,7 @@ promises:
     reference: cordum.md, 13. Helm Charts, Key values.yaml Overrides
     overlays: [helm]
   - id: helm.persistence
-    says: With persistence enabled, the bundled NATS and Redis keep their data on claims
+    says: With persistence enabled, the bundled NATS and Redis keep their data on PVCs
     reference: cordum.md, 13. Helm Charts, Install
     overlays: [helm]
   - id: helm.ingress
@@ -595,7 +595,7 @@ stores:
     durabilityPromise: nats.durability
     overlays: [production]
 
-  # The guide promises nothing of these two. Without the chart's claims, their data is gone with their pods.
+  # The guide promises nothing of these two. Without the chart's PVCs, their data is gone with their pods.
   - &single-redis
     name: redis
     kind:
@@ -751,7 +751,7 @@ backups:
     store: redis
     workload: cordum-redis-backup
     schedule: 0 * * * *
-    claim: cordum-backups
+    pvc: cordum-backups
     files: redis-{time}.rdb
     # The guide's own steps restore nothing (finding 24); these steps work.
     restore:
@@ -764,7 +764,7 @@ backups:
     store: nats
     workload: cordum-nats-backup
     schedule: 0 * * * *
-    claim: cordum-backups
+    pvc: cordum-backups
     files: nats-{time}/{stream}.snapshot
     # The guide's own step restores nothing (finding 27); these steps work.
     restore:

@@ -86,7 +86,7 @@ backups:
     workload: etcd-backup
     # The document has none: this is the default of K3s.
     schedule: 0 */12 * * *
-    claim: etcd-snapshots
+    pvc: etcd-snapshots
     files: etcd-{time}.db
     restore:
       - run-job: {from: etcd-restore, env: {BACKUP: "{time}"}}

@@ -77,7 +77,7 @@ promises:
     says: Agents read ConfigMaps, Secrets and pods of their namespace and change nothing
     reference: kosmos.md, RBAC Configuration, Service Accounts
   - id: storage
-    says: PostgreSQL has 50Gi and MinIO 100Gi, which outlive their claims
+    says: PostgreSQL has 50Gi and MinIO 100Gi, which outlive their PVCs
     reference: kosmos.md, Storage Configuration
   - id: storage.local
     says: The volumes of PostgreSQL and MinIO are local paths, each on one node
@@ -110,8 +110,8 @@ promises:
   - id: troubleshooting.resources
     says: Pods for which no node has enough resources are stuck in Pending
     reference: kosmos.md, Troubleshooting, Common Issues
-  - id: troubleshooting.claim
-    says: Pods whose claim is not bound are stuck in Pending
+  - id: troubleshooting.pvc
+    says: Pods whose PVC is not bound are stuck in Pending
     reference: kosmos.md, Troubleshooting, Common Issues
   - id: troubleshooting.selector
     says: Pods whose node selector no node matches are stuck in Pending
@@ -191,7 +191,7 @@ security:
     promise: account
 
 volumes:
-  - claims: [postgres-data, minio-data]
+  - pvcs: [postgres-data, minio-data]
     namespace: kosmos-db
     boundToNode: true
     promise: storage.local
@@ -698,7 +698,7 @@ accepted:
   - promise: nodes
     check: deployment.conformance/volumes
     overlays: [production, printed, canary]
-    reason: MinIO's claim of 100Gi is larger than the disk of any node (finding 15)
+    reason: MinIO's PVC of 100Gi is larger than the disk of any node (finding 15)
     link: FINDINGS.md#finding-15
   - promise: scaling
     check: autoscaler.load/maximum-starts

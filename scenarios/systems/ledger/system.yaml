@@ -118,7 +118,7 @@ backups:
     store: postgres-single
     workload: postgres-backup
     schedule: 0 2 * * *
-    claim: postgres-archive
+    pvc: postgres-archive
     files: base-{time}/base.tar.gz
     retainsOlder: true
     restore:

@@ -114,7 +114,7 @@ promises:
     says: The pools of all replicas together need no more connections than PostgreSQL has
     reference: volundr.md, Recommended; Scaling
     overlays: [production, alternatives, development]
-  - id: claims.isolated
+  - id: pvcs.isolated
     says: A Kyverno policy keeps sessions from mounting each other's volumes
     reference: volundr.md, Recommended
     enforcedBy: Kyverno
@@ -367,7 +367,7 @@ pipelines:
     doneState: succeeded
     doneWithin: 30s
     overlays: [required, development]
-  # What a session stores is on its claim, and so outlives its broker.
+  # What a session stores is on its PVC, and so outlives its broker.
   - name: messages
     workload: session-a
     submit: {post: "http://session-a.volundr.svc:8081/messages", headers: {Idempotency-Key: "{value}"}, id: /id}
@@ -472,7 +472,7 @@ objects:
     namespace: volundr
     environment: {volundr: {AUTHORIZATION_ADAPTER: [SimpleRoleAuthorizationAdapter, CerbosAuthorizationAdapter]}}
     promise: authorization
-  # Every claim: those of sessions and homes.
+  # Every PVC: those of sessions and homes.
   - kind: PersistentVolumeClaim
     namespace: volundr
     has: {spec: {accessModes: [ReadWriteMany]}}
@@ -532,7 +532,7 @@ objects:
             validate:
               failureAction: Enforce
               foreach: [{deny: {conditions: {all: [{operator: AnyIn, value: [session-*, home-*]}, {operator: AnyNotIn}]}}}]
-    promise: claims.isolated
+    promise: pvcs.isolated
     overlays: [production, alternatives, development]
   - kind: Deployment
     name: volundr
@@ -692,7 +692,7 @@ accepted:
     overlays: [development]
     reason: "Recommended: pods have no requests or limits"
     link: FINDINGS.md#development
-  - promise: claims.isolated
+  - promise: pvcs.isolated
     overlays: [development]
     reason: "Recommended: no policy keeps sessions from mounting the volumes of others"
     link: FINDINGS.md#development

@@ -1,4 +1,4 @@
-//! A short-lived pod of Gauntlet in a namespace of the deployment, whose claims and pull secrets it needs.
+//! A short-lived pod of Gauntlet in a namespace of the deployment, whose PVCs and pull secrets it needs.
 
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL};
 use gauntlet_cluster::exec::ContainerRef;

@@ -5,7 +5,7 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-/// Summarizes nodes, workloads, pods, disruption budgets and claims, with details of unhealthy pods.
+/// Summarizes nodes, workloads, pods, disruption budgets and PVCs, with details of unhealthy pods.
 pub fn summary(found: &Found) -> String {
     let parts = [
         section("Nodes", found.by_kind("nodes").map(node)),
@@ -18,7 +18,7 @@ pub fn summary(found: &Found) -> String {
         ),
         section("Pods", found.by_kind("pods").map(pod)),
         section("Disruption budgets", found.by_kind("poddisruptionbudgets").map(budget)),
-        section("Claims", found.by_kind("persistentvolumeclaims").map(claim)),
+        section("PVCs", found.by_kind("persistentvolumeclaims").map(pvc)),
     ];
     parts.concat()
 }
@@ -155,8 +155,8 @@ fn budget(budget: &Value) -> String {
     format!("  {}: {healthy} healthy of {wanted} at least, {allowed} disruptions allowed\n", name(budget))
 }
 
-fn claim(claim: &Value) -> String {
-    format!("  {} {} {}\n", name(claim), text(&claim["status"], "phase"), text(&claim["spec"], "volumeName"))
+fn pvc(pvc: &Value) -> String {
+    format!("  {} {} {}\n", name(pvc), text(&pvc["status"], "phase"), text(&pvc["spec"], "volumeName"))
 }
 
 /// The event objects, the newest last.

@@ -33,7 +33,7 @@ pub struct ClusterSpec {
     pub namespaces: Vec<String>,
     /// The objects that will be deployed.
     pub objects: Vec<Value>,
-    /// Prerequisites that are created before the system: CRDs and claims.
+    /// Prerequisites that are created before the system: CRDs and PVCs.
     pub beforehand: Vec<Value>,
     /// The capabilities that the scenarios need. Where permissions are checked, only these are checked.
     pub needs: BTreeSet<Capability>,

@@ -314,10 +314,10 @@ impl WorkloadRef {
     }
 }
 
-/// The pods of a StatefulSet without the volumes that its controller replaces: those with the name of a claim template.
+/// The pods of a StatefulSet without the volumes that its controller replaces: those with the name of a PVC template.
 pub(super) fn without_claimed_volumes(set: &StatefulSetSpec) -> Option<PodSpec> {
     let mut pods = set.template.spec.clone()?;
-    let is_claimed = |name: &str| set.volume_claim_templates.iter().flatten().any(|claim| claim.name_any() == name);
+    let is_claimed = |name: &str| set.volume_claim_templates.iter().flatten().any(|pvc| pvc.name_any() == name);
     if let Some(volumes) = &mut pods.volumes {
         volumes.retain(|volume| !is_claimed(&volume.name));
     }

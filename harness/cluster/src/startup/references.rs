@@ -17,11 +17,11 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Debug, Default, Clone)]
 pub struct Existing {
     names: BTreeMap<&'static str, BTreeSet<(String, String)>>,
-    /// The storage class of each claim that names one.
+    /// The storage class of each PVC that names one.
     classes: BTreeMap<(String, String), String>,
-    /// Claims that are bound.
+    /// PVCs that are bound.
     bound: BTreeSet<(String, String)>,
-    /// Claims whose volume can be attached to only one node at a time.
+    /// PVCs whose volume can be attached to only one node at a time.
     exclusive: BTreeSet<(String, String)>,
     /// Pods with a Multi-Attach error: their volume was attached to another node.
     kept_out: BTreeSet<(String, String)>,
@@ -106,11 +106,11 @@ impl Existing {
         let Some(kind) = KINDS.into_iter().find(|known| *known == kind) else { return };
         let place = |object: &DynamicObject| (object.namespace().unwrap_or_default(), object.name_any());
         self.names.entry(kind).or_default().extend(objects.iter().map(place));
-        if kind == CLAIM {
+        if kind == PVC {
             let class = |object: &DynamicObject| Some((place(object), named_class(object)?));
             self.classes.extend(objects.iter().filter_map(class));
-            self.exclusive.extend(objects.iter().filter(|claim| is_exclusive(claim)).map(place));
-            self.bound.extend(objects.iter().filter(|claim| claim.data["status"]["phase"] == "Bound").map(place));
+            self.exclusive.extend(objects.iter().filter(|pvc| is_exclusive(pvc)).map(place));
+            self.bound.extend(objects.iter().filter(|pvc| pvc.data["status"]["phase"] == "Bound").map(place));
         }
         if kind == CLASS {
             let provisioner =
@@ -124,9 +124,9 @@ impl Existing {
         self.names.get(kind).is_some_and(|names| names.contains(&(namespace.to_owned(), name.to_owned())))
     }
 
-    /// Whether the claim's volume can be attached to only one node at a time.
-    pub(super) fn is_exclusive(&self, namespace: &str, claim: &str) -> bool {
-        self.exclusive.contains(&(namespace.to_owned(), claim.to_owned()))
+    /// Whether the PVC's volume can be attached to only one node at a time.
+    pub(super) fn is_exclusive(&self, namespace: &str, pvc: &str) -> bool {
+        self.exclusive.contains(&(namespace.to_owned(), pvc.to_owned()))
     }
 
     /// Whether the pod had a Multi-Attach error.
@@ -149,10 +149,10 @@ impl Existing {
         let references = references(spec);
         let objects = references.iter().filter(|(kind, name)| self.lacks(kind, namespace, name));
         let objects = objects.map(|(kind, name)| format!("{kind} {name}"));
-        let claims = references.iter().filter(|(kind, _)| *kind == CLAIM);
-        let classes = claims.filter_map(|(_, claim)| {
-            let class = self.classes.get(&(namespace.to_owned(), claim.clone()))?;
-            self.lacks(CLASS, "", class).then(|| format!("{CLASS} {class} of {CLAIM} {claim}"))
+        let pvcs = references.iter().filter(|(kind, _)| *kind == PVC);
+        let classes = pvcs.filter_map(|(_, pvc)| {
+            let class = self.classes.get(&(namespace.to_owned(), pvc.clone()))?;
+            self.lacks(CLASS, "", class).then(|| format!("{CLASS} {class} of {PVC} {pvc}"))
         });
         objects.chain(classes).collect::<BTreeSet<String>>().into_iter().collect()
     }
@@ -163,8 +163,8 @@ impl Existing {
             if let Some(source) = &volume.csi {
                 return Some(source.driver.clone());
             }
-            let claim = (namespace.to_owned(), volume.persistent_volume_claim.as_ref()?.claim_name.clone());
-            let class = self.classes.get(&claim).filter(|_| !self.bound.contains(&claim))?;
+            let pvc = (namespace.to_owned(), volume.persistent_volume_claim.as_ref()?.claim_name.clone());
+            let class = self.classes.get(&pvc).filter(|_| !self.bound.contains(&pvc))?;
             self.provisioners.get(class).cloned()
         });
         drivers.find(|driver| self.has(DRIVER, "", driver))
@@ -174,20 +174,20 @@ impl Existing {
 const CONFIG_MAP: &str = "ConfigMap";
 const SECRET: &str = "Secret";
 const ACCOUNT: &str = "ServiceAccount";
-const CLAIM: &str = "PersistentVolumeClaim";
+const PVC: &str = "PersistentVolumeClaim";
 const CLASS: &str = "StorageClass";
 const DRIVER: &str = "CSIDriver";
-const KINDS: [&str; 6] = [CONFIG_MAP, SECRET, ACCOUNT, CLAIM, CLASS, DRIVER];
+const KINDS: [&str; 6] = [CONFIG_MAP, SECRET, ACCOUNT, PVC, CLASS, DRIVER];
 
 /// The cluster-scoped kinds.
 const CLUSTER_SCOPED: [&str; 2] = [CLASS, DRIVER];
 
-fn named_class(claim: &DynamicObject) -> Option<String> {
-    claim.data["spec"]["storageClassName"].as_str().filter(|class| !class.is_empty()).map(str::to_owned)
+fn named_class(pvc: &DynamicObject) -> Option<String> {
+    pvc.data["spec"]["storageClassName"].as_str().filter(|class| !class.is_empty()).map(str::to_owned)
 }
 
-fn is_exclusive(claim: &DynamicObject) -> bool {
-    let modes = claim.data["spec"]["accessModes"].as_array();
+fn is_exclusive(pvc: &DynamicObject) -> bool {
+    let modes = pvc.data["spec"]["accessModes"].as_array();
     modes.is_some_and(|modes| !modes.is_empty() && modes.iter().all(|mode| mode == "ReadWriteOnce"))
 }
 

@@ -282,8 +282,8 @@ fn a_volume_that_is_still_to_come_from_a_driver_names_it() {
         let mut existing = Existing::default();
         existing.insert("CSIDriver", &[object("CSIDriver", announced, None, json!({}))]);
         existing.insert("StorageClass", &[object("StorageClass", "fast", None, json!({"provisioner": provisioner}))]);
-        let claim = json!({"spec": {"storageClassName": "fast"}, "status": {"phase": phase}});
-        existing.insert("PersistentVolumeClaim", &[object("PersistentVolumeClaim", "data", Some("shop"), claim)]);
+        let pvc = json!({"spec": {"storageClassName": "fast"}, "status": {"phase": phase}});
+        existing.insert("PersistentVolumeClaim", &[object("PersistentVolumeClaim", "data", Some("shop"), pvc)]);
         let pod =
             json!({"metadata": {"name": "db", "namespace": "shop"}, "spec": {"containers": [], "volumes": [volume]}});
         let snapshot = Snapshot { pods: vec![Arc::new(serde_json::from_value(pod).unwrap())], ..Snapshot::default() };
@@ -456,7 +456,7 @@ fn a_crash_is_certain_only_once_a_job_that_is_retried_keeps_failing_too() {
 }
 
 #[test]
-fn a_volume_with_the_name_of_a_claim_template_needs_no_claim_of_its_own() {
+fn a_volume_with_the_name_of_a_pvc_template_needs_no_pvc_of_its_own() {
     let volume = |name: &str| json!({"name": name, "persistentVolumeClaim": {"claimName": name}});
     let set = json!({"selector": {}, "volumeClaimTemplates": [{"metadata": {"name": "data"}}],
         "template": {"spec": {"containers": [], "volumes": [volume("data"), volume("shared")]}}});

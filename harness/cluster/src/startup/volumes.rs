@@ -4,7 +4,7 @@ use super::problems::WorkloadRef;
 use super::references::Existing;
 use crate::ready::{is_ready, statuses};
 use crate::view::Snapshot;
-use crate::volumes::claims_of;
+use crate::volumes::pvcs_of;
 use gauntlet_core::startup::StartupCause;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -21,15 +21,15 @@ impl WorkloadRef {
         if has_begun || !existing.was_kept_out(&self.namespace, &pod.name_any()) {
             return None;
         }
-        let mut wanted = claims_of(pod);
-        wanted.retain(|claim| existing.is_exclusive(&self.namespace, claim));
+        let mut wanted = pvcs_of(pod);
+        wanted.retain(|pvc| existing.is_exclusive(&self.namespace, pvc));
         let mut others = self.pods(snapshot).filter(|other| is_ready(other) && node(other) != node(pod));
-        let (claim, other) = others.find_map(|other| {
-            let claim = claims_of(other).into_iter().find(|claim| wanted.contains(claim))?;
-            Some((claim, other))
+        let (pvc, other) = others.find_map(|other| {
+            let pvc = pvcs_of(other).into_iter().find(|pvc| wanted.contains(pvc))?;
+            Some((pvc, other))
         })?;
         let is_update = self.kind == "Deployment" && other.labels().get(REVISION) != pod.labels().get(REVISION);
-        Some(StartupCause::VolumeInUse { claim, pod: other.name_any(), is_update })
+        Some(StartupCause::VolumeInUse { pvc, pod: other.name_any(), is_update })
     }
 }
 
@@ -62,9 +62,9 @@ mod tests {
     fn existing(mode: &str, has_event: bool) -> Existing {
         let mut existing = Existing::default();
         let metadata = json!({"name": "data", "namespace": "shop"});
-        let claim = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata,
+        let pvc = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata,
             "spec": {"accessModes": [mode]}});
-        existing.insert("PersistentVolumeClaim", &[serde_json::from_value(claim).unwrap()]);
+        existing.insert("PersistentVolumeClaim", &[serde_json::from_value(pvc).unwrap()]);
         let message = "Multi-Attach error for volume \"pvc-1\" Volume is already used by pod(s) a";
         let event = json!({"metadata": {"name": "e"}, "reason": "FailedAttachVolume", "message": message,
             "involvedObject": {"kind": "Pod", "namespace": "shop", "name": "b"}});
@@ -74,7 +74,7 @@ mod tests {
 
     #[test]
     fn a_volume_is_kept_by_a_ready_pod_of_the_workload_on_another_node() {
-        let in_use = |is_update| Some(StartupCause::VolumeInUse { claim: "data".into(), pod: "a".into(), is_update });
+        let in_use = |is_update| Some(StartupCause::VolumeInUse { pvc: "data".into(), pod: "a".into(), is_update });
         let waits = json!({"waiting": {"reason": "ContainerCreating"}});
         let runs = json!({"running": {}});
         for (revision, node, state, mode, has_event, is_other_ready, expected) in [

@@ -4,7 +4,7 @@ use crate::check_kinds;
 
 check_kinds! {
     pub ALWAYS_A_POD = "always-a-pod", "{subject} always has a pod that is ready{during}";
-    pub CLAIM_USED = "claim-used", "{subject} has files on its volume claim", "{finding}";
+    pub PVC_USED = "pvc-used", "{subject} has files on its PVC", "{finding}";
     pub JOB_ENDS = "job-ends", "{subject} completes";
     pub MANIFESTS_ACCEPTED = "manifests-accepted", "the API accepts every object";
     pub SLOTS_SERVED = "slots-served", "all slots are served without the lost primary",

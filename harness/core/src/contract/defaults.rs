@@ -61,7 +61,7 @@ impl Contract {
         (self.workloads.iter().map(|x| &x.namespace))
             .chain(prerequisites.certificates.iter().map(|x| &x.namespace))
             .chain(prerequisites.secrets.iter().map(|x| &x.namespace))
-            .chain(prerequisites.claims.iter().map(|x| &x.namespace))
+            .chain(prerequisites.pvcs.iter().map(|x| &x.namespace))
             .chain(self.overlays.values().filter_map(|x| x.namespace.as_ref()))
             .chain(&self.sections.namespaces)
     }

@@ -5,7 +5,7 @@ use super::model::{Contract, Overlay, Promise};
 use super::object::{Autoscaler, Budget, DefaultResources, ObjectFields};
 use super::objective::{Consensus, Failover, Pipeline, Serving};
 use super::policy::{Ingress, Monitoring, Nodes, Quorum};
-use super::prerequisites::{Certificate, Claim, Secret};
+use super::prerequisites::{Certificate, Pvc, Secret};
 use super::records::Records;
 use super::reference::{Ref, exists};
 use super::store::{RestoreStep, Store};
@@ -103,7 +103,7 @@ impl<'a> Deployment<'a> {
         endpoints: |c| &c.endpoints => Serving;
         certificates: |c| &c.prerequisites.certificates => Certificate;
         secrets: |c| &c.prerequisites.secrets => Secret;
-        claims: |c| &c.prerequisites.claims => Claim;
+        pvcs: |c| &c.prerequisites.pvcs => Pvc;
         ingresses: |c| &c.ingresses => Ingress;
         objects: |c| &c.objects => ObjectFields;
         promises: |c| &c.promises => Promise;

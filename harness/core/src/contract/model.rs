@@ -142,8 +142,8 @@ pub enum ManifestName {
     Workload(Ref),
     /// A workload that needs a second pod.
     Replicated(Ref),
-    /// A workload whose pods need volume claims of their own.
-    WithClaims(Ref),
+    /// A workload whose pods need PVCs of their own.
+    WithPvcs(Ref),
     /// A Service, or another endpoint that clients request.
     Endpoint(Ref),
     /// The kind of an object that names no API group outside of Kubernetes.

@@ -31,7 +31,7 @@ pub struct Prerequisites {
     pub secrets: Vec<Secret>,
     /// PersistentVolumeClaims that the manifests use and do not contain.
     #[serde(default)]
-    pub claims: Vec<Claim>,
+    pub pvcs: Vec<Pvc>,
     /// The Secrets that a model has in place of their sources.
     #[serde(skip)]
     pub sourced: Vec<SourcedSecret>,
@@ -179,10 +179,10 @@ impl Piece {
 /// A PersistentVolumeClaim.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Claim {
-    /// The name of the claim.
+pub struct Pvc {
+    /// The name of the PVC.
     pub name: Located<String>,
-    /// The namespace of the claim.
+    /// The namespace of the PVC.
     pub namespace: Ref,
     /// The size that it requests, as a Kubernetes quantity.
     pub storage: String,

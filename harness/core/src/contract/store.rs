@@ -65,7 +65,7 @@ pub struct Inferred {
     pub programs: &'static [&'static str],
     /// Whether the container's command or image names the server. Otherwise it may be a proxy.
     pub is_named: bool,
-    /// Whether it has no volume claim for its data.
+    /// Whether it has no PVC for its data.
     pub is_cache: bool,
     /// What its servers have accepted.
     pub login: Option<Arc<Granted>>,

@@ -119,12 +119,12 @@ impl<'a> Container<'a> {
         self.texts().into_iter().filter_map(|it| it.text).any(|text| text.contains(part))
     }
 
-    /// Whether its pods have a volume claim that is not only another container's.
-    /// An unmounted claim was meant for this one.
-    pub fn has_claim(&self) -> bool {
+    /// Whether its pods have a PVC that is not only another container's.
+    /// An unmounted PVC was meant for this one.
+    pub fn has_pvc(&self) -> bool {
         let templates = list(&self.workload.manifest.object["spec"], "volumeClaimTemplates");
-        let claims = list(self.workload.spec(), "volumes").filter(|it| it["persistentVolumeClaim"].is_object());
-        templates.map(|it| &it["metadata"]["name"]).chain(claims.map(|it| &it["name"])).any(|name| {
+        let pvcs = list(self.workload.spec(), "volumes").filter(|it| it["persistentVolumeClaim"].is_object());
+        templates.map(|it| &it["metadata"]["name"]).chain(pvcs.map(|it| &it["name"])).any(|name| {
             let mount = |container: &'a Value| list(container, "volumeMounts").find(|it| it["name"] == *name);
             let is_unused = || self.workload.containers().all(|other| mount(other).is_none());
             mount(self.spec).map_or_else(is_unused, |own| own["readOnly"] != true)
@@ -312,14 +312,14 @@ mod tests {
     }
 
     #[test]
-    fn a_claim_counts_unless_it_is_read_only_or_another_containers() {
+    fn a_pvc_counts_unless_it_is_read_only_or_another_containers() {
         for (containers, expected) in [
             ("volumeMounts: [{name: data}]", true),
             ("name: forgetful", true),
             ("volumeMounts: [{name: data, readOnly: true}]", false),
             ("name: cache}, {volumeMounts: [{name: data}]", false),
         ] {
-            assert_eq!(with_container(containers, |it| it.has_claim()), expected, "{containers}");
+            assert_eq!(with_container(containers, |it| it.has_pvc()), expected, "{containers}");
         }
     }
 }

@@ -71,7 +71,7 @@ pub fn is_created(live: &Manifest, manifests: &[Manifest]) -> bool {
         _ => &[],
     };
     let is_managed = owners(&live.object).any(|owner| managers.iter().any(|kind| owner["kind"] == *kind));
-    // The claims of StatefulSets have no owner.
+    // The PVCs of StatefulSets have no owner.
     let is_of_cluster = is_managed || live.kind() == "PersistentVolumeClaim" || live.name() == "kube-root-ca.crt";
     (!is_of_cluster || has_custom_owner(&live.object)) && !manifests.iter().any(is_applied)
 }

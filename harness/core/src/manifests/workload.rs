@@ -185,7 +185,7 @@ impl<'a> Workload<'a> {
         self.all_containers().map(line).collect::<Vec<String>>().join("\n")
     }
 
-    /// Secrets, ConfigMaps and claims that its pods cannot start without.
+    /// Secrets, ConfigMaps and PVCs that its pods cannot start without.
     pub fn needs(&self) -> Vec<RequiredObject<'a>> {
         references(self.spec()).into_iter().filter(|(_, is_optional)| !is_optional).map(|(needed, _)| needed).collect()
     }

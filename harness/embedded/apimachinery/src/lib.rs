@@ -4,12 +4,12 @@
 //! - [`store`]: the cached objects, which all reads use; [`api`]: requests to the API server
 //! - [`client`]: both over `kube`; [`fake`]: both in memory, for tests
 //! - [`selector`]: label selectors; [`quantity`], [`timestamp`]: the scalar formats of the API
-//! - [`pod_resources`]: a pod's total limits; [`claims`]: the claims of a pod
+//! - [`pod_resources`]: a pod's total limits; [`pvcs`]: the PVCs of a pod
 //! - [`recorder`]: the Event recorder
 //! - [`delays`]: simulated delays, and which pods they affected
 
 pub mod api;
-pub mod claims;
+pub mod pvcs;
 pub mod client;
 pub mod delays;
 pub mod fake;

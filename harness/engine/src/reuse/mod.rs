@@ -207,11 +207,11 @@ async fn take_over(
 async fn contents(provider: &dyn Provider, release: &Release, wanted: &ClusterSpec) -> Result<Contents, Error> {
     let system = &release.system;
     let deployment = system.known_deployment()?;
-    let claims = Vec::from_iter(release.objects.iter().filter_map(|it| it.pointer("/spec/volumeClaimTemplates")));
+    let pvcs = Vec::from_iter(release.objects.iter().filter_map(|it| it.pointer("/spec/volumeClaimTemplates")));
     let mut fixed = provider.fixed_settings(wanted).await?;
     fixed
         .push(("a namespace or another prerequisite", json!(prerequisites::described(deployment, &system.directory)?)));
-    fixed.push(("a claim of a StatefulSet", json!(claims)));
+    fixed.push(("a PVC of a StatefulSet", json!(pvcs)));
     fixed.push(("a hook of a chart", json!(system.later_hooks())));
     let version = |supply: &Supply| match supply {
         Supply::Real { digest, .. } => digest.clone(),

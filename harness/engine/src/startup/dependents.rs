@@ -54,7 +54,7 @@ impl Start<'_> {
         calls.map_or_else(|| absent.dependents().clone(), |calls| absent.dependents_with(&calls))
     }
 
-    /// The names of the workloads that can wait for no other: they have no calls, and no claim that others may fill.
+    /// The names of the workloads that can wait for no other: they have no calls, and no PVC that others may fill.
     pub(super) async fn isolated(&self) -> BTreeSet<String> {
         let Some(mut calls) = self.calls().await else { return BTreeSet::new() };
         let all = Manifest::rendered(self.system.known_objects());

@@ -2,7 +2,7 @@
 
 use super::DamagedFiles;
 use super::victims::{self, Victim};
-use gauntlet_chaos::member_files::{DamageStays, MemberFilesDamaged, claims_of};
+use gauntlet_chaos::member_files::{DamageStays, MemberFilesDamaged, pvcs_of};
 use gauntlet_core::{Error, Proof, Subject, findings};
 use gauntlet_engine::ScenarioContext;
 
@@ -29,8 +29,8 @@ pub(super) fn damaged(
                 "`damage-files` needs a minority, and {hit} of {members} of {name} is none"
             )));
         }
-        let claims = claims_of(pod, ctx.cluster(), &ctx.run);
-        faults.push(MemberFilesDamaged::new(pod, claims, &settings.named, ctx.seed.derive("damage")));
+        let pvcs = pvcs_of(pod, ctx.cluster(), &ctx.run);
+        faults.push(MemberFilesDamaged::new(pod, pvcs, &settings.named, ctx.seed.derive("damage")));
     }
     Ok(faults)
 }

@@ -128,7 +128,7 @@ impl ClockSkew {
     }
 }
 
-/// Files on the claims of some members.
+/// Files on the PVCs of some members.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DamagedFiles {

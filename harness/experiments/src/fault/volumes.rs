@@ -2,7 +2,7 @@
 
 use gauntlet_chaos::full_volume::VolumesFull;
 use gauntlet_cluster::startup::WorkloadRef;
-use gauntlet_cluster::volumes::claims_of;
+use gauntlet_cluster::volumes::pvcs_of;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_engine::ScenarioContext;
@@ -20,21 +20,21 @@ pub(super) async fn filled(ctx: &ScenarioContext, workloads: &[WorkloadRef]) -> 
     Ok(faults)
 }
 
-/// The provisioned volumes of all pods of a workload, by their claims. Replicas fill up together.
+/// The provisioned volumes of all pods of a workload, by their PVCs. Replicas fill up together.
 ///
 /// # Errors
-/// A claim cannot be read.
+/// A PVC cannot be read.
 pub async fn provisioned(ctx: &ScenarioContext, workload: &WorkloadRef) -> Result<BTreeMap<String, String>, Error> {
     let snapshot = ctx.view().snapshot();
-    let claims: Vec<String> = workload.pods(&snapshot).flat_map(|pod| claims_of(pod)).collect();
+    let pvcs: Vec<String> = workload.pods(&snapshot).flat_map(|pod| pvcs_of(pod)).collect();
     let api = Api::<PersistentVolumeClaim>::namespaced(ctx.access().client.clone(), &workload.namespace);
     let mut volumes = BTreeMap::new();
-    for name in claims {
-        let claim = api.get(&name).await.with_context(|| format!("cannot read the claim {name}"))?;
+    for name in pvcs {
+        let pvc = api.get(&name).await.with_context(|| format!("cannot read the PVC {name}"))?;
         // The name that provisioners give; a volume of the manifests is a directory of its node.
-        let provisioned = format!("pvc-{}", claim.metadata.uid.unwrap_or_default());
+        let provisioned = format!("pvc-{}", pvc.metadata.uid.unwrap_or_default());
         volumes.extend(
-            claim.spec.and_then(|spec| spec.volume_name).filter(|it| *it == provisioned).map(|volume| (name, volume)),
+            pvc.spec.and_then(|spec| spec.volume_name).filter(|it| *it == provisioned).map(|volume| (name, volume)),
         );
     }
     Ok(volumes)

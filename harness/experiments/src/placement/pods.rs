@@ -3,7 +3,7 @@
 use gauntlet_cluster::nodes::is_controlled;
 use gauntlet_cluster::ready::is_finished;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::volumes::claims_of;
+use gauntlet_cluster::volumes::pvcs_of;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::selector;
@@ -22,14 +22,14 @@ pub fn node_of(pod: &Pod) -> Option<&String> {
     pod.spec.as_ref()?.node_name.as_ref()
 }
 
-/// The pods with a volume that is promised to be bound to its node, each with that promise and the claim.
+/// The pods with a volume that is promised to be bound to its node, each with that promise and the PVC.
 pub fn bound_pods<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<(&'a VolumePromise, String, Arc<Pod>)> {
     let mut found = Vec::new();
     for promised in deployment.entries::<VolumePromise>().filter(|promised| promised.bound_to_node) {
-        let is_meant = |claim: &String| promised.claims.iter().any(|name| pattern::matches(name.as_str(), claim));
+        let is_meant = |pvc: &String| promised.pvcs.iter().any(|name| pattern::matches(name.as_str(), pvc));
         let pods = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&promised.namespace.value));
         for pod in pods.filter(|pod| is_replaced_when_deleted(pod)) {
-            found.extend(claims_of(pod).into_iter().find(is_meant).map(|claim| (promised, claim, pod.clone())));
+            found.extend(pvcs_of(pod).into_iter().find(is_meant).map(|pvc| (promised, pvc, pod.clone())));
         }
     }
     found

@@ -61,10 +61,10 @@ fn comparable(object: &Value) -> Value {
         }
     };
     clear(&mut object, "/spec/podManagementPolicy", "OrderedReady");
-    for claim in object.pointer_mut("/spec/volumeClaimTemplates").and_then(Value::as_array_mut).into_iter().flatten() {
-        clear(claim, "/apiVersion", "v1");
-        clear(claim, "/kind", "PersistentVolumeClaim");
-        clear(claim, "/spec/volumeMode", "Filesystem");
+    for pvc in object.pointer_mut("/spec/volumeClaimTemplates").and_then(Value::as_array_mut).into_iter().flatten() {
+        clear(pvc, "/apiVersion", "v1");
+        clear(pvc, "/kind", "PersistentVolumeClaim");
+        clear(pvc, "/spec/volumeMode", "Filesystem");
     }
     object
 }

@@ -48,7 +48,7 @@ pub enum ExperimentCheck {
     /// No rollout has completed only because Gauntlet added a node. This check only warns.
     NeedsNoSpareNode,
     /// A program to which no client writes keeps its files on its PVC. This check only warns.
-    ClaimUsed,
+    PvcUsed,
     /// At the end, a new client logs in to each store, and finds what was written at the start.
     DataKept,
     /// After the last step, and once the clients have ended, `helm uninstall` succeeds for each chart.

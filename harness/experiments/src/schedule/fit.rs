@@ -80,7 +80,7 @@ fn in_experiment(entry: &Schedule, check: ExperimentCheck) -> Option<String> {
         }
         ExperimentCheck::QuorumDuringRollout => &["restart", "bad-release", "upgrade"],
         ExperimentCheck::GracefulShutdown | ExperimentCheck::NeedsNoSpareNode => &["restart"],
-        ExperimentCheck::ClaimUsed | ExperimentCheck::DataKept | ExperimentCheck::HelmUninstalls => return None,
+        ExperimentCheck::PvcUsed | ExperimentCheck::DataKept | ExperimentCheck::HelmUninstalls => return None,
     };
     let has_one = entry.faults().any(|fault| keys.contains(&fault.key().as_str()));
     (!has_one).then(|| format!("`{}` needs a step with one of these faults: {}", name(check), keys.join(", ")))

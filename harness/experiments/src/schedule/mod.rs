@@ -225,7 +225,7 @@ impl Entry for Schedule {
                         names.extend(name.clone().map(ManifestName::Replicated));
                     }
                     if timed.fault.is_damage() {
-                        names.extend(name.map(ManifestName::WithClaims));
+                        names.extend(name.map(ManifestName::WithPvcs));
                     }
                 }
             }
@@ -283,8 +283,8 @@ pub fn parse(file: &str, text: &str) -> Result<Vec<Schedule>, Box<Problem>> {
 
 /// A placeholder is no name in the manifests.
 fn is_placeholder(name: &ManifestName) -> bool {
-    use ManifestName::{Replicated, WithClaims, Workload};
-    matches!(name, Workload(name) | Replicated(name) | WithClaims(name) if name.contains('$'))
+    use ManifestName::{Replicated, WithPvcs, Workload};
+    matches!(name, Workload(name) | Replicated(name) | WithPvcs(name) if name.contains('$'))
 }
 
 /// Whether its `apiVersion` has a group that only the cluster may know.

@@ -2,7 +2,7 @@
 
 use gauntlet_core::admission::Answers;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::prerequisites::Claim;
+use gauntlet_core::contract::prerequisites::Pvc;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::{self, ACCEPTED, Expectation, REFERS};
 use gauntlet_core::finding::{AsExpected, by_name};
@@ -60,7 +60,7 @@ impl Scenario for Manifests {
     ) -> Option<Vec<CheckResult>> {
         let refusals = gauntlet_lint::refusals(answers);
         let mut manifests = Manifest::rendered(objects);
-        manifests.extend(deployment.claims().map(claim));
+        manifests.extend(deployment.pvcs().map(pvc));
         let Findings { mut mistakes, mut unchecked } =
             gauntlet_lint::check(&manifests, refusals.as_deref().unwrap_or_default(), gauntlet_stores::stores::needs);
         // A remark of the run names them as generated.
@@ -131,9 +131,9 @@ fn finding(mistakes: &[Mistake<'_>], expected: Expectation) -> Option<Finding> {
     (!found.is_empty()).then_some(Finding::from(InManifests { mistakes: found }))
 }
 
-/// A claim that is created before anything is applied, since the contract says so.
-fn claim(claim: &Claim) -> Manifest {
-    let metadata = json!({"name": claim.name.value, "namespace": claim.namespace.value});
+/// A PVC that is created before anything is applied, since the contract says so.
+fn pvc(pvc: &Pvc) -> Manifest {
+    let metadata = json!({"name": pvc.name.value, "namespace": pvc.namespace.value});
     let object = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata});
     Manifest { object, file: String::new() }
 }

@@ -25,7 +25,7 @@ findings! {
 /// Storage that outlives a pod, and that several pods can mount.
 #[derive(PartialEq)]
 enum Storage<'a> {
-    Claim { namespace: &'a str, name: &'a str },
+    Pvc { namespace: &'a str, name: &'a str },
     Nfs { server: &'a str },
     Node,
 }
@@ -34,7 +34,7 @@ enum Storage<'a> {
 /// directories.
 pub fn shared<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
     // These have the same remedies.
-    if lint.shared_claim(workload).or_else(|| lint.contested_claim(workload)).is_some() {
+    if lint.shared_pvc(workload).or_else(|| lint.contested_pvc(workload)).is_some() {
         return vec![];
     }
     let problem = |it: &Server<'_>| {
@@ -82,10 +82,10 @@ fn location<'m>(server: &Server<'m>) -> Option<(Storage<'m>, PathBuf)> {
     }
     let volume = list(workload.spec(), "volumes").find(|it| it["name"] == mount["name"])?;
     let (storage, root) = if let Some(name) = volume["persistentVolumeClaim"]["claimName"].as_str() {
-        let claims = server.container.manifests.by_kind("PersistentVolumeClaim");
-        let mut named = claims.filter(|it| it.name() == name && it.namespace() == workload.namespace);
+        let pvcs = server.container.manifests.by_kind("PersistentVolumeClaim");
+        let mut named = pvcs.filter(|it| it.name() == name && it.namespace() == workload.namespace);
         let is_exclusive = named.any(|it| it.object["spec"]["accessModes"][0] == "ReadWriteOncePod");
-        (!is_exclusive).then_some((Storage::Claim { namespace: workload.namespace, name }, ""))?
+        (!is_exclusive).then_some((Storage::Pvc { namespace: workload.namespace, name }, ""))?
     } else if let Some(server) = volume["nfs"]["server"].as_str() {
         (Storage::Nfs { server }, volume["nfs"]["path"].as_str()?)
     } else {

@@ -122,10 +122,10 @@ impl<'a> Names<'a> {
                 let is_scaled = |it: &Workload<'_>| it.kind == "DaemonSet" || it.scaled_from.is_some();
                 self.check_property(name, "has one pod, and so no replica", |it| it.replicas() > 1 || is_scaled(it))
             }
-            ManifestName::WithClaims(name) => {
-                let has_claims =
+            ManifestName::WithPvcs(name) => {
+                let has_pvcs =
                     |it: &Workload<'_>| list(&it.manifest.object["spec"], "volumeClaimTemplates").next().is_some();
-                self.check_property(name, "has no `volumeClaimTemplates`, and so no volume of one member", has_claims)
+                self.check_property(name, "has no `volumeClaimTemplates`, and so no volume of one member", has_pvcs)
             }
             ManifestName::Endpoint(name) => {
                 let known = || self.endpoints.iter().map(|endpoint| endpoint.name.as_str());

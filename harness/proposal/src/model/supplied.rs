@@ -54,14 +54,14 @@ fn add_classes(model: &mut Model, of: ClassKind, names: &BTreeSet<&str>, class: 
     }
 }
 
-/// StorageClasses that claims name and that the cluster is expected to provide.
+/// StorageClasses that PVCs name and that the cluster is expected to provide.
 fn missing_classes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
-    let claims = manifests.by_kind("PersistentVolumeClaim").map(|claim| &claim.object);
+    let pvcs = manifests.by_kind("PersistentVolumeClaim").map(|pvc| &pvc.object);
     let templates =
         manifests.by_kind("StatefulSet").flat_map(|set| list_of(&set.object["spec"], "volumeClaimTemplates"));
     let volumes = manifests.workloads.iter().flat_map(|workload| list_of(workload.spec(), "volumes"));
     let ephemeral = volumes.map(|volume| &volume["ephemeral"]["volumeClaimTemplate"]);
-    let named = claims.chain(templates).chain(ephemeral).filter_map(|claim| claim["spec"]["storageClassName"].as_str());
+    let named = pvcs.chain(templates).chain(ephemeral).filter_map(|pvc| pvc["spec"]["storageClassName"].as_str());
     named
         .filter(|name| !name.is_empty() && !manifests.by_kind("StorageClass").any(|class| class.name() == *name))
         .collect()
@@ -98,7 +98,7 @@ fn runtime_class(name: &str) -> Value {
 }
 
 /// A generated StorageClass. Existing volumes are not provisioned again, so the class is safe when the manifests define
-/// volumes. Claims may grow, since nothing is known about the class that it stands for.
+/// volumes. PVCs may grow, since nothing is known about the class that it stands for.
 fn storage_class(name: &str) -> Value {
     json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": name},
         "provisioner": "gauntlet", "volumeBindingMode": "WaitForFirstConsumer", "allowVolumeExpansion": true})

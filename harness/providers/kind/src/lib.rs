@@ -1,7 +1,7 @@
 //! The kind provider: real clusters whose nodes are Docker containers on this machine. The rest of the harness treats
 //! one like a kubeconfig cluster, but it is dedicated: created for a run and deleted with it.
 //!
-//! - [`topology`]: the nodes and their images; [`load`]: loading images; [`volumes`]: serving claims
+//! - [`topology`]: the nodes and their images; [`load`]: loading images; [`volumes`]: serving PVCs
 //! - [`ingress`]: how an ingress controller is reached from this machine
 //! - [`programs`]: the required programs; [`command`]: running them
 //! - [`backend`]: capabilities of a running cluster; [`outage`]: stopping, freezing, disconnecting and restoring nodes;

@@ -2,7 +2,7 @@
 //! explicitly; objects of others are never changed; nodes are disturbed only with permission.
 //!
 //! - [`permissions`]: what a run must be allowed to do
-//! - [`storage`]: whether there are volumes for the claims
+//! - [`storage`]: whether there are volumes for the PVCs
 //! - [`dns`]: whether the cluster's DNS runs
 
 mod dns;

@@ -1,7 +1,7 @@
-//! Checks that a cluster can supply volumes for a system's claims before anything is created.
+//! Checks that a cluster can supply volumes for a system's PVCs before anything is created.
 //!
-//! A claim that names no class gets the default one. If there is no default, or the named class does not exist, the
-//! claim binds to an available, statically provisioned volume with the same class name. Classes and volumes in the
+//! A PVC that names no class gets the default one. If there is no default, or the named class does not exist, the
+//! PVC binds to an available, statically provisioned volume with the same class name. Classes and volumes in the
 //! system's own manifests count like those of the cluster.
 
 use gauntlet_cluster::access::Access;
@@ -17,21 +17,21 @@ use std::collections::BTreeMap;
 
 const DEFAULT_CLASS: &str = "storageclass.kubernetes.io/is-default-class";
 
-/// The number of claims or volumes per storage class. The empty name means no class.
+/// The number of PVCs or volumes per storage class. The empty name means no class.
 type Counts = BTreeMap<String, u64>;
 
 /// A system cannot start without its volumes, so a shortage fails the whole run.
 ///
 /// # Errors
-/// There are fewer volumes than claims.
+/// There are fewer volumes than PVCs.
 pub async fn check(access: &Access, objects: &[&Value]) -> Result<(), Error> {
-    let claims: Vec<Claims> = objects.iter().copied().flat_map(claims).collect();
-    if claims.is_empty() {
+    let pvcs: Vec<Pvcs> = objects.iter().copied().flat_map(pvcs).collect();
+    if pvcs.is_empty() {
         return Ok(());
     }
     let classes: Api<StorageClass> = Api::all(access.client.clone());
     let classes = classes.list(&ListParams::default()).await.with_context(|| "cannot list storage classes")?;
-    let wanted = by_hand(&claims, &[classes.items, parse_kind(objects)].concat());
+    let wanted = by_hand(&pvcs, &[classes.items, parse_kind(objects)].concat());
     if wanted.is_empty() {
         return Ok(());
     }
@@ -58,36 +58,36 @@ fn free(existing: &[PersistentVolume], own: &[PersistentVolume]) -> Counts {
     count(existing.iter().filter(is_available).chain(own).map(|volume| (class(volume).unwrap_or_default(), 1)))
 }
 
-/// Claims that an object creates.
+/// PVCs that an object creates.
 #[derive(Debug, PartialEq, Eq)]
-struct Claims {
+struct Pvcs {
     /// `None` means the default class.
     class: Option<String>,
     number: u64,
 }
 
-fn claims(object: &Value) -> Vec<Claims> {
+fn pvcs(object: &Value) -> Vec<Pvcs> {
     let spec = &object["spec"];
-    let class = |claim: &Value| claim["spec"]["storageClassName"].as_str().map(str::to_owned);
+    let class = |pvc: &Value| pvc["spec"]["storageClassName"].as_str().map(str::to_owned);
     match object["kind"].as_str() {
-        Some("PersistentVolumeClaim") => vec![Claims { class: class(object), number: 1 }],
+        Some("PersistentVolumeClaim") => vec![Pvcs { class: class(object), number: 1 }],
         Some("StatefulSet") => {
             let number = spec["replicas"].as_u64().unwrap_or(1);
             let templates = spec["volumeClaimTemplates"].as_array().into_iter().flatten();
-            templates.map(|claim| Claims { class: class(claim), number }).collect()
+            templates.map(|pvc| Pvcs { class: class(pvc), number }).collect()
         }
         _ => vec![],
     }
 }
 
-/// The claims that no storage class provisions dynamically.
-fn by_hand(claims: &[Claims], classes: &[StorageClass]) -> Counts {
-    let is_made = |claim: &&Claims| match &claim.class {
+/// The PVCs that no storage class provisions dynamically.
+fn by_hand(pvcs: &[Pvcs], classes: &[StorageClass]) -> Counts {
+    let is_made = |pvc: &&Pvcs| match &pvc.class {
         Some(name) => classes.iter().any(|class| class.name_any() == *name),
         None => classes.iter().any(is_default),
     };
-    let others = claims.iter().filter(|claim| !is_made(claim));
-    count(others.map(|claim| (claim.class.clone().unwrap_or_default(), claim.number)))
+    let others = pvcs.iter().filter(|pvc| !is_made(pvc));
+    count(others.map(|pvc| (pvc.class.clone().unwrap_or_default(), pvc.number)))
 }
 
 fn count(each: impl Iterator<Item = (String, u64)>) -> Counts {
@@ -103,8 +103,8 @@ fn enough(wanted: &Counts, free: &Counts) -> Result<(), Error> {
         .map(|(class, wanted)| (class, wanted, free.get(class).copied().unwrap_or(0)))
         .filter(|(_, wanted, free)| free < wanted)
         .map(|(class, wanted, free)| match class.as_str() {
-            "" => format!("{wanted} claims get no class, and {free} free volumes without one can be seen"),
-            _ => format!("{wanted} claims name the class `{class}`, and {free} free volumes of it can be seen"),
+            "" => format!("{wanted} PVCs get no class, and {free} free volumes without one can be seen"),
+            _ => format!("{wanted} PVCs name the class `{class}`, and {free} free volumes of it can be seen"),
         })
         .collect();
     if lacks.is_empty() {
@@ -129,37 +129,37 @@ mod tests {
     }
 
     #[test]
-    fn every_replica_of_a_set_makes_a_claim_of_each_template() {
+    fn every_replica_of_a_set_makes_a_pvc_of_each_template() {
         let templates = json!([{"spec": {}}, {"spec": {"storageClassName": "fast"}}]);
-        let expected_claims = |class: Option<&str>, number| Claims { class: class.map(str::to_owned), number };
+        let expected_pvcs = |class: Option<&str>, number| Pvcs { class: class.map(str::to_owned), number };
         for (object, expected) in [
             (
                 json!({"kind": "StatefulSet", "spec": {"replicas": 3, "volumeClaimTemplates": templates}}),
-                vec![expected_claims(None, 3), expected_claims(Some("fast"), 3)],
+                vec![expected_pvcs(None, 3), expected_pvcs(Some("fast"), 3)],
             ),
             (
                 json!({"kind": "StatefulSet", "spec": {"volumeClaimTemplates": [{"spec": {}}]}}),
-                vec![expected_claims(None, 1)],
+                vec![expected_pvcs(None, 1)],
             ),
             (
                 json!({"kind": "PersistentVolumeClaim", "spec": {"storageClassName": ""}}),
-                vec![expected_claims(Some(""), 1)],
+                vec![expected_pvcs(Some(""), 1)],
             ),
             (json!({"kind": "Deployment", "spec": {"replicas": 2}}), vec![]),
         ] {
-            assert_eq!(claims(&object), expected, "{object}");
+            assert_eq!(pvcs(&object), expected, "{object}");
         }
     }
 
     #[test]
-    fn only_claims_that_no_class_serves_take_volumes_made_by_hand() {
+    fn only_pvcs_that_no_class_serves_take_volumes_made_by_hand() {
         let class = |name: &str, is_default: &str| -> StorageClass {
             let annotations = json!({DEFAULT_CLASS: is_default});
             serde_json::from_value(json!({"metadata": {"name": name, "annotations": annotations}, "provisioner": "p"}))
                 .unwrap()
         };
         let wanted = [(None, 10), (Some("fast"), 3), (Some(""), 1)]
-            .map(|(class, number)| Claims { class: class.map(str::to_owned), number });
+            .map(|(class, number)| Pvcs { class: class.map(str::to_owned), number });
         for (classes, expected) in [
             (vec![], counts(&[("", 11), ("fast", 3)])),
             (vec![class("standard", "true")], counts(&[("", 1), ("fast", 3)])),
@@ -171,11 +171,11 @@ mod tests {
     }
 
     #[test]
-    fn free_volumes_count_for_claims_of_their_class_only() {
+    fn free_volumes_count_for_pvcs_of_their_class_only() {
         for (free, problem) in [
             (counts(&[("", 11), ("fast", 3)]), None),
-            (counts(&[("", 20), ("fast", 2)]), Some("3 claims name the class `fast`, and 2 free volumes")),
-            (counts(&[("fast", 3)]), Some("11 claims get no class, and 0 free volumes")),
+            (counts(&[("", 20), ("fast", 2)]), Some("3 PVCs name the class `fast`, and 2 free volumes")),
+            (counts(&[("fast", 3)]), Some("11 PVCs get no class, and 0 free volumes")),
         ] {
             let error = enough(&counts(&[("", 11), ("fast", 3)]), &free).err();
             assert_eq!(error.is_some(), problem.is_some(), "{free:?}");
@@ -196,7 +196,7 @@ mod tests {
         let class = json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "files"},
             "provisioner": "p"});
         let own = [&class, &volume(json!("fast"), Value::Null)];
-        let wanted = ["files", "fast"].map(|class| Claims { class: Some(class.to_owned()), number: 2 });
+        let wanted = ["files", "fast"].map(|class| Pvcs { class: Some(class.to_owned()), number: 2 });
         assert_eq!(by_hand(&wanted, &parse_kind(&own)), counts(&[("fast", 2)]));
         let existing = [
             &volume(Value::Null, json!("Available")),

@@ -53,7 +53,7 @@ pub(super) fn mount_of<'a>(container: &'a Value, path: &str) -> Option<&'a Value
     covering.max_by_key(|mount| at(mount).len())
 }
 
-/// Whether a volume of the workload is a claim, or a directory of the node.
+/// Whether a volume of the workload is a PVC, or a directory of the node.
 pub(super) fn outlasts_pod(workload: &Workload<'_>, volume: &Value) -> bool {
     let own = list(workload.spec(), "volumes").find(|it| it["name"] == *volume);
     // A StatefulSet's template takes the place of a volume of the same name.

@@ -27,7 +27,7 @@ const KEYS: [(&[&str], &[&str]); 4] = [
         &["selector", "podSelector"],
     ),
     (&["replicas-beside-autoscaler"], &["replicas"]),
-    (&["claim-held-in-update", "directory-shared-in-update", "no-place-for-surge"], &["strategy"]),
+    (&["pvc-held-in-update", "directory-shared-in-update", "no-place-for-surge"], &["strategy"]),
 ];
 
 /// The fields of the mistakes that a check has listed.
@@ -96,7 +96,7 @@ fn field_of(manifest: &Manifest, mistake: &Finding) -> Field {
         return Field::new(manifest, path);
     }
     // An object is named with its kind.
-    let exact = ["key", "port", "object", "claim", "volume", "service", "path"].into_iter().filter_map(text);
+    let exact = ["key", "port", "object", "pvc", "volume", "service", "path"].into_iter().filter_map(text);
     let exact = exact.into_iter().find_map(|value| with_value(manifest, &|it| value.rsplit(' ').next() == Some(it)));
     let call = || {
         text("call")

@@ -105,8 +105,8 @@ fn explained(objects: &[Value], result: CheckResult, facts: &Facts) -> Vec<Strin
 }
 
 fn lost(mount_path: &str, others_before: usize) -> Vec<String> {
-    let claims = json!({"volumeClaimTemplates": [{"metadata": {"name": "data"}}]});
-    let objects = objects("StatefulSet", claims, json!({"volumeMounts": [{"name": "data", "mountPath": mount_path}]}));
+    let pvcs = json!({"volumeClaimTemplates": [{"metadata": {"name": "data"}}]});
+    let objects = objects("StatefulSet", pvcs, json!({"volumeMounts": [{"name": "data", "mountPath": mount_path}]}));
     let loss = Loss {
         from_ms: 98_000,
         to_ms: 99_900,
@@ -133,7 +133,7 @@ fn writes_that_went_with_a_pod_lead_to_the_mount_beside_its_directory() {
 }
 
 #[test]
-fn a_directory_is_not_blamed_if_it_is_on_a_claim_or_earlier_writes_are_left() {
+fn a_directory_is_not_blamed_if_it_is_on_a_pvc_or_earlier_writes_are_left() {
     assert_eq!(lost("/data", 0).len(), 2);
     let partly = lost("/database", 500);
     assert_eq!(partly[0], "40 of the 40 writes from 2 s to 0.1 s before the start of the fault `stop node-1`");

@@ -131,8 +131,8 @@ fn references(own: &Manifests<'_>, whole: &Manifests<'_>, calls: &Graph) -> BTre
         found.insert((beside(text(&object["roleRef"]["kind"]), &object["roleRef"]["name"]), true));
         let paths = list(&object["spec"], "rules").flat_map(|rule| list(&rule["http"], "paths"));
         found.extend(paths.map(|path| (beside("Service", &path["backend"]["service"]["name"]), true)));
-        let claims = list(&object["spec"], "volumeClaimTemplates").chain([object]);
-        found.extend(claims.map(|claim| (beside("StorageClass", &claim["spec"]["storageClassName"]), false)));
+        let pvcs = list(&object["spec"], "volumeClaimTemplates").chain([object]);
+        found.extend(pvcs.map(|pvc| (beside("StorageClass", &pvc["spec"]["storageClassName"]), false)));
         if !is_of_kubernetes(manifest.group()) {
             let wanted =
                 [definition(manifest.kind(), manifest.group()), Reference::new(OPERATOR, "", manifest.group())];

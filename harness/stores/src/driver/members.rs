@@ -73,8 +73,8 @@ impl<'a> Members<'a> {
     pub fn mounts(&self, volume: &serde_json::Value) -> bool {
         let pods = self.pods();
         let volumes = pods.iter().flat_map(|pod| &pod.spec).flat_map(|spec| spec.volumes.iter().flatten());
-        let mut claims = volumes.flat_map(|own| &own.persistent_volume_claim);
-        claims.any(|claim| volume["persistentVolumeClaim"]["claimName"] == claim.claim_name)
+        let mut pvcs = volumes.flat_map(|own| &own.persistent_volume_claim);
+        pvcs.any(|pvc| volume["persistentVolumeClaim"]["claimName"] == pvc.claim_name)
     }
 
     /// The name of the only member that an address leads to.

@@ -35,7 +35,7 @@ impl ServerSignature {
         let port = self.port_of(server, is_named)?;
         let endpoints = Vec::from_iter(service(server, port));
         let container = server.name().to_owned();
-        let is_cache = !server.has_claim();
+        let is_cache = !server.has_pvc();
         Some(Candidate {
             inferred: Inferred { container, programs: self.programs, is_named, is_cache, ..Inferred::default() },
             port,
@@ -59,8 +59,8 @@ impl ServerSignature {
         let unlisted = server.manifests.ports(server.workload).into_iter().filter(|port| !listed.contains(port));
         let ports: Vec<(String, u16)> = container_ports(server.spec).chain(unlisted).collect();
         let commands = PROBES.map(|probe| server.spec[probe]["exec"].to_string()).concat();
-        // Applications ask their database in probes too, but seldom have a volume claim.
-        let is_probed = server.has_claim() && self.probes.iter().any(|program| commands.contains(program));
+        // Applications ask their database in probes too, but seldom have a PVC.
+        let is_probed = server.has_pvc() && self.probes.iter().any(|program| commands.contains(program));
         let usual = ports.iter().find(|(_, port)| *port == self.port);
         let named = || ports.iter().find(|(name, _)| self.names.contains(&name.trim_start_matches("tcp-")));
         usual.or_else(named).or(ports.first().filter(|_| is_named || is_probed)).map(|(_, port)| *port)

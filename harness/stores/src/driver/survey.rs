@@ -16,7 +16,7 @@ use serde_json::Value;
 use std::sync::Arc;
 
 findings! {
-    pub StoreWithoutClaim = "store-without-claim" => "it has no volume claim, so its data is lost with its pods";
+    pub StoreWithoutPvc = "store-without-pvc" => "it has no PVC, so its data is lost with its pods";
     ForeignMembers { members: usize, pods: usize } = "foreign-members"
         => format!("it has {members} members, of which only {pods} are known to be pods of the deployment");
 }
@@ -112,7 +112,7 @@ impl<'a> Group<'a> {
         self.servers.iter().copied().filter(|server| server.answer.role == role).collect()
     }
 
-    /// Whether a primary has no volume claim.
+    /// Whether a primary has no PVC.
     pub fn is_cache(&self) -> bool {
         self.with_role(Role::Primary).iter().any(|server| server.store.is_cache())
     }

@@ -9,7 +9,7 @@ use super::splits::{self, Split};
 use super::warnings;
 use crate::clients::tool::ToolPod;
 use crate::clients::{Client, inferred};
-use crate::driver::survey::{Role, Server, StoreWithoutClaim, untestable};
+use crate::driver::survey::{Role, Server, StoreWithoutPvc, untestable};
 use crate::driver::{self, Members, addresses};
 use futures::future::{BoxFuture, try_join_all};
 use gauntlet_core::contract::candidate::Redundancy;
@@ -215,7 +215,7 @@ async fn confirmed(
     }
     let services = joining::own_services(group, &pods, services);
     let described = match joining::describe(group, &services) {
-        Err(Unusable::Untestable(why)) if group.len() > 1 && !why.is::<StoreWithoutClaim>() => {
+        Err(Unusable::Untestable(why)) if group.len() > 1 && !why.is::<StoreWithoutPvc>() => {
             let what = format!("the servers of {} to form a store", group[0].store.name.value);
             let formed = ctx.poll_until(&what, STARTS_WITHIN, || describe_again(ctx, group, &services)).await;
             formed.map_err(|late| late.last_seen)

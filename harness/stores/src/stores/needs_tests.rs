@@ -3,7 +3,7 @@
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::yaml;
 
-/// A Deployment with a headless Service, the claim `data`, and the ConfigMap `files`.
+/// A Deployment with a headless Service, the PVC `data`, and the ConfigMap `files`.
 fn server(name: &str, spec: &str, container: &str) -> String {
     let volumes = "[{name: data, persistentVolumeClaim: {claimName: data}}, {name: files, configMap: {name: files}}]";
     format!(

@@ -75,29 +75,29 @@ fn a_failover_may_take_as_long_as_its_node_timeout_needs() {
     }
 }
 
-/// A single server with the given environment and, maybe, a volume claim.
-fn single(image: &str, args: &str, env: &str, has_claim: bool) -> String {
-    let claim =
+/// A single server with the given environment and, maybe, a PVC.
+fn single(image: &str, args: &str, env: &str, has_pvc: bool) -> String {
+    let pvc =
         "  volumeClaimTemplates: [{metadata: {name: data}, spec: {resources: {requests: {storage: 1Gi}}}}]\n---";
     let text = store("db", image, 1, args, "").replace("name: main,", &format!("name: main, env: [{env}],"));
-    if has_claim { text.replacen("---", claim, 1) } else { text }
+    if has_pvc { text.replacen("---", pvc, 1) } else { text }
 }
 
 #[test]
 fn a_single_server_promises_to_keep_data_only_where_it_can() {
     let password = "{name: POSTGRES_PASSWORD, value: x}";
     let log = "[\"--appendonly\", \"yes\"]";
-    for (image, args, env, has_claim, why) in [
+    for (image, args, env, has_pvc, why) in [
         ("postgres:16.3", "[]", password, true, None),
-        ("postgres:16.3", "[]", password, false, Some("it has no volume claim")),
+        ("postgres:16.3", "[]", password, false, Some("it has no PVC")),
         ("postgres:16.3", "[]", "", true, Some("the manifests do not specify its POSTGRES_PASSWORD")),
         ("postgres:16.3", "[]", "{name: POSTGRES_HOST_AUTH_METHOD, value: trust}", true, None),
         ("redis:7", log, "", true, None),
         ("redis:7", "[--appendonly, \"yes\", --appendfsync, \"no\"]", "", true, Some("without `appendonly yes`")),
-        ("redis:7", log, "", false, Some("it has no volume claim")),
+        ("redis:7", log, "", false, Some("it has no PVC")),
         ("redis:7", "[\"--save\", \"\", \"--appendonly\", \"no\"]", "", true, Some("without `appendonly yes`")),
     ] {
-        let (text, contract) = proposed(&single(image, args, env, has_claim));
+        let (text, contract) = proposed(&single(image, args, env, has_pvc));
         let promised = contract.unconfirmed_promises().any(|id| id == "store.db");
         assert_eq!((promised, contract.stores.len()), (why.is_none(), usize::from(why.is_none())), "{text}");
         assert!(why.is_none_or(|why| text.contains(&format!("# left out: {why}"))), "{why:?} is not in\n{text}");
@@ -191,14 +191,14 @@ fn a_port_or_a_program_makes_a_candidate_whatever_the_image_is_called() {
 }
 
 #[test]
-fn only_a_store_with_a_claim_must_keep_its_data() {
+fn only_a_store_with_a_pvc_must_keep_its_data() {
     for image in ["postgres", "mariadb", "etcd", "redis"] {
-        for has_claim in [true, false] {
-            let contract = inferred(&single(image, "[--appendonly, 'yes']", "", has_claim));
+        for has_pvc in [true, false] {
+            let contract = inferred(&single(image, "[--appendonly, 'yes']", "", has_pvc));
             let deployment = contract.deployment(None).unwrap();
             let store = &contract.stores[0];
             let persistence = driver::for_store(store).tolerance(deployment, store).persistence;
-            assert_eq!(persistence != Persistence::Never, has_claim, "{image}");
+            assert_eq!(persistence != Persistence::Never, has_pvc, "{image}");
         }
     }
 }
@@ -230,12 +230,12 @@ fn stores_with_members_get_an_objective_and_an_endpoint_for_each() {
 
 #[test]
 fn the_promise_of_a_store_stays_unconfirmed_while_its_objective_is() {
-    let claim = "  serviceName: db\n  volumeClaimTemplates: [{metadata: {name: data}}]\n  template:";
+    let pvc = "  serviceName: db\n  volumeClaimTemplates: [{metadata: {name: data}}]\n  template:";
     for (image, replicas, args, id) in
         [("redis:7", 6, "[--cluster-enabled, 'yes']", "failover.db"), ("nats:2", 3, "[-js]", "consensus.db")]
     {
         let headless = store("db", image, replicas, args, "").replace("{selector:", "{clusterIP: None, selector:");
-        let (text, _) = proposed(&headless.replace("  template:", claim));
+        let (text, _) = proposed(&headless.replace("  template:", pvc));
         let objective = |is_unconfirmed: bool| format!("promise: {id}, unconfirmed: {is_unconfirmed}");
         assert!(text.contains(&objective(true)), "{text}");
         let confirmed = text.replace("unconfirmed: true", "unconfirmed: false");

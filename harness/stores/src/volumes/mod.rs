@@ -1,4 +1,4 @@
-//! Volumes: the promises in [`section`], the run's [`own`] claims, and whether a volume keeps its pod on one node.
+//! Volumes: the promises in [`section`], the run's [`own`] PVCs, and whether a volume keeps its pod on one node.
 
 pub mod own;
 pub mod section;
@@ -18,8 +18,8 @@ findings! {
 /// The scheduler's reason for a node that a volume is not on, in its two wordings.
 const CONFLICTS: [&str; 2] = ["volume node affinity conflict", "PersistentVolume's node affinity"];
 
-pub fn class(claim: &PersistentVolumeClaim) -> Option<&str> {
-    claim.spec.as_ref()?.storage_class_name.as_deref()
+pub fn class(pvc: &PersistentVolumeClaim) -> Option<&str> {
+    pvc.spec.as_ref()?.storage_class_name.as_deref()
 }
 
 /// `Ok(true)` if the pod has a node, `Ok(false)` if its volume keeps it from one. The error is any other state.

@@ -1,4 +1,4 @@
-//! The run's test claims and pods, in a dedicated namespace that is deleted with them.
+//! The run's test PVCs and pods, in a dedicated namespace that is deleted with them.
 
 use super::class;
 use gauntlet_cluster::exec::{self, ContainerRef};
@@ -30,7 +30,7 @@ const RUNS_WITHIN: Duration = Duration::from_secs(90);
 const GONE_WITHIN: Duration = Duration::from_secs(90);
 const ANSWERS_WITHIN: Duration = Duration::from_secs(45);
 
-/// The claims and pods that are created to test volumes.
+/// The PVCs and pods that are created to test volumes.
 pub struct OwnVolumes<'a> {
     pub ctx: &'a InspectionContext,
     pub namespace: String,
@@ -43,8 +43,8 @@ impl<'a> OwnVolumes<'a> {
         Ok(Self { ctx, namespace })
     }
 
-    /// Creates a claim with the class and access modes of `like`.
-    pub async fn claim(&self, name: &str, like: &PersistentVolumeClaim) -> Result<(), Error> {
+    /// Creates a PVC with the class and access modes of `like`.
+    pub async fn pvc(&self, name: &str, like: &PersistentVolumeClaim) -> Result<(), Error> {
         let modes = like.spec.as_ref().and_then(|spec| spec.access_modes.clone()).unwrap_or_default();
         let mut spec = json!({"accessModes": modes, "resources": {"requests": {"storage": SIZE}}});
         if let Some(class) = class(like) {
@@ -55,19 +55,19 @@ impl<'a> OwnVolumes<'a> {
 
     /// Starts a pod on a node that records in the note `lost` what its disk loses in a power cut. The note exists once
     /// the container has restarted.
-    pub async fn unsynced(&self, name: &str, claim: &str, node: &str) -> Result<(), Error> {
+    pub async fn unsynced(&self, name: &str, pvc: &str, node: &str) -> Result<(), Error> {
         let mut container = agent_pod::container(CONTAINER, self.ctx.cluster().agent_image());
         container["args"] = json!(["unsynced", MOUNT]);
         container["resources"] =
             json!({"requests": {"cpu": "10m", "memory": "16Mi"}, "limits": {"cpu": "200m", "memory": "64Mi"}});
-        container["volumeMounts"] = json!([{"name": "claim", "mountPath": MOUNT}]);
+        container["volumeMounts"] = json!([{"name": "pvc", "mountPath": MOUNT}]);
         let spec = json!({
             "affinity": agent_pod::on_node(node),
             "automountServiceAccountToken": false,
             "terminationGracePeriodSeconds": 1,
             "securityContext": agent_pod::security(),
             "containers": [container],
-            "volumes": [{"name": "claim", "persistentVolumeClaim": {"claimName": claim}}],
+            "volumes": [{"name": "pvc", "persistentVolumeClaim": {"claimName": pvc}}],
         });
         self.apply("Pod", name, spec).await
     }

@@ -6,13 +6,13 @@ use gauntlet_core::contract::section::{Entry, SectionEntry};
 use gauntlet_core::yaml::Located;
 use serde::Deserialize;
 
-/// Claims whose volumes are bound to a node. The loss of a node or a zone tests that.
+/// PVCs whose volumes are bound to a node. The loss of a node or a zone tests that.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct VolumePromise {
-    /// Names of claims; `*` stands for anything.
-    pub claims: Vec<Located<String>>,
-    /// The namespace of the claims.
+    /// Names of PVCs; `*` stands for anything.
+    pub pvcs: Vec<Located<String>>,
+    /// The namespace of the PVCs.
     pub namespace: Ref,
     /// A volume is on one node, and its pods run only there.
     pub bound_to_node: bool,
@@ -25,7 +25,7 @@ pub struct VolumePromise {
 
 impl SectionEntry for VolumePromise {
     const KEY: &'static str = "volumes";
-    const DESCRIPTION: &'static str = "What the volumes of claims must do.";
+    const DESCRIPTION: &'static str = "What the volumes of PVCs must do.";
 }
 
 impl Entry for VolumePromise {
@@ -42,13 +42,13 @@ impl Entry for VolumePromise {
     }
 
     fn validate(&self, validation: &mut Validation<'_>) {
-        self.claims.iter().for_each(|claim| validation.not_empty(claim));
+        self.pvcs.iter().for_each(|pvc| validation.not_empty(pvc));
         if !self.bound_to_node {
             let problem = "this entry promises nothing about its volumes";
             validation.add_hinted(&self.namespace, problem, "set `boundToNode: true`, or remove it");
         }
-        if self.claims.is_empty() {
-            validation.add(&self.namespace, "these volumes have no claims");
+        if self.pvcs.is_empty() {
+            validation.add(&self.namespace, "these volumes have no PVCs");
         }
     }
 }

@@ -1,4 +1,4 @@
-# PostgreSQL keeps its data in /var/lib/postgresql/data, and the claim is mounted elsewhere: a replaced pod is empty.
+# PostgreSQL keeps its data in /var/lib/postgresql/data, and the PVC is mounted elsewhere: a replaced pod is empty.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: results}

@@ -18,7 +18,7 @@ promises:
     unconfirmed: true
 
 prerequisites:
-  claims:
+  pvcs:
     - {name: backups, namespace: shop, storage: 10Gi, overlays: [production]}
 
 images:
@@ -58,7 +58,7 @@ backups:
     store: db
     workload: db-backup
     schedule: 0 2 * * *
-    claim: backups
+    pvc: backups
     files: "db-{time}.snapshot"
     restore:
       - run-job: {from: db-backup, env: {RESTORE: "db-{time}.snapshot"}}

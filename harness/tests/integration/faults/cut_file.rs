@@ -1,11 +1,11 @@
-//! Damaged files on claims.
+//! Damaged files on PVCs.
 
 use super::support::{DEADLINE, Outcome, check, cluster_test, shown, text};
 use gauntlet_chaos::cut::CutFile;
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::inject;
 use gauntlet_chaos::open_faults::heal_all;
-use gauntlet_cluster::claims::{Claim, MOUNT};
+use gauntlet_cluster::pvcs::{Pvc, MOUNT};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::{Access, agent_pod, ready};
@@ -26,18 +26,18 @@ async fn abandoned(fault_context: &FaultContext) -> Outcome {
         if pods.any(|pod| ready::is_ready(pod)) { Ok(()) } else { Err("its pod is not ready".to_owned()) }
     });
     written.await.map_err(text)?;
-    let claim = Claim {
+    let pvc = Pvc {
         namespace: NAMESPACE.into(),
-        claim: "data".into(),
+        pvc: "data".into(),
         image: "gauntlet.invalid/gauntlet/agent:latest".into(),
         run: RUN.into(),
         security: agent_pod::security(),
         node: None,
     };
-    let digest = async || claim.run_dataset_command(access, &["digest", MOUNT, "dump"]).await.map_err(text);
+    let digest = async || pvc.run_dataset_command(access, &["digest", MOUNT, "dump"]).await.map_err(text);
     schedule_on(access, "node-1", "node-2").await?;
     let before = digest().await?;
-    shown(inject(fault_context, CutFile::damaged(claim.clone(), "dump", Damage::Half)).await.map_err(text)?.effect())?;
+    shown(inject(fault_context, CutFile::damaged(pvc.clone(), "dump", Damage::Half)).await.map_err(text)?.effect())?;
     schedule_on(access, "node-2", "node-1").await?;
     let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
     check(errors.is_empty(), format!("{errors:?}"))?;
@@ -51,23 +51,23 @@ async fn schedule_on(access: &Access, node: &str, other: &str) -> Outcome {
     Ok(())
 }
 
-/// A claim, and a pod that writes a file to it and keeps running.
+/// A PVC, and a pod that writes a file to it and keeps running.
 fn objects() -> Vec<Value> {
-    let claim = json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}});
+    let pvc = json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}});
     let container = json!({
         "name": "agent", "image": "redis:7", "command": ["sh", "-c", "echo content > /backup/dump; exec sleep 600"],
         "readinessProbe": {"exec": {"command": ["sh", "-c", "test -s /backup/dump"]}, "periodSeconds": 1},
-        "volumeMounts": [{"name": "claim", "mountPath": MOUNT}],
+        "volumeMounts": [{"name": "pvc", "mountPath": MOUNT}],
     });
     let pod = json!({
         "nodeSelector": {"kubernetes.io/hostname": "node-1"}, "terminationGracePeriodSeconds": 1,
         "securityContext": agent_pod::security(), "containers": [container],
-        "volumes": [{"name": "claim", "persistentVolumeClaim": {"claimName": "data"}}],
+        "volumes": [{"name": "pvc", "persistentVolumeClaim": {"claimName": "data"}}],
     });
-    let metadata = json!({"name": "data", "namespace": NAMESPACE, "labels": {agent_pod::AGENT_LABEL: "claim-access"}});
+    let metadata = json!({"name": "data", "namespace": NAMESPACE, "labels": {agent_pod::AGENT_LABEL: "pvc-access"}});
     vec![
         json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}}),
-        json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": claim}),
+        json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": pvc}),
         json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": pod}),
     ]
 }

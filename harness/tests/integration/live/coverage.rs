@@ -5,17 +5,17 @@ use serde_json::json;
 
 const REDIS: &str = "redis-server --protected-mode no --appendonly yes --dir /claim";
 
-/// A StatefulSet that runs a script, with a claim at `/claim` and a Service.
+/// A StatefulSet that runs a script, with a PVC at `/claim` and a Service.
 fn server(name: &str, image: &str, port: u16, script: &str) -> String {
     let labels = json!({"app": name});
     let container = json!({"name": name, "image": image, "command": ["sh", "-c", script],
         "ports": [{"containerPort": port}], "readinessProbe": {"tcpSocket": {"port": port}, "periodSeconds": 1},
         "volumeMounts": [{"name": "data", "mountPath": "/claim"}]});
-    let claim = json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}});
+    let pvc = json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}});
     let set = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": name},
         "spec": {"serviceName": name, "selector": {"matchLabels": labels},
             "template": {"metadata": {"labels": labels}, "spec": {"containers": [container]}},
-            "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim}]}});
+            "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": pvc}]}});
     let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name},
         "spec": {"selector": labels, "ports": [{"port": port}]}});
     format!("---\n{set}\n---\n{service}\n")
@@ -63,7 +63,7 @@ fn the_table_tells_verified_data_from_files_and_gaps() {
     let says = [
         "writes, probes verified kill-pods",
         "connections files only kill-pods",
-        "warning: ledger writes to /books, which is on no volume claim, while its claim at /claim stays empty",
+        "warning: ledger writes to /books, which is on no PVC, while its PVC at /claim stays empty",
         "gap: locked is not tested (accepted: later)",
         "PASSED: 1 passed, 1 warning, 2 gaps",
     ];

@@ -151,7 +151,7 @@ fn single_pods_of_an_operator_are_one_store_and_get_its_scenario() {
     assert_says(&ended, 0, &["nats.peer-loss passed", "1 passed, 1 skipped"]);
 }
 
-fn a_store_of_an_operator_that_writes_beside_its_claim_fails() {
+fn a_store_of_an_operator_that_writes_beside_its_pvc_fails() {
     let ended = run_store_operator(&STORE_OPERATOR.replace("--dir, /claim", "--dir, /tmp"), "pod.kill");
     assert_says(&ended, 1, &["pod.kill failed", "writes lost (carts)"]);
 }
@@ -161,7 +161,7 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         single_pods_of_an_operator_are_one_store_and_get_its_scenario,
         #[slow]
-        a_store_of_an_operator_that_writes_beside_its_claim_fails,
+        a_store_of_an_operator_that_writes_beside_its_pvc_fails,
         #[slow]
         what_an_operator_creates_is_drained_and_requested_through_the_deployments_traefik,
         #[slow]

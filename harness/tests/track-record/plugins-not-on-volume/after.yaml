@@ -1,4 +1,4 @@
-# Fixed: both directories are on the claim.
+# Fixed: both directories are on the PVC.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: scripts}

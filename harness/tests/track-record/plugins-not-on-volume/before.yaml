@@ -1,4 +1,4 @@
-# Users upload notes and add-ons. Only the notes are on the claim, so the add-ons go with the pod.
+# Users upload notes and add-ons. Only the notes are on the PVC, so the add-ons go with the pod.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: scripts}

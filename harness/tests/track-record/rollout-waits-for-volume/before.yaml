@@ -1,4 +1,4 @@
-# The new pod starts before the old one has released a ReadWriteOnce claim. On another node it waits for ever.
+# The new pod starts before the old one has released a ReadWriteOnce PVC. On another node it waits for ever.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: panels}

@@ -1,4 +1,4 @@
-# Fixed: the claim is mounted in place of the image's volume.
+# Fixed: the PVC is mounted in place of the image's volume.
 apiVersion: v1
 kind: Secret
 metadata: {name: accounts}

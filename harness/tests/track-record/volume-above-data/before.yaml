@@ -1,4 +1,4 @@
-# The claim is mounted one level above the volume that the image declares for its data. That volume hides it, and goes with the pod.
+# The PVC is mounted one level above the volume that the image declares for its data. That volume hides it, and goes with the pod.
 apiVersion: v1
 kind: Secret
 metadata: {name: accounts}

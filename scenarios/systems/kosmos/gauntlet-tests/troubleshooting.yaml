@@ -21,9 +21,9 @@ steps:
           phase: Pending
           conditions: {$contains: {reason: Unschedulable, message: {$contains: Insufficient nvidia.com/gpu}}}
 ---
-name: claim-not-bound
+name: pvc-not-bound
 description: A pod whose PVC is not bound is stuck in Pending.
-promise: troubleshooting.claim
+promise: troubleshooting.pvc
 clients: {pause: 500ms}
 steps:
   # There is no such storage class.

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../../experiments/test.schema.json
 # The Kyverno CLI shows what the policy decides. It does not show that the cluster enforces the policy.
 description: The policy refuses a pod that mounts the PVC of another session, or the home of another user.
-promise: claims.isolated
+promise: pvcs.isolated
 overlays: [production, alternatives]
 needs: {programs: [kyverno]}
 impact: read-only

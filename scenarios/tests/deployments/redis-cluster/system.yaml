@@ -57,7 +57,7 @@ backups:
     store: redis
     workload: backup
     schedule: 0 0 29 2 *
-    claim: backups
+    pvc: backups
     files: redis-{time}.0.rdb
     restore:
       - await-ready: {workload: redis}

@@ -288,7 +288,7 @@ impl<'a> Observed<'a> {
 fn with_contract_lines(trial: &Trial<'_>, why: Finding) -> Finding {
     let name = trial.name();
     let mut volumes = list(&trial.candidate.pod, "volumes");
-    let claim = volumes.find_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str()).unwrap_or("CLAIM");
+    let pvc = volumes.find_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str()).unwrap_or("PVC");
     let lines = [
         "say in a contract how it is restored from a PVC; `gauntlet init` writes the rest:".to_owned(),
         "backups:".to_owned(),
@@ -296,7 +296,7 @@ fn with_contract_lines(trial: &Trial<'_>, why: Finding) -> Finding {
         format!("    store: {}", trial.candidate.stores().first().map_or("STORE", |store| store.name.as_str())),
         format!("    workload: {name}"),
         format!("    schedule: {:?}", trial.schedule()),
-        format!("    claim: {claim}"),
+        format!("    pvc: {pvc}"),
         "    files: NAME-{time}.EXTENSION".to_owned(),
         "    restore: [{run-job: {from: RESTORING-CRONJOB, env: {BACKUP: '{time}'}}}]".to_owned(),
     ];

@@ -29,7 +29,7 @@ fn not_empty(validation: &mut Validation<'_>) {
         .chain(p.authorities.iter().map(|x| &x.name))
         .chain(p.certificates.iter().map(|x| &x.secret))
         .chain(p.secrets.iter().map(|x| &x.name))
-        .chain(p.claims.iter().map(|x| &x.name))
+        .chain(p.pvcs.iter().map(|x| &x.name))
         .chain(c.images.iter().map(|x| &x.name))
         .chain(c.security.iter().map(|x| &x.name))
         .chain(c.tokens.iter().map(|x| &x.name))

@@ -77,7 +77,7 @@ fn overlays(validation: &mut Validation<'_>) {
         .chain(c.accepted.iter().map(|x| &x.overlays))
         .chain(p.certificates.iter().map(|x| &x.overlays))
         .chain(p.secrets.iter().map(|x| &x.overlays))
-        .chain(p.claims.iter().map(|x| &x.overlays));
+        .chain(p.pvcs.iter().map(|x| &x.overlays));
     for list in only {
         validation.overlays(list);
     }

@@ -46,7 +46,7 @@ pub struct Machine {
     pub synced: Arc<SyncedFiles>,
     pub attached: AttachedVolumes,
     /// What a container writes to a persistent volume would count as its memory,
-    /// so pods with claims get no memory limits.
+    /// so pods with PVCs get no memory limits.
     pub has_volumes_in_memory: bool,
     pub pulls: Pulls,
     pub speeds: Speeds,

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use chrono::{DateTime, Utc};
-use embedded_apimachinery::claims::claim_names;
+use embedded_apimachinery::pvcs::pvc_names;
 use embedded_apimachinery::object;
 use embedded_apimachinery::quantity::Quantity;
 use serde_json::Value;
@@ -172,7 +172,7 @@ fn assemble(
         capabilities: security::capabilities(container),
         seccomp: security::wants_seccomp(pod, container),
         sysctls: security::sysctls(pod),
-        limits: limits(container, node.machine.has_volumes_in_memory && !claim_names(pod).is_empty()),
+        limits: limits(container, node.machine.has_volumes_in_memory && !pvc_names(pod).is_empty()),
         interaction: Interaction {
             stdin: object::bool_at(container, "/stdin"),
             stdin_once: object::bool_at(container, "/stdinOnce"),

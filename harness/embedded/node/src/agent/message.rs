@@ -11,7 +11,7 @@ pub enum Message {
     Pod(Object),
     /// The Pod object was deleted: terminate immediately.
     Removed,
-    /// A ConfigMap, a Secret or a claim that it uses has changed.
+    /// A ConfigMap, a Secret or a PVC that it uses has changed.
     Sources,
     /// A container exited. `id` is the runtime's container id.
     Exited {

@@ -1,9 +1,9 @@
-//! The ConfigMaps, Secrets and claims that a pod references; changes of other objects do not affect it.
+//! The ConfigMaps, Secrets and PVCs that a pod references; changes of other objects do not affect it.
 
 use std::collections::HashSet;
 use std::time::Duration;
 
-use embedded_apimachinery::claims::claim_names;
+use embedded_apimachinery::pvcs::pvc_names;
 use embedded_apimachinery::object::{list_at, str_at};
 use embedded_apimachinery::resource::{CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS, SECRETS};
 use embedded_apimachinery::{GroupResource, Store};
@@ -20,7 +20,7 @@ pub struct References(HashSet<(GroupResource, String)>);
 
 impl References {
     pub fn from_pod(pod: &Value) -> Self {
-        let mut all: HashSet<_> = claim_names(pod).into_iter().map(|name| (PERSISTENT_VOLUME_CLAIMS, name)).collect();
+        let mut all: HashSet<_> = pvc_names(pod).into_iter().map(|name| (PERSISTENT_VOLUME_CLAIMS, name)).collect();
         let mut add = |source: &Value, places: [(GroupResource, &str); 2]| {
             let names = places.map(|(resource, pointer)| (resource, str_at(source, pointer).to_owned()));
             all.extend(names.into_iter().filter(|(_, name)| !name.is_empty()));

@@ -133,7 +133,7 @@ impl Worker {
         References::from_pod(&self.pod).await_cached(&self.node.machine, object::namespace(&self.pod)).await;
         if volumes::await_binding(self.node.machine.store.as_ref(), &self.pod) {
             self.publish();
-            // A change of the claim triggers another sync.
+            // A change of the PVC triggers another sync.
             return Err(Next::Wait);
         }
         if let Err(until) = self.attach_volumes() {

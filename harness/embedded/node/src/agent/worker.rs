@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use chrono::{DateTime, Utc};
-use embedded_apimachinery::claims::claim_names;
+use embedded_apimachinery::pvcs::pvc_names;
 use embedded_apimachinery::delays::{Delay, DelayKind};
 use embedded_apimachinery::object::{self, Object};
 use embedded_apimachinery::resource::PODS;
@@ -314,7 +314,7 @@ impl Worker {
             Report::Started => slot.started = true,
             Report::Ready(ready) => {
                 let was_ready = std::mem::replace(&mut slot.ready, ready);
-                if ready && !was_ready && has_claim(&pod) {
+                if ready && !was_ready && has_pvc(&pod) {
                     keep_written(&node).await;
                 }
             }
@@ -362,8 +362,8 @@ impl Worker {
     }
 }
 
-fn has_claim(pod: &Object) -> bool {
-    !claim_names(pod).is_empty()
+fn has_pvc(pod: &Object) -> bool {
+    !pvc_names(pod).is_empty()
 }
 
 /// Marks everything written before readiness as on disk: here faults come soon after startup, in production after days.

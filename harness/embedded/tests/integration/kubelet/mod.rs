@@ -139,7 +139,7 @@ async fn a_dead_container_is_stopped_as_any_other_and_started_again() {
 #[tokio::main(flavor = "current_thread")]
 async fn a_container_whose_readiness_probe_fails_again_is_not_ready() {
     let node = TestNode::start();
-    volumes::claim(&node, "ReadWriteOnce");
+    volumes::pvc(&node, "ReadWriteOnce");
     let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let socket = json!({"host": "127.0.0.1", "port": server.local_addr().unwrap().port()});
     node.create(&["run"], |spec| {
@@ -211,21 +211,21 @@ async fn a_container_waits_for_what_its_environment_needs() {
 }
 
 #[tokio::main(flavor = "current_thread")]
-async fn a_pod_waits_without_complaint_until_its_claim_is_bound() {
+async fn a_pod_waits_without_complaint_until_its_pvc_is_bound() {
     let node = TestNode::start();
-    let claim = json!({"metadata": {"name": "data"}, "spec": {}, "status": {"phase": "Pending"}});
-    node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
-    node.create(&["run"], volumes::mount_claim);
+    let pvc = json!({"metadata": {"name": "data"}, "spec": {}, "status": {"phase": "Pending"}});
+    node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", pvc);
+    node.create(&["run"], volumes::mount_pvc);
     node.pod(|pod| container_status_field(pod, "/state/waiting/reason") == "ContainerCreating").await;
     let path = node.provisioned.path().join("volume");
     std::fs::create_dir(&path).unwrap();
     let volume = json!({"metadata": {"name": "pv"}, "spec": {"hostPath": {"path": path}}});
     node.store.add(&PERSISTENT_VOLUMES, "", volume);
-    node.store.edit(&PERSISTENT_VOLUME_CLAIMS, "ns", "data", |claim| {
-        claim["spec"]["volumeName"] = "pv".into();
+    node.store.edit(&PERSISTENT_VOLUME_CLAIMS, "ns", "data", |pvc| {
+        pvc["spec"]["volumeName"] = "pv".into();
     });
-    node.store.edit(&PERSISTENT_VOLUME_CLAIMS, "ns", "data", |claim| {
-        claim["status"]["phase"] = "Bound".into();
+    node.store.edit(&PERSISTENT_VOLUME_CLAIMS, "ns", "data", |pvc| {
+        pvc["status"]["phase"] = "Bound".into();
     });
     node.pod(object::pod_is_ready).await;
     assert!(node.events().iter().all(|(reason, _)| reason != "FailedMount"));
@@ -272,7 +272,7 @@ pub fn tests() -> Vec<live_test::Test> {
         held_containers_stay_down_until_they_are_released,
         attaching_to_an_exited_container_fails,
         a_container_waits_for_what_its_environment_needs,
-        a_pod_waits_without_complaint_until_its_claim_is_bound,
+        a_pod_waits_without_complaint_until_its_pvc_is_bound,
         images_that_are_not_here_fail_as_pulls_fail,
         a_pull_that_backs_off_is_not_tried_again_because_the_pod_changes,
     ];

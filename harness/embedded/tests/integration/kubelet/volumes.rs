@@ -48,33 +48,33 @@ async fn configuration_is_read_only_whatever_its_mount_says() {
 #[tokio::main(flavor = "current_thread")]
 async fn fs_group_leaves_host_path_volumes_as_they_are() {
     let node = TestNode::start();
-    let path = claim(&node, "ReadWriteOnce");
+    let path = pvc(&node, "ReadWriteOnce");
     std::fs::write(path.join("file"), "").unwrap();
     std::fs::set_permissions(path.join("file"), std::fs::Permissions::from_mode(0o600)).unwrap();
     let look = || ["", "file"].map(|name| std::fs::metadata(path.join(name)).map(|m| (m.gid(), m.mode())).unwrap());
     let before = look();
     node.create(&["run"], |spec| {
         spec["securityContext"] = json!({"fsGroup": 2000});
-        mount_claim(spec);
+        mount_pvc(spec);
     });
     node.pod(object::pod_is_ready).await;
     assert_eq!(look(), before);
 }
 
-/// Makes claim `data` with a provisioned volume, whose directory is returned.
-pub fn claim(node: &TestNode, access_mode: &str) -> PathBuf {
+/// Makes PVC `data` with a provisioned volume, whose directory is returned.
+pub fn pvc(node: &TestNode, access_mode: &str) -> PathBuf {
     let path = node.provisioned.path().join("v");
     std::fs::create_dir(&path).unwrap();
     let spec = json!({"hostPath": {"path": path}, "accessModes": [access_mode]});
     let volume = json!({"metadata": {"name": "pv"}, "spec": spec});
     node.store.add(&PERSISTENT_VOLUMES, "", volume);
-    let claim = json!({"metadata": {"name": "data"}, "spec": {"volumeName": "pv"}, "status": {"phase": "Bound"}});
-    node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
+    let pvc = json!({"metadata": {"name": "data"}, "spec": {"volumeName": "pv"}, "status": {"phase": "Bound"}});
+    node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", pvc);
     path
 }
 
-/// Has the pod's container use that claim.
-pub fn mount_claim(spec: &mut Value) {
+/// Has the pod's container use that PVC.
+pub fn mount_pvc(spec: &mut Value) {
     spec["volumes"] = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]);
     spec["containers"][0]["volumeMounts"] = json!([{"name": "data", "mountPath": "/data"}]);
 }
@@ -88,22 +88,22 @@ fn create_like(node: &TestNode, pod: &Value, on: &str) {
 }
 
 #[tokio::main(flavor = "current_thread")]
-async fn an_ephemeral_volume_is_mounted_once_the_pod_owns_its_claim() {
+async fn an_ephemeral_volume_is_mounted_once_the_pod_owns_its_pvc() {
     let node = TestNode::start();
     let path = node.provisioned.path().join("v");
     let volume = json!({"metadata": {"name": "pv"}, "spec": {"hostPath": {"path": path}}});
     node.store.add(&PERSISTENT_VOLUMES, "", volume);
-    let claim = json!({"metadata": {"name": "p-data"}, "spec": {"volumeName": "pv"}, "status": {"phase": "Bound"}});
-    node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
+    let pvc = json!({"metadata": {"name": "p-data"}, "spec": {"volumeName": "pv"}, "status": {"phase": "Bound"}});
+    node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", pvc);
     node.create(&["run"], |spec| {
-        mount_claim(spec);
+        mount_pvc(spec);
         spec["volumes"] = json!([{"name": "data", "ephemeral": {"volumeClaimTemplate": {}}}]);
     });
     let refusal = node.event("FailedMount").await;
     assert!(refusal.ends_with("PVC ns/p-data was not created for pod ns/p (pod is not owner)"), "{refusal}");
     let pod = node.pod(|_| true).await;
-    node.store.edit(&PERSISTENT_VOLUME_CLAIMS, "ns", "p-data", |claim| {
-        claim["metadata"]["ownerReferences"] =
+    node.store.edit(&PERSISTENT_VOLUME_CLAIMS, "ns", "p-data", |pvc| {
+        pvc["metadata"]["ownerReferences"] =
             json!([{"kind": "Pod", "name": object::name(&pod), "uid": object::uid(&pod), "controller": true}]);
     });
     node.pod(object::pod_is_ready).await;
@@ -115,8 +115,8 @@ async fn an_ephemeral_volume_is_mounted_once_the_pod_owns_its_claim() {
 #[tokio::main(flavor = "current_thread")]
 async fn a_pod_starts_once_its_volume_is_free() {
     let node = TestNode::start();
-    claim(&node, "ReadWriteOncePod");
-    node.create(&["run"], mount_claim);
+    pvc(&node, "ReadWriteOncePod");
+    node.create(&["run"], mount_pvc);
     let first = node.pod(object::pod_is_ready).await;
     create_like(&node, &first, NODE);
     let expected = "Multi-Attach error for volume \"pv\" Volume is already used by pod(s) p";
@@ -129,13 +129,13 @@ async fn a_pod_starts_once_its_volume_is_free() {
 #[tokio::main(flavor = "current_thread")]
 async fn a_dead_node_keeps_its_volumes_until_it_is_declared_out_of_service_and_their_pods_are_gone() {
     let node = TestNode::start();
-    claim(&node, "ReadWriteOnce");
+    pvc(&node, "ReadWriteOnce");
     let dead = |taint: &str| {
         json!({"metadata": {"name": NODE}, "spec": {"taints": [{"key": taint, "effect": "NoExecute"}]},
             "status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}})
     };
     node.store.add(&NODES, "", dead("node.kubernetes.io/unreachable"));
-    node.create(&["run"], mount_claim);
+    node.create(&["run"], mount_pvc);
     let first = node.pod(object::pod_is_ready).await;
     node.agent.stop_node(NODE).await.unwrap();
     node.delete(0);
@@ -155,9 +155,9 @@ async fn syncs_are_observed_for_containers_that_use_a_disk() {
         [("ReadWriteOnce", true, true), ("ReadWriteOnce", false, false), ("ReadWriteMany", true, false)]
     {
         let node = TestNode::start();
-        claim(&node, access_mode);
+        pvc(&node, access_mode);
         node.create(&["run"], |spec| {
-            mount_claim(spec);
+            mount_pvc(spec);
             if !is_mounted {
                 spec["containers"][0]["volumeMounts"] = json!([]);
             }
@@ -171,12 +171,12 @@ async fn syncs_are_observed_for_containers_that_use_a_disk() {
 #[tokio::main(flavor = "current_thread")]
 async fn without_power_a_node_loses_what_was_not_synced_since_its_pod_was_ready() {
     let node = TestNode::start();
-    let volume = claim(&node, "ReadWriteOnce");
+    let volume = pvc(&node, "ReadWriteOnce");
     let socket = tokio::net::TcpSocket::new_v4().unwrap();
     socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
     let server = json!({"host": "127.0.0.1", "port": socket.local_addr().unwrap().port()});
     node.create(&["run"], |spec| {
-        mount_claim(spec);
+        mount_pvc(spec);
         spec["containers"][0]["readinessProbe"] = json!({"tcpSocket": server, "periodSeconds": 1});
     });
     node.pod(|pod| !container_status_field(pod, "/state/running/startedAt").is_empty()).await;
@@ -229,7 +229,7 @@ pub fn tests() -> Vec<live_test::Test> {
         a_pod_starts_without_the_config_map_of_a_volume_that_nothing_mounts,
         configuration_is_read_only_whatever_its_mount_says,
         fs_group_leaves_host_path_volumes_as_they_are,
-        an_ephemeral_volume_is_mounted_once_the_pod_owns_its_claim,
+        an_ephemeral_volume_is_mounted_once_the_pod_owns_its_pvc,
         a_pod_starts_once_its_volume_is_free,
         a_dead_node_keeps_its_volumes_until_it_is_declared_out_of_service_and_their_pods_are_gone,
         syncs_are_observed_for_containers_that_use_a_disk,

@@ -5,7 +5,7 @@
 mod api;
 mod autoscalers;
 pub mod certificates;
-pub(crate) mod claims;
+pub(crate) mod pvcs;
 pub(crate) mod disk;
 mod dns;
 pub mod drains;
@@ -64,7 +64,7 @@ pub(super) fn of_experiment<'a>(
         ExperimentCheck::QuorumDuringRollout => rollouts::quorum_during_rollout(ctx, hit, moments).boxed(),
         ExperimentCheck::NeedsNoSpareNode => rollouts::needs_no_spare_node(ctx, moments).boxed(),
         ExperimentCheck::GracefulShutdown => termination::graceful_shutdown(ctx, moments).boxed(),
-        ExperimentCheck::ClaimUsed => claims::claim_used(ctx, moments).boxed(),
+        ExperimentCheck::PvcUsed => pvcs::pvc_used(ctx, moments).boxed(),
         ExperimentCheck::DataKept => reapply::data_kept(ctx, moments).boxed(),
         // See `after`.
         ExperimentCheck::HelmUninstalls => async { Ok(()) }.boxed(),

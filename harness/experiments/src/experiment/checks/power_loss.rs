@@ -51,7 +51,7 @@ const WRITTEN_WITHIN: Duration = Duration::from_secs(60);
 /// Successes that show that a store serves again.
 const MIN_SUCCESSES: u64 = 30;
 
-/// The name of the pod and claim that measure lost unsynced data, and of the note with the result.
+/// The name of the pod and PVC that measure lost unsynced data, and of the note with the result.
 const UNSYNCED: &str = "unsynced";
 const LOST: &str = "lost";
 
@@ -67,7 +67,7 @@ pub(in crate::experiment) fn workloads(ctx: &ScenarioContext) -> Result<Result<V
     {
         return Err(Error::harness(format!("{node} has a member of a store and may not be disturbed")));
     }
-    let names = stores.iter().flat_map(|store| store.store.workloads().map(|name| name_in(ctx, &store.claim.0, name)));
+    let names = stores.iter().flat_map(|store| store.store.workloads().map(|name| name_in(ctx, &store.pvc.0, name)));
     let names = Vec::from_iter(names.collect::<BTreeSet<String>>());
     Ok(if names.is_empty() { Err(NoDurableStoreVolumes.into()) } else { Ok(names) })
 }
@@ -126,8 +126,8 @@ struct StoreOnDisk<'a> {
     /// Writes acknowledged within this time before a cut may be lost.
     may_lose: Duration,
     nodes: Vec<String>,
-    /// Namespace and name of the claim of one of its members.
-    claim: (String, String),
+    /// Namespace and name of the PVC of one of its members.
+    pvc: (String, String),
 }
 
 impl StoreOnDisk<'_> {
@@ -151,7 +151,7 @@ fn on_disks<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<StoreOnD
             client,
             may_lose: unsynced_time(driver::for_store(store).synced_within()?),
             nodes: pods.iter().filter_map(|pod| pod.spec.as_ref()?.node_name.clone()).collect(),
-            claim: pods.iter().find_map(claim_of)?,
+            pvc: pods.iter().find_map(pvc_of)?,
         })
     };
     deployment.stores().filter_map(on_disk).collect()
@@ -174,10 +174,10 @@ fn record_absent_volumes(ctx: &ScenarioContext) {
     }
 }
 
-fn claim_of(pod: &Arc<Pod>) -> Option<(String, String)> {
+fn pvc_of(pod: &Arc<Pod>) -> Option<(String, String)> {
     let mut volumes = pod.spec.as_ref()?.volumes.iter().flatten();
-    let claim = volumes.find_map(|volume| volume.persistent_volume_claim.as_ref())?;
-    Some((pod.metadata.namespace.clone()?, claim.claim_name.clone()))
+    let pvc = volumes.find_map(|volume| volume.persistent_volume_claim.as_ref())?;
+    Some((pod.metadata.namespace.clone()?, pvc.claim_name.clone()))
 }
 
 /// How long clients write before a cut, so that disks can lose more than any of the stores may.
@@ -187,11 +187,11 @@ fn writing_time(may_lose: impl Iterator<Item = Duration>) -> Duration {
 
 /// Starts the pod that measures data loss on a disk like the store's, on the node of one of its members.
 async fn watch_disk(own: &OwnVolumes<'_>, store: &StoreOnDisk<'_>) -> Result<(), Error> {
-    let (namespace, name) = &store.claim;
-    let claims: Api<PersistentVolumeClaim> = Api::namespaced(own.ctx.access().client.clone(), namespace);
-    let like = claims.get(name).await.with_context(|| format!("cannot get the claim {namespace}/{name}"))?;
+    let (namespace, name) = &store.pvc;
+    let pvcs: Api<PersistentVolumeClaim> = Api::namespaced(own.ctx.access().client.clone(), namespace);
+    let like = pvcs.get(name).await.with_context(|| format!("cannot get the PVC {namespace}/{name}"))?;
     let node = store.nodes.first().ok_or_else(|| Error::harness("no member of the store has a node"))?;
-    own.claim(UNSYNCED, &like).await?;
+    own.pvc(UNSYNCED, &like).await?;
     own.unsynced(UNSYNCED, UNSYNCED, node).await?;
     own.runs(UNSYNCED).await.map_err(|late| Error::harness(late.to_string()))
 }
@@ -293,10 +293,10 @@ mod tests {
             });
             Arc::new(serde_json::from_value(pod).unwrap())
         };
-        let claim = serde_json::json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data-cordum-nats-0"}}]);
+        let pvc = serde_json::json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data-cordum-nats-0"}}]);
         let empty = serde_json::json!([{"name": "data", "emptyDir": {}}]);
         let pods = vec![
-            pod("cordum-nats-0", "nats", "cordum-nats", claim),
+            pod("cordum-nats-0", "nats", "cordum-nats", pvc),
             pod("cordum-redis-0", "redis", "cordum-redis", empty),
         ];
         let snapshot = Snapshot { pods, ..Snapshot::default() };

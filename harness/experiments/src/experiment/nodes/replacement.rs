@@ -44,13 +44,13 @@ fn on_nodes(workloads: &[WorkloadRef], snapshot: &Snapshot, nodes: &[String]) ->
 /// The workloads whose pods can be replaced on other nodes while the old pods' state is unknown. StatefulSets wait for
 /// the old pods to terminate, and volumes may be bound to their node.
 fn movable(workloads: &[WorkloadRef], snapshot: &Snapshot, nodes: &[String]) -> Vec<WorkloadRef> {
-    let has_claim = |pod: &Arc<Pod>| {
+    let has_pvc = |pod: &Arc<Pod>| {
         let volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
         volumes.into_iter().any(|volume| volume.persistent_volume_claim.is_some() || volume.ephemeral.is_some())
     };
     let can_move = |workload: &&WorkloadRef| {
         let pods = on_nodes(std::slice::from_ref(workload), snapshot, nodes);
-        workload.kind == "Deployment" && pods.iter().all(|pod| node_loss::is_given_up(pod) && !has_claim(pod))
+        workload.kind == "Deployment" && pods.iter().all(|pod| node_loss::is_given_up(pod) && !has_pvc(pod))
     };
     workloads.iter().filter(can_move).cloned().collect()
 }
@@ -156,14 +156,14 @@ mod tests {
     #[test]
     fn only_evictable_pods_without_volumes_have_to_move() {
         let workloads = [WorkloadRef::new("Deployment", "ns", "api"), WorkloadRef::new("StatefulSet", "ns", "db")];
-        let claim = |pod: &mut Value| {
+        let pvc = |pod: &mut Value| {
             pod["spec"]["volumes"] = json!([{"name": "v", "persistentVolumeClaim": {"claimName": "c"}}]);
         };
         let stubborn = |pod: &mut Value| pod["spec"]["tolerations"] = json!([{"operator": "Exists"}]);
         for (pod, moves) in [
             (pod("a", "n1", |_| {}), true),
-            (pod("a", "n1", claim), false),
-            (pod("a", "n2", claim), true),
+            (pod("a", "n1", pvc), false),
+            (pod("a", "n2", pvc), true),
             (pod("a", "n1", stubborn), false),
         ] {
             let movable = movable(&workloads, &snapshot(vec![pod.clone()]), &["n1".to_owned()]);

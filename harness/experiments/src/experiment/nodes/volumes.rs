@@ -5,7 +5,7 @@ use crate::placement::pods::{bound_pods, node_of};
 use futures::future::try_join_all;
 use gauntlet_cluster::node_loss;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::volumes::claims_of;
+use gauntlet_cluster::volumes::pvcs_of;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::{Check, CheckKind, CheckResult, Error, Finding, Situation, Subject};
 use gauntlet_engine::ScenarioContext;
@@ -33,15 +33,15 @@ pub async fn check_bound(ctx: &ScenarioContext, lost: &[String], situation: &Sit
     if is_promised && pods.is_empty() {
         ctx.note("the lost node has none of the volumes that are bound to a node");
     }
-    let judge = async |(promised, claim, pod): &(&VolumePromise, String, Arc<Pod>)| {
+    let judge = async |(promised, pvc, pod): &(&VolumePromise, String, Arc<Pod>)| {
         let kind =
             CheckKind { title: "the volume {subject} keeps its pod from other nodes{during}", ..VOLUMES_BOUND_TO_NODE };
         let check = ctx.check(kind, promised.promise.as_str());
-        let check = check.about(Subject::object(claim.as_str())).when(situation.clone());
-        ctx.note(format!("force-deleting {}, which has the volume of {claim}", pod.name_any()));
+        let check = check.about(Subject::object(pvc.as_str())).when(situation.clone());
+        ctx.note(format!("force-deleting {}, which has the volume of {pvc}", pod.name_any()));
         node_loss::force_delete(ctx.access(), pod).await?;
         let what = format!("the scheduler to decide on the replacement of {}", pod.name_any());
-        let look = |snapshot: &Snapshot| replacement(&before, snapshot, pod, claim, lost);
+        let look = |snapshot: &Snapshot| replacement(&before, snapshot, pod, pvc, lost);
         let decision = ctx.view().wait_for(&what, DECIDED_WITHIN, ctx.progress(), look).await;
         ctx.check_input(Scheduled { check, decision: decision.map_err(|late| late.finding(None)) });
         Ok::<_, Error>(())
@@ -68,7 +68,7 @@ impl Scheduled {
     }
 }
 
-/// The scheduler's decision on the pod that has a claim in place of a deleted one.
+/// The scheduler's decision on the pod that has a PVC in place of a deleted one.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Replacement {
     KeptByVolume,
@@ -83,13 +83,13 @@ fn replacement(
     before: &Snapshot,
     snapshot: &Snapshot,
     old: &Pod,
-    claim: &str,
+    pvc: &str,
     lost: &[String],
 ) -> Result<Replacement, String> {
     let is_new = |pod: &&Arc<Pod>| {
         before.pods.iter().all(|known| known.uid() != pod.uid())
             && pod.owner_references() == old.owner_references()
-            && claims_of(pod).iter().any(|name| name == claim)
+            && pvcs_of(pod).iter().any(|name| name == pvc)
     };
     let new = snapshot.pods.iter().filter(is_new).max_by_key(|pod| pod.creation_timestamp()).ok_or("there is none")?;
     let mut conditions = new.status.iter().flat_map(|status| status.conditions.iter().flatten());
@@ -109,8 +109,8 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn pod(claim: &str, node: Option<&str>, message: &str) -> Arc<Pod> {
-        let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": claim}}]);
+    fn pod(pvc: &str, node: Option<&str>, message: &str) -> Arc<Pod> {
+        let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": pvc}}]);
         let conditions = json!([{"type": "PodScheduled", "status": "False", "message": message}]);
         let spec = json!({"nodeName": node, "containers": [], "volumes": volumes});
         Arc::new(serde_json::from_value(json!({"spec": spec, "status": {"conditions": conditions}})).unwrap())

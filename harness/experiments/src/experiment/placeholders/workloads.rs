@@ -29,7 +29,7 @@ findings! {
     NoPodDeleted = "no-pod-deleted" => "whether controllers catch up once the API server is back is not judged: \
         no Deployment has several pods, so none was deleted";
     pub NoWorkersPromised = "no-workers-promised" => "the contract names no workers that process clients' jobs";
-    pub NothingWrites = "nothing-writes" => "no client writes to a workload that has a volume claim";
+    pub NothingWrites = "nothing-writes" => "no client writes to a workload that has a PVC";
 }
 
 /// A turn for each group of workloads that is not empty.

@@ -6,7 +6,7 @@ use crate::schedule::{Loss, StepCheck};
 use gauntlet_clients::checks::{self, SERVED_AFTER_FAULT, Served};
 use gauntlet_clients::client::SERVICES;
 use gauntlet_clients::{Client, Histories};
-use gauntlet_cluster::volumes::claims_of;
+use gauntlet_cluster::volumes::pvcs_of;
 use gauntlet_core::checks::REFUSALS_NEEDED;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::load::{NOTHING_ACKNOWLEDGED, READS_NEED_QUORUM, WRITES_NEED_QUORUM};
@@ -180,7 +180,7 @@ impl<'a> StoreChecks<'a> {
             check: self.check(PRIMARY_RETURNS, turn),
             client: self.client().to_owned(),
             replicated_us: self.replicated_us,
-            is_cache: self.members.pods().iter().all(|pod| claims_of(pod).is_empty()),
+            is_cache: self.members.pods().iter().all(|pod| pvcs_of(pod).is_empty()),
         };
         histories.check(self.ctx(), input);
     }

@@ -1,6 +1,6 @@
 //! An idle pod with the security settings of a Job or CronJob, whose own pods end too soon to be inspected.
 //!
-//! It has none of the template's labels, commands, variables or claims: nothing selects it, and it changes no data.
+//! It has none of the template's labels, commands, variables or PVCs: nothing selects it, and it changes no data.
 
 use super::{LIVES_FOR, RUNNING_WITHIN};
 use gauntlet_cluster::agent_pod::AGENT_LABEL;

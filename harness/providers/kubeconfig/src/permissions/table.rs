@@ -75,7 +75,7 @@ const RESTORES: &[Row] = &[
     (&["patch"], "apps", "statefulsets", "scale"),
 ];
 
-/// Gauntlet's claims and their cluster-scoped volumes.
+/// Gauntlet's PVCs and their cluster-scoped volumes.
 const VOLUMES: &[Row] = &[(&OWNED, "", "persistentvolumeclaims", ""), (&["get", "patch"], "", "persistentvolumes", "")];
 
 /// What every run needs.

@@ -19,7 +19,7 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     candidate.kind = json!({"nats-jetstream":
         {"servers": servers, "streamReplicas": servers.min(3), "streams": [], "syncInterval": interval}});
     if candidate.inferred.is_cache {
-        candidate.obstacle = Some("it has no volume claim, so its streams are lost with its pods".to_owned());
+        candidate.obstacle = Some("it has no PVC, so its streams are lost with its pods".to_owned());
     }
     if ["tls {", "tls:"].iter().any(|word| server.mentions(word)) {
         candidate.doubt = Some("its settings have tls: add `clientTls`, then uncomment this entry".to_owned());

@@ -2,7 +2,7 @@
 
 use super::JetStream;
 use super::core::CoreNats;
-use crate::driver::survey::{Answer, Group, Shape, StoreWithoutClaim, Survey};
+use crate::driver::survey::{Answer, Group, Shape, StoreWithoutPvc, Survey};
 use crate::driver::{Members, bind};
 use crate::stores::described;
 use async_trait::async_trait;
@@ -62,7 +62,7 @@ impl Survey for JetStream {
             return without_jetstream(group, &first);
         }
         if group.is_cache() {
-            return Err(Unusable::Untestable(StoreWithoutClaim.into()));
+            return Err(Unusable::Untestable(StoreWithoutPvc.into()));
         }
         let is_peer = |it: &Facts| it.has_jetstream && it.cluster.is_some() && it.cluster == first.cluster;
         if servers > 1 && !all.iter().all(is_peer) {

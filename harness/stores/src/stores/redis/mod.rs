@@ -53,7 +53,7 @@ pub struct Single {
     /// Whether it writes an append-only file and syncs it at least every second. Otherwise it is a cache, which may
     /// lose all data.
     append_only: bool,
-    /// Whether an inferred one has a volume claim, and saves a snapshot when it is stopped.
+    /// Whether an inferred one has a PVC, and saves a snapshot when it is stopped.
     #[serde(skip)]
     saves: bool,
     /// How many servers of an inferred one say that they are replicas.

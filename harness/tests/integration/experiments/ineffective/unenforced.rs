@@ -1,5 +1,5 @@
 //! An API client that turns faults into no-ops: each write of a network policy or of a StatefulSet's replicas and each
-//! deletion of a claim becomes a dry run, and a command that wipes a store is replaced by `echo OK`. With `pods_stay`,
+//! deletion of a PVC becomes a dry run, and a command that wipes a store is replaced by `echo OK`. With `pods_stay`,
 //! pod deletions, workload restarts and releases become dry runs too.
 
 use gauntlet_cluster::Access;
@@ -53,7 +53,7 @@ fn dry(mut request: Request<Body>, pods_stay: bool) -> Request<Body> {
     request
 }
 
-/// Whether the object is Gauntlet's, as the pod and the claim of the self-test are. Its removal is no fault.
+/// Whether the object is Gauntlet's, as the pod and the PVC of the self-test are. Its removal is no fault.
 fn is_own(path: &str) -> bool {
     path.rsplit('/').next().is_some_and(|name| name.starts_with("gauntlet-"))
 }

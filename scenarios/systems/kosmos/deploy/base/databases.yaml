@@ -1,5 +1,5 @@
-# The document gives the claims of PostgreSQL and MinIO and the probes of all but MinIO; the rest was chosen here. All four are
-# StatefulSets, which never run two pods on one claim.
+# The document gives the PVCs of PostgreSQL and MinIO and the probes of all but MinIO; the rest was chosen here. All four are
+# StatefulSets, which never run two pods on one PVC.
 apiVersion: v1
 kind: Secret
 metadata:

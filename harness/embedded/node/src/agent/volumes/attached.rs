@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::mpsc;
 
-use super::claim::persistent_volume;
+use super::pvc::persistent_volume;
 use super::host_path::HostPaths;
 use crate::agent::message::Message;
 

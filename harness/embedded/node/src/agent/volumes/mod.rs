@@ -1,7 +1,7 @@
 //! The volumes of a pod, from their specification to what containers mount.
 //!
 //! - [`payload`], `write`: files of ConfigMap, Secret, downward API and projected volumes
-//! - `claim`, [`host_path`]: persistent volumes and files of the node
+//! - `pvc`, [`host_path`]: persistent volumes and files of the node
 //! - [`attached`]: which pods use the volumes that attach to one node at a time
 //! - `beneath`, [`binds`]: safe resolution of paths that pods can change
 //! - `ownership`: `fsGroup`
@@ -11,7 +11,7 @@
 pub mod attached;
 mod beneath;
 pub mod binds;
-mod claim;
+mod pvc;
 mod coalesced;
 pub mod host_path;
 mod ownership;
@@ -38,7 +38,7 @@ use serde_json::{Value, json};
 
 use beneath::Links;
 use binds::Binds;
-pub use claim::await_binding;
+pub use pvc::await_binding;
 use host_path::HostPaths;
 use payload::{Payload, Sources};
 use synced::SyncedFiles;
@@ -201,7 +201,7 @@ impl Volumes {
             self.empty_dir(name, spec).map_err(|error| error.to_string())?
         } else if let Some(spec) = volume.get("hostPath") {
             self.bind(name, &self.host_paths.open(&self.node, spec)?)?
-        } else if let Some(volume) = claim::persistent_volume(store, sources.pod, volume) {
+        } else if let Some(volume) = pvc::persistent_volume(store, sources.pod, volume) {
             let volume = volume?;
             let path = self.persistent(name, &volume)?;
             // A volume that many nodes can use is a network file system, whose server does not lose power.

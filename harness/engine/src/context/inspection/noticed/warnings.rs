@@ -208,10 +208,10 @@ mod tests {
             events.iter().for_each(|(event, second)| warnings.notice(event, at(*second)));
             warnings.repeated(&workloads, &Snapshot::default(), at(10)).into_keys().collect::<Vec<String>>()
         };
-        let claim = |count| event("PersistentVolumeClaim", "data", "ProvisioningFailed", count);
-        assert_eq!(repeated(&[(claim(1), 5), (claim(2), 11), (claim(3), 13)]), ["data"]);
-        assert!(repeated(&[(claim(5), 5), (claim(6), 7), (claim(7), 11)]).is_empty(), "once since then");
-        assert!(repeated(&[(claim(1), 11), (claim(2), 13)]).is_empty(), "twice in all");
+        let pvc = |count| event("PersistentVolumeClaim", "data", "ProvisioningFailed", count);
+        assert_eq!(repeated(&[(pvc(1), 5), (pvc(2), 11), (pvc(3), 13)]), ["data"]);
+        assert!(repeated(&[(pvc(5), 5), (pvc(6), 7), (pvc(7), 11)]).is_empty(), "once since then");
+        assert!(repeated(&[(pvc(1), 11), (pvc(2), 13)]).is_empty(), "twice in all");
         let message = || Some("Liveness probe failed".to_owned());
         let probe = |count| Event { message: message(), ..event("StatefulSet", "db", "Unhealthy", count) };
         assert!(repeated(&[(probe(3), 11), (probe(4), 13)]).is_empty(), "twice during an earlier fault");

@@ -1,4 +1,4 @@
-# Fixed: the labels of the claim template never change.
+# Fixed: the labels of the PVC template never change.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: stock}

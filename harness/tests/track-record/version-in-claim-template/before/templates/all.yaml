@@ -1,4 +1,4 @@
-# The claim template is labelled with the chart's version. It is immutable, so every upgrade is refused.
+# The PVC template is labelled with the chart's version. It is immutable, so every upgrade is refused.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: stock}

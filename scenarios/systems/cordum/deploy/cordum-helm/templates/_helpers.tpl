@@ -56,7 +56,7 @@ context-engine:
   files: []
 {{- end -}}
 
-{{/* A store with one pod, which a claim follows where it has one. */}}
+{{/* A store with one pod, which a PVC follows where it has one. */}}
 {{- define "cordum.store" -}}
 {{- if .persistence.enabled }}
 ---

@@ -1,4 +1,4 @@
-# Holds the data during the migration. Production keeps its backups on the same claim: its quota has no room for another.
+# Holds the data during the migration. Production keeps its backups on the same PVC: its quota has no room for another.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -1,4 +1,4 @@
-# Copies what the development stores hold to those of production, by way of the claim cordum-backups. Each CronJob is a template to
+# Copies what the development stores hold to those of production, by way of the PVC cordum-backups. Each CronJob is a template to
 # make a job from, never run by itself:
 #   kubectl create job save-redis --from=cronjob/cordum-migrate-save-redis -n cordum
 # All writers must be stopped. README.md has the whole procedure.

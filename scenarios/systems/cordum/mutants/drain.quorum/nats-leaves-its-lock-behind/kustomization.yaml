@@ -1,4 +1,4 @@
-# An init container of NATS takes a lock on the claim, which nothing releases: an evicted server never starts again.
+# An init container of NATS takes a lock on the PVC, which nothing releases: an evicted server never starts again.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

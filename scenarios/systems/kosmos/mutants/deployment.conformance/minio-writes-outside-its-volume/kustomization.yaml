@@ -1,4 +1,4 @@
-# MinIO mounts its claim, but stores objects in the container's file system.
+# MinIO mounts its PVC, but stores objects in the container's file system.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The class keeps its name, and deletes volumes with their claims.
+# The class keeps its name, and deletes volumes with their PVCs.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

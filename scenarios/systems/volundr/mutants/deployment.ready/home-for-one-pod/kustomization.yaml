@@ -1,4 +1,4 @@
-# The claim for a user's home lets one pod in, so the user's second session never starts.
+# The PVC for a user's home lets one pod in, so the user's second session never starts.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

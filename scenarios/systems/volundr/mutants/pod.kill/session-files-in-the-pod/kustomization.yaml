@@ -1,4 +1,4 @@
-# A session's claim is mounted beside the directory that its broker writes to, which is scratch space: its messages go with the pod.
+# A session's PVC is mounted beside the directory that its broker writes to, which is scratch space: its messages go with the pod.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

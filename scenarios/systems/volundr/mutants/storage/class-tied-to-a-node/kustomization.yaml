@@ -1,4 +1,4 @@
-# The claim asks for a volume that several nodes write to, of a class whose volumes are directories of one node.
+# The PVC asks for a volume that several nodes write to, of a class whose volumes are directories of one node.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

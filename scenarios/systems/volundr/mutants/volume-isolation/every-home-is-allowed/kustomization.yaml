@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: every-home-is-allowed
   annotations:
-    gauntlet.test/breaks: claims.isolated
+    gauntlet.test/breaks: pvcs.isolated
     gauntlet.test/check: volume-isolation/step-passes
 resources:
   - ../../../deploy/production

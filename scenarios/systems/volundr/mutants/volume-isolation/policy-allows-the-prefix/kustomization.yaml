@@ -1,10 +1,10 @@
-# The policy compares a claim with every session's name instead of the pod's own, so it refuses nothing. Needs the Kyverno CLI.
+# The policy compares a PVC with every session's name instead of the pod's own, so it refuses nothing. Needs the Kyverno CLI.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
   name: policy-allows-the-prefix
   annotations:
-    gauntlet.test/breaks: claims.isolated
+    gauntlet.test/breaks: pvcs.isolated
     gauntlet.test/check: volume-isolation/step-passes
 resources:
   - ../../../deploy/production

@@ -1,8 +1,8 @@
-# Each server claims 10Gi, which is more than a disk of 10G holds.
+# Each server requests 10Gi, which is more than a disk of 10G holds.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: claim-larger-than-the-disk
+  name: pvc-larger-than-the-disk
   annotations:
     gauntlet.test/breaks: size
     gauntlet.test/check: deployment.conformance/volumes

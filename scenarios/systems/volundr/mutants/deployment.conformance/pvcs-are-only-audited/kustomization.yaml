@@ -2,9 +2,9 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: claims-are-only-audited
+  name: pvcs-are-only-audited
   annotations:
-    gauntlet.test/breaks: claims.isolated
+    gauntlet.test/breaks: pvcs.isolated
     gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production

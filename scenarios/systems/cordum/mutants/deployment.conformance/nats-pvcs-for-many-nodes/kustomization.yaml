@@ -1,8 +1,8 @@
-# The claims of NATS also ask for ReadWriteMany, which block storage does not offer.
+# The PVCs of NATS also ask for ReadWriteMany, which block storage does not offer.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: nats-claims-for-many-nodes
+  name: nats-pvcs-for-many-nodes
   annotations:
     gauntlet.test/breaks: nats.durability
     gauntlet.test/check: deployment.conformance/fields

@@ -1,10 +1,10 @@
-# The policy protects the claims of sessions, but any pod may mount a user's home.
+# The policy protects the PVCs of sessions, but any pod may mount a user's home.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: policy-omits-home-claims
+  name: policy-omits-home-pvcs
   annotations:
-    gauntlet.test/breaks: claims.isolated
+    gauntlet.test/breaks: pvcs.isolated
     gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production

@@ -1,5 +1,5 @@
 //! Accesses files on a PersistentVolumeClaim through a short-lived harness pod. The pod is deleted after one command,
-//! since most claims can be mounted on only one node at a time and the system needs the claim next.
+//! since most PVCs can be mounted on only one node at a time and the system needs the PVC next.
 
 use crate::access::{Access, RUN_LABEL, error_message};
 use crate::exec::{self, ContainerRef};
@@ -17,44 +17,44 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// Where the harness pod mounts the claim.
+/// Where the harness pod mounts the PVC.
 pub const MOUNT: &str = "/backup";
 
 /// The value of the agent label on these pods.
-const ROLE: &str = "claim-access";
+const ROLE: &str = "pvc-access";
 
 /// The read-only subcommands of `agent dataset`.
 const READ_ONLY: [&str; 2] = ["files", "digest"];
 
-/// Other pods may have to unmount the claim first.
+/// Other pods may have to unmount the PVC first.
 const RUNS_WITHIN: Duration = Duration::from_secs(120);
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 const GONE_WITHIN: Duration = Duration::from_secs(60);
 
-/// A claim, with everything that any process needs to mount it in a harness pod.
+/// A PVC, with everything that any process needs to mount it in a harness pod.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Claim {
+pub struct Pvc {
     pub namespace: String,
-    pub claim: String,
+    pub pvc: String,
     /// The image of the agent.
     pub image: String,
     /// The run label of the pod.
     pub run: String,
-    /// The `securityContext` of the pods that write to the claim, so that the harness pod runs as the same user.
+    /// The `securityContext` of the pods that write to the PVC, so that the harness pod runs as the same user.
     pub security: Value,
-    /// The node of a pod that has the claim mounted.
+    /// The node of a pod that has the PVC mounted.
     pub node: Option<String>,
 }
 
-impl Claim {
-    /// Runs `agent dataset` with these arguments on the claim, mounted at [`MOUNT`], and returns its stdout.
+impl Pvc {
+    /// Runs `agent dataset` with these arguments on the PVC, mounted at [`MOUNT`], and returns its stdout.
     ///
     /// # Errors
     /// The pod does not start, or the command failed.
     pub async fn run_dataset_command(&self, access: &Access, arguments: &[&str]) -> Result<String, Error> {
-        let name = format!("gauntlet-claim-access-{:08x}", rand::random::<u32>());
-        let doing = || format!("cannot access the claim {}/{}", self.namespace, self.claim);
+        let name = format!("gauntlet-pvc-access-{:08x}", rand::random::<u32>());
+        let doing = || format!("cannot access the PVC {}/{}", self.namespace, self.pvc);
         let created =
             own_pods::create(access, &self.run, vec![self.pod(&name)], Namespaces::OfRun, RUNS_WITHIN, &Logged).await;
         created.map_err(|error| error.doing(doing()))?;
@@ -120,7 +120,7 @@ impl Claim {
         }
     }
 
-    /// An idle agent with the claim.
+    /// An idle agent with the PVC.
     fn pod(&self, name: &str) -> Value {
         let mut container = agent_pod::container("agent", &self.image);
         container["args"] = json!(["idle"]);
@@ -128,7 +128,7 @@ impl Claim {
             "requests": {"cpu": "10m", "memory": "16Mi"},
             "limits": {"cpu": "200m", "memory": "256Mi"},
         });
-        container["volumeMounts"] = json!([{"name": "claim", "mountPath": MOUNT}]);
+        container["volumeMounts"] = json!([{"name": "pvc", "mountPath": MOUNT}]);
         if self.security["runAsUser"] == 0 {
             // Root has this by default, and its programs leave files of other users.
             container["securityContext"]["capabilities"]["add"] = json!(["DAC_OVERRIDE"]);
@@ -142,7 +142,7 @@ impl Claim {
                 "securityContext": self.security,
                 "nodeName": self.node,
                 "containers": [container],
-                "volumes": [{"name": "claim", "persistentVolumeClaim": {"claimName": self.claim}}],
+                "volumes": [{"name": "pvc", "persistentVolumeClaim": {"claimName": self.pvc}}],
             },
         })
     }

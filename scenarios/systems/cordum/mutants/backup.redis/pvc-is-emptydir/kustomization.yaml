@@ -2,7 +2,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: claim-is-emptydir
+  name: pvc-is-emptydir
   annotations:
     gauntlet.test/breaks: redis.backup
     gauntlet.test/check: backup.redis/backup-files

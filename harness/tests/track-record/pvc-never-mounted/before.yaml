@@ -1,4 +1,4 @@
-# Fixed: the claim holds the data directory.
+# No container mounts the PVC, so the database goes with its pod.
 apiVersion: v1
 kind: Secret
 metadata: {name: invoices}
@@ -20,12 +20,9 @@ spec:
       containers:
         - name: postgres
           image: postgres:17
-          env:
-            - {name: POSTGRES_PASSWORD, valueFrom: {secretKeyRef: {name: invoices, key: password}}}
-            - {name: PGDATA, value: /var/lib/postgresql/data/pg}
+          env: [{name: POSTGRES_PASSWORD, valueFrom: {secretKeyRef: {name: invoices, key: password}}}]
           ports: [{containerPort: 5432}]
           readinessProbe: {exec: {command: [pg_isready, -h, 127.0.0.1]}, periodSeconds: 2, timeoutSeconds: 3}
-          volumeMounts: [{name: data, mountPath: /var/lib/postgresql/data}]
 ---
 apiVersion: v1
 kind: Service

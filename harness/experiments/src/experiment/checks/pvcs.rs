@@ -1,10 +1,10 @@
-//! Whether a program to which no client writes keeps its files on its volume claim, by what its node sees.
+//! Whether a program to which no client writes keeps its files on its PVC, by what its node sees.
 
 use crate::experiment::moments::{Moments, Stop};
 use gauntlet_cluster::{images, ready};
-use gauntlet_core::checks::kinds::CLAIM_USED;
+use gauntlet_core::checks::kinds::PVC_USED;
 use gauntlet_core::coverage::ContainerFile;
-use gauntlet_core::expectation::USES_CLAIMS;
+use gauntlet_core::expectation::USES_PVCS;
 use gauntlet_core::manifests::list;
 use gauntlet_core::{Check, CheckResult, Subject, findings};
 use gauntlet_engine::ScenarioContext;
@@ -16,10 +16,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 findings! {
-    ClaimUsed { mounted: String } = "claim-used"
+    PvcUsed { mounted: String } = "pvc-used"
         => format!("there are files in {mounted}; their content is not checked");
-    ClaimUnused { workload: String, directory: String, mounted: String } = "claim-unused" => format!(
-        "{workload} writes to {directory}, which is on no volume claim, while its claim at {mounted} stays empty"
+    PvcUnused { workload: String, directory: String, mounted: String } = "pvc-unused" => format!(
+        "{workload} writes to {directory}, which is on no PVC, while its PVC at {mounted} stays empty"
     );
 }
 
@@ -27,34 +27,34 @@ findings! {
 const SCRATCH_DIRECTORIES: [&str; 9] = ["__pycache__", ".cache", "cache", "conf", "dev", "etc", "log", "logs", "run"];
 const SCRATCH_EXTENSIONS: [&str; 3] = ["conf", "lock", "pid"];
 
-pub async fn claim_used(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<(), Stop> {
-    let mut claims = Claims::default();
-    claims.look(ctx).await;
+pub async fn pvc_used(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<(), Stop> {
+    let mut pvcs = Pvcs::default();
+    pvcs.look(ctx).await;
     moments.recovered().await?;
-    claims.look(ctx).await;
-    for ((_, name), usage) in claims.0 {
-        ctx.check_input(ClaimUsage { check: check(ctx, &name), usage });
+    pvcs.look(ctx).await;
+    for ((_, name), usage) in pvcs.0 {
+        ctx.check_input(PvcUsage { check: check(ctx, &name), usage });
     }
     Ok(())
 }
 
 #[derive(Serialize, Deserialize)]
-pub struct ClaimUsage {
+pub struct PvcUsage {
     check: Check,
     usage: Usage,
 }
 
-impl ClaimUsage {
+impl PvcUsage {
     pub fn check(&self) -> Option<CheckResult> {
         self.usage.judge(&self.check)
     }
 }
 
-/// Where the workloads that have a claim were seen to keep files, by namespace and name.
+/// Where the workloads that have a PVC were seen to keep files, by namespace and name.
 #[derive(Default)]
-struct Claims(BTreeMap<(String, String), Usage>);
+struct Pvcs(BTreeMap<(String, String), Usage>);
 
-impl Claims {
+impl Pvcs {
     /// Adds the files that ready pods have now.
     async fn look(&mut self, ctx: &ScenarioContext) {
         let snapshot = ctx.view().snapshot();
@@ -65,14 +65,14 @@ impl Claims {
         for (workload, pod) in pods {
             let spec = json!(pod.spec);
             for container in list(&spec, "containers") {
-                let claims = claim_paths(&spec, container);
-                if claims.is_empty() || images::is_substitute(container, &ctx.deployment().contract.images) {
+                let pvcs = pvc_paths(&spec, container);
+                if pvcs.is_empty() || images::is_substitute(container, &ctx.deployment().contract.images) {
                     continue;
                 }
                 let usage = self.0.entry((workload.namespace.clone(), workload.name.clone())).or_default();
                 let name = container["name"].as_str().unwrap_or_default();
                 match ctx.cluster().files(&workload.namespace, &pod.name_any(), name).await {
-                    Ok(files) => usage.add(&claims, &files),
+                    Ok(files) => usage.add(&pvcs, &files),
                     Err(error) => ctx.record(check(ctx, &workload.name).not_judged(error)),
                 }
             }
@@ -81,7 +81,7 @@ impl Claims {
 }
 
 fn check(ctx: &ScenarioContext, workload: &str) -> Check {
-    ctx.check(CLAIM_USED, USES_CLAIMS.id).about(Subject::workload(workload))
+    ctx.check(PVC_USED, USES_PVCS.id).about(Subject::workload(workload))
 }
 
 /// A store whose gap is accepted counts as a program without a driver.
@@ -92,30 +92,30 @@ fn has_driver(ctx: &ScenarioContext, workload: &str) -> bool {
     ctx.deployment().stores().chain(open.map(|(store, _)| store)).any(|store| store.involves(workload))
 }
 
-/// Where a container of this pod may write to claims.
-fn claim_paths<'a>(pod: &Value, container: &'a Value) -> Vec<&'a str> {
-    let is_writable = |claim: &Value| claim.is_object() && claim["readOnly"] != true;
-    let is_claim =
+/// Where a container of this pod may write to PVCs.
+fn pvc_paths<'a>(pod: &Value, container: &'a Value) -> Vec<&'a str> {
+    let is_writable = |pvc: &Value| pvc.is_object() && pvc["readOnly"] != true;
+    let is_pvc =
         |name: &Value| list(pod, "volumes").any(|it| it["name"] == *name && is_writable(&it["persistentVolumeClaim"]));
-    let mounts = list(container, "volumeMounts").filter(|it| it["readOnly"] != true && is_claim(&it["name"]));
+    let mounts = list(container, "volumeMounts").filter(|it| it["readOnly"] != true && is_pvc(&it["name"]));
     mounts.filter_map(|mount| mount["mountPath"].as_str()).collect()
 }
 
 /// Where the pods of one workload keep files.
 #[derive(Default, Serialize, Deserialize)]
 struct Usage {
-    /// Whether the claim at each path has files.
-    claims: BTreeMap<String, bool>,
+    /// Whether the PVC at each path has files.
+    pvcs: BTreeMap<String, bool>,
     /// The files elsewhere that may be data, by directory.
     elsewhere: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl Usage {
-    fn add(&mut self, claims: &[&str], files: &[ContainerFile]) {
-        for claim in claims {
-            *self.claims.entry((*claim).to_owned()).or_default() |= files.iter().any(|file| file.mount == *claim);
+    fn add(&mut self, pvcs: &[&str], files: &[ContainerFile]) {
+        for pvc in pvcs {
+            *self.pvcs.entry((*pvc).to_owned()).or_default() |= files.iter().any(|file| file.mount == *pvc);
         }
-        for file in files.iter().filter(|it| it.is_new && !claims.contains(&it.mount.as_str()) && !is_scratch(&it.path))
+        for file in files.iter().filter(|it| it.is_new && !pvcs.contains(&it.mount.as_str()) && !is_scratch(&it.path))
         {
             let directory = Path::new(&file.path).parent().unwrap_or(Path::new("/"));
             self.elsewhere.entry(directory.display().to_string()).or_default().insert(file.path.clone());
@@ -124,14 +124,14 @@ impl Usage {
 
     /// `None` if the program has written nothing, so that it is not known where it would.
     fn judge(&self, check: &Check) -> Option<CheckResult> {
-        let claim =
-            |has_files: bool| self.claims.iter().find(|(_, it)| **it == has_files).map(|(path, _)| path.clone());
+        let pvc =
+            |has_files: bool| self.pvcs.iter().find(|(_, it)| **it == has_files).map(|(path, _)| path.clone());
         let directory = self.elsewhere.iter().rev().max_by_key(|(_, files)| files.len()).map(|(path, _)| path.clone());
-        match claim(false).zip(directory) {
+        match pvc(false).zip(directory) {
             Some((mounted, directory)) => {
-                Some(check.warning(ClaimUnused { workload: check.subject_name().to_owned(), directory, mounted }))
+                Some(check.warning(PvcUnused { workload: check.subject_name().to_owned(), directory, mounted }))
             }
-            None => claim(true).map(|mounted| check.held(ClaimUsed { mounted })),
+            None => pvc(true).map(|mounted| check.held(PvcUsed { mounted })),
         }
     }
 }
@@ -150,7 +150,7 @@ mod tests {
     use gauntlet_core::Outcome;
 
     #[test]
-    fn an_empty_claim_is_a_warning_only_if_data_is_written_elsewhere() {
+    fn an_empty_pvc_is_a_warning_only_if_data_is_written_elsewhere() {
         let journal = ("/", "/data/db/journal", true);
         for (files, expected) in [
             (vec![], None),
@@ -169,7 +169,7 @@ mod tests {
             let mut usage = Usage::default();
             usage.add(&["/claim"], &files.iter().map(file).collect::<Vec<_>>());
             usage.add(&["/claim"], &[]);
-            assert_eq!(usage.judge(&Check::new("a", CLAIM_USED, "p")).map(|it| it.outcome), expected, "{files:?}");
+            assert_eq!(usage.judge(&Check::new("a", PVC_USED, "p")).map(|it| it.outcome), expected, "{files:?}");
         }
     }
 }

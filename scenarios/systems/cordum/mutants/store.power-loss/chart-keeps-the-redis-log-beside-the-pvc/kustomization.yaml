@@ -1,8 +1,8 @@
-# The claim is mounted, and Redis writes its append-only file to another directory.
+# The PVC is mounted, and Redis writes its append-only file to another directory.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: chart-keeps-the-redis-log-beside-the-claim
+  name: chart-keeps-the-redis-log-beside-the-pvc
   annotations:
     gauntlet.test/breaks: helm.persistence
     gauntlet.test/check: store.power-loss/acknowledged-writes

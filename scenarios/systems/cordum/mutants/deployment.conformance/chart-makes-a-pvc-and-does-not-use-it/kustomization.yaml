@@ -1,8 +1,8 @@
-# The template of the claim reads `redis.persistence.enabled`, and that of the pod does not.
+# The template of the PVC reads `redis.persistence.enabled`, and that of the pod does not.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: chart-makes-a-claim-and-does-not-use-it
+  name: chart-makes-a-pvc-and-does-not-use-it
   annotations:
     gauntlet.test/breaks: helm.persistence
     gauntlet.test/check: deployment.conformance/fields
