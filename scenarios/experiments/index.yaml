@@ -153,7 +153,7 @@ beforeBackups:
 
   - name: drain.quorum
     summary: >-
-      every budget is used up and nodes are drained: no eviction breaks a quorum, and clients lose nothing
+      every PDB is used up and nodes are drained: no eviction breaks a quorum, and clients lose nothing
     files: [quorum-drain]
     expected: 150s
     deadline: 30m

@@ -9,6 +9,6 @@ steps:
   - faults:
       - stop-node-of: {node: $busiest-zone}
     checks:
-      - budget-protects-rest
+      - pdb-protects-rest
       - lost-pods-avoided
       - volumes-stay-bound

@@ -110,7 +110,7 @@ impl Access {
             .await
             .map_err(|error| explain::bad_kubeconfig(path, &error))?;
         config.proxy_url = proxy::choose(&file, options.context.as_deref(), &config.cluster_url)?;
-        // The client's built-in retries would hide an eviction that a disruption budget refused.
+        // The client's built-in retries would hide an eviction that a PDB refused.
         config.default_retry = false;
         let server = config.cluster_url.to_string();
         let certificate_expired =

@@ -15,7 +15,7 @@ use kube::{Resource, ResourceExt};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// The longest delay before a refused eviction is retried; any change to the budgets triggers a retry at once.
+/// The longest delay before a refused eviction is retried; any change to the PDBs triggers a retry at once.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
 
 /// # Errors
@@ -79,7 +79,7 @@ pub async fn heartbeat(access: &Access, node: &str) -> Result<Heartbeat, Error> 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Eviction {
     Granted,
-    /// 429: a budget does not allow it now.
+    /// 429: a PDB does not allow it now.
     Refused {
         why: String,
     },
@@ -118,12 +118,12 @@ async fn request_eviction(
     let pods: Api<Pod> = Api::namespaced(access.client.clone(), namespace);
     match pods.evict(pod, params).await {
         Ok(_) => Ok(Eviction::Granted),
-        Err(kube::Error::Api(status)) if is_of_a_budget(&status) => {
+        Err(kube::Error::Api(status)) if is_of_a_pdb(&status) => {
             let causes = status.details.iter().flat_map(|details| &details.causes).map(|cause| cause.message.clone());
             let why: Vec<String> = std::iter::once(status.message.clone()).chain(causes).collect();
             Ok(Eviction::Refused { why: why.join(" ") })
         }
-        // Two budgets for one pod are a mistake of the deployment: its nodes can never be drained.
+        // Two PDBs for one pod are a mistake of the deployment: its nodes can never be drained.
         Err(kube::Error::Api(status)) if status.message.contains("more than one PodDisruptionBudget") => {
             Ok(Eviction::Refused { why: status.message.clone() })
         }
@@ -136,9 +136,9 @@ async fn request_eviction(
     }
 }
 
-/// An overloaded API server also returns 429; only a disruption budget gives this cause (`policy/v1`,
+/// An overloaded API server also returns 429; only a PDB gives this cause (`policy/v1`,
 /// `DisruptionBudgetCause`).
-fn is_of_a_budget(status: &kube::core::Status) -> bool {
+fn is_of_a_pdb(status: &kube::core::Status) -> bool {
     let mut causes = status.details.iter().flat_map(|details| &details.causes);
     status.code == 429 && causes.any(|cause| cause.reason == "DisruptionBudget")
 }
@@ -158,7 +158,7 @@ pub enum DrainOutcome {
 pub struct Drained {
     /// Pods that were evicted, as `namespace/name`.
     pub evicted: Vec<String>,
-    /// How often an eviction was refused by a budget.
+    /// How often an eviction was refused by a PDB.
     pub refusals: u64,
 }
 
@@ -192,7 +192,7 @@ pub async fn empty(
             }
             let refused = evict_all(access, &left, &mut granted, &mut drained, progress).await?;
             busy = refused.busy;
-            let refused = refused.by_budgets;
+            let refused = refused.by_pdbs;
             waiting.seen(&describe(&left, &refused));
             if !refused.is_empty() && is_hopeless(&view.snapshot()) {
                 return Ok(Some(describe(&left, &refused)));
@@ -261,7 +261,7 @@ fn check_recreatable(pods: &[std::sync::Arc<Pod>], node: &str) -> Result<(), Err
 /// Why pods were not evicted at once.
 #[derive(Default)]
 struct Refusals {
-    by_budgets: Vec<String>,
+    by_pdbs: Vec<String>,
     /// The retry delay that an overloaded API server asked for.
     busy: Option<Duration>,
 }
@@ -290,7 +290,7 @@ async fn evict_all(
             }
             Eviction::Refused { why } => {
                 drained.refusals += 1;
-                refused.by_budgets.push(format!("{name}: {why}"));
+                refused.by_pdbs.push(format!("{name}: {why}"));
             }
             Eviction::Busy { again } => refused.busy = Some(again),
             Eviction::Gone => {}
@@ -321,13 +321,13 @@ mod tests {
     }
 
     #[test]
-    fn only_a_budget_refuses() {
+    fn only_a_pdb_refuses() {
         let status = |details: Value| {
             let status = json!({"status": "Failure", "code": 429, "reason": "TooManyRequests", "details": details});
             serde_json::from_value::<kube::core::Status>(status).unwrap()
         };
-        assert!(is_of_a_budget(&status(json!({"causes": [{"reason": "DisruptionBudget", "message": "m"}]}))));
-        assert!(!is_of_a_budget(&status(json!({"retryAfterSeconds": 1}))));
+        assert!(is_of_a_pdb(&status(json!({"causes": [{"reason": "DisruptionBudget", "message": "m"}]}))));
+        assert!(!is_of_a_pdb(&status(json!({"retryAfterSeconds": 1}))));
     }
 
     #[test]

@@ -33,7 +33,7 @@ pub struct View {
     replica_sets: Store<ReplicaSet>,
     replication_controllers: Store<ReplicationController>,
     jobs: Store<Job>,
-    budgets: Store<PodDisruptionBudget>,
+    pdbs: Store<PodDisruptionBudget>,
     nodes: Store<Node>,
     changed: watch::Receiver<u64>,
     /// Stops the watches when the view is dropped.
@@ -50,7 +50,7 @@ pub struct Snapshot {
     pub replica_sets: Vec<Arc<ReplicaSet>>,
     pub replication_controllers: Vec<Arc<ReplicationController>>,
     pub jobs: Vec<Arc<Job>>,
-    pub budgets: Vec<Arc<PodDisruptionBudget>>,
+    pub pdbs: Vec<Arc<PodDisruptionBudget>>,
     pub nodes: Vec<Arc<Node>>,
 }
 
@@ -76,7 +76,7 @@ impl View {
             replica_sets: keep(client, &changes, &mut watches),
             replication_controllers: keep(client, &changes, &mut watches),
             jobs: keep(client, &changes, &mut watches),
-            budgets: keep(client, &changes, &mut watches),
+            pdbs: keep(client, &changes, &mut watches),
             nodes: keep(client, &changes, &mut watches),
             changed,
             _watches: watches,
@@ -92,7 +92,7 @@ impl View {
             replica_sets: self.replica_sets.state(),
             replication_controllers: self.replication_controllers.state(),
             jobs: self.jobs.state(),
-            budgets: self.budgets.state(),
+            pdbs: self.pdbs.state(),
             nodes: self.nodes.state(),
         }
     }
@@ -108,7 +108,7 @@ impl View {
             self.replica_sets.wait_until_ready(),
             self.replication_controllers.wait_until_ready(),
             self.jobs.wait_until_ready(),
-            self.budgets.wait_until_ready(),
+            self.pdbs.wait_until_ready(),
             self.nodes.wait_until_ready(),
         );
     }
@@ -127,7 +127,7 @@ impl View {
             compare(client, &self.replica_sets),
             compare(client, &self.replication_controllers),
             compare(client, &self.jobs),
-            compare(client, &self.budgets),
+            compare(client, &self.pdbs),
             compare(client, &self.nodes),
         )?;
         Ok(())

@@ -180,7 +180,7 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             "PodDisruptionBudget/cordum-scheduler",
             "/spec/maxUnavailable",
             json!("50%"),
-            "budget.services fields PodDisruptionBudget cordum-scheduler: spec.maxUnavailable is 50%, promised 1",
+            "pdb.services fields PodDisruptionBudget cordum-scheduler: spec.maxUnavailable is 50%, promised 1",
         ),
         (
             "PodDisruptionBudget/cordum-nats",

@@ -24,7 +24,7 @@ pub const ACCEPTED: Expectation = Expectation {
 
 pub const REFERS: Expectation = Expectation {
     id: "kubernetes.refers-to-what-exists",
-    says: "Services, ingresses, disruption budgets, policies and autoscalers refer to something that exists",
+    says: "Services, ingresses, PDBs, policies and autoscalers refer to something that exists",
     reason: "A selector or a name that matches nothing is not an error in Kubernetes: \
              the object silently has no effect",
     reference: "Kubernetes documentation, Labels and Selectors",

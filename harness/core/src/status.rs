@@ -147,7 +147,7 @@ pub struct Quorum {
     /// Completes "… are needed, since".
     pub because: String,
     /// Whether the pods form one cluster that stops without their majority, so that they must have a PDB.
-    pub needs_budget: bool,
+    pub needs_pdb: bool,
     /// The fewest pods whose loss stops the store if they have the wrong roles. `None` if roles do not matter.
     pub critical: Option<usize>,
 }
@@ -300,11 +300,11 @@ impl Confirmation {
 impl Quorum {
     /// That of pods that are the `voters` of a cluster.
     pub fn from_majority(pods: Vec<String>, voters: usize, because: &str) -> Self {
-        Self { needs_budget: true, ..Self::new(pods, voters / 2 + 1, because) }
+        Self { needs_pdb: true, ..Self::new(pods, voters / 2 + 1, because) }
     }
 
     /// That of pods whose roles do not matter, and which need no PDB.
     pub fn new(pods: Vec<String>, needed: usize, because: &str) -> Self {
-        Self { pods, needed, because: because.to_owned(), needs_budget: false, critical: None }
+        Self { pods, needed, because: because.to_owned(), needs_pdb: false, critical: None }
     }
 }

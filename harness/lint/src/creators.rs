@@ -192,15 +192,15 @@ mod tests {
     use gauntlet_core::manifests::Manifest;
     use gauntlet_core::yaml;
 
-    /// A budget that selects no pods, and a Deployment whose ConfigMap is missing.
+    /// A PDB that selects no pods, and a Deployment whose ConfigMap is missing.
     const SHOP: &str = "
 kind: Deployment
 metadata: {name: web, namespace: shop}
 spec: {template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web, envFrom: [{configMapRef: {name: settings}}]}]}}}
 ---
-{kind: PodDisruptionBudget, metadata: {name: budget, namespace: shop}, spec: {selector: {matchLabels: {app: db-primary}}}}
+{kind: PodDisruptionBudget, metadata: {name: pdb, namespace: shop}, spec: {selector: {matchLabels: {app: db-primary}}}}
 ";
-    const BUDGET: &str = "PodDisruptionBudget";
+    const PDB: &str = "PodDisruptionBudget";
 
     /// The kinds of the objects that are not checked. The others must be mistakes.
     fn unchecked(text: &str) -> Vec<String> {
@@ -224,10 +224,10 @@ spec: {template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web
     #[test]
     fn a_role_exempts_only_what_it_lets_a_program_create() {
         for (role, expected) in [
-            (role("shop", "", "pods", "create", ACCOUNT), &[BUDGET][..]),
-            (role("shop", "apps", "*", "create", ACCOUNT), &[BUDGET]),
+            (role("shop", "", "pods", "create", ACCOUNT), &[PDB][..]),
+            (role("shop", "apps", "*", "create", ACCOUNT), &[PDB]),
             (role("shop", "", "configmaps", "create", ACCOUNT), &["Deployment"]),
-            (role("shop", "*", "*", "create", ACCOUNT), &["Deployment", BUDGET]),
+            (role("shop", "*", "*", "create", ACCOUNT), &["Deployment", PDB]),
             (role("shop", "", "pods", "get", ACCOUNT), &[]),
             (role("shop", "example.com", "*", "create", ACCOUNT), &[]),
             (role("market", "", "pods", "create", ACCOUNT), &[]),
@@ -242,13 +242,13 @@ spec: {template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web
     #[test]
     fn a_custom_resource_exempts_only_what_is_named_after_it_or_in_it() {
         for (kind, name, namespace, spec, expected) in [
-            ("Database", "db", "shop", "", &[BUDGET][..]),
+            ("Database", "db", "shop", "", &[PDB][..]),
             ("Database", "orders", "shop", "", &[]),
             ("Database", "orders", "shop", "output: settings", &["Deployment"]),
             ("Database", "db", "market", "", &[]),
-            ("Database", "db", "market", "target: shop", &[BUDGET]),
+            ("Database", "db", "market", "target: shop", &[PDB]),
             ("Settings", "orders", "shop", "", &["Deployment"]),
-            ("HelmRelease", "orders", "shop", "", &["Deployment", BUDGET]),
+            ("HelmRelease", "orders", "shop", "", &["Deployment", PDB]),
             ("ServiceMonitor", "db", "shop", "", &[]),
         ] {
             let metadata = format!("metadata: {{name: {name}, namespace: {namespace}}}");
@@ -259,12 +259,12 @@ spec: {template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web
 
     #[test]
     fn a_selector_that_is_meant_for_a_workload_of_the_manifests_is_never_exempt() {
-        let shop = SHOP.replace("name: budget", "name: web").replace("app: db-primary", "k8s-app: web");
+        let shop = SHOP.replace("name: pdb", "name: web").replace("app: db-primary", "k8s-app: web");
         assert_eq!(unchecked(&(shop + &role("shop", "", "pods", "create", ACCOUNT))), [""; 0]);
     }
 
     #[test]
     fn references_into_the_namespaces_of_the_cluster_are_not_checked() {
-        assert_eq!(unchecked(&SHOP.replace("shop", "kube-system")), ["Deployment", BUDGET]);
+        assert_eq!(unchecked(&SHOP.replace("shop", "kube-system")), ["Deployment", PDB]);
     }
 }

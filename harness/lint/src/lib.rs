@@ -9,7 +9,7 @@ mod accounts;
 mod addresses;
 mod autoscalers;
 mod backends;
-mod budgets;
+mod pdbs;
 mod calls;
 mod causes;
 mod chart_secrets;
@@ -105,7 +105,7 @@ fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
         Rule::Objects("Ingress", Lint::ingress),
         Rule::Objects("HTTPRoute", Lint::route),
         Rule::Objects("GRPCRoute", Lint::route),
-        Rule::Objects("PodDisruptionBudget", Lint::budget),
+        Rule::Objects("PodDisruptionBudget", Lint::pdb),
         Rule::Objects("HorizontalPodAutoscaler", Lint::autoscaler),
         Rule::Objects("ScaledObject", Lint::autoscaler),
         Rule::Objects("ScaledObject", Lint::keda),

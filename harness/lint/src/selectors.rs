@@ -1,4 +1,4 @@
-//! Budgets, Services and policies that select no pods. That is a mistake if something goes without them, and otherwise
+//! PDBs, Services and policies that select no pods. That is a mistake if something goes without them, and otherwise
 //! a leftover, as of a part that is switched off.
 
 use super::causes::Cause;
@@ -28,7 +28,7 @@ impl<'a> Lint<'a, '_> {
             _ if creator.is_some() => None,
             "Service" => self.without_service(from, selector),
             "NetworkPolicy" => self.without_policy(from, selector),
-            _ => self.without_budget(from, selector),
+            _ => self.without_pdb(from, selector),
         };
         let is_mistake = effect.is_some() || creator.is_some();
         let problem = Problem::new("", SelectsNone { effect }).mistake_if(is_mistake);
@@ -48,14 +48,14 @@ impl<'a> Lint<'a, '_> {
         specs.filter(|spec| spec[key].is_object() && workload.is_selected(&spec[key])).collect()
     }
 
-    fn without_budget(&self, budget: &Manifest, selector: &Value) -> Option<String> {
+    fn without_pdb(&self, pdb: &Manifest, selector: &Value) -> Option<String> {
         let lacks = |it: &&Workload<'a>| {
             (it.replicas() > 1 || it.scaled_from.is_some())
                 && self.selecting("PodDisruptionBudget", "selector", it).is_empty()
         };
-        let lacking = self.beside(budget, selector).into_iter().filter(lacks);
-        let workload = lacking.min_by_key(|it| !is_meant(budget, selector, it))?;
-        Some(format!("the replicas of {} {} have no budget", workload.kind, workload.name))
+        let lacking = self.beside(pdb, selector).into_iter().filter(lacks);
+        let workload = lacking.min_by_key(|it| !is_meant(pdb, selector, it))?;
+        Some(format!("the replicas of {} {} have no PDB", workload.kind, workload.name))
     }
 
     fn without_service(&self, service: &Manifest, selector: &Value) -> Option<String> {

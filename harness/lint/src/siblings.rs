@@ -91,7 +91,7 @@ impl Unread {
 impl Lint<'_, '_> {
     /// The unread application that most likely has an object with one of these names or values of labels.
     pub(super) fn unread_supplier(&self, namespace: &str, names: &[&str]) -> Option<&str> {
-        // Without known pods, whatever routes and budgets there are for is among the unread.
+        // Without known pods, whatever routes and PDBs there are for is among the unread.
         let required = if self.pods.iter().any(|pods| pods.namespace == namespace) { names } else { &[] };
         let possible =
             self.unread?.iter().filter(|it| it.may_have(namespace, names) || it.may_have(namespace, required));

@@ -260,10 +260,10 @@ fn objects_that_an_operator_may_create_are_not_missing() {
 }
 
 #[test]
-fn two_budgets_of_the_same_pods_keep_them_from_being_evicted() {
-    let budget = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: all, namespace: shop}, \
+fn two_pdbs_of_the_same_pods_keep_them_from_being_evicted() {
+    let pdb = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: all, namespace: shop}, \
                   spec: {maxUnavailable: 1, selector: {}}}\n";
-    let found = found(&format!("{SHOP}{budget}"));
+    let found = found(&format!("{SHOP}{pdb}"));
     assert!(matches!(&found[..], [one] if one.contains("it and web both select pods of web")), "{found:?}");
 }
 
@@ -347,7 +347,7 @@ fn pods_want_no_more_than_quotas_and_limit_ranges_allow() {
 }
 
 #[test]
-fn a_budget_leaves_a_store_its_quorum() {
+fn a_pdb_leaves_a_store_its_quorum() {
     let etcd = |least: u32| {
         let shop =
             SHOP.replacen("replicas: 2", "replicas: 3", 1).replacen("image: web:1", "image: quay.io/coreos/etcd:v3", 1);
@@ -406,7 +406,7 @@ spec: {containers: [{name: c, env: [{name: T, valueFrom: {secretKeyRef: {name: c
 }
 
 #[test]
-fn budgets_are_compared_with_the_pods_that_are_evicted() {
+fn pdbs_are_compared_with_the_pods_that_are_evicted() {
     let scaled = SHOP.replace("replicas: 2", "replicas: 1").replace("minReplicas: 2", "minReplicas: 3");
     assert_eq!(found(&scaled), [""; 0]);
     let scaled_down = SHOP.replace("  minReplicas: 2\n", "");
@@ -617,7 +617,7 @@ fn a_workload_has_one_autoscaler_of_any_kind() {
 }
 
 #[test]
-fn budgets_are_compared_with_the_pods_that_keda_leaves() {
+fn pdbs_are_compared_with_the_pods_that_keda_leaves() {
     for (spec, mistakes) in [
         ("minReplicaCount: 1", 1),
         ("minReplicaCount: 2", 0),
@@ -716,19 +716,19 @@ fn pods_behind_a_service_have_a_grace_period() {
 }
 
 #[test]
-fn a_budget_counts_replicas_where_all_of_its_pods_have_some() {
-    let with = |budget: &str, limit: &str| {
+fn a_pdb_counts_replicas_where_all_of_its_pods_have_some() {
+    let with = |pdb: &str, limit: &str| {
         let pods = "{template: {metadata: {labels: {app: web}}, spec: {containers: [{name: c}]}}LIMIT}"
             .replace("LIMIT", limit);
         let job = format!(
             "---\n{{apiVersion: batch/v1, kind: Job, metadata: {{name: migrate, namespace: shop}}, spec: {pods}}}\n"
         );
-        found(&format!("{}{job}", SHOP.replacen("minAvailable: 1", budget, 1)))
+        found(&format!("{}{job}", SHOP.replacen("minAvailable: 1", pdb, 1)))
     };
     assert_eq!(with("minAvailable: 1", ""), [""; 0]);
     assert_eq!(with("maxUnavailable: 1", ", ttlSecondsAfterFinished: 60"), [""; 0]);
-    for budget in ["maxUnavailable: 1", "minAvailable: 50%"] {
-        let found = with(budget, "");
+    for pdb in ["maxUnavailable: 1", "minAvailable: 50%"] {
+        let found = with(pdb, "");
         assert!(matches!(&found[..], [one] if one.contains("pods of Job migrate too")), "{found:?}");
     }
 }

@@ -3,7 +3,7 @@
 //! promises, example limits, and the network with its peers and rows. Such entries are checked and reported,
 //! but do not affect the verdict.
 //!
-//! - [`inventory`], [`budgets`]: workloads; the quorums that PDBs imply
+//! - [`inventory`], [`pdbs`]: workloads; the quorums that PDBs imply
 //! - [`stores`]: data stores that their kinds recognise, and their quorums
 //! - [`network`]: NetworkPolicies as rows of a table
 //! - [`images`]: the stubs that `--stubs` adds
@@ -12,7 +12,7 @@
 //! - [`row`]: how an entry is written
 //! - [`model`]: what a run tests: the same entries, unwritten, with the contract laid over them
 
-mod budgets;
+mod pdbs;
 mod definitions;
 mod generated;
 #[cfg(test)]
@@ -108,7 +108,7 @@ pub fn propose(source: Source<'_>, manifests: &[Manifest], sections: &[Section])
     let stores = stores::propose(&manifests, sections);
     let network = network::propose(&manifests);
     let definitions = definitions::propose(&manifests);
-    let quorums: Vec<Row> = stores.quorums.into_iter().chain(budgets::quorums(&manifests)).collect();
+    let quorums: Vec<Row> = stores.quorums.into_iter().chain(pdbs::quorums(&manifests)).collect();
     let drains = quorums.iter().any(Row::is_on);
     let mut promises: Vec<Row> = stores.promises.iter().map(|(id, says)| promise(id, says)).collect();
     if drains {

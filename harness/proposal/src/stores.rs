@@ -12,7 +12,7 @@ use gauntlet_core::manifests::secret_source;
 use gauntlet_core::manifests::settings::Settings;
 use gauntlet_core::manifests::stores::{self, Found, Known, main_container, program, quorum, recognise};
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, budget, list, target_port};
+use gauntlet_core::manifests::{Manifest, Manifests, pdb, list, target_port};
 use gauntlet_core::problem::{Problem, Problems};
 use gauntlet_core::{Contract, expectation, pattern, yaml};
 use serde_json::{Value, json};
@@ -180,7 +180,7 @@ impl Proposed {
             .with("minReady", least)
             .with("because", because)
             .with("promise", DRAIN);
-        let low = budget::minimum_available(manifests, workload).filter(|floor| *floor < least);
+        let low = pdb::minimum_available(manifests, workload).filter(|floor| *floor < least);
         let unclear = match &found.known {
             Known::Unclear(why) => Some(why.clone()),
             _ => None,
@@ -188,7 +188,7 @@ impl Proposed {
         self.quorums.push(row.off_if(unclear.or_else(|| {
             low.map(|floor| {
                 format!(
-                    "a PodDisruptionBudget allows its ready pods to drop to {floor}, so either the budget or this \
+                    "a PodDisruptionBudget allows its ready pods to drop to {floor}, so either the PDB or this \
                      quorum is wrong"
                 )
             })

@@ -159,7 +159,7 @@ fn a_proposal_is_short_and_leaves_out_what_every_run_judges() {
     assert!(text.lines().count() <= 30, "{} lines for 16 objects\n{text}", text.lines().count());
     let (text, contract) = proposed(SHOP);
     assert!(contract.workloads.iter().all(|workload| workload.promise.is_none()));
-    assert!(contract.objects.is_empty(), "drains show whether budgets let pods go\n{text}");
+    assert!(contract.objects.is_empty(), "drains show whether PDBs let pods go\n{text}");
     assert!(contract.promises.iter().all(|promise| promise.reference == "../deploy"), "{text}");
     let (text, contract) = proposed(&deployment("web", ""));
     assert!(contract.promises.is_empty(), "{text}");
@@ -185,7 +185,7 @@ fn store(name: &str, image: &str, replicas: u64, args: &str, further: &str) -> S
     )
 }
 
-fn budget(name: &str, spec: &str) -> String {
+fn pdb(name: &str, spec: &str) -> String {
     format!(
         "---\napiVersion: policy/v1\nkind: PodDisruptionBudget\nmetadata: {{name: {name}, namespace: db}}\n\
          spec: {{{spec}, selector: {{matchLabels: {{app: {name}}}}}}}\n"

@@ -64,13 +64,13 @@ fn the_load_restrictor_is_invalid_input_without_a_kustomization() {
 }
 
 fn lint_and_the_scenario_have_the_same_result() {
-    let budget = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: db}, spec: ";
+    let pdb = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: db}, spec: ";
     let operated =
         "{selector: {matchLabels: {app: db}}}}\n---\n{apiVersion: a.example/v1, kind: Store, metadata: {name: db}}";
     for (text, code, says) in [
         (WEB.replace("image:", "readinesProbe: {}, image:"), 1, "readinesProbe"),
-        (format!("{WEB}{budget}{{minAvailable: '9999999999999999999%'}}}}"), 1, "must not be greater than 100%"),
-        (format!("{WEB}{budget}{operated}"), 0, "it selects no pods, unless the operator of Store db supplies that"),
+        (format!("{WEB}{pdb}{{minAvailable: '9999999999999999999%'}}}}"), 1, "must not be greater than 100%"),
+        (format!("{WEB}{pdb}{operated}"), 0, "it selects no pods, unless the operator of Store db supplies that"),
     ] {
         let place = Place::with_files(&[("web.yaml", &text)]);
         ends(&place, "lint web.yaml", code, says);

@@ -102,7 +102,7 @@ promises:
     says: Gateway and scheduler scale between 2 and 10 on CPU and memory
     reference: cordum.md, 9. Scaling, HorizontalPodAutoscalers
     overlays: [production]
-  - id: budget.services
+  - id: pdb.services
     says: At most one pod of each critical service is disrupted at a time
     reference: cordum.md, 9. Scaling, PodDisruptionBudgets
     overlays: [production]
@@ -985,31 +985,31 @@ objects:
     name: cordum-api-gateway
     namespace: cordum
     has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: cordum-api-gateway}}}}
-    promise: budget.services
+    promise: pdb.services
     overlays: [production]
   - kind: PodDisruptionBudget
     name: cordum-scheduler
     namespace: cordum
     has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: cordum-scheduler}}}}
-    promise: budget.services
+    promise: pdb.services
     overlays: [production]
   - kind: PodDisruptionBudget
     name: cordum-workflow-engine
     namespace: cordum
     has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: cordum-workflow-engine}}}}
-    promise: budget.services
+    promise: pdb.services
     overlays: [production]
   - kind: PodDisruptionBudget
     name: cordum-safety-kernel
     namespace: cordum
     has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: cordum-safety-kernel}}}}
-    promise: budget.services
+    promise: pdb.services
     overlays: [production]
   - kind: PodDisruptionBudget
     name: cordum-dashboard
     namespace: cordum
     has: {spec: {maxUnavailable: 1, selector: {matchLabels: {app: cordum-dashboard}}}}
-    promise: budget.services
+    promise: pdb.services
     overlays: [production]
   - kind: PodDisruptionBudget
     name: cordum-nats

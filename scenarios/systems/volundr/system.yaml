@@ -103,7 +103,7 @@ promises:
     reference: volundr.md, Recommended; Scaling
     overlays: [production, alternatives, development]
   - id: availability
-    says: The API has a disruption budget, and stays available during drains and rollouts
+    says: The API has a PDB, and stays available during drains and rollouts
     reference: volundr.md, Recommended
     overlays: [production, alternatives, development]
   - id: network
@@ -682,7 +682,7 @@ accepted:
     link: FINDINGS.md#development
   - promise: availability
     overlays: [development]
-    reason: "Recommended: no disruption budget could keep the only replica and let its node be drained"
+    reason: "Recommended: no PDB could keep the only replica and let its node be drained"
     link: FINDINGS.md#development
   - promise: network
     overlays: [development]

@@ -5,7 +5,7 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-/// Summarizes nodes, workloads, pods, disruption budgets and PVCs, with details of unhealthy pods.
+/// Summarizes nodes, workloads, pods, PDBs and PVCs, with details of unhealthy pods.
 pub fn summary(found: &Found) -> String {
     let parts = [
         section("Nodes", found.by_kind("nodes").map(node)),
@@ -17,7 +17,7 @@ pub fn summary(found: &Found) -> String {
                 .map(workload),
         ),
         section("Pods", found.by_kind("pods").map(pod)),
-        section("Disruption budgets", found.by_kind("poddisruptionbudgets").map(budget)),
+        section("PDBs", found.by_kind("poddisruptionbudgets").map(pdb)),
         section("PVCs", found.by_kind("persistentvolumeclaims").map(pvc)),
     ];
     parts.concat()
@@ -147,12 +147,12 @@ fn state(state: &Value) -> String {
     }
 }
 
-fn budget(budget: &Value) -> String {
-    let number = |field: &str| budget["status"][field].as_i64().unwrap_or(0);
+fn pdb(pdb: &Value) -> String {
+    let number = |field: &str| pdb["status"][field].as_i64().unwrap_or(0);
     let healthy = number("currentHealthy");
     let wanted = number("desiredHealthy");
     let allowed = number("disruptionsAllowed");
-    format!("  {}: {healthy} healthy of {wanted} at least, {allowed} disruptions allowed\n", name(budget))
+    format!("  {}: {healthy} healthy of {wanted} at least, {allowed} disruptions allowed\n", name(pdb))
 }
 
 fn pvc(pvc: &Value) -> String {

@@ -11,29 +11,29 @@ use serde::{Deserialize, Serialize};
 check_kinds! {
     pub EVICTED_PODS_RETURN = "evicted-pods-return", "evicted pods of {subject} become ready again",
         "not all pods of {subject} were ready again after the evictions: {finding}";
-    EVICTION_GRANTED = "eviction-granted", "an eviction that the disruption budget of {subject} allows is granted";
+    EVICTION_GRANTED = "eviction-granted", "an eviction that the PDB of {subject} allows is granted";
     EVICTION_REFUSED = "eviction-refused",
-        "an eviction that the disruption budget of {subject} does not allow is refused";
+        "an eviction that the PDB of {subject} does not allow is refused";
 }
 
 findings! {
     NodeEmptied { evicted: usize, refusals: u64 } = "node-emptied"
         => format!("{} evicted, {refusals} evictions refused meanwhile", plural(*evicted, "pod"));
-    NoEvictionAllowed { budget: String } = "no-eviction-allowed"
-        => format!("the disruption budget {budget} allows no eviction although all of its pods are ready");
-    /// Evictions that were requested at once. The budget also counts `other_pods`, which are of other workloads.
+    NoEvictionAllowed { pdb: String } = "no-eviction-allowed"
+        => format!("the PDB {pdb} allows no eviction although all of its pods are ready");
+    /// Evictions that were requested at once. The PDB also counts `other_pods`, which are of other workloads.
     Granted { granted: u32, allowed: u32, replicas: u32, within_us: u64, other_pods: Vec<String> } = "evictions-granted"
         => format!("{granted} granted at once, {allowed} allowed")
         => match granted {
             0 => format!(
-                "no pod of {{subject}} could be evicted while all {replicas} were ready; its budget allows {allowed}"
+                "no pod of {{subject}} could be evicted while all {replicas} were ready; its PDB allows {allowed}"
             ),
             _ if granted > allowed && !other_pods.is_empty() => format!(
-                "{granted} pods of {{subject}} were evicted at once, since its budget also counts other pods: {}",
+                "{granted} pods of {{subject}} were evicted at once, since its PDB also counts other pods: {}",
                 list(other_pods)
             ),
             _ => format!(
-                "{granted} of {replicas} pods of {{subject}} were evicted within {}; its budget allows {allowed}",
+                "{granted} of {replicas} pods of {{subject}} were evicted within {}; its PDB allows {allowed}",
                 seconds(*within_us)
             ),
         };
@@ -42,20 +42,20 @@ findings! {
         => format!("{ready} of {of} ready at the lowest, {quorum} {} a quorum", is(u64::from(*quorum)));
 }
 
-const ONE_TOO_MANY: &str = "one eviction more than the budget allows was granted";
+const ONE_TOO_MANY: &str = "one eviction more than the PDB allows was granted";
 
-/// Checks that a disruption budget grants the evictions it allows and refuses one more.
+/// Checks that a PDB grants the evictions it allows and refuses one more.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Evictions {
-    /// The check of the workload's disruption budget.
+    /// The check of the workload's PDB.
     pub check: Check,
     /// Pods of the workload, all of which were ready.
     pub replicas: u32,
-    /// How many concurrent evictions the budget allows.
+    /// How many concurrent evictions the PDB allows.
     pub limit: u32,
     /// In the order in which they were requested.
     pub requested: Vec<Eviction>,
-    /// Pods of other workloads that the budget counts, too.
+    /// Pods of other workloads that the PDB counts, too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_pods: Vec<String>,
     /// Why not all pods were ready again in time.
@@ -83,7 +83,7 @@ pub struct Late {
 
 impl Evictions {
     /// Checks that allowed evictions were granted, one more was refused, and the pods became ready again. No refusal is
-    /// expected if the budget allows evicting all pods, and no grant if it allows none.
+    /// expected if the PDB allows evicting all pods, and no grant if it allows none.
     pub fn check(&self) -> Vec<CheckResult> {
         let granted: Vec<&Eviction> = self.requested.iter().filter(|one| one.refused.is_none()).collect();
         let refusal = self.requested.iter().find_map(|one| one.refused.clone());
@@ -103,7 +103,7 @@ impl Evictions {
         };
 
         let check = self.check.named(EVICTION_GRANTED);
-        // A budget that allows no evictions correctly grants none.
+        // A PDB that allows no evictions correctly grants none.
         let grants = (limit > 0 || one_too_many.is_some()).then(|| match (self.requested.first(), one_too_many) {
             (None, _) => check.unknown(too_few()),
             (_, Some(at_ms)) => check.broken(finding()).at(at_ms).labelled(ONE_TOO_MANY),
@@ -232,10 +232,10 @@ pub enum DrainResult {
     NotEmpty {
         left: String,
     },
-    /// A pod was left whose disruption budget allows no eviction although all of its pods are ready:
+    /// A pod was left whose PDB allows no eviction although all of its pods are ready:
     /// more time would not have helped.
     Blocked {
-        budget: String,
+        pdb: String,
     },
 }
 
@@ -253,8 +253,8 @@ impl Drain {
                 let finding = Finding::from(TimedOut { after_us: us, limit_us: None, last_seen: Some(left.clone()) });
                 self.check.broken(finding).at(self.to_us / 1000)
             }
-            DrainResult::Blocked { budget } => {
-                self.check.broken(NoEvictionAllowed { budget: budget.clone() }).at(self.to_us / 1000)
+            DrainResult::Blocked { pdb } => {
+                self.check.broken(NoEvictionAllowed { pdb: pdb.clone() }).at(self.to_us / 1000)
             }
         }
     }

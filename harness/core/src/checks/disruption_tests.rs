@@ -12,7 +12,7 @@ fn evictions(granted: &[u64], refused: bool, limit: u32) -> Evictions {
     let one = |n: usize, at_us: u64, refused| Eviction { at_us, pod: format!("nats-{n}"), refused };
     let mut requested: Vec<Eviction> = granted.iter().enumerate().map(|(n, at)| one(n, *at, None)).collect();
     if refused {
-        requested.push(one(granted.len(), 9_000_000, Some("budget".to_owned())));
+        requested.push(one(granted.len(), 9_000_000, Some("pdb".to_owned())));
     }
     Evictions { check: check("evictions"), replicas: 3, limit, requested, other_pods: vec![], not_back: None }
 }
@@ -67,7 +67,7 @@ fn no_grant_is_expected_if_no_pod_may_be_evicted() {
 #[test]
 fn excess_eviction_records_its_time() {
     let results = evictions(&[1_000_000, 1_400_000], false, 1).check();
-    assert_eq!(results[0].failure().unwrap(), "2 of 3 pods of nats were evicted within 0.4 s; its budget allows 1");
+    assert_eq!(results[0].failure().unwrap(), "2 of 3 pods of nats were evicted within 0.4 s; its PDB allows 1");
     assert_eq!(moments(&results), [Some(1_400), Some(1_400), None]);
 }
 

@@ -522,7 +522,7 @@ fn every_kind_of_input_is_read_as_it_was_saved() {
         check: check("evictions"),
         replicas: 3,
         limit: 1,
-        requested: vec![Eviction { at_us: 1, pod: "a".into(), refused: Some("budget".into()) }],
+        requested: vec![Eviction { at_us: 1, pod: "a".into(), refused: Some("pdb".into()) }],
         not_back: Some(Late { at_us: 2, after_us: 1, last_seen: "late".into() }),
     };
     let quorum = Quorum {

@@ -2,7 +2,7 @@
 
 use super::accepted::AcceptedFailure;
 use super::model::{Contract, Overlay, Promise};
-use super::object::{Autoscaler, Budget, DefaultResources, ObjectFields};
+use super::object::{Autoscaler, Pdb, DefaultResources, ObjectFields};
 use super::objective::{Consensus, Failover, Pipeline, Serving};
 use super::policy::{Ingress, Monitoring, Nodes, Quorum};
 use super::prerequisites::{Certificate, Pvc, Secret};
@@ -111,8 +111,8 @@ impl<'a> Deployment<'a> {
     }
 
     /// The PDBs that `objects` promises, each with a number of pods for one workload of the file.
-    pub fn budgets(self) -> impl Iterator<Item = Budget<'a>> {
-        self.objects().filter_map(move |entry| entry.budget(self.listed_workloads()))
+    pub fn pdbs(self) -> impl Iterator<Item = Pdb<'a>> {
+        self.objects().filter_map(move |entry| entry.pdb(self.listed_workloads()))
     }
 
     /// The HorizontalPodAutoscalers that `objects` promises, each with the kind and name of its workload.

@@ -107,7 +107,7 @@ pub struct Contract {
     pub has_policies: bool,
     /// Whether the manifests have a PodDisruptionBudget. Only a model knows.
     #[serde(skip)]
-    pub has_budgets: bool,
+    pub has_pdbs: bool,
     /// Whether the manifests have a HorizontalPodAutoscaler of a running workload. Only a model knows.
     #[serde(skip)]
     pub has_autoscalers: bool,

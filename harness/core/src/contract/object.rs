@@ -53,7 +53,7 @@ pub struct ObjectFields {
 
 /// A promised PDB.
 #[derive(Debug, Clone, Copy)]
-pub struct Budget<'a> {
+pub struct Pdb<'a> {
     pub workload: &'a WorkloadEntry,
     pub allows: Disruption,
     pub promise: &'a Ref,
@@ -102,7 +102,7 @@ impl ObjectFields {
     }
 
     /// `None` unless the entry has a number of pods, and a selector of exactly one of these workloads.
-    pub(super) fn budget<'a>(&'a self, workloads: impl Iterator<Item = &'a WorkloadEntry>) -> Option<Budget<'a>> {
+    pub(super) fn pdb<'a>(&'a self, workloads: impl Iterator<Item = &'a WorkloadEntry>) -> Option<Pdb<'a>> {
         let required = |pointer| self.required("PodDisruptionBudget", pointer);
         let pods = |pointer| required(pointer).and_then(number);
         let min_available = pods("/spec/minAvailable").map(Disruption::MinAvailable);
@@ -111,7 +111,7 @@ impl ObjectFields {
         let serving = workloads.filter(|workload| workload.kind.is_serving() && self.is_beside(workload));
         let selected: Vec<_> = serving.filter(|workload| selects(selector, &workload.labels)).collect();
         let [workload] = selected[..] else { return None };
-        Some(Budget { workload, allows, promise: &self.promise })
+        Some(Pdb { workload, allows, promise: &self.promise })
     }
 
     /// `None` unless the entry's `scaleTargetRef` has the kind and the name of one of these workloads.
@@ -193,8 +193,8 @@ objects: [{{kind: {kind}, namespace: shop, has: {{spec: {{{spec}}}}}, promise: r
             ("maxUnavailable: 1", None),
         ] {
             let contract = contract("PodDisruptionBudget", spec);
-            let budget = contract.deployment(None).unwrap().budgets().next();
-            assert_eq!(budget.map(|budget| (budget.workload.name.as_str(), budget.allows)), expected, "{spec}");
+            let pdb = contract.deployment(None).unwrap().pdbs().next();
+            assert_eq!(pdb.map(|pdb| (pdb.workload.name.as_str(), pdb.allows)), expected, "{spec}");
         }
     }
 

@@ -15,7 +15,7 @@ pub struct Quorum {
     pub workload: Ref,
     /// The minimum number of ready pods during voluntary disruptions.
     pub min_ready: Located<u32>,
-    /// Whether rollouts keep that many ready too. Their strategy decides that, not a disruption budget.
+    /// Whether rollouts keep that many ready too. Their strategy decides that, not a PDB.
     #[serde(default)]
     pub during_rollouts: bool,
     /// Whether the loss of any one zone leaves that many pods too. Their placement decides that.

@@ -8,7 +8,7 @@ pub mod absent;
 pub mod apart;
 pub mod autoscaler;
 pub mod bare_pods;
-pub mod budget;
+pub mod pdb;
 pub mod built_in_kinds;
 pub mod certificate;
 pub mod container;

@@ -169,7 +169,7 @@ pub fn condition_is_true(object: &Value, kind: &str) -> bool {
     condition(object, kind).is_some_and(|c| str_at(c, "/status") == "True")
 }
 
-/// A pod counts as healthy for budgets, endpoints and replica counts when its Ready condition is true.
+/// A pod counts as healthy for PDBs, endpoints and replica counts when its Ready condition is true.
 pub fn pod_is_ready(pod: &Value) -> bool {
     condition_is_true(pod, "Ready")
 }

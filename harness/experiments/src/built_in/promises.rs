@@ -19,7 +19,7 @@ use gauntlet_core::{Finding, findings};
 use gauntlet_stores::driver;
 
 findings! {
-    NoQuorumToKeep = "no-quorum-to-keep" => "it has no quorum and no disruption budget";
+    NoQuorumToKeep = "no-quorum-to-keep" => "it has no quorum and no PDB";
     NoDurableStore = "no-durable-store" => "this overlay has no store that has to write to disk";
     NoDeployment = "no-deployment" => "it has no Deployment";
     NoReplicatedWorkload = "no-replicated-workload" => "no workload has several replicas";
@@ -72,8 +72,8 @@ fn of_rollouts(deployment: Deployment<'_>) -> Promises<'_> {
 fn of_quorums(deployment: Deployment<'_>) -> Promises<'_> {
     has_lasting_pods(deployment)?;
     let has_quorum = deployment.quorums().next().is_some() || !floor::stores(deployment).is_empty();
-    let has_budget = deployment.budgets().next().is_some() || deployment.contract.has_budgets;
-    if !has_quorum && !has_budget {
+    let has_pdb = deployment.pdbs().next().is_some() || deployment.contract.has_pdbs;
+    if !has_quorum && !has_pdb {
         return Err(NoQuorumToKeep.into());
     }
     let objective = drains::objective(deployment).map(|drain| &drain.promise);

@@ -1,14 +1,14 @@
-//! Deliberate evictions: those that the budget allows must be granted, and one more must be refused.
+//! Deliberate evictions: those that the PDB allows must be granted, and one more must be refused.
 
-use crate::eviction::budgets::allowed;
-use crate::eviction::budgets::selects;
+use crate::eviction::pdbs::allowed;
+use crate::eviction::pdbs::selects;
 use gauntlet_clients::now_us;
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::disruption::{self, Evictions, Late};
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::object::Budget;
+use gauntlet_core::contract::object::Pdb;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::duration::micros;
@@ -20,43 +20,43 @@ use kube::ResourceExt;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How long the pods of a budget may take to be all ready again after the attempts, unless they have longer to start.
+/// How long the pods of a PDB may take to be all ready again after the attempts, unless they have longer to start.
 const READY_AGAIN_WITHIN: Duration = Duration::from_secs(120);
 
-/// How long the controller may take to count the pods of a budget.
+/// How long the controller may take to count the pods of a PDB.
 const COUNTED_WITHIN: Duration = Duration::from_secs(30);
 
 /// How long to retry while the API server is throttling.
 const SERVER_HAS_TIME_WITHIN: Duration = Duration::from_secs(60);
 
-/// Evicts pods of a budget's workload one after the other, without waiting for any to come back, until one is refused
+/// Evicts pods of a PDB's workload one after the other, without waiting for any to come back, until one is refused
 /// or one more has been granted than the contract allows. Then waits until all are ready again.
 ///
 /// # Errors
 /// The pods were not all ready and counted to begin with, or the API gave neither a grant nor a refusal.
-pub async fn exhaust(ctx: &ScenarioContext, budget: Budget<'_>) -> Result<Evictions, Error> {
-    let workload = budget.workload;
+pub async fn exhaust(ctx: &ScenarioContext, pdb: Pdb<'_>) -> Result<Evictions, Error> {
+    let workload = pdb.workload;
     let replicas = ctx.deployment().replicas(workload);
-    let what = format!("all pods of {} to be ready, and its budget to count them", workload.name.value);
+    let what = format!("all pods of {} to be ready, and its PDB to count them", workload.name.value);
     let counted = |snapshot: &Snapshot| {
         all_ready(workload, replicas, snapshot).and_then(|()| all_counted(workload, replicas, snapshot))
     };
     ctx.view().until(&what, READY_AGAIN_WITHIN, ctx.progress(), counted).await?;
     let snapshot = ctx.view().snapshot();
     let others = also_counted(workload, &snapshot);
-    // The budget is not to blame for pods that should not be there.
-    let promise = others.iter().find_map(|pod| broken_by(pod, ctx.deployment(), &snapshot)).unwrap_or(budget.promise);
+    // The PDB is not to blame for pods that should not be there.
+    let promise = others.iter().find_map(|pod| broken_by(pod, ctx.deployment(), &snapshot)).unwrap_or(pdb.promise);
     let mut requested = Vec::new();
     let mut evicted = Vec::new();
     let mut pods = ready::pods_of(workload, &ctx.view().snapshot());
     pods.retain(|pod| ready::is_ready(pod));
     // The last member first, as its controller would take them down.
     pods.sort_by_key(|pod| std::cmp::Reverse(pod.name_any()));
-    // An autoscaler may have added pods, and a `minAvailable` budget allows evicting those too.
+    // An autoscaler may have added pods, and a `minAvailable` PDB allows evicting those too.
     let there = u32::try_from(pods.len()).unwrap_or(u32::MAX);
-    let limit = allowed(budget.allows, there);
+    let limit = allowed(pdb.allows, there);
     if limit >= there {
-        ctx.note(format!("{}: the budget allows evicting all pods, so no refusal is tested", workload.name.value));
+        ctx.note(format!("{}: the PDB allows evicting all pods, so no refusal is tested", workload.name.value));
     }
     for pod in pods.iter().take(usize::try_from(limit + 1).unwrap_or(usize::MAX)) {
         let Some(one) = evict(ctx, pod, requested.is_empty()).await? else { continue };
@@ -99,22 +99,22 @@ pub(super) async fn await_return(
     Some(Late { at_us: now_us(), after_us: micros(late.after), last_seen: late.last_seen })
 }
 
-/// Waits until the budgets of these pods count those as healthy that are ready.
+/// Waits until the PDBs of these pods count those as healthy that are ready.
 ///
 /// # Errors
-/// What a budget counts instead.
+/// What a PDB counts instead.
 pub(super) async fn await_count(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(), String> {
     let counted = |snapshot: &Snapshot| {
-        for budget in snapshot.budgets.iter().filter(|budget| pods.iter().any(|pod| selects(budget, pod))) {
-            let ready = snapshot.pods.iter().filter(|pod| selects(budget, pod) && ready::is_ready(pod)).count();
-            let healthy = budget.status.as_ref().and_then(|status| status.current_healthy).unwrap_or(0);
+        for pdb in snapshot.pdbs.iter().filter(|pdb| pods.iter().any(|pod| selects(pdb, pod))) {
+            let ready = snapshot.pods.iter().filter(|pod| selects(pdb, pod) && ready::is_ready(pod)).count();
+            let healthy = pdb.status.as_ref().and_then(|status| status.current_healthy).unwrap_or(0);
             if usize::try_from(healthy) != Ok(ready) {
-                return Err(format!("the budget {} counts {healthy} pods, while {ready} are ready", budget.name_any()));
+                return Err(format!("the PDB {} counts {healthy} pods, while {ready} are ready", pdb.name_any()));
             }
         }
         Ok(())
     };
-    let waited = ctx.view().wait_for("budgets to count their pods", COUNTED_WITHIN, ctx.progress(), counted).await;
+    let waited = ctx.view().wait_for("PDBs to count their pods", COUNTED_WITHIN, ctx.progress(), counted).await;
     waited.map_err(|late| late.last_seen)
 }
 
@@ -155,27 +155,27 @@ fn all_ready(workload: &WorkloadEntry, replicas: u32, snapshot: &Snapshot) -> Re
     if ready >= replicas as usize { Ok(()) } else { Err(format!("{ready}/{replicas} ready")) }
 }
 
-/// Whether the budgets that select the workload, if any, have observed all of its pods: a budget's status covers only
+/// Whether the PDBs that select the workload, if any, have observed all of its pods: a PDB's status covers only
 /// those.
 fn all_counted(workload: &WorkloadEntry, replicas: u32, snapshot: &Snapshot) -> Result<(), String> {
     let pods = ready::pods_of(workload, snapshot);
-    for budget in snapshot.budgets.iter().filter(|budget| pods.iter().any(|pod| selects(budget, pod))) {
-        let status = budget.status.as_ref();
+    for pdb in snapshot.pdbs.iter().filter(|pdb| pods.iter().any(|pod| selects(pdb, pod))) {
+        let status = pdb.status.as_ref();
         let observed = status.and_then(|status| status.observed_generation);
         let healthy = status.and_then(|status| status.current_healthy).unwrap_or(0);
-        if observed != budget.metadata.generation || u32::try_from(healthy).unwrap_or(0) < replicas {
-            return Err(format!("budget {} counts {healthy} of {replicas} as healthy", budget.name_any()));
+        if observed != pdb.metadata.generation || u32::try_from(healthy).unwrap_or(0) < replicas {
+            return Err(format!("PDB {} counts {healthy} of {replicas} as healthy", pdb.name_any()));
         }
     }
     Ok(())
 }
 
-/// Ready pods of other workloads that this workload's budgets also count.
+/// Ready pods of other workloads that this workload's PDBs also count.
 fn also_counted(workload: &WorkloadEntry, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     let own = ready::pods_of(workload, snapshot);
-    let budgets = || snapshot.budgets.iter().filter(|budget| own.iter().any(|pod| selects(budget, pod)));
+    let pdbs = || snapshot.pdbs.iter().filter(|pdb| own.iter().any(|pod| selects(pdb, pod)));
     let others = snapshot.pods.iter().filter(|pod| ready::is_ready(pod) && !own.contains(pod));
-    others.filter(|pod| budgets().any(|budget| selects(budget, pod))).cloned().collect()
+    others.filter(|pod| pdbs().any(|pdb| selects(pdb, pod))).cloned().collect()
 }
 
 /// The promise that a pod breaks by existing: the contract lists its workload only for other overlays.
@@ -195,14 +195,14 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn budgets_allow_what_is_above_their_floor() {
+    fn pdbs_allow_what_is_above_their_floor() {
         assert_eq!(allowed(Disruption::MinAvailable(4), 6), 2);
         assert_eq!(allowed(Disruption::MaxUnavailable(1), 2), 1);
         assert_eq!(allowed(Disruption::MinAvailable(3), 2), 0);
     }
 
     #[test]
-    fn a_pod_of_another_overlay_that_a_budget_counts_breaks_the_inventory() {
+    fn a_pod_of_another_overlay_that_a_pdb_counts_breaks_the_inventory() {
         let contract = crate::systems::load("cordum").unwrap().contract;
         let deployment = contract.deployment(None).unwrap();
         let nats = deployment.workload("cordum-nats").unwrap();
@@ -213,10 +213,10 @@ mod tests {
             let status = json!({"conditions": [{"type": "Ready", "status": "True"}]});
             Arc::new(serde_json::from_value(json!({"metadata": metadata, "status": status})).unwrap())
         };
-        let budget = json!({"metadata": {"namespace": "cordum"}, "spec": {"selector": {"matchLabels": nats.labels}}});
+        let pdb = json!({"metadata": {"namespace": "cordum"}, "spec": {"selector": {"matchLabels": nats.labels}}});
         let mut snapshot = Snapshot {
             pods: vec![pod("cordum-nats-0", "StatefulSet", "cordum-nats")],
-            budgets: vec![Arc::new(serde_json::from_value(budget).unwrap())],
+            pdbs: vec![Arc::new(serde_json::from_value(pdb).unwrap())],
             ..Snapshot::default()
         };
         assert_eq!(also_counted(nats, &snapshot), []);

@@ -1,16 +1,16 @@
-//! Uses up every disruption budget of the deployment, and says which one it could not.
+//! Uses up every PDB of the deployment, and says which one it could not.
 
 use super::attempt;
 use super::floor::Floor;
 use super::watch::Watcher;
-use crate::eviction::budgets::selects;
+use crate::eviction::pdbs::selects;
 use futures::future::try_join_all;
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::disruption;
-use gauntlet_core::contract::object::Budget;
+use gauntlet_core::contract::object::Pdb;
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::expectation::{DRAINS, REFERS, SERVES};
 use gauntlet_core::manifests::{Manifest, Manifests};
@@ -26,16 +26,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 check_kinds! {
-    BUDGET_LIMITS_EVICTIONS = "budget-limits-evictions", "the disruption budget {subject} limits evictions",
-        "the disruption budget {subject} does not protect its pods: {finding}";
+    PDB_LIMITS_EVICTIONS = "pdb-limits-evictions", "the PDB {subject} limits evictions",
+        "the PDB {subject} does not protect its pods: {finding}";
 }
 
 findings! {
-    UsedUp { granted: usize, refused: String } = "budget-used-up"
+    UsedUp { granted: usize, refused: String } = "pdb-used-up"
         => format!("it granted {}, and refused that of {refused}", plural(*granted, "eviction"));
     AllMayLeave { workload: String } = "all-may-leave" => format!("it lets all pods of {workload} be evicted at once");
-    NotUsedUp { budget: String, why: String } = "budget-not-used-up"
-        => format!("the disruption budget {budget} was not used up: {why}");
+    NotUsedUp { pdb: String, why: String } = "pdb-not-used-up"
+        => format!("the PDB {pdb} was not used up: {why}");
     NoPodSelected = "no-pod-selected" => "it selects no pods";
 }
 
@@ -45,7 +45,7 @@ struct Round<'a> {
     workloads: Vec<WorkloadRef>,
     /// With a floor, evictions go on until it is broken. Otherwise the last of a workload's pods stays.
     floor: Option<&'a Floor<'a>>,
-    budgets: Vec<Arc<PodDisruptionBudget>>,
+    pdbs: Vec<Arc<PodDisruptionBudget>>,
 }
 
 /// How the API has answered in a round.
@@ -60,59 +60,59 @@ struct Answers {
 }
 
 /// Each quorum has its own turn: clients tolerate losing members of one store, not of all.
-/// The other budgets are used up together.
+/// The other PDBs are used up together.
 ///
 /// # Errors
 /// The API gave neither a grant nor a refusal.
-pub async fn exhaust_budgets(ctx: &ScenarioContext, watcher: &Watcher<'_>) -> Result<(), Error> {
-    let mut promised: Vec<Budget<'_>> = ctx.deployment().budgets().collect();
+pub async fn exhaust_pdbs(ctx: &ScenarioContext, watcher: &Watcher<'_>) -> Result<(), Error> {
+    let mut promised: Vec<Pdb<'_>> = ctx.deployment().pdbs().collect();
     let snapshot = ctx.view().snapshot();
-    let mut others = own_budgets(ctx, &snapshot);
-    others.retain(|budget| !promised.iter().any(|listed| selects_any(budget, &pods_of(listed.workload, &snapshot))));
+    let mut others = own_pdbs(ctx, &snapshot);
+    others.retain(|pdb| !promised.iter().any(|listed| selects_any(pdb, &pods_of(listed.workload, &snapshot))));
     let mut turns = BTreeSet::new();
     for floor in &watcher.floors {
         if !turns.insert(floor.name()) {
             continue;
         }
         watcher.began(Situation::PodsEvicted(floor.name()));
-        if let Some(index) = promised.iter().position(|budget| budget.workload.name.value == floor.name()) {
+        if let Some(index) = promised.iter().position(|pdb| pdb.workload.name.value == floor.name()) {
             exhaust_promised(ctx, promised.remove(index)).await?;
             continue;
         }
-        let budgets = others.extract_if(.., |budget| selects_any(budget, &floor.pods(&snapshot))).collect();
+        let pdbs = others.extract_if(.., |pdb| selects_any(pdb, &floor.pods(&snapshot))).collect();
         let workloads = floor.workloads.iter().copied().map(reference).collect();
-        Round { name: floor.name(), workloads, floor: Some(floor), budgets }.run(ctx).await?;
+        Round { name: floor.name(), workloads, floor: Some(floor), pdbs }.run(ctx).await?;
     }
-    let of_promised: Vec<_> = promised.into_iter().map(|budget| exhaust_promised(ctx, budget)).collect();
-    let of_others: Vec<_> = others.into_iter().map(|budget| exhaust_other(ctx, budget)).collect();
+    let of_promised: Vec<_> = promised.into_iter().map(|pdb| exhaust_promised(ctx, pdb)).collect();
+    let of_others: Vec<_> = others.into_iter().map(|pdb| exhaust_other(ctx, pdb)).collect();
     tokio::try_join!(try_join_all(of_promised), try_join_all(of_others)).map(drop)
 }
 
-async fn exhaust_promised(ctx: &ScenarioContext, budget: Budget<'_>) -> Result<(), Error> {
-    ctx.check_input(attempt::exhaust(ctx, budget).await?);
+async fn exhaust_promised(ctx: &ScenarioContext, pdb: Pdb<'_>) -> Result<(), Error> {
+    ctx.check_input(attempt::exhaust(ctx, pdb).await?);
     Ok(())
 }
 
-async fn exhaust_other(ctx: &ScenarioContext, budget: Arc<PodDisruptionBudget>) -> Result<(), Error> {
+async fn exhaust_other(ctx: &ScenarioContext, pdb: Arc<PodDisruptionBudget>) -> Result<(), Error> {
     let snapshot = ctx.view().snapshot();
-    let count = |it: &WorkloadRef| it.pods(&snapshot).filter(|pod| selects(&budget, pod) && is_evictable(pod)).count();
+    let count = |it: &WorkloadRef| it.pods(&snapshot).filter(|pod| selects(&pdb, pod) && is_evictable(pod)).count();
     let mut workloads = all_workloads(ctx);
     workloads.retain(|workload| count(workload) > 0);
-    // A shared budget protects the smallest replicated workload least.
+    // A shared PDB protects the smallest replicated workload least.
     workloads.sort_by_key(|workload| (count(workload) == 1, count(workload)));
     if workloads.is_empty() {
-        record_idle(ctx, &budget, &Manifest::rendered(ctx.rendered_objects().await?));
+        record_idle(ctx, &pdb, &Manifest::rendered(ctx.rendered_objects().await?));
         return Ok(());
     }
     let name = workloads.iter().map(|workload| workload.name.as_str()).collect::<Vec<_>>().join(", ");
-    Round { name, workloads, floor: None, budgets: vec![budget] }.run(ctx).await
+    Round { name, workloads, floor: None, pdbs: vec![pdb] }.run(ctx).await
 }
 
-/// A budget without pods is right if they come later, as those of a Job or an operator do.
-fn record_idle(ctx: &ScenarioContext, budget: &PodDisruptionBudget, manifests: &[Manifest]) {
+/// A PDB without pods is right if they come later, as those of a Job or an operator do.
+fn record_idle(ctx: &ScenarioContext, pdb: &PodDisruptionBudget, manifests: &[Manifest]) {
     let mistakes = gauntlet_lint::mistakes(&Manifests::new(manifests));
-    let check = ctx.check(BUDGET_LIMITS_EVICTIONS, REFERS.id).about(Subject::object(budget.name_any()));
-    let is_mistake = mistakes.iter().any(|mistake| mistake.breaks == REFERS && declares(mistake.manifest, budget));
+    let check = ctx.check(PDB_LIMITS_EVICTIONS, REFERS.id).about(Subject::object(pdb.name_any()));
+    let is_mistake = mistakes.iter().any(|mistake| mistake.breaks == REFERS && declares(mistake.manifest, pdb));
     ctx.check_input(IdlePdb { check, is_mistake });
 }
 
@@ -131,21 +131,21 @@ impl IdlePdb {
             return self.check.broken(NoPodSelected);
         }
         let why = "it selects no pod of a workload that drains evict".to_owned();
-        self.check.not_judged(NotUsedUp { budget: self.check.subject_name().to_owned(), why })
+        self.check.not_judged(NotUsedUp { pdb: self.check.subject_name().to_owned(), why })
     }
 }
 
 impl Round<'_> {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let answers = self.evict(ctx).await?;
-        for budget in &self.budgets {
-            let has_one_pod = budget.status.as_ref().is_some_and(|status| status.expected_pods == Some(1));
-            if has_one_pod && selects_any(budget, &answers.granted) {
-                ctx.note(format!("{}: the budget let its only pod go, so no refusal is tested", budget.name_any()));
+        for pdb in &self.pdbs {
+            let has_one_pod = pdb.status.as_ref().is_some_and(|status| status.expected_pods == Some(1));
+            if has_one_pod && selects_any(pdb, &answers.granted) {
+                ctx.note(format!("{}: the PDB let its only pod go, so no refusal is tested", pdb.name_any()));
                 continue;
             }
-            let check = ctx.check(BUDGET_LIMITS_EVICTIONS, SERVES.id).about(Subject::object(budget.name_any()));
-            ctx.check_input(answers.of(check, budget));
+            let check = ctx.check(PDB_LIMITS_EVICTIONS, SERVES.id).about(Subject::object(pdb.name_any()));
+            ctx.check_input(answers.of(check, pdb));
         }
         if !answers.granted.is_empty() {
             let are_ready = |now: &Snapshot| self.workloads.iter().find_map(|it| it.shortfall(now)).map_or(Ok(()), Err);
@@ -156,7 +156,7 @@ impl Round<'_> {
         Ok(())
     }
 
-    /// A refusal does not end it, since the next pod may have another budget.
+    /// A refusal does not end it, since the next pod may have another PDB.
     async fn evict(&self, ctx: &ScenarioContext) -> Result<Answers, Error> {
         let mut answers = Answers::default();
         let queue = self.queue(&ctx.view().snapshot());
@@ -170,7 +170,7 @@ impl Round<'_> {
             if answers.obstacle.is_some() {
                 break;
             }
-            if self.budgets.iter().any(|it| selects(it, &pod) && selects_any(it, &answers.refused)) {
+            if self.pdbs.iter().any(|it| selects(it, &pod) && selects_any(it, &answers.refused)) {
                 continue;
             }
             if self.floor.is_none() && answers.leave_one_of_several(workload, &snapshot) {
@@ -194,7 +194,7 @@ impl Round<'_> {
 
     /// Workload by workload, and the last member first, as its controller would take them down.
     fn queue(&self, snapshot: &Snapshot) -> Vec<(&WorkloadRef, Arc<Pod>)> {
-        let is_meant = |pod: &Pod| self.floor.is_some() || self.budgets.iter().any(|budget| selects(budget, pod));
+        let is_meant = |pod: &Pod| self.floor.is_some() || self.pdbs.iter().any(|pdb| selects(pdb, pod));
         let mut queue = Vec::new();
         for workload in &self.workloads {
             let mut pods: Vec<_> = workload.pods(snapshot).filter(|pod| is_evictable(pod) && is_meant(pod)).collect();
@@ -212,9 +212,9 @@ impl Answers {
         ready().count() > 1 && left.count() == 1
     }
 
-    fn of(&self, check: Check, budget: &PodDisruptionBudget) -> PdbAnswers {
+    fn of(&self, check: Check, pdb: &PodDisruptionBudget) -> PdbAnswers {
         let own =
-            |pods: &[Arc<Pod>]| pods.iter().filter(|pod| selects(budget, pod)).map(|pod| pod.name_any()).collect();
+            |pods: &[Arc<Pod>]| pods.iter().filter(|pod| selects(pdb, pod)).map(|pod| pod.name_any()).collect();
         let Self { granted, refused, unprotected, obstacle } = self;
         PdbAnswers {
             check,
@@ -244,23 +244,23 @@ impl PdbAnswers {
             (Some(workload), _) => self.check.warning(AllMayLeave { workload: workload.clone() }),
             (None, Some(pod)) => self.check.held(UsedUp { granted, refused: pod.clone() }),
             (None, None) => self.check.not_judged(NotUsedUp {
-                budget: self.check.subject_name().to_owned(),
+                pdb: self.check.subject_name().to_owned(),
                 why: self.obstacle.clone().unwrap_or_else(all_granted),
             }),
         }
     }
 }
 
-/// The budgets of the manifests, and those that operators have made in the deployment's namespaces.
-fn own_budgets(ctx: &ScenarioContext, snapshot: &Snapshot) -> Vec<Arc<PodDisruptionBudget>> {
+/// The PDBs of the manifests, and those that operators have made in the deployment's namespaces.
+fn own_pdbs(ctx: &ScenarioContext, snapshot: &Snapshot) -> Vec<Arc<PodDisruptionBudget>> {
     let manifests = Manifest::rendered(ctx.deployed_objects());
-    let is_own = |budget: &&Arc<PodDisruptionBudget>| {
-        let is_beside = ctx.workloads.iter().any(|it| budget.namespace().as_ref() == Some(&it.namespace));
-        manifests.iter().any(|it| declares(it, budget))
-            || ctx.workloads.iter().any(|it| it.pods(snapshot).any(|pod| selects(budget, pod)))
+    let is_own = |pdb: &&Arc<PodDisruptionBudget>| {
+        let is_beside = ctx.workloads.iter().any(|it| pdb.namespace().as_ref() == Some(&it.namespace));
+        manifests.iter().any(|it| declares(it, pdb))
+            || ctx.workloads.iter().any(|it| it.pods(snapshot).any(|pod| selects(pdb, pod)))
             || (is_beside && !ctx.access().is_shared)
     };
-    snapshot.budgets.iter().filter(is_own).cloned().collect()
+    snapshot.pdbs.iter().filter(is_own).cloned().collect()
 }
 
 /// With the pods of stores that an operator runs without a workload.
@@ -273,17 +273,17 @@ fn reference(workload: &WorkloadEntry) -> WorkloadRef {
     WorkloadRef::new(workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str())
 }
 
-fn declares(manifest: &Manifest, budget: &PodDisruptionBudget) -> bool {
+fn declares(manifest: &Manifest, pdb: &PodDisruptionBudget) -> bool {
     manifest.kind() == "PodDisruptionBudget"
-        && manifest.name() == budget.name_any()
-        && budget.namespace().as_deref() == Some(manifest.namespace())
+        && manifest.name() == pdb.name_any()
+        && pdb.namespace().as_deref() == Some(manifest.namespace())
 }
 
-fn selects_any(budget: &PodDisruptionBudget, pods: &[Arc<Pod>]) -> bool {
-    pods.iter().any(|pod| selects(budget, pod))
+fn selects_any(pdb: &PodDisruptionBudget, pods: &[Arc<Pod>]) -> bool {
+    pods.iter().any(|pod| selects(pdb, pod))
 }
 
-/// Whether it counts for a budget, a drain would evict it, and something would replace it.
+/// Whether it counts for a PDB, a drain would evict it, and something would replace it.
 fn is_evictable(pod: &Pod) -> bool {
     is_ready(pod) && pod.owner_references().iter().any(|owner| owner.kind != "DaemonSet")
 }
@@ -295,10 +295,10 @@ mod tests {
     use serde_json::{from_value, json};
 
     #[test]
-    fn a_budget_holds_only_if_it_has_refused_one_of_its_own_pods() {
-        let budget = from_value(json!({"spec": {"selector": {"matchLabels": {"app": "web"}}}})).unwrap();
+    fn a_pdb_holds_only_if_it_has_refused_one_of_its_own_pods() {
+        let pdb = from_value(json!({"spec": {"selector": {"matchLabels": {"app": "web"}}}})).unwrap();
         let pods = |app: &str| vec![Arc::new(from_value(json!({"metadata": {"labels": {"app": app}}})).unwrap())];
-        let check = Check::new("drain.quorum", BUDGET_LIMITS_EVICTIONS, SERVES.id);
+        let check = Check::new("drain.quorum", PDB_LIMITS_EVICTIONS, SERVES.id);
         for (refused, unprotected, expected) in [
             (pods("web"), None, Outcome::Held),
             (pods("db"), None, Outcome::NotJudged),
@@ -306,7 +306,7 @@ mod tests {
             (vec![], Some("web".to_owned()), Outcome::Warning),
         ] {
             let answers = Answers { granted: pods("web"), refused, unprotected, obstacle: None };
-            assert_eq!(answers.of(check.clone(), &budget).check().outcome, expected);
+            assert_eq!(answers.of(check.clone(), &pdb).check().outcome, expected);
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The quorums of a deployment as numbers of ready pods. Stores are asked for theirs, and a contract can only add more.
 
-use crate::eviction::budgets::selects;
+use crate::eviction::pdbs::selects;
 use gauntlet_clients::Fleet;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
@@ -25,12 +25,12 @@ check_kinds! {
 
 findings! {
     QuorumUnknown { why: String } = "quorum-unknown" => format!("its members do not say how many it needs: {why}");
-    NoneToSpare { need: String } = "none-to-spare" => format!("no budget can keep its quorum: {need}");
-    BudgetIgnoresRoles { budget: String, allowed: usize } = "budget-ignores-roles" => format!(
-        "the PDB {budget} lets {allowed} pods go at once: they may be a whole shard, or too many \
+    NoneToSpare { need: String } = "none-to-spare" => format!("no PDB can keep its quorum: {need}");
+    PdbIgnoresRoles { pdb: String, allowed: usize } = "pdb-ignores-roles" => format!(
+        "the PDB {pdb} lets {allowed} pods go at once: they may be a whole shard, or too many \
          primaries for a failover"
     ) => "{finding}";
-    NoBudgetForQuorum { need: String } = "no-budget-for-quorum"
+    NoPdbForQuorum { need: String } = "no-pdb-for-quorum"
         => format!("no PDB selects its pods, so drains may evict all of them at once: {need}")
         => "{subject} may lose its quorum: {finding}";
 }
@@ -123,13 +123,13 @@ fn demanded<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> O
     let floor = Floor::from_store(ctx.deployment(), quorum, &pods);
     let need = format!("it needs {} of {} pods, since {}", floor.needed, floor.members, quorum.because);
     let check = ctx.check(QUORUM_KEPT, floor.promise).about(Subject::workload(floor.name()));
-    let has_budget = ctx.view().snapshot().budgets.iter().any(|it| pods.iter().any(|pod| selects(it, pod)));
+    let has_pdb = ctx.view().snapshot().pdbs.iter().any(|it| pods.iter().any(|pod| selects(it, pod)));
     let cover = QuorumCover {
         check,
         need: need.clone(),
         needed: floor.needed,
         spare: floor.spare(),
-        lacks_pdb: !has_budget && !quorum.needs_budget,
+        lacks_pdb: !has_pdb && !quorum.needs_pdb,
         beyond_critical: beyond_critical(quorum, &pods, &ctx.view().snapshot()),
     };
     let is_kept = cover.spare > 0 && !cover.lacks_pdb;
@@ -137,7 +137,7 @@ fn demanded<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> O
     if !is_kept {
         return None;
     }
-    ctx.note(format!("{}: {need}{}", floor.name(), if has_budget { "" } else { "; no PDB selects them" }));
+    ctx.note(format!("{}: {need}{}", floor.name(), if has_pdb { "" } else { "; no PDB selects them" }));
     Some(floor)
 }
 
@@ -161,19 +161,19 @@ impl QuorumCover {
             Some(self.check.not_judged(NoneToSpare { need }))
         } else if self.lacks_pdb {
             let hint = format!("add a PodDisruptionBudget with minAvailable: {}", self.needed);
-            Some(self.check.warning(Finding::from(NoBudgetForQuorum { need }).hint(&hint)))
+            Some(self.check.warning(Finding::from(NoPdbForQuorum { need }).hint(&hint)))
         } else {
             self.beyond_critical.clone().map(|finding| self.check.warning(finding))
         }
     }
 }
 
-/// A budget counts pods, so it may keep a quorum and still let the wrong members go together.
+/// A PDB counts pods, so it may keep a quorum and still let the wrong members go together.
 fn beyond_critical(quorum: &Quorum, pods: &[Arc<Pod>], snapshot: &Snapshot) -> Option<Finding> {
     let critical = quorum.critical.filter(|pods| *pods > 1)?;
-    let budget = snapshot.budgets.iter().find(|it| pods.iter().all(|pod| selects(it, pod)))?;
-    let allowed = usize::try_from(budget.status.as_ref()?.disruptions_allowed?).ok()?;
-    let finding = Finding::from(BudgetIgnoresRoles { budget: budget.name_any(), allowed });
+    let pdb = snapshot.pdbs.iter().find(|it| pods.iter().all(|pod| selects(it, pod)))?;
+    let allowed = usize::try_from(pdb.status.as_ref()?.disruptions_allowed?).ok()?;
+    let finding = Finding::from(PdbIgnoresRoles { pdb: pdb.name_any(), allowed });
     let keeps_quorum = allowed + quorum.needed <= quorum.pods.len();
     (keeps_quorum && allowed >= critical).then(|| finding.hint(&format!("set maxUnavailable: {}", critical - 1)))
 }
@@ -190,13 +190,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_budget_that_keeps_the_majority_may_still_give_up_a_shard() {
+    fn a_pdb_that_keeps_the_majority_may_still_give_up_a_shard() {
         let majority = Quorum::from_majority(vec![String::new(); 6], 6, "");
         let quorum = Quorum { critical: Some(2), ..majority };
         for (allowed, warns) in [(1, false), (2, true), (3, false)] {
-            let budget = serde_json::json!({"spec": {"selector": {}}, "status": {"disruptionsAllowed": allowed}});
-            let budgets = vec![Arc::new(serde_json::from_value(budget).unwrap())];
-            let snapshot = Snapshot { budgets, ..Snapshot::default() };
+            let pdb = serde_json::json!({"spec": {"selector": {}}, "status": {"disruptionsAllowed": allowed}});
+            let pdbs = vec![Arc::new(serde_json::from_value(pdb).unwrap())];
+            let snapshot = Snapshot { pdbs, ..Snapshot::default() };
             assert_eq!(beyond_critical(&quorum, &[Arc::default()], &snapshot).is_some(), warns, "{allowed}");
         }
     }

@@ -2,7 +2,7 @@
 
 use super::attempt;
 use super::floor::Floor;
-use crate::eviction::budgets::selects;
+use crate::eviction::pdbs::selects;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::view::Snapshot;
@@ -72,7 +72,7 @@ pub async fn await_absence(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(
     attempt::await_count(ctx, pods).await
 }
 
-/// The workloads of each quorum that can spare the fewest members, or else each StatefulSet with a budget.
+/// The workloads of each quorum that can spare the fewest members, or else each StatefulSet with a PDB.
 /// The pods of a Deployment that is no store are no members: any other one can take their place.
 fn groups<'a>(deployment: Deployment<'a>, floors: &[Floor<'a>], snapshot: &Snapshot) -> Vec<Vec<&'a WorkloadEntry>> {
     let has_members = |it: &&WorkloadEntry| {
@@ -82,9 +82,9 @@ fn groups<'a>(deployment: Deployment<'a>, floors: &[Floor<'a>], snapshot: &Snaps
     if let Some(fewest) = of_members().map(Floor::spare).min() {
         return of_members().filter(|floor| floor.spare() == fewest).map(|floor| floor.workloads.clone()).collect();
     }
-    let has_budget = |pod: &Arc<Pod>| snapshot.budgets.iter().any(|budget| selects(budget, pod));
+    let has_pdb = |pod: &Arc<Pod>| snapshot.pdbs.iter().any(|pdb| selects(pdb, pod));
     let sets = replicated_sets(deployment).into_iter();
-    sets.filter(|it| pods_of(it, snapshot).iter().any(has_budget)).map(|it| vec![it]).collect()
+    sets.filter(|it| pods_of(it, snapshot).iter().any(has_pdb)).map(|it| vec![it]).collect()
 }
 
 /// Each ready member on one of the `workers`, with the first other worker that has a member.

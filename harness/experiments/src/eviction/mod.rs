@@ -1,9 +1,9 @@
 //! Empties a node through the Eviction API.
 //!
-//! - [`budgets`]: which disruption budgets select and block which pods
+//! - [`pdbs`]: which PDBs select and block which pods
 //! - `spare_node`: drains and rollouts that need the node which Gauntlet has added
 
-pub mod budgets;
+pub mod pdbs;
 pub(crate) mod spare_node;
 
 use gauntlet_clients::now_us;
@@ -35,9 +35,9 @@ pub(crate) async fn empty_node(
     let from_us = now_us();
     let before = ctx.view().snapshot();
     let manifests = Manifest::rendered(ctx.rendered_objects().await?);
-    let forbidding = budgets::forbidding(&manifests);
+    let forbidding = pdbs::forbidding(&manifests);
     let is_hopeless =
-        |snapshot: &Snapshot| budgets::is_forbidden(snapshot, &settled_on(ctx, snapshot, node), &forbidding);
+        |snapshot: &Snapshot| pdbs::is_forbidden(snapshot, &settled_on(ctx, snapshot, node), &forbidding);
     let result = match empty(ctx.access(), ctx.view(), node, within, is_hopeless, ctx.progress()).await? {
         DrainOutcome::Empty(drained) => {
             spare_node::check_drain(ctx, node, &before);
@@ -45,8 +45,8 @@ pub(crate) async fn empty_node(
         }
         DrainOutcome::Late { left } => {
             let snapshot = ctx.view().snapshot();
-            let blocking = budgets::blocking(&snapshot, &settled_on(ctx, &snapshot, node));
-            blocking.map_or(DrainResult::NotEmpty { left }, |budget| DrainResult::Blocked { budget })
+            let blocking = pdbs::blocking(&snapshot, &settled_on(ctx, &snapshot, node));
+            blocking.map_or(DrainResult::NotEmpty { left }, |pdb| DrainResult::Blocked { pdb })
         }
     };
     let is_empty = matches!(result, DrainResult::Empty { .. });
@@ -57,7 +57,7 @@ pub(crate) async fn empty_node(
 }
 
 /// The pods that are left on a node, of the workloads that have all their pods:
-/// a budget with an absolute number does not count those that have not been created yet.
+/// a PDB with an absolute number does not count those that have not been created yet.
 fn settled_on(ctx: &ScenarioContext, snapshot: &Snapshot, node: &str) -> Vec<Arc<Pod>> {
     let incomplete = || ctx.workloads.iter().filter(|workload| workload.shortfall(snapshot).is_some());
     let mut pods = pods_to_evict(&snapshot.pods, node);

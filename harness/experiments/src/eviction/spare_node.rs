@@ -1,7 +1,7 @@
 //! Warns of rollouts and drains that have completed only because Gauntlet gave the cluster a spare node, which is also
 //! a spare zone.
 
-use super::budgets::{allowance, selects};
+use super::pdbs::{allowance, selects};
 use gauntlet_cluster::nodes::pods_to_evict;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
@@ -25,9 +25,9 @@ findings! {
         "its rollout completed only because Gauntlet added one: with {places} a new pod has no place, \
          and maxUnavailable lets no old one go first"
     );
-    DrainedOntoSpare { places: String, budget: String } = "drained-onto-spare" => format!(
+    DrainedOntoSpare { places: String, pdb: String } = "drained-onto-spare" => format!(
         "the drain completed only because Gauntlet added one: with {places} an evicted pod has no place, \
-         and the disruption budget {budget} then holds the next pod of the node"
+         and the PDB {pdb} then holds the next pod of the node"
     );
     PendingWithoutSpare { workload: String, places: String } = "pending-without-spare" => format!(
         "evicted pods of {workload} had a spare node that Gauntlet added: with {places} they are pending until the \
@@ -61,15 +61,15 @@ pub(super) fn check_drain(ctx: &ScenarioContext, node: &str, before: &Snapshot) 
     let unplaced: Vec<Arc<Pod>> = all.iter().filter_map(evicted_of).collect();
     for cramped in &all {
         let Some(pod) = evicted_of(cramped) else { continue };
-        let stuck = before.budgets.iter().filter(|budget| selects(budget, &pod)).find(|budget| {
-            let count = |pods: &[Arc<Pod>]| pods.iter().filter(|pod| selects(budget, pod)).count();
-            drain_needs_spare(allowance(budget), count(&evicted), count(&unplaced))
+        let stuck = before.pdbs.iter().filter(|pdb| selects(pdb, &pod)).find(|pdb| {
+            let count = |pods: &[Arc<Pod>]| pods.iter().filter(|pod| selects(pdb, pod)).count();
+            drain_needs_spare(allowance(pdb), count(&evicted), count(&unplaced))
         });
         let workload = cramped.workload.name.to_owned();
         let places = places(cramped);
         let check = ctx.check(NEEDS_NO_SPARE_NODE, DRAINS.id).about(Subject::workload(&workload));
-        match stuck.map(|budget| budget.name_any()) {
-            Some(budget) => ctx.record(check.warning(Finding::from(DrainedOntoSpare { places, budget }).hint(HINT))),
+        match stuck.map(|pdb| pdb.name_any()) {
+            Some(pdb) => ctx.record(check.warning(Finding::from(DrainedOntoSpare { places, pdb }).hint(HINT))),
             None => ctx.remark(PendingWithoutSpare { workload, places }),
         }
     }
@@ -102,7 +102,7 @@ fn rollout_needs_spare(cramped: &Cramped<'_>) -> bool {
     workload.kind == "Deployment" && strategy["type"] != "Recreate" && surges_first && cramped.excludes_next_revision
 }
 
-/// Whether those pods of a node that find no place can use up their budget before the last one has left.
+/// Whether those pods of a node that find no place can use up their PDB before the last one has left.
 fn drain_needs_spare(allowed: usize, evicted: usize, unplaced: usize) -> bool {
     allowed > 0 && evicted > allowed && unplaced >= allowed
 }

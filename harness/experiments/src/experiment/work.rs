@@ -1,6 +1,6 @@
 //! Does the [`Work`] that follows the injection of some faults.
 
-use crate::drain::exhaustion::exhaust_budgets;
+use crate::drain::exhaustion::exhaust_pdbs;
 use crate::eviction::{DRAIN_COMPLETES, empty_node, spare_node};
 use crate::experiment::stage::Stage;
 use crate::experiment::terms::{MEMBER_DOWN, Terms};
@@ -73,7 +73,7 @@ async fn drain(stage: &Stage<'_>, terms: &Terms, node: &str) -> Result<bool, Err
 
 /// Returns whether the evicted pods have returned. The evictions that the API has granted need no further proof.
 async fn exhaust(stage: &Stage<'_>) -> Result<bool, Error> {
-    Box::pin(exhaust_budgets(stage.ctx, &stage.quorums)).await?;
+    Box::pin(exhaust_pdbs(stage.ctx, &stage.quorums)).await?;
     let mut returns = stage.ctx.results();
     returns.retain(|result| result.check.is(EVICTED_PODS_RETURN));
     if !returns.is_empty() && stage.control.is_clean() {

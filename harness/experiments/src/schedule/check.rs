@@ -86,7 +86,7 @@ pub enum StepCheck {
     /// Services stop sending clients to the pods of the lost nodes once the cluster has detected the loss.
     LostPodsAvoided,
     /// A PDB that the lost pods have used up refuses the eviction of another pod.
-    BudgetProtectsRest,
+    PdbProtectsRest,
     /// A volume that the contract binds to its node keeps its pod from other nodes.
     VolumesStayBound,
     /// The pods of the lost nodes are evicted, and their replacements are scheduled on other nodes.
@@ -195,7 +195,7 @@ impl StepCheck {
             Self::MajorityServed => (&[Feature::Streams], &[FromPeers, FromClients]),
             Self::SurvivorsKeepRunning => (&[Feature::Voters], &[Member, Quorum, FromPeers, FromClients]),
             Self::MembersCatchUp => (&[Feature::Voters], of_members),
-            Self::SlotsServed | Self::LostPodsAvoided | Self::BudgetProtectsRest => (&[], &[StoppedNodes, SilentNodes]),
+            Self::SlotsServed | Self::LostPodsAvoided | Self::PdbProtectsRest => (&[], &[StoppedNodes, SilentNodes]),
             // Elsewhere the old pod would go on writing to the volume.
             Self::VolumesStayBound => (&[], &[StoppedNodes]),
             Self::ReplacedElsewhere | Self::NoneLeftOver => (&[], &[StoppedNodes, SilentNodes]),

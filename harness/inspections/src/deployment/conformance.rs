@@ -21,7 +21,7 @@ impl Scenario for Conformance {
     fn info(&self) -> Info {
         Info {
             name: "deployment.conformance",
-            summary: "the manifests are what the contract says: replicas, resources, security, budgets, \
+            summary: "the manifests are what the contract says: replicas, resources, security, PDBs, \
                       quotas, monitoring",
             deadline: HumanDuration::from_secs(60),
             is_smoke_test: true,

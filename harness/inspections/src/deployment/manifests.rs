@@ -31,7 +31,7 @@ impl Scenario for Manifests {
     fn info(&self) -> Info {
         Info {
             name: "deployment.manifests",
-            summary: "objects are valid, what they refer to exists, and budgets allow drains and protect quorums",
+            summary: "objects are valid, what they refer to exists, and PDBs allow drains and protect quorums",
             deadline: HumanDuration::from_secs(60),
             needs_contract: false,
             is_smoke_test: true,

@@ -24,7 +24,7 @@ fn policy(app: &str, rules: &str) -> String {
     object("NetworkPolicy", app, &format!("spec: {{podSelector: {{matchLabels: {{app: {app}}}}}, {rules}}}"))
 }
 
-fn budget(app: &str) -> String {
+fn pdb(app: &str) -> String {
     object("PodDisruptionBudget", app, &format!("spec: {{selector: {{matchLabels: {{app: {app}}}}}}}"))
 }
 
@@ -50,8 +50,8 @@ fn assert_findings(objects: &[String], expected: &str) {
 
 #[test]
 fn a_selector_without_pods_is_a_mistake_only_if_something_goes_without_it() {
-    assert_findings(&[budget("cart"), budget("mail")], "selects-none?");
-    assert_findings(&[budget("mail")], "selects-none");
+    assert_findings(&[pdb("cart"), pdb("mail")], "selects-none?");
+    assert_findings(&[pdb("mail")], "selects-none");
     assert_findings(&[service("cart", ""), service("mail", "")], "selects-none?");
     assert_findings(&[service("cart", ""), service("mail", ""), ingress("mail", 8080)], "selects-none");
     assert_findings(&[service("carts", "")], "selects-none");
@@ -180,7 +180,7 @@ fn one_cause_is_one_finding() {
     assert_findings(&[needs("web", "a"), needs("mail", "a")], "missing-object");
     assert_findings(&[needs("web", "a"), needs("mail", "b")], "missing-object missing-object");
     assert_findings(&[needs("web", "a"), needs("mail", "a").replace("shop", "b")], "missing-object missing-object");
-    assert_findings(&[service("carts", ""), budget("carts"), policy("carts", "")], "selects-none");
+    assert_findings(&[service("carts", ""), pdb("carts"), policy("carts", "")], "selects-none");
     let callers = workload("web", "", "args: ['cart:8080']") + &workload("mail", "", "args: ['cart:8080']");
     let typo = policy("cart", "ingress: [{from: [{podSelector: {matchLabels: {app: webs}}}]}]");
     assert_findings(&[callers, service("cart", ""), typo], "admits-nobody");

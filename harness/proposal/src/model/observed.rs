@@ -26,7 +26,7 @@ pub(super) fn add(
 ) -> Result<(), Problems> {
     let observed = parse(written, entries(known, sections))?;
     let contract = &mut model.contract;
-    contract.has_budgets = known.by_kind("PodDisruptionBudget").next().is_some();
+    contract.has_pdbs = known.by_kind("PodDisruptionBudget").next().is_some();
     contract.has_autoscalers = known.by_kind("HorizontalPodAutoscaler").any(|scaler| can_scale(scaler, known));
     contract.has_policies = known.by_kind("NetworkPolicy").any(|policy| policy.group() == "networking.k8s.io");
     if !contract.origin.limits_startup {

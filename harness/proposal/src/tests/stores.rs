@@ -1,6 +1,6 @@
 //! Tests of proposed quorums.
 
-use super::{budget, deployment, proposed, store};
+use super::{pdb, deployment, proposed, store};
 
 #[test]
 fn quorums_of_known_stores_are_recognised() {
@@ -33,7 +33,7 @@ fn quorums_of_known_stores_are_recognised() {
 
 #[test]
 fn a_quorum_that_a_pdb_undercuts_is_omitted_with_a_reason() {
-    let (text, contract) = proposed(&store("db", "etcd:3", 3, "[]", &budget("db", "maxUnavailable: 2")));
+    let (text, contract) = proposed(&store("db", "etcd:3", 3, "[]", &pdb("db", "maxUnavailable: 2")));
     assert!(contract.quorums.is_empty(), "{text}");
     assert!(text.contains("# left out: a PodDisruptionBudget allows its ready pods to drop to 1"), "{text}");
 }

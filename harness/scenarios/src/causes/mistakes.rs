@@ -23,7 +23,7 @@ findings! {
 const KEYS: [(&[&str], &[&str]); 4] = [
     (&["no-eviction", "no-eviction-at-minimum", "no-quorum"], &["minAvailable", "maxUnavailable"]),
     (
-        &["selects-none", "two-budgets", "uncounted-pods", "selects-bystander", "selects-other-release"],
+        &["selects-none", "two-pdbs", "uncounted-pods", "selects-bystander", "selects-other-release"],
         &["selector", "podSelector"],
     ),
     (&["replicas-beside-autoscaler"], &["replicas"]),
@@ -43,8 +43,8 @@ pub(super) fn in_manifests(broken: &Broken<'_>) -> Vec<Cause> {
     broken.manifests.all.iter().flat_map(causes_for).collect()
 }
 
-/// The budget that has refused a drain, or has given up a quorum.
-pub(super) fn budget_causes(broken: &Broken<'_>) -> Vec<Cause> {
+/// The PDB that has refused a drain, or has given up a quorum.
+pub(super) fn pdb_causes(broken: &Broken<'_>) -> Vec<Cause> {
     if broken.result.check.is(QUORUM_KEPT) {
         let is_member = |name: &str| broken.result.check.subject_name().split(", ").any(|it| it == name);
         return matching(broken, |it| it.problem.kind.code == "no-quorum" && is_member(&it.problem.about));
@@ -52,12 +52,12 @@ pub(super) fn budget_causes(broken: &Broken<'_>) -> Vec<Cause> {
     if !broken.result.check.is(DRAIN_COMPLETES) {
         return vec![];
     }
-    let named = broken.result.finding.values.get("budget");
+    let named = broken.result.finding.values.get("pdb");
     let is_meant = |it: &Mistake<'_>| it.breaks == DRAINS && named.is_none_or(|name| *name == it.manifest.name());
     let mut causes = matching(broken, is_meant);
-    let budget =
+    let pdb =
         broken.manifests.by_kind("PodDisruptionBudget").find(|it| named.is_some_and(|name| *name == it.name()));
-    causes.extend(budget.filter(|_| causes.is_empty()).map(|it| Cause::at(spec_field(it, KEYS[0].1))));
+    causes.extend(pdb.filter(|_| causes.is_empty()).map(|it| Cause::at(spec_field(it, KEYS[0].1))));
     causes
 }
 

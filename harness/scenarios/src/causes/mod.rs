@@ -3,7 +3,7 @@
 //! - `suspects`: the workloads and pods that a broken check is about
 //! - `fields`: finds a field by its value
 //! - `loss`: which writes were lost, in relation to the fault; `data`: why
-//! - `mistakes`: what the lint rules have found, and Services and budgets that have such a mistake
+//! - `mistakes`: what the lint rules have found, and Services and PDBs that have such a mistake
 //! - `containers`: probes, memory, files and missing objects
 //! - `calls`: network policies, names and permissions
 //! - `requests`: requests that failed while pods were replaced
@@ -29,7 +29,7 @@ use suspects::Broken;
 /// All rules, the most specific first.
 const RULES: &[fn(&Broken<'_>) -> Vec<Cause>] = &[
     mistakes::in_manifests,
-    mistakes::budget_causes,
+    mistakes::pdb_causes,
     mistakes::service_causes,
     data::not_kept,
     data::not_passed_on,

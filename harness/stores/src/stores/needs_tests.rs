@@ -112,8 +112,8 @@ fn two_servers_never_share_a_directory() {
 }
 
 #[test]
-fn a_shared_budget_may_grant_all_its_evictions_to_the_voters() {
-    let budget = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: b}, \
+fn a_shared_pdb_may_grant_all_its_evictions_to_the_voters() {
+    let pdb = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: b}, \
                   spec: {minAvailable: 3, selector: {}}}";
     for (container, other, expected) in [
         ("image: etcd", "image: tools", "db"),
@@ -121,16 +121,16 @@ fn a_shared_budget_may_grant_all_its_evictions_to_the_voters() {
         ("image: etcd, command: [etcd, grpc-proxy, start]", "image: tools", ""),
         ("image: kafka, command: [zookeeper-server-start.sh]", "image: tools", "db"),
     ] {
-        let text = server("other", "replicas: 2", other) + &server("db", "replicas: 3", container) + budget;
+        let text = server("other", "replicas: 2", other) + &server("db", "replicas: 3", container) + pdb;
         assert_eq!(found(&text, "no-quorum", "workload"), expected, "{container} {other}");
     }
-    let clusters = ["a", "b"].map(|name| server(name, "replicas: 3", "image: etcd")).concat() + budget;
+    let clusters = ["a", "b"].map(|name| server(name, "replicas: 3", "image: etcd")).concat() + pdb;
     assert_eq!(found(&clusters, "no-quorum", "workload"), "a b");
 }
 
 #[test]
 fn a_quorum_is_recognised_whatever_its_image_is_called() {
-    let budget = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: b}, \
+    let pdb = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: b}, \
                   spec: {maxUnavailable: 2, selector: {matchLabels: {app: db}}}}";
     for (container, expected) in [
         ("ports: [{containerPort: 2888}, {containerPort: 3888}]", "db"),
@@ -140,7 +140,7 @@ fn a_quorum_is_recognised_whatever_its_image_is_called() {
         ("command: [nats-server, --cluster, 'nats://0.0.0.0:6222']", ""),
         ("command: [redis-server, --cluster-enabled, 'yes']", "db"),
     ] {
-        let text = server("db", "replicas: 3", &format!("image: own, {container}")) + budget;
+        let text = server("db", "replicas: 3", &format!("image: own, {container}")) + pdb;
         assert_eq!(found(&text, "no-quorum", "workload"), expected, "{container}");
     }
 }

@@ -44,7 +44,7 @@ const EXPERIMENTS: &[Experiment] = &[
         system: "jetstream",
         overlay: "cluster",
         checks: &["eviction-refused", "drain-completes", "quorum-kept", "unavailability", "messages-intact"],
-        mutant: "together-without-a-budget",
+        mutant: "together-without-a-pdb",
     },
     Experiment {
         scenario: "redis.failover",

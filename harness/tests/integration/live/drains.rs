@@ -23,12 +23,12 @@ pub fn jetstream(min_available: u8) -> String {
     format!("{}---\n{settings}\n", NATS.replace("minAvailable: 2", &format!("minAvailable: {min_available}")))
 }
 
-fn a_run_names_budgets_without_effect_and_what_needed_the_spare_node() {
+fn a_run_names_pdbs_without_effect_and_what_needed_the_spare_node() {
     let says = [
         "it lets all pods of worker be evicted at once",
         "idle was not used up",
         "its rollout completed only because Gauntlet added one",
-        "the disruption budget front then holds the next pod",
+        "the PDB front then holds the next pod",
     ];
     assert_run(include_str!("drains.yaml"), "--only release.restart,drain.quorum", 0, &says);
 }
@@ -37,16 +37,16 @@ fn a_drain_waits_for_a_member_that_is_down() {
     assert_run(&jetstream(2), "--only drain.quorum", 0, &["it needs 2 of 3 pods", "waits while nats-"]);
 }
 
-fn a_budget_below_the_quorum_of_a_store_fails() {
+fn a_pdb_below_the_quorum_of_a_store_fails() {
     assert_run(&jetstream(1), "--only drain.quorum", 1, &["only 1 of 3 nats was ready; 2 are a quorum"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
-        a_run_names_budgets_without_effect_and_what_needed_the_spare_node,
+        a_run_names_pdbs_without_effect_and_what_needed_the_spare_node,
         #[slow]
         a_drain_waits_for_a_member_that_is_down,
         #[slow]
-        a_budget_below_the_quorum_of_a_store_fails,
+        a_pdb_below_the_quorum_of_a_store_fails,
     ]
 }

@@ -1,4 +1,4 @@
-# `edge` and `relay` take three nodes each, and share a budget.
+# `edge` and `relay` take three nodes each, and share a PDB.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: edge}
@@ -36,7 +36,7 @@ kind: PodDisruptionBudget
 metadata: {name: front}
 spec: {maxUnavailable: 1, selector: {matchLabels: {tier: front}}}
 ---
-# Its budget protects nothing. With nine such pods on four nodes, the fullest node has one of each workload.
+# Its PDB protects nothing. With nine such pods on four nodes, the fullest node has one of each workload.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: worker}
@@ -58,7 +58,7 @@ kind: PodDisruptionBudget
 metadata: {name: worker}
 spec: {maxUnavailable: 100%, selector: {matchLabels: {app: worker}}}
 ---
-# Its budget has no pod to evict.
+# Its PDB has no pod to evict.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: idle}

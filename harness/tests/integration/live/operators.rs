@@ -113,8 +113,8 @@ fn a_webhook_that_must_admit_its_only_pod_fails_the_drain() {
     assert_says(&ended, 1, &["drain.nodes failed", "board-operator 0/1 ready"]);
 }
 
-fn a_budget_that_an_operator_never_releases_fails_the_drain() {
-    let ended = run_example(&["--only", "drain.nodes", "--values", &example("mutants/held-budget.yaml")]);
+fn a_pdb_that_an_operator_never_releases_fails_the_drain() {
+    let ended = run_example(&["--only", "drain.nodes", "--values", &example("mutants/held-pdb.yaml")]);
     assert_says(&ended, 1, &["drain.nodes failed", "news"]);
 }
 
@@ -167,7 +167,7 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         a_webhook_that_must_admit_its_only_pod_fails_the_drain,
         #[slow]
-        a_budget_that_an_operator_never_releases_fails_the_drain,
+        a_pdb_that_an_operator_never_releases_fails_the_drain,
         #[slow]
         helm_installs_a_chart_whose_rule_and_webhooks_are_enforced,
         #[slow]

@@ -6,7 +6,7 @@ packagedPrograms: true
 
 overlays:
   cluster: {path: deploy, nodes: 3, default: true}
-  # No budget is promised here, so only the quorum limits the evictions.
+  # No PDB is promised here, so only the quorum limits the evictions.
   drains-only: {path: deploy, nodes: 3}
 
 promises:

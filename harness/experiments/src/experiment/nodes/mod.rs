@@ -1,17 +1,17 @@
 //! The checks that a step names for the loss of nodes. The nodes stay out until the cluster has detected that.
 //!
 //! - `avoided`: whether clients are still routed to lost pods after the cluster has detected the loss
-//! - `budgets`: whether PDBs protect the pods that are left
+//! - `pdbs`: whether PDBs protect the pods that are left
 //! - `volumes`: whether volumes that are bound to a lost node keep their pods from the others
 //! - `replacement`: whether the lost pods are replaced, and none is left over
 
 mod avoided;
-mod budgets;
+mod pdbs;
 mod replacement;
 mod volumes;
 
 pub use avoided::LostPodsAvoided;
-pub use budgets::FurtherEviction;
+pub use pdbs::FurtherEviction;
 pub use volumes::Scheduled;
 
 use super::moments::{Moments, Stop};
@@ -90,8 +90,8 @@ impl<'a> NodeChecks<'a> {
             let waits: Vec<_> = self.placements.iter().map(|store| store.check_served(nodes, situation)).collect();
             noted(ctx, StepCheck::SlotsServed, join_all(waits)).await;
         }
-        if checks.contains(&StepCheck::BudgetProtectsRest) {
-            noted(ctx, StepCheck::BudgetProtectsRest, budgets::check_used_up(ctx, nodes, situation)).await?;
+        if checks.contains(&StepCheck::PdbProtectsRest) {
+            noted(ctx, StepCheck::PdbProtectsRest, pdbs::check_used_up(ctx, nodes, situation)).await?;
         }
         if checks.contains(&StepCheck::LostPodsAvoided) {
             let after_notice = AfterNotice::observe(ctx, &stage.fleet, nodes).await;

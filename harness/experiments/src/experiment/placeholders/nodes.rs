@@ -1,7 +1,7 @@
 //! The placeholders that stand for nodes.
 
 use crate::drain::member_down::MemberDown;
-use crate::eviction::budgets;
+use crate::eviction::pdbs;
 use crate::experiment::checks::{drains, zones};
 use crate::experiment::stage::Stage;
 use crate::placement::{most_disruptive, most_disruptive_with};
@@ -44,7 +44,7 @@ pub fn with_quorums(stage: &Stage<'_>) -> Vec<String> {
     let pods_on = |node: &str| pods_to_evict(&snapshot.pods, node);
     let matters = |node: &&String| {
         drains::objective(ctx.deployment()).is_some()
-            || pods_on(node).iter().any(|pod| members.contains(pod) || budgets::never_grant(&snapshot, pod))
+            || pods_on(node).iter().any(|pod| members.contains(pod) || pdbs::never_grant(&snapshot, pod))
     };
     let workers = ctx.cluster().workers();
     let chosen: Vec<String> = workers.iter().filter(matters).cloned().collect();

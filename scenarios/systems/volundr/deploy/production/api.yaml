@@ -7,7 +7,7 @@ metadata:
 spec:
   # Its autoscaler decides.
   replicas: null
-  # The disruption budget does not apply to rollouts; this setting does.
+  # The PDB does not apply to rollouts; this setting does.
   strategy:
     type: RollingUpdate
     rollingUpdate: {maxUnavailable: 0, maxSurge: 1}

@@ -1,4 +1,4 @@
-# The budget of the safety kernel needs all of its pods, so drains never finish.
+# The PDB of the safety kernel needs all of its pods, so drains never finish.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Both gateway pods prefer one node, no budget holds the second back, and new ones take eight seconds to start.
+# Both gateway pods prefer one node, no PDB holds the second back, and new ones take eight seconds to start.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

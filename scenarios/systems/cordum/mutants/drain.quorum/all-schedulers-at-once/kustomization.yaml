@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: all-schedulers-at-once
   annotations:
-    gauntlet.test/breaks: budget.services
+    gauntlet.test/breaks: pdb.services
     gauntlet.test/check: drain.quorum/eviction-refused
 resources:
   - ../../../deploy/k8s/production

@@ -1,10 +1,10 @@
-# The gateway's budget never allows an eviction, so no drain ever ends.
+# The gateway's PDB never allows an eviction, so no drain ever ends.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
   name: gateway-cannot-leave
   annotations:
-    gauntlet.test/breaks: budget.services
+    gauntlet.test/breaks: pdb.services
     gauntlet.test/check: drain.quorum/eviction-granted
 resources:
   - ../../../deploy/k8s/production

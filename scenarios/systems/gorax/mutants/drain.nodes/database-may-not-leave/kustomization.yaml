@@ -1,4 +1,4 @@
-# The database has a budget that keeps one pod, and has only one: its node is never empty.
+# The database has a PDB that keeps one pod, and has only one: its node is never empty.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
@@ -7,4 +7,4 @@ metadata:
     gauntlet.test/check: drain.nodes/drain-completes
 resources:
   - ../../../deploy/production
-  - budget.yaml
+  - pdb.yaml

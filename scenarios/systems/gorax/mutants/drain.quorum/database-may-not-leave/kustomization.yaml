@@ -1,4 +1,4 @@
-# The database has a budget that keeps one pod, and has only one: the drain of its node never ends.
+# The database has a PDB that keeps one pod, and has only one: the drain of its node never ends.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
@@ -9,4 +9,4 @@ metadata:
     gauntlet.test/load-restrictor: LoadRestrictionsNone
 resources:
   - ../../../deploy/production
-  - ../../drain.nodes/database-may-not-leave/budget.yaml
+  - ../../drain.nodes/database-may-not-leave/pdb.yaml

@@ -1,4 +1,4 @@
-# A rollout replaces two of the three workers at a time. The disruption budget does not apply to rollouts, and no Service shows the gap.
+# A rollout replaces two of the three workers at a time. The PDB does not apply to rollouts, and no Service shows the gap.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

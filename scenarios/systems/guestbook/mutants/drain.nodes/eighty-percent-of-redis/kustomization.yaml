@@ -1,4 +1,4 @@
-# One budget for all of Redis: 80 % of three pods are all three, so no node with one of them can be drained.
+# One PDB for all of Redis: 80 % of three pods are all three, so no node with one of them can be drained.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The budget of etcd lets two of three members be evicted at a time, which loses the quorum.
+# The PDB of etcd lets two of three members be evicted at a time, which loses the quorum.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

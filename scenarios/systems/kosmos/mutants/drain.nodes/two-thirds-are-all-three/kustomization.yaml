@@ -1,4 +1,4 @@
-# A budget keeps 67 percent of Zeus available. Of three pods that is a little more than two, which is three: none can leave.
+# A PDB keeps 67 percent of Zeus available. Of three pods that is a little more than two, which is three: none can leave.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Zeus runs on the node of PostgreSQL, for speed, and has no budget (finding 17): draining that node stops all three pods at once.
+# Zeus runs on the node of PostgreSQL, for speed, and has no PDB (finding 17): draining that node stops all three pods at once.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

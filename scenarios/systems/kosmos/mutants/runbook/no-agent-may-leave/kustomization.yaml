@@ -1,4 +1,4 @@
-# A budget for all agents allows no eviction: the printed `kubectl drain` never ends.
+# A PDB for all agents allows no eviction: the printed `kubectl drain` never ends.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The budget of PostgreSQL lets two of three servers go at a time.
+# The PDB of PostgreSQL lets two of three servers go at a time.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# A rollout stops all replicas before it starts new ones, which take eight seconds. The disruption budget does not apply to
+# A rollout stops all replicas before it starts new ones, which take eight seconds. The PDB does not apply to
 # rollouts.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -1,4 +1,4 @@
-# There is one pod of each: a budget that keeps one would never let it leave its node.
+# There is one pod of each: a PDB that keeps one would never let it leave its node.
 - op: remove
   path: /spec/minAvailable
 - op: add

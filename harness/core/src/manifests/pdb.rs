@@ -1,0 +1,57 @@
+//! PodDisruptionBudgets: the workloads that they protect, and how many pods they keep available.
+
+use super::workload::Workload;
+use super::{Manifest, Manifests};
+use serde_json::Value;
+
+/// The long-running workloads whose pods a PDB selects.
+fn subjects<'m, 'a>(manifests: &'m Manifests<'a>, pdb: &'a Manifest) -> impl Iterator<Item = &'m Workload<'a>> {
+    manifests.selected(pdb.namespace(), &pdb.object["spec"]["selector"]).filter(|workload| workload.is_serving())
+}
+
+/// What a PDB allows, in pods.
+fn allowance(pdb: &Manifest, replicas: u64) -> Option<(&'static str, u64)> {
+    let spec = &pdb.object["spec"];
+    let word = if spec["minAvailable"].is_null() { "maxUnavailable" } else { "minAvailable" };
+    Some((word, pods(&spec[word], replicas)?))
+}
+
+/// The minimum number of pods that a workload's PDBs keep available; `None` without a PDB.
+/// All evictions that a shared PDB grants may hit this workload.
+pub fn minimum_available(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<u64> {
+    let pdbs = manifests.by_kind("PodDisruptionBudget");
+    let mine =
+        pdbs.filter(|pdb| subjects(manifests, pdb).any(|it| std::ptr::eq(it.manifest, workload.manifest)));
+    let floors = mine.filter_map(|pdb| {
+        let all = subjects(manifests, pdb).map(Workload::replicas).fold(0, u64::saturating_add);
+        let (word, amount) = allowance(pdb, all)?;
+        let evictions = if word == "minAvailable" { all.saturating_sub(amount) } else { amount };
+        Some(workload.replicas().saturating_sub(evictions))
+    });
+    floors.min()
+}
+
+/// A number of pods, or a percentage of them, rounded up as Kubernetes does.
+pub fn pods(amount: &Value, replicas: u64) -> Option<u64> {
+    match amount.as_str() {
+        None => amount.as_u64(),
+        Some(text) => {
+            text.strip_suffix('%')?.parse::<u64>().ok().map(|percent| replicas.saturating_mul(percent).div_ceil(100))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn percentages_are_rounded_up() {
+        for (amount, replicas, expected) in
+            [(json!("50%"), 3, Some(2)), (json!(1), 3, Some(1)), (json!("0%"), 3, Some(0)), (json!("half"), 3, None)]
+        {
+            assert_eq!(pods(&amount, replicas), expected, "{amount}");
+        }
+    }
+}

@@ -1,0 +1,126 @@
+//! PodDisruptionBudgets that block drains, or that let a store lose its quorum.
+
+use super::{Lint, Problem, Siblings};
+use gauntlet_core::expectation::{DRAINS, Expectation, SERVES};
+use gauntlet_core::finding::Finding;
+use gauntlet_core::findings;
+use gauntlet_core::manifests::stores::{Known, program, quorum, recognise};
+use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, pdb};
+use serde_json::Value;
+
+findings! {
+    NoEviction { pods: u64 } = "no-eviction"
+        => format!("it never lets any of its {pods} pods be evicted, which blocks node drains");
+    NoEvictionAtMinimum { pods: u64 } = "no-eviction-at-minimum" => format!(
+            "it lets no pod be evicted once an autoscaler has scaled down to {pods}, which then blocks node drains"
+        );
+    TwoPdbs { workload: String, other: String } = "two-pdbs"
+        => format!("it and {other} both select pods of {workload}, and pods with two PDBs cannot be evicted");
+    UncountedPods { workload: String } = "uncounted-pods"
+        => format!(
+            "it selects pods of {workload} too, which has no replicas to count: \
+             none is evicted unless minAvailable is a number"
+        );
+    NoQuorum { workload: String, leaving: u64, replicas: u64, because: String } = "no-quorum"
+        => format!("it allows evicting {leaving} of {replicas} pods of {workload}, but {because}");
+}
+
+impl<'a> Lint<'a, '_> {
+    pub(super) fn pdb(&self, pdb: &'a Manifest) -> Vec<(Expectation, Problem)> {
+        let namespace = pdb.namespace();
+        let spec = &pdb.object["spec"];
+        if spec["selector"].is_object() && self.selected(namespace, &spec["selector"]).is_empty() {
+            return self.selects_none(pdb, &spec["selector"]).into_iter().collect();
+        }
+        let workloads: Vec<&Workload<'a>> = self.manifests.selected(namespace, &spec["selector"]).collect();
+        // If an autoscaler scales to zero, drains complete by then.
+        let is_steady = workloads.iter().all(|it| it.scaled_from != Some(0));
+        // An autoscaler scales up to its minimum immediately, and drains do not evict DaemonSet pods.
+        let evicted = workloads.iter().filter(|it| is_evicted(it) && is_steady);
+        let (replicas, least) = evicted.fold((0, 0), |(all, least), it| {
+            (all + it.replicas(), least + it.scaled_from.unwrap_or_else(|| it.stated_replicas()))
+        });
+        let mut found = Vec::new();
+        for workload in workloads.iter().filter(|workload| workload.is_serving()) {
+            let mistake = without_quorum(self, workload, &workloads);
+            found.extend(mistake.map(|mistake| (SERVES, Problem::new(workload.name, mistake))));
+        }
+        if replicas > 0 && allows_no_eviction(spec, replicas) {
+            found.push((DRAINS, Problem::new("", NoEviction { pods: replicas })));
+        } else if least > 0 && allows_no_eviction(spec, least) {
+            found.push((DRAINS, Problem::new("", NoEvictionAtMinimum { pods: least })));
+        }
+        found.extend(uncounted(spec, &workloads).map(|problem| (DRAINS, problem)));
+        let others = self.manifests.by_kind("PodDisruptionBudget").take_while(|other| !std::ptr::eq(*other, pdb));
+        let others = others.filter(|other| other.namespace() == namespace);
+        for other in others {
+            let shares = |workload: &&Workload<'a>| workload.is_selected(&other.object["spec"]["selector"]);
+            if let Some(shared) = workloads.iter().copied().filter(shares).min_by_key(|it| !is_evicted(it)) {
+                let workload = shared.name.to_owned();
+                let other = other.name().to_owned();
+                let problem = Problem::new(other.clone(), TwoPdbs { workload, other });
+                found.push((DRAINS, problem.mistake_if(shared.kind != "DaemonSet" && shared.initial_replicas() > 0)));
+            }
+        }
+        found
+    }
+}
+
+/// Whether drains evict pods of a workload.
+fn is_evicted(workload: &Workload<'_>) -> bool {
+    workload.is_serving() && workload.kind != "DaemonSet" && workload.initial_replicas() > 0
+}
+
+/// Why a cluster cannot compute a PDB's expected pod count, and so evicts none: `maxUnavailable` and percentages are
+/// relative to the controllers' desired replicas, which some kinds lack. Completed Job pods remain, unless the manifest
+/// or Helm limits that.
+fn uncounted(spec: &Value, workloads: &[&Workload<'_>]) -> Option<Problem> {
+    const LIMITS: [&str; 2] = ["/spec/ttlSecondsAfterFinished", "/spec/jobTemplate/spec/ttlSecondsAfterFinished"];
+    let has_none = |it: &&&Workload<'_>| {
+        ["DaemonSet", "Job", "CronJob"].contains(&it.kind)
+            && LIMITS.iter().all(|limit| it.manifest.object.pointer(limit).is_none())
+            && it.manifest.object["metadata"]["annotations"]["helm.sh/hook"].is_null()
+    };
+    let other = workloads.iter().find(has_none)?;
+    let is_share = spec["minAvailable"].as_str().is_some_and(|least| least.ends_with('%'));
+    ((is_share || !spec["maxUnavailable"].is_null()) && workloads.iter().any(|it| is_evicted(it))).then(|| {
+        let workload = format!("{} {}", other.kind, other.name);
+        Problem::new(workload.clone(), UncountedPods { workload })
+    })
+}
+
+/// Whether a PDB allows no eviction at this replica count.
+fn allows_no_eviction(spec: &Value, replicas: u64) -> bool {
+    let pods = |value: &Value| pdb::pods(value, replicas).or_else(|| value.as_str()?.parse().ok());
+    pods(&spec["minAvailable"]).is_some_and(|least| least >= replicas) || pods(&spec["maxUnavailable"]) == Some(0)
+}
+
+/// Why a known store loses its quorum once its PDBs are exhausted; `None` if it does not, or has no PDB.
+/// Those of its kind among the workloads that the PDB has `selected` count as further members, unless both are
+/// large enough to be a cluster.
+fn without_quorum<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>, selected: &[&Workload<'a>]) -> Option<Finding> {
+    let manifests = lint.manifests;
+    let voter = lint.servers.iter().find(|it| it.runs_in(workload) && it.needs.siblings == Siblings::Voting);
+    let (known, name) = match recognise(manifests, workload) {
+        Some(found) if matches!(found.known, Known::Unclear(_)) => return None,
+        Some(found) if found.known != Known::Redis || voter.is_none() => (found.known, program(found.container)),
+        _ => (Known::Voting, voter?.needs.program),
+    };
+    let is_alike = |it: &Workload<'a>| {
+        recognise(manifests, it).is_some_and(|it| it.known == known && program(it.container) == name)
+    };
+    let further = selected
+        .iter()
+        .filter(|it| it.name != workload.name && is_alike(it) && it.replicas().min(workload.replicas()) < 3);
+    let further = further.map(|it| it.replicas()).fold(0, u64::saturating_add);
+    let replicas = workload.replicas();
+    let members = replicas.saturating_add(further);
+    let (enough, least, because) = quorum(&known, members, name);
+    let floor = pdb::minimum_available(manifests, workload)?;
+    if members < enough || floor.saturating_add(further) >= least {
+        return None;
+    }
+    let workload = workload.name.to_owned();
+    Some(Finding::from(NoQuorum { workload, leaving: replicas - floor, replicas, because }))
+}

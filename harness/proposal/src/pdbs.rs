@@ -1,0 +1,19 @@
+//! Proposes quorums for stores whose required member count is known only from their PDB.
+
+use super::DRAIN;
+use super::row::Row;
+use gauntlet_core::manifests::Manifests;
+use gauntlet_core::manifests::pdb::minimum_available;
+use gauntlet_core::manifests::stores::{self, Known};
+use gauntlet_core::manifests::workload::Workload;
+
+pub fn quorums(manifests: &Manifests<'_>) -> Vec<Row> {
+    manifests.workloads.iter().filter_map(|workload| quorum(manifests, workload)).collect()
+}
+
+fn quorum(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<Row> {
+    let floor = minimum_available(manifests, workload).filter(|floor| (1..workload.replicas()).contains(floor))?;
+    let is_unclear = matches!(stores::recognise(manifests, workload)?.known, Known::Unclear(_));
+    let row = Row::new(workload.manifest.origin()).with("workload", workload.name).with("minReady", floor);
+    is_unclear.then(|| row.with("because", "its PDB requires this many").with("promise", DRAIN))
+}
