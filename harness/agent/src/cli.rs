@@ -54,7 +54,7 @@ enum Command {
     /// List, damage and measure the files of a volume.
     #[command(subcommand)]
     Dataset(dataset::DatasetCommand),
-    /// Write the time to a volume with and without a sync, and note after a power cut what was lost.
+    /// Write the time to a volume with and without a sync, and note after a power loss what was lost.
     Unsynced(unsynced::UnsyncedArgs),
     /// Run privileged operations on this node's pods, as long as the lease is renewed.
     #[command(subcommand)]

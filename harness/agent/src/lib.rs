@@ -14,7 +14,7 @@
 //! - [`node`]: privileged operations on a node's pods, as long as the lease is renewed.
 //! - [`dataset`]: the files of backups and volumes.
 //! - `s3_gateway`: lets an S3 server answer for any endpoint and bucket.
-//! - [`unsynced`]: how much disks lose in a power cut.
+//! - [`unsynced`]: how much disks lose in a power loss.
 //! - [`websocket`], [`event_stream`], [`tls`], [`http_client`],
 //!   [`http_server`], [`lifecycle`], [`settings`], `output`: I/O code shared by these modules and by the
 //!   system-specific stubs (`scenarios/systems/<name>/stubs`).

@@ -1,5 +1,5 @@
-//! `agent unsynced`: measures how much data a disk loses in a power cut. It repeatedly writes the time to two files on
-//! a volume, and syncs only one. After a restart, the synced file has the time of the cut, and the other has the time
+//! `agent unsynced`: measures how much data a disk loses in a power loss. It repeatedly writes the time to two files on
+//! a volume, and syncs only one. After a restart, the synced file has the time of the power loss, and the other has the time
 //! up to which all writes reached the disk.
 //!
 //! Read the result from the file [`LOST`] with `agent dataset read-note`.
@@ -16,7 +16,7 @@ use clap::Args;
 use crate::lifecycle;
 
 /// The file with both times, in microseconds since the Unix epoch: the last unsynced write that survived, and the power
-/// cut.
+/// loss.
 pub const LOST: &str = "lost";
 
 const SYNCED: &str = "synced";
@@ -56,12 +56,12 @@ pub async fn run(args: UnsyncedArgs) -> Result<()> {
 
 /// Saves the times left by the previous run, if any, to [`LOST`].
 fn keep_lost(directory: &Path) -> std::io::Result<()> {
-    let [kept, cut] = [UNSYNCED, SYNCED].map(|name| fs::read_to_string(directory.join(name)).unwrap_or_default());
-    if kept.is_empty() || cut.is_empty() {
+    let [kept, synced] = [UNSYNCED, SYNCED].map(|name| fs::read_to_string(directory.join(name)).unwrap_or_default());
+    if kept.is_empty() || synced.is_empty() {
         return Ok(());
     }
     let mut file = File::create(directory.join(LOST))?;
-    file.write_all(format!("{kept} {cut}").as_bytes())?;
+    file.write_all(format!("{kept} {synced}").as_bytes())?;
     file.sync_all()
 }
 

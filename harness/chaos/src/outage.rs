@@ -302,7 +302,7 @@ fn any_restarted(before: &Containers, now: &Containers) -> bool {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outage {
-    /// Like a power cut: processes die and memory is lost. The node boots when healed.
+    /// Like a power loss: processes die and memory is lost. The node boots when healed.
     Stop,
     /// The node is paused and loses nothing. It resumes when healed.
     Freeze,

@@ -26,7 +26,7 @@ pub enum Capability {
     StressContainer,
     /// Freeze or stop a node, or take it off its network, and bring it back.
     StopNode,
-    /// Lose unsynced writes when a node is stopped, as in a power cut.
+    /// Lose unsynced writes when a node is stopped, as in a power loss.
     LoseUnsynced,
     /// Stop the API server, which blocks all its clients, and restart it.
     StopApi,

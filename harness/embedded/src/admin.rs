@@ -81,7 +81,7 @@ pub enum Request {
     FillVolume { volume: String, is_full: bool },
     /// The reply is the number of bytes that can still be written to a PersistentVolume.
     VolumeRoom { volume: String },
-    /// Writes all data of PersistentVolumes to disk, so that a power cut does not lose it.
+    /// Writes all data of PersistentVolumes to disk, so that a power loss does not lose it.
     SyncDisks,
     /// Stops the scheduler: new pods wait for a node until the API server is started.
     StopScheduler,

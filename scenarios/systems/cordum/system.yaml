@@ -813,14 +813,14 @@ accepted:
   - promise: scheduler.locking
     check: store.power-loss/no-job-lost
     overlays: [production, helm]
-    reason: a job is accepted before its stores have synced it, so a power cut of all servers loses the last ones (finding 56)
+    reason: a job is accepted before its stores have synced it, so a power loss of all servers loses the last ones (finding 56)
     link: FINDINGS.md#finding-56
   - &replica-is-stuck
     promise: nats.consensus
     check: store.power-loss/redundancy-returns
     subject: nats
     overlays: [production]
-    reason: after a power cut of all servers, a replica of a stream may not catch up again (finding 59)
+    reason: after a power loss of all servers, a replica of a stream may not catch up again (finding 59)
     link: FINDINGS.md#finding-59
   - {<<: *replica-is-stuck, promise: nats.durability, check: store.power-loss/client-recovers}
   - {<<: *replica-is-stuck, promise: kubernetes.has-memory, check: store.power-loss/enough-memory, subject: cordum-nats}

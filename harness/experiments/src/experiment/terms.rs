@@ -30,7 +30,7 @@ const RENEWED: Situation =
 const WORKERS_KILLED: Situation =
     Situation::unplanned("workers-killed", "while workers are killed", "after the loss of workers");
 const ROLLED_BACK: Situation = Situation::planned("rolled-back", "during `helm rollback`", "after `helm rollback`");
-const POWER_CUT: Situation = Situation::unplanned("power-cut", "after a power cut", "after a power cut");
+const POWER_LOSS: Situation = Situation::unplanned("power-loss", "after a power loss", "after a power loss");
 
 pub struct Terms {
     /// The id of the promise that the system recovers.
@@ -106,7 +106,7 @@ pub(super) fn situation(step: &Step, placeholder: Option<&Placeholder>) -> Optio
             format!("after crashes of {}", names()),
         ),
         _ if step.has(StepCheck::InterruptedRunsRepeated) => WORKERS_KILLED,
-        _ if step.has(StepCheck::SyncedWritesKept) => POWER_CUT,
+        _ if step.has(StepCheck::SyncedWritesKept) => POWER_LOSS,
         (_, None) if step.checks.is_empty() && step.faults.len() > 1 => return None,
         (Fault::Reapply, _) => REAPPLIED,
         (Fault::Upgrade, _) => Situation::Upgraded,

@@ -156,9 +156,9 @@ impl Draw<'_> {
         let mut fault = link.fault.clone();
         let Some(name) = link.site.workload.clone() else { return fault };
         let Some(workload) = self.space.workloads.get(&name).filter(|it| it.pods > 1) else { return fault };
-        let is_power_cut = fault.is_node_outage() && workload.store.is_some();
+        let is_power_loss = fault.is_node_outage() && workload.store.is_some();
         let is_of_one = fault.nodes().is_some() || link.site.effect == Effect::Partition;
-        let may_hit_several = is_power_cut || !is_of_one;
+        let may_hit_several = is_power_loss || !is_of_one;
         let when = |applies: bool, weight: f64| if applies { weight } else { 0.0 };
         let roles = vec![
             (Target::One(name.clone()), when(!workload.fails_over, 7.0)),
@@ -166,7 +166,7 @@ impl Draw<'_> {
             (Target::Replica(name.clone()), when(workload.fails_over, 2.0)),
             (Target::Majority(name.clone()), when(may_hit_several && workload.fails_over, 1.5)),
             // Only then is an unsynced write on no other member.
-            (Target::All(name), if is_power_cut { 12.0 } else { when(may_hit_several, 1.5) }),
+            (Target::All(name), if is_power_loss { 12.0 } else { when(may_hit_several, 1.5) }),
         ];
         let key = |role: &Target| (fault.key(), json!(role).to_string());
         let uses = |role: &Target| self.generator.roles.get(&key(role)).copied().unwrap_or(0);

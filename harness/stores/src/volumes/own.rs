@@ -53,7 +53,7 @@ impl<'a> OwnVolumes<'a> {
         self.apply("PersistentVolumeClaim", name, spec).await
     }
 
-    /// Starts a pod on a node that records in the note `lost` what its disk loses in a power cut. The note exists once
+    /// Starts a pod on a node that records in the note `lost` what its disk loses in a power loss. The note exists once
     /// the container has restarted.
     pub async fn unsynced(&self, name: &str, pvc: &str, node: &str) -> Result<(), Error> {
         let mut container = agent_pod::container(CONTAINER, self.ctx.cluster().agent_image());

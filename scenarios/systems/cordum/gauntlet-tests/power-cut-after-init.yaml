@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../../experiments/test.schema.json
-description: A replica knows its role after a power cut, also if it has only just got it (finding 55).
+description: A replica knows its role after a power loss, also if it has only just got it (finding 55).
 promise: redis.init
 overlays: [production]
 atStart: true

@@ -76,7 +76,7 @@ pub(super) struct LossWindows {
     pub tolerated: Vec<TimeWindow>,
 }
 
-/// The time before a power cut whose writes a store may lose, if it syncs within this time.
+/// The time before a power loss whose writes a store may lose, if it syncs within this time.
 pub fn unsynced_time(synced_within: Duration) -> Duration {
     if synced_within.is_zero() { Duration::ZERO } else { synced_within + SYNC_LAG }
 }

@@ -2,7 +2,7 @@
 //! have its unsynced data; here no member does.
 //!
 //! Unsynced writes also reach the disk eventually. A harness pod reports how much unsynced data was lost. If that is
-//! less than a store may lose, the power is cut again, since a store that never syncs would be indistinguishable from
+//! less than a store may lose, the nodes are powered off again, since a store that never syncs would be indistinguishable from
 //! one that does.
 
 use crate::experiment::moments::{Moments, Stop};
@@ -41,10 +41,10 @@ findings! {
     NoDurableStoreVolumes = "no-durable-store-volumes" => "no store that has to write to disk has persistent volumes";
 }
 
-/// The margin by which lost unsynced data must exceed a store's allowance for a cut to be conclusive.
+/// The margin by which lost unsynced data must exceed a store's allowance for a power loss to be conclusive.
 const MARGIN: Duration = Duration::from_secs(2);
 
-/// Operations of every client before a cut.
+/// Operations of every client before a power loss.
 const WRITTEN: u64 = 200;
 const WRITTEN_WITHIN: Duration = Duration::from_secs(60);
 
@@ -100,14 +100,14 @@ async fn follow(
     let writing = tokio::time::sleep(writing_time(stores.iter().map(|store| store.may_lose)));
     tokio::join!(fleet.progress_of(is_store, WRITTEN, WRITTEN_WITHIN), writing).0?;
     let times = moments.healed().await?;
-    let cut = read_cut(ctx, own).await?;
-    ctx.note(format!("a disk lost the unsynced writes of the last {} ms", cut.lost_us / 1000));
-    let cut = cut.before(times.injected_us);
+    let loss = read_power_loss(ctx, own).await?;
+    ctx.note(format!("a disk lost the unsynced writes of the last {} ms", loss.lost_us / 1000));
+    let loss = loss.before(times.injected_us);
     if !moments.recovered().await? {
         // The client of a stream gets less time to recover than a store has here.
         fleet.await_service_of(is_store, MIN_SUCCESSES, turn.terms.recovers_within).await?;
-    } else if !turn.is_last_attempt() && !stores.iter().all(|store| cut.is_conclusive(store.may_lose)) {
-        ctx.note("disks lost almost no unsynced data: cutting the power again");
+    } else if !turn.is_last_attempt() && !stores.iter().all(|store| loss.is_conclusive(store.may_lose)) {
+        ctx.note("disks lost almost no unsynced data: powering off again");
         moments.ask_again();
         return Ok(());
     }
@@ -115,7 +115,7 @@ async fn follow(
     // No client can be served without power.
     let without_power = times.first_healed_us.saturating_sub(times.injected_us).div_ceil(1_000_000);
     let limit = turn.terms.recovers_within + Duration::from_secs(without_power);
-    stores.iter().for_each(|store| judge(turn, store, cut, (window, limit)));
+    stores.iter().for_each(|store| judge(turn, store, loss, (window, limit)));
     Ok(())
 }
 
@@ -123,7 +123,7 @@ async fn follow(
 struct StoreOnDisk<'a> {
     store: &'a Store,
     client: Client<'a>,
-    /// Writes acknowledged within this time before a cut may be lost.
+    /// Writes acknowledged within this time before a power loss may be lost.
     may_lose: Duration,
     nodes: Vec<String>,
     /// Namespace and name of the PVC of one of its members.
@@ -180,7 +180,7 @@ fn pvc_of(pod: &Arc<Pod>) -> Option<(String, String)> {
     Some((pod.metadata.namespace.clone()?, pvc.claim_name.clone()))
 }
 
-/// How long clients write before a cut, so that disks can lose more than any of the stores may.
+/// How long clients write before a power loss, so that disks can lose more than any of the stores may.
 fn writing_time(may_lose: impl Iterator<Item = Duration>) -> Duration {
     may_lose.filter(|time| *time < WRITTEN_BACK).max().unwrap_or_default() + MARGIN * 2
 }
@@ -196,17 +196,17 @@ async fn watch_disk(own: &OwnVolumes<'_>, store: &StoreOnDisk<'_>) -> Result<(),
     own.runs(UNSYNCED).await.map_err(|late| Error::harness(late.to_string()))
 }
 
-/// A power cut, as measured on a disk.
+/// A power loss, as measured on a disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Cut {
+struct PowerLoss {
     /// Microseconds since 1970.
     at_us: u64,
-    /// Unsynced writes from this long before the cut were lost.
+    /// Unsynced writes from this long before the power loss were lost.
     lost_us: u64,
 }
 
-impl Cut {
-    /// Parses the note's two timestamps: the last write that reached the disk, and the power cut.
+impl PowerLoss {
+    /// Parses the note's two timestamps: the last write that reached the disk, and the power loss.
     fn parse(note: &str) -> Option<Self> {
         let (kept, at) = note.split_once(' ')?;
         let kept_us: u64 = kept.parse().ok()?;
@@ -226,25 +226,25 @@ impl Cut {
 }
 
 /// Waits until the pod that measures the loss has restarted, and has written its note.
-async fn read_cut(ctx: &ScenarioContext, own: &OwnVolumes<'_>) -> Result<Cut, Error> {
+async fn read_power_loss(ctx: &ScenarioContext, own: &OwnVolumes<'_>) -> Result<PowerLoss, Error> {
     let look = async || {
         let note = own.read(UNSYNCED, LOST).await.map_err(|error| error.message)?;
-        note.as_deref().and_then(Cut::parse).ok_or_else(|| "its pod has not restarted".to_owned())
+        note.as_deref().and_then(PowerLoss::parse).ok_or_else(|| "its pod has not restarted".to_owned())
     };
     let reported = ctx.poll_until("a report of the disk's lost writes", REPORTED_WITHIN, look).await;
     reported.map_err(|late| Error::harness(late.to_string()))
 }
 
-/// Checks that the store's clients are served again, and that the cut could have shown a loss.
-fn judge(turn: &Turn<'_>, store: &StoreOnDisk<'_>, cut: Cut, (window, limit): (TimeWindow, Duration)) {
+/// Checks that the store's clients are served again, and that the power loss could have shown a loss.
+fn judge(turn: &Turn<'_>, store: &StoreOnDisk<'_>, loss: PowerLoss, (window, limit): (TimeWindow, Duration)) {
     let ctx = turn.stage.ctx;
     let client = store.name().to_owned();
     let check = ctx.check(SERVED_AFTER_FAULT, store.promise());
     let check = check.when(turn.terms.situation.clone()).about(Subject::client(&client));
-    // Such a store may lose all that its client wrote before the cut, however often the power is cut.
+    // Such a store may lose all that its client wrote before the power loss, however often it is repeated.
     let may_lose_all = store.may_lose >= WRITTEN_BACK;
-    if may_lose_all || !cut.is_conclusive(store.may_lose) {
-        let finding = DisksLostLittle { lost_us: cut.lost_us, allowed_us: micros(store.may_lose) };
+    if may_lose_all || !loss.is_conclusive(store.may_lose) {
+        let finding = DisksLostLittle { lost_us: loss.lost_us, allowed_us: micros(store.may_lose) };
         let check =
             check.named(if store.client.model() == Model::Messages { MESSAGES_INTACT } else { ACKNOWLEDGED_WRITES });
         ctx.record(if may_lose_all { check.not_judged(finding) } else { check.unknown(finding) });
@@ -262,23 +262,23 @@ mod tests {
     const SECOND: u64 = 1_000_000;
 
     #[test]
-    fn a_cut_is_conclusive_if_disks_lose_more_than_the_store_may() {
-        let cut = Cut::parse("00000000000005000000 00000000000012000000").unwrap();
-        assert_eq!(cut, Cut { at_us: 12 * SECOND, lost_us: 7 * SECOND });
+    fn a_power_loss_is_conclusive_if_disks_lose_more_than_the_store_may() {
+        let loss = PowerLoss::parse("00000000000005000000 00000000000012000000").unwrap();
+        assert_eq!(loss, PowerLoss { at_us: 12 * SECOND, lost_us: 7 * SECOND });
         for (synced_within, expected) in [(0, true), (1, true), (4, true), (5, false), (120, true)] {
             assert_eq!(
-                cut.is_conclusive(unsynced_time(Duration::from_secs(synced_within))),
+                loss.is_conclusive(unsynced_time(Duration::from_secs(synced_within))),
                 expected,
                 "{synced_within}"
             );
         }
-        assert_eq!(Cut::parse(""), None);
+        assert_eq!(PowerLoss::parse(""), None);
     }
 
     #[test]
-    fn writes_after_the_injection_do_not_make_a_cut_conclusive() {
-        let cut = Cut { at_us: 12 * SECOND, lost_us: 7 * SECOND };
-        assert!(!cut.before(8 * SECOND).is_conclusive(Duration::from_secs(2)));
+    fn writes_after_the_injection_do_not_make_a_power_loss_conclusive() {
+        let loss = PowerLoss { at_us: 12 * SECOND, lost_us: 7 * SECOND };
+        assert!(!loss.before(8 * SECOND).is_conclusive(Duration::from_secs(2)));
     }
 
     #[test]
@@ -306,10 +306,10 @@ mod tests {
     }
 
     #[test]
-    fn clients_write_long_enough_for_a_conclusive_cut() {
+    fn clients_write_long_enough_for_a_conclusive_power_loss() {
         let may_lose = [0, 2, 120].map(Duration::from_secs);
         let writing = writing_time(may_lose.into_iter());
         assert!(writing < WRITTEN_BACK);
-        assert!(may_lose.iter().all(|time| Cut { at_us: 0, lost_us: micros(writing) }.is_conclusive(*time)));
+        assert!(may_lose.iter().all(|time| PowerLoss { at_us: 0, lost_us: micros(writing) }.is_conclusive(*time)));
     }
 }
