@@ -1421,7 +1421,7 @@ objectives:
       - {of: redis, window: 20s}
       - {of: nats, window: 15s}
       # A client may send a request just when its idle connection is closed.
-      - {of: jobs, window: 20s, cutAtMost: 1}
+      - {of: jobs, window: 20s, interruptedAtMost: 1}
     plainLossPercent: 1
     promise: redis.quorum
   jobs:

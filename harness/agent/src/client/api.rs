@@ -215,7 +215,7 @@ impl Api {
         let response = receive(built).await.map_err(|error| match error {
             _ if error.is_connect() || error.is_builder() => unanswered(Completion::failed, innermost(&error)),
             _ if error.is_timeout() => unanswered(Completion::unknown, innermost(&error)),
-            _ => unanswered(Completion::cut, innermost(&error)),
+            _ => unanswered(Completion::interrupted, innermost(&error)),
         })?;
         self.session.lock().cookies.extend(cookies(&response));
         Ok(response)

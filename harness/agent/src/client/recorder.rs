@@ -35,8 +35,8 @@ impl Completion {
     }
 
     /// The server closed the connection before responding.
-    pub fn cut(error: impl Into<String>) -> Self {
-        Self { reply: Some(Reply::Cut), ..Self::unknown(error) }
+    pub fn interrupted(error: impl Into<String>) -> Self {
+        Self { reply: Some(Reply::Interrupted), ..Self::unknown(error) }
     }
 
     pub fn unknown(error: impl Into<String>) -> Self {

@@ -58,10 +58,10 @@ findings! {
             )
         };
     /// Requests whose connection the server closed before responding.
-    pub CutRequests { cut: u64, of: u64, limit: u64 } = "cut-requests"
+    pub InterruptedRequests { interrupted: u64, of: u64, limit: u64 } = "interrupted-requests"
         => format!(
             "{} of {} requests were interrupted and have an unknown outcome, {limit} allowed",
-            count(*cut),
+            count(*interrupted),
             count(*of)
         )
         => "pods of {subject} ended in the middle of requests: {finding}";

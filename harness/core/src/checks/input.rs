@@ -119,9 +119,9 @@ pub struct Unavailability {
     pub depends_on: Vec<String>,
 }
 
-/// Checks the number of requests that servers cut off, leaving their outcome unknown to the client.
+/// Checks the number of requests that servers interrupt, leaving their outcome unknown to the client.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Cuts {
+pub struct Interruptions {
     pub check: Check,
     pub client: String,
     /// Only requests that begin in this window count.

@@ -1,11 +1,11 @@
 //! Checks of stores and pipelines from their clients' histories, and the control: the same clients without a fault.
 
 use super::findings::{
-    Allowed, CleanControl, CutRequests, FailedRequests, HistoryChecked, Losses, MustFail, PublishOutcomes,
+    Allowed, CleanControl, InterruptedRequests, FailedRequests, HistoryChecked, Losses, MustFail, PublishOutcomes,
     RequestLatency, StaleAddress, Unavailable,
 };
 use super::input::{
-    Consumer, Cuts, Failures, Jobs, Latency, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Records, Refusals,
+    Consumer, Interruptions, Failures, Jobs, Latency, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Records, Refusals,
     Revisions, Transactions, Unavailability, Writes,
 };
 use crate::check::{CheckResult, Metric, Moment, Outcome, Situation, Unit};
@@ -499,7 +499,7 @@ pub(super) fn are_short_bursts(times_us: &[u64]) -> bool {
     bursts.all(|burst| burst[burst.len() - 1] - burst[0] <= ENDPOINT_PROPAGATION_US)
 }
 
-impl Cuts {
+impl Interruptions {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
         let in_time = |it: &&Attempt| (self.window.from_us..=self.window.to_us).contains(&it.invoked.wall_us);
@@ -509,9 +509,9 @@ impl Cuts {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: of, needed: NEEDED };
             return self.check.unknown(shortfall);
         }
-        let cut = requests().filter(|attempt| attempt.reply == Some(Reply::Cut)).count() as u64;
-        let finding = Finding::from(CutRequests { cut, of, limit: self.limit });
-        if cut > self.limit { self.check.broken(finding) } else { self.check.held(finding) }
+        let interrupted = requests().filter(|attempt| attempt.reply == Some(Reply::Interrupted)).count() as u64;
+        let finding = Finding::from(InterruptedRequests { interrupted, of, limit: self.limit });
+        if interrupted > self.limit { self.check.broken(finding) } else { self.check.held(finding) }
     }
 }
 

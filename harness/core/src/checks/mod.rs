@@ -41,7 +41,7 @@ crate::check_inputs! {
     input::Latency = "latency", history;
     input::Revisions = "revisions", history;
     input::Transactions = "transactions", history;
-    input::Cuts = "cuts", history;
+    input::Interruptions = "interruptions", history;
     input::Refusals = "refusals", history;
     input::NeedsQuorum = "needs-quorum", history;
     input::Dataset = "dataset", alone;

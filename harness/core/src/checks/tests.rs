@@ -234,18 +234,18 @@ fn stale_dns_does_not_hide_a_shorter_gap_with_another_cause() {
     assert_eq!(finding_with_stale_dns(history, 1_500_000, "redis", &[]), expected);
 }
 
-fn cuts(limit: u64) -> Cuts {
+fn interruptions(limit: u64) -> Interruptions {
     let window = TimeWindow { from_us: 0, to_us: 4_950_000 };
-    Cuts { check: check("cut"), client: "jobs".into(), window, limit }
+    Interruptions { check: check("interrupted"), client: "jobs".into(), window, limit }
 }
 
 #[test]
-fn cut_requests_are_limited_independently_of_other_failures() {
+fn interrupted_requests_are_limited_independently_of_other_failures() {
     let mut history = interrupted();
     for attempt in &mut history.attempts[..2] {
-        (attempt.outcome, attempt.reply) = (OperationOutcome::Unknown, Some(Reply::Cut));
+        (attempt.outcome, attempt.reply) = (OperationOutcome::Unknown, Some(Reply::Interrupted));
     }
-    let outcome = |limit| cuts(limit).judge(&|_| Some(&history)).results[0].outcome;
+    let outcome = |limit| interruptions(limit).judge(&|_| Some(&history)).results[0].outcome;
     assert_eq!([outcome(1), outcome(2)], [Outcome::Broken, Outcome::Held]);
 }
 
@@ -295,10 +295,10 @@ fn requests_may_fail_up_to_the_promised_share() {
         Finding::from(FailedRequests { failed: 25, of: 50, limit_percent: 49.0, in_short_bursts: false })
     );
     assert_eq!((broken.outcome, broken.metrics[0].value), (Outcome::Broken, 50.0));
-    // A request that was cut off counts as failed, even if it was served.
-    let mut cut = interrupted();
-    cut.attempts.iter_mut().filter(|it| !it.is_ok()).for_each(|it| it.outcome = OperationOutcome::Unknown);
-    assert_eq!(failures(49.0).judge(&|_| Some(&cut)).results[0].outcome, Outcome::Broken);
+    // A request that was interrupted counts as failed, even if it was served.
+    let mut unanswered = interrupted();
+    unanswered.attempts.iter_mut().filter(|it| !it.is_ok()).for_each(|it| it.outcome = OperationOutcome::Unknown);
+    assert_eq!(failures(49.0).judge(&|_| Some(&unanswered)).results[0].outcome, Outcome::Broken);
     // One failure in fifty exceeds 0.1%, but fifty requests are too few to judge that limit.
     let mut rarely = interrupted();
     rarely.attempts.iter_mut().filter(|it| !it.is_ok()).skip(1).for_each(|it| it.outcome = OperationOutcome::Ok);
@@ -555,7 +555,7 @@ fn every_kind_of_input_is_read_as_it_was_saved() {
     let redis = Compared::Keys { before: dump("1"), now: dump("2"), own: "k".into() };
     assert_read_as_saved(writes());
     assert_read_as_saved(unavailability(Some(vec![shard("a")])));
-    assert_read_as_saved(cuts(1));
+    assert_read_as_saved(interruptions(1));
     assert_read_as_saved(refusals());
     assert_read_as_saved(needs_quorum());
     assert_read_as_saved(control());

@@ -370,10 +370,10 @@ pub struct Unavailability {
     pub of: Ref,
     /// The longest time in which no operation succeeds.
     pub window: HumanDuration,
-    /// For a pipeline: how many requests its pods may cut off by terminating before they respond. Their outcome is
+    /// For a pipeline: how many requests its pods may interrupt by terminating before they respond. Their outcome is
     /// unknown. Other unknown outcomes, from timeouts and server errors, are limited by `window`.
-    #[serde(default, rename = "cutAtMost")]
-    pub cut_at_most: Option<u64>,
+    #[serde(default, rename = "interruptedAtMost")]
+    pub interrupted_at_most: Option<u64>,
 }
 
 /// The time limit for jobs under any single disruption.

@@ -126,7 +126,7 @@ fn describe_reply(reply: &Reply) -> String {
         Reply::Fetch { messages } => format!("{messages} messages"),
         Reply::Ack => "confirmed".to_owned(),
         Reply::Floor { floor } => format!("acknowledged up to {floor}"),
-        Reply::Cut => "the connection was cut".to_owned(),
+        Reply::Interrupted => "the connection was interrupted".to_owned(),
         Reply::JobSubmit { job } => format!("job {}", ending(job)),
         Reply::WriteRecord { id } => format!("record {}", ending(id)),
         Reply::ReadRecord { found: Some(found) } => ending(found),

@@ -43,10 +43,10 @@ fn first_rerun(runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<(u64, b
             return Some((at_us, true));
         }
         let goes_on = |run: &JobRun| run.given_back_us.is_none_or(|given_back_us| given_back_us > at_us);
-        let was_cut_off = |run: &JobRun| {
+        let was_interrupted = |run: &JobRun| {
             faults.is_none_or(|faults| faults.iter().any(|fault| fault.from_us <= at_us && run.began_us <= fault.to_us))
         };
-        earlier.iter().any(|run| goes_on(run) && !was_cut_off(run)).then_some((at_us, false))
+        earlier.iter().any(|run| goes_on(run) && !was_interrupted(run)).then_some((at_us, false))
     };
     runs.iter().enumerate().find_map(rerun)
 }
@@ -135,16 +135,16 @@ mod tests {
     use crate::checkers::testing::history;
     use crate::history::Dump;
 
-    fn cut_off(began_us: u64) -> JobRun {
+    fn interrupted(began_us: u64) -> JobRun {
         JobRun { began_us, ..JobRun::default() }
     }
 
     fn ended(began_us: u64, ended_us: u64) -> JobRun {
-        JobRun { ended_us: Some(ended_us), ..cut_off(began_us) }
+        JobRun { ended_us: Some(ended_us), ..interrupted(began_us) }
     }
 
     fn given_back(began_us: u64, given_back_us: u64) -> JobRun {
-        JobRun { given_back_us: Some(given_back_us), ..cut_off(began_us) }
+        JobRun { given_back_us: Some(given_back_us), ..interrupted(began_us) }
     }
 
     /// Checks a job that completed once, with a fault from 100 to 200.
@@ -167,26 +167,26 @@ mod tests {
             (vec![], None),
             (vec![ended(10, 20)], None),
             // Two concurrent runs, of which one reports completion.
-            (vec![ended(10, 20), cut_off(11)], Some((11, false))),
-            (vec![cut_off(10), ended(10, 20)], Some((10, false))),
-            // Cut off by the fault, and repeated during it, or later.
-            (vec![cut_off(90), ended(150, 160)], None),
-            (vec![cut_off(90), ended(300, 310)], None),
-            (vec![cut_off(90), ended(300, 310), cut_off(301)], Some((301, false))),
+            (vec![ended(10, 20), interrupted(11)], Some((11, false))),
+            (vec![interrupted(10), ended(10, 20)], Some((10, false))),
+            // Interrupted by the fault, and repeated during it, or later.
+            (vec![interrupted(90), ended(150, 160)], None),
+            (vec![interrupted(90), ended(300, 310)], None),
+            (vec![interrupted(90), ended(300, 310), interrupted(301)], Some((301, false))),
             // No fault interrupted the first run.
-            (vec![cut_off(10), ended(50, 60)], Some((50, false))),
-            (vec![cut_off(210), ended(250, 260)], Some((250, false))),
+            (vec![interrupted(10), ended(50, 60)], Some((50, false))),
+            (vec![interrupted(210), ended(250, 260)], Some((250, false))),
             (vec![given_back(10, 20), ended(21, 30)], None),
             (vec![given_back(10, 20), ended(15, 30)], Some((15, false))),
             // Delayed by the fault, so another worker took the job, but it still completed.
-            (vec![ended(90, 400), cut_off(300)], None),
+            (vec![ended(90, 400), interrupted(300)], None),
             // The same, but the other worker began while the end was on its way to the store.
-            (vec![ended(90, 400), cut_off(350_000)], None),
+            (vec![ended(90, 400), interrupted(350_000)], None),
             // A fault does not excuse a run after completion.
-            (vec![ended(90, 400), cut_off(3_000_000)], Some((3_000_000, true))),
+            (vec![ended(90, 400), interrupted(3_000_000)], Some((3_000_000, true))),
             (vec![ended(90, 400), ended(500, 600)], Some((500, true))),
-            (vec![ended(210, 220), cut_off(221)], Some((221, true))),
-            (vec![ended(90, 95), cut_off(300)], Some((300, true))),
+            (vec![ended(210, 220), interrupted(221)], Some((221, true))),
+            (vec![ended(90, 95), interrupted(300)], Some((300, true))),
         ] {
             assert_eq!(judge(&runs, true), expected, "{runs:?}");
         }
@@ -196,17 +196,17 @@ mod tests {
     fn only_a_repeated_interrupted_run_proves_that_runs_are_repeated() {
         let faults = [TimeWindow { from_us: 100, to_us: 200 }];
         for (state, runs, outcome) in [
-            ("SUCCEEDED", vec![cut_off(90), ended(300, 310)], Outcome::Held),
-            ("SUCCEEDED", vec![cut_off(90)], Outcome::Broken),
-            ("FAILED", vec![cut_off(90)], Outcome::Broken),
-            ("RUNNING", vec![cut_off(90)], Outcome::Unknown),
+            ("SUCCEEDED", vec![interrupted(90), ended(300, 310)], Outcome::Held),
+            ("SUCCEEDED", vec![interrupted(90)], Outcome::Broken),
+            ("FAILED", vec![interrupted(90)], Outcome::Broken),
+            ("RUNNING", vec![interrupted(90)], Outcome::Unknown),
             // The fault interrupted none of these.
             ("SUCCEEDED", vec![], Outcome::Unknown),
             ("SUCCEEDED", vec![ended(90, 110)], Outcome::Unknown),
-            ("SUCCEEDED", vec![ended(90, 160), cut_off(150)], Outcome::Unknown),
+            ("SUCCEEDED", vec![ended(90, 160), interrupted(150)], Outcome::Unknown),
             ("SUCCEEDED", vec![given_back(90, 110), ended(300, 310)], Outcome::Unknown),
-            ("SUCCEEDED", vec![cut_off(10), ended(50, 60)], Outcome::Unknown),
-            ("SUCCEEDED", vec![cut_off(210), ended(250, 260)], Outcome::Unknown),
+            ("SUCCEEDED", vec![interrupted(10), ended(50, 60)], Outcome::Unknown),
+            ("SUCCEEDED", vec![interrupted(210), ended(250, 260)], Outcome::Unknown),
         ] {
             let terminal = state != "RUNNING";
             let state = Some(state.to_owned());
@@ -220,7 +220,7 @@ mod tests {
 
     #[test]
     fn without_fault_windows_only_runs_after_completion_count() {
-        assert_eq!(judge(&[ended(10, 20), cut_off(11)], false), None);
-        assert_eq!(judge(&[ended(10, 20), cut_off(30)], false), Some((30, true)));
+        assert_eq!(judge(&[ended(10, 20), interrupted(11)], false), None);
+        assert_eq!(judge(&[ended(10, 20), interrupted(30)], false), Some((30, true)));
     }
 }

@@ -134,7 +134,7 @@ pub enum Reply {
     /// The change of a shared record has not found it, and a delete explains that.
     Gone,
     /// The server closed the connection before responding.
-    Cut,
+    Interrupted,
     HttpProbe {
         status: u16,
     },

@@ -203,7 +203,7 @@ async fn changes_of_policies_and_labels_take_effect() {
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn a_policy_change_cuts_established_connections() {
+async fn a_policy_change_interrupts_established_connections() {
     let cluster = Cluster::start().await;
     let client = cluster.attach("client", node(1)).await.unwrap();
     let server = cluster.attach("server", node(2)).await.unwrap();
@@ -300,7 +300,7 @@ pub fn tests() -> Vec<live_test::Test> {
         connections_match_a_naive_reading_of_random_policies,
         a_pod_that_starts_is_never_briefly_open,
         changes_of_policies_and_labels_take_effect,
-        a_policy_change_cuts_established_connections,
+        a_policy_change_interrupts_established_connections,
         policies_see_the_pods_behind_services_and_dns_as_a_pod,
         a_new_pod_is_refused_until_it_is_known_as_a_peer,
     ]

@@ -4,13 +4,13 @@ use crate::drain::floor::QUORUM_KEPT;
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::stage::Stage;
 use crate::experiment::terms::DRAINED;
-use gauntlet_core::checks::input::Cuts;
+use gauntlet_core::checks::input::Interruptions;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Drain;
 use gauntlet_core::{Subject, check_kinds};
 
 check_kinds! {
-    REQUESTS_NOT_CUT = "requests-not-cut", "pods of {subject} finish in-flight requests before they terminate";
+    REQUESTS_NOT_INTERRUPTED = "requests-not-interrupted", "pods of {subject} finish in-flight requests before they terminate";
 }
 
 /// What the contract promises of drains in this overlay.
@@ -25,17 +25,17 @@ pub(super) async fn quorum_kept(stage: &Stage<'_>, moments: Moments<'_>) -> Resu
 }
 
 /// The other limits of the objective are among the terms of each drain.
-pub(super) async fn requests_not_cut(stage: &Stage<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+pub(super) async fn requests_not_interrupted(stage: &Stage<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let ctx = stage.ctx;
     moments.recovered().await?;
     let Some((drain, window)) = objective(ctx.deployment()).zip(stage.fleet.window_of(&DRAINED)) else { return Ok(()) };
     for allowed in &drain.unavailable_at_most {
-        let Some(limit) = allowed.cut_at_most else { continue };
+        let Some(limit) = allowed.interrupted_at_most else { continue };
         let client = allowed.of.value.clone();
-        let check = ctx.check(REQUESTS_NOT_CUT, drain.promise.as_str()).about(Subject::client(&client));
+        let check = ctx.check(REQUESTS_NOT_INTERRUPTED, drain.promise.as_str()).about(Subject::client(&client));
         stage.judge_later(move |ctx, histories| {
             if histories.get(&client).is_some() {
-                histories.check(ctx, Cuts { check, client, window, limit });
+                histories.check(ctx, Interruptions { check, client, window, limit });
             }
         });
     }

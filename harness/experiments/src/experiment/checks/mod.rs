@@ -60,7 +60,7 @@ pub(super) fn of_experiment<'a>(
     let ctx = stage.ctx;
     match check {
         ExperimentCheck::QuorumKept => drains::quorum_kept(stage, moments).boxed(),
-        ExperimentCheck::DrainObjective => drains::requests_not_cut(stage, moments).boxed(),
+        ExperimentCheck::DrainObjective => drains::requests_not_interrupted(stage, moments).boxed(),
         ExperimentCheck::QuorumDuringRollout => rollouts::quorum_during_rollout(ctx, hit, moments).boxed(),
         ExperimentCheck::NeedsNoSpareNode => rollouts::needs_no_spare_node(ctx, moments).boxed(),
         ExperimentCheck::GracefulShutdown => termination::graceful_shutdown(ctx, moments).boxed(),

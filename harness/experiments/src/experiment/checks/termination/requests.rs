@@ -112,7 +112,7 @@ mod tests {
             ("it pauses", vec![ok(1000), ok(5900), refused(6100)], Held),
             ("it exits at once", vec![ok(1000), refused(5100)], Broken),
             ("its node was quicker than the watch", vec![ok(1000), refused(4900)], Broken),
-            ("it cuts a slow request", vec![ok(1000), (5500, 7000, Outcome::Unknown)], Broken),
+            ("it interrupts a slow request", vec![ok(1000), (5500, 7000, Outcome::Unknown)], Broken),
             ("it never answered", vec![refused(1000), refused(5100)], NotJudged),
             ("the client had stopped", vec![ok(1000)], NotJudged),
         ] {

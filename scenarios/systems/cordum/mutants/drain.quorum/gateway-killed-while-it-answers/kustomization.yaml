@@ -5,7 +5,7 @@ kind: Kustomization
 metadata:
   annotations:
     gauntlet.test/breaks: redis.quorum
-    gauntlet.test/check: drain.quorum/requests-not-cut
+    gauntlet.test/check: drain.quorum/requests-not-interrupted
 resources:
   - ../../../deploy/k8s/production
 patches:

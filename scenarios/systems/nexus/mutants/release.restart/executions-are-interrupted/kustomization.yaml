@@ -2,7 +2,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: executions-are-cut-off
+  name: executions-are-interrupted
   annotations:
     gauntlet.test/breaks: availability
     gauntlet.test/check: release.restart/few-requests-fail
