@@ -4,7 +4,7 @@ use super::names as files;
 use super::restore;
 use super::take::{self, Target};
 use crate::steps;
-use gauntlet_chaos::cut::CutFile;
+use gauntlet_chaos::truncate::TruncateFile;
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::AsExpected;
@@ -53,7 +53,7 @@ pub(super) async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>, k
     let control = Control::from(Proof::Shown(BackupsRestored.into()));
     let mut tried = Vec::new();
     for &damage in kinds {
-        let fault = CutFile::damaged(target.pvc(ctx).await?, &file, damage);
+        let fault = TruncateFile::damaged(target.pvc(ctx).await?, &file, damage);
         let name = damage.to_string();
         let restored = ctx.with_fault(fault, &control, restore::restore(ctx, target, time, &name)).await?;
         tried.extend(restored.map(|result| (damage, result)));

@@ -28,7 +28,7 @@ disturbances! {
     crate::api_outage::ApiServerStopped,
     crate::cordon::NodeCordoned,
     crate::cron_job::CronJobStarted,
-    crate::cut::FileDamaged,
+    crate::truncate::FileDamaged,
     crate::database_migration::MigrationBroken,
     crate::deny::PolicyCreated,
     crate::full_volume::VolumesFull,

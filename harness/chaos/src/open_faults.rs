@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_cut_off_by_a_crash_is_left_out() {
+    fn a_line_truncated_by_a_crash_is_left_out() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("journal.jsonl");
         Journal::open(&path).unwrap().begin("k", &cordon("a")).unwrap();

@@ -229,7 +229,7 @@ mod tests {
         assert_ne!(name(run, "a"), name("20260101-000000-a3b1", "a"));
         let long = |last: &str| name(run, &format!("{}-{last}", "x".repeat(60)));
         assert_eq!(long("1").len(), LABEL_AT_MOST);
-        assert_ne!(long("1"), long("2"), "what is cut off still counts");
+        assert_ne!(long("1"), long("2"), "what is truncated still counts");
         let at_a_dash = name(run, &format!("{}-{}", "x".repeat(39), "y".repeat(30)));
         assert!(at_a_dash.len() <= LABEL_AT_MOST && !at_a_dash.contains("--"), "{at_a_dash}");
     }

@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_list_of_names_is_cut() {
+    fn a_long_list_of_names_is_truncated() {
         let names: Vec<String> = (0..20).map(|n| format!("n{n}")).collect();
         let sentence = sentence("zebra", names.iter().map(String::as_str)).unwrap();
         assert!(sentence.ends_with("n11 and 8 more"), "{sentence}");

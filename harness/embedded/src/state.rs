@@ -147,7 +147,7 @@ pub(crate) fn write_whole(path: &Path, mode: u32, text: &str) -> Result<()> {
     write().doing(|| format!("write {}", path.display()))
 }
 
-/// The last lines of a log, each cut to a length that can be read.
+/// The last lines of a log, each truncated to a length that can be read.
 pub(crate) fn last_words(log: &Path) -> Vec<String> {
     const LINES: usize = 12;
     const CHARACTERS: usize = 300;

@@ -27,8 +27,8 @@ pub(crate) fn files(run: &Path, directory: &Path, known: &mut BTreeSet<String>) 
     let files: Vec<(PathBuf, u64)> = news.map(sized).collect();
     let shares = shares(&files);
     let with_excerpt = |((path, bytes), share): ((PathBuf, u64), u64)| {
-        let (excerpt, cut) = excerpt(&run.join(&path), bytes, share).unwrap_or_else(|_| (String::new(), true));
-        DiagnosticsFile { path: path.display().to_string(), bytes, excerpt, cut }
+        let (excerpt, truncated) = excerpt(&run.join(&path), bytes, share).unwrap_or_else(|_| (String::new(), true));
+        DiagnosticsFile { path: path.display().to_string(), bytes, excerpt, truncated }
     };
     files.into_iter().zip(shares).map(with_excerpt).collect()
 }
@@ -84,7 +84,7 @@ fn excerpt(path: &Path, bytes: u64, limit: u64) -> std::io::Result<(String, bool
     if bytes <= limit {
         return Ok((text, false));
     }
-    // A line that was cut in half misleads.
+    // A truncated line misleads.
     let whole = if is_log {
         text.split_once('\n').map_or("", |(_, rest)| rest)
     } else {
@@ -109,9 +109,9 @@ mod tests {
         let files = files(run.path(), Path::new("diagnostics/a"), &mut BTreeSet::new());
         let paths: Vec<&str> = files.iter().map(|file| file.path.as_str()).collect();
         assert_eq!(paths, ["diagnostics/a/logs/a.log", "diagnostics/a/logs/b.json", "diagnostics/a/logs/c.txt"]);
-        assert!(files[0].cut && files[0].excerpt.ends_with("line 9999\n") && files[0].excerpt.starts_with("line "));
-        assert!(files[1].cut && files[1].excerpt.starts_with("line 0\n") && files[1].excerpt.len() <= 24 * 1024);
-        assert_eq!((files[2].excerpt.as_str(), files[2].cut, files[2].bytes), ("short", false, 5));
+        assert!(files[0].truncated && files[0].excerpt.ends_with("line 9999\n") && files[0].excerpt.starts_with("line "));
+        assert!(files[1].truncated && files[1].excerpt.starts_with("line 0\n") && files[1].excerpt.len() <= 24 * 1024);
+        assert_eq!((files[2].excerpt.as_str(), files[2].truncated, files[2].bytes), ("short", false, 5));
     }
 
     #[test]
@@ -172,7 +172,7 @@ mod tests {
             std::fs::write(run.path().join(name), "[]\n").unwrap();
         }
         let files = files(run.path(), Path::new("e"), &mut BTreeSet::new());
-        let shown: Vec<_> = files.iter().map(|file| (file.excerpt.as_str(), file.cut, file.bytes)).collect();
+        let shown: Vec<_> = files.iter().map(|file| (file.excerpt.as_str(), file.truncated, file.bytes)).collect();
         assert_eq!(shown, [("", true, 3); 2]);
     }
 }

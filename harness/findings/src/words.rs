@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_text_is_cut_between_words() {
+    fn a_long_text_is_truncated_between_words() {
         let words = "seven77 ".repeat(40);
         for (text, expected) in [
             ("short".to_owned(), "short".to_owned()),

@@ -1,13 +1,13 @@
 //! `agent dataset`: the files of backups and volumes, and the content of test datasets.
 //!
 //! - [`notes`]: marker files that pods write for each other
-//! - [`files`]: directory listings; [`cut`], [`bit_flips`]: damaging files
+//! - [`files`]: directory listings; [`truncate`], [`bit_flips`]: damaging files
 //! - [`transfer`]: files on their way to and from the harness
 //! - [`bytes`]: deterministic content derived from names
 
 mod bit_flips;
 pub(crate) mod bytes;
-mod cut;
+mod truncate;
 mod files;
 mod notes;
 mod transfer;
@@ -23,7 +23,7 @@ pub enum DatasetCommand {
     /// List a directory recursively, with sizes.
     Files { directory: PathBuf },
     /// Damage the file at PATH below ROOT, or the largest file if PATH is a directory.
-    Cut {
+    Truncate {
         root: PathBuf,
         path: PathBuf,
         /// The kind of damage: truncate to `half`, truncate to `empty`, or change the `last-byte`.
@@ -53,7 +53,7 @@ pub enum DatasetCommand {
     Rename { from: PathBuf, to: PathBuf },
     /// Repair a damaged file.
     Mend { root: PathBuf, path: PathBuf },
-    /// Print the size and digest of the file that `cut` would damage.
+    /// Print the size and digest of the file that `truncate` would damage.
     Digest { root: PathBuf, path: PathBuf },
     /// Print the text of a file of a volume.
     ReadNote { directory: PathBuf, name: String },
@@ -66,7 +66,7 @@ pub enum DatasetCommand {
 pub fn run(command: DatasetCommand) -> Result<()> {
     match command {
         DatasetCommand::Files { directory } => files::list(&directory),
-        DatasetCommand::Cut { root, path, damage } => cut::cut(&root, &path, damage),
+        DatasetCommand::Truncate { root, path, damage } => truncate::truncate(&root, &path, damage),
         DatasetCommand::FlipBits { root, named, seed } => bit_flips::flip(&root, &named, Seed(seed)),
         DatasetCommand::RestoreBits { root, flips } => bit_flips::restore(&root, &flips),
         DatasetCommand::Pack { directory, since } => transfer::pack(&directory, since),
@@ -74,8 +74,8 @@ pub fn run(command: DatasetCommand) -> Result<()> {
         DatasetCommand::Rename { from, to } => {
             std::fs::rename(&from, to).with_context(|| format!("{} could not be renamed", from.display()))
         }
-        DatasetCommand::Mend { root, path } => cut::restore(&root, &path),
-        DatasetCommand::Digest { root, path } => cut::digest(&root, &path),
+        DatasetCommand::Mend { root, path } => truncate::restore(&root, &path),
+        DatasetCommand::Digest { root, path } => truncate::digest(&root, &path),
         DatasetCommand::ReadNote { directory, name } => notes::print(&directory, &name),
     }
 }

@@ -2,7 +2,7 @@
 //! collected.
 
 use super::logs;
-use super::sink::{Keep, cut};
+use super::sink::{Keep, truncate};
 use crate::access::Access;
 use crate::exec::{self, ContainerRef};
 use gauntlet_core::Redactor;
@@ -26,7 +26,7 @@ pub async fn keep_logs(access: &Access, pod: &Pod, directory: &Path, redactor: &
             Err(why) => format!("no log of {place}: {why}\n"),
         };
         let text = redactor.text(&text);
-        let kept = cut(&text, room, Keep::End);
+        let kept = truncate(&text, room, Keep::End);
         if file.metadata().is_ok_and(|saved| saved.len() > kept.len() as u64) {
             continue;
         }

@@ -84,7 +84,7 @@ impl<'a> Sink<'a> {
     pub fn text(&self, name: &str, text: &str, keep: Keep) {
         // Redact before truncating: a partial secret would not be recognised.
         let text = self.redactor.text(text);
-        let kept = cut(&text, self.room(), keep);
+        let kept = truncate(&text, self.room(), keep);
         self.took(name, kept.len(), text.len());
         self.write(name, kept);
     }
@@ -161,7 +161,7 @@ pub struct Collected {
 }
 
 /// Truncates a text to the whole lines that fit in `room` bytes.
-pub(super) fn cut(text: &str, room: usize, keep: Keep) -> &str {
+pub(super) fn truncate(text: &str, room: usize, keep: Keep) -> &str {
     if text.len() <= room {
         return text;
     }
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_is_cut_at_the_end_that_matters_less() {
+    fn a_text_is_truncated_at_the_end_that_matters_less() {
         let text = "eins\nzwei\ndreißig\n";
         for (room, keep, kept) in [
             (100, Keep::Beginning, text),
@@ -197,7 +197,7 @@ mod tests {
             (12, Keep::End, "dreißig\n"),
             (4, Keep::End, ""),
         ] {
-            assert_eq!(cut(text, room, keep), kept, "{room} {keep:?}");
+            assert_eq!(truncate(text, room, keep), kept, "{room} {keep:?}");
         }
     }
 

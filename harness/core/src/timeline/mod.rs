@@ -98,5 +98,5 @@ pub struct DiagnosticsFile {
     /// The excerpt embedded in reports: the end of a log, the beginning of any other file.
     pub excerpt: String,
     /// Whether the excerpt is truncated.
-    pub cut: bool,
+    pub truncated: bool,
 }

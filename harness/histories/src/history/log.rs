@@ -54,19 +54,19 @@ pub enum ParseError {
 }
 
 impl History {
-    /// Reads JSON lines. Blank lines are skipped; a last line that was cut off (no newline at its end) is dropped,
+    /// Reads JSON lines. Blank lines are skipped; a last line that was truncated (no newline at its end) is dropped,
     /// since that is how the file of a killed client ends.
     ///
     /// # Errors
     /// A malformed line anywhere else, a completion without invocation, or an operation invoked or completed twice.
     pub fn parse(text: &str) -> Result<Self, ParseError> {
         let mut builder = Builder::default();
-        let cut_off = !text.ends_with('\n');
+        let is_truncated = !text.ends_with('\n');
         let mut lines = text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty()).peekable();
         while let Some((index, line)) = lines.next() {
             match serde_json::from_str(line) {
                 Ok(entry) => builder.add(index + 1, entry)?,
-                Err(_) if cut_off && lines.peek().is_none() => break,
+                Err(_) if is_truncated && lines.peek().is_none() => break,
                 Err(error) => return Err(ParseError::Malformed { line: index + 1, reason: error.to_string() }),
             }
         }

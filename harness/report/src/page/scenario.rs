@@ -111,7 +111,7 @@ pub struct FileView {
     pub size: String,
     pub bytes: u64,
     pub excerpt: String,
-    pub cut: bool,
+    pub truncated: bool,
 }
 
 /// How much of the diagnostics files is embedded in the page and therefore searchable.
@@ -322,7 +322,7 @@ impl FileView {
             size: size(file.bytes),
             bytes: file.bytes,
             excerpt: file.excerpt.clone(),
-            cut: file.cut,
+            truncated: file.truncated,
         }
     }
 }
@@ -336,7 +336,7 @@ impl SearchCoverage {
         };
         Self {
             share: share(files.iter().map(shown).sum(), files.iter().map(|file| file.bytes).sum()),
-            parts: files.iter().filter(|file| file.cut).map(part).collect(),
+            parts: files.iter().filter(|file| file.truncated).map(part).collect(),
         }
     }
 }

@@ -184,7 +184,7 @@ fn promises_link_the_place_in_the_document_where_its_address_is_known_and_the_co
         header.document = Some(url.to_owned());
         header.promises[0].at = Some("failover".into());
         let path = "system/system.yaml".to_owned();
-        let file = DiagnosticsFile { path, bytes: 1, excerpt: String::new(), cut: false };
+        let file = DiagnosticsFile { path, bytes: 1, excerpt: String::new(), truncated: false };
         let kept = Event::DiagnosticsCollected { scenario: None, file };
         page(vec![Event::RunStarted(header), kept, finished("a", held.judge(), held)])
     };
@@ -262,7 +262,7 @@ fn system_output_is_escaped() {
         count: 2,
     };
     let file =
-        DiagnosticsFile { path: format!("diagnostics/{HOSTILE}"), bytes: 1, excerpt: HOSTILE.into(), cut: false };
+        DiagnosticsFile { path: format!("diagnostics/{HOSTILE}"), bytes: 1, excerpt: HOSTILE.into(), truncated: false };
     let a = || "a".to_owned();
     let page = page(vec![
         header(&["a"]),

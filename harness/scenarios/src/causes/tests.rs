@@ -67,7 +67,7 @@ fn pod(uid: &str, restarts: i32) -> Arc<Pod> {
 }
 
 fn file(path: &str, text: &str) -> DiagnosticsFile {
-    DiagnosticsFile { path: format!("diagnostics/a/{path}"), bytes: 1, excerpt: text.to_owned(), cut: false }
+    DiagnosticsFile { path: format!("diagnostics/a/{path}"), bytes: 1, excerpt: text.to_owned(), truncated: false }
 }
 
 fn check(kind: impl Into<CheckKind>, subject: Subject) -> Check {

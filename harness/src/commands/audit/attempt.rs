@@ -114,8 +114,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_truncated_line_is_ignored_and_an_invalid_line_is_an_error() {
-        let cut = format!("{INTERRUPTED}\n{{\"schema\":3,\"at_");
-        assert_eq!(read(cut.as_bytes(), |_| ()).await.unwrap(), [Record::new(5, Event::Interrupted)]);
+        let truncated = format!("{INTERRUPTED}\n{{\"schema\":3,\"at_");
+        assert_eq!(read(truncated.as_bytes(), |_| ()).await.unwrap(), [Record::new(5, Event::Interrupted)]);
         let error = read(format!("hello\n{INTERRUPTED}\n").as_bytes(), |_| ()).await.unwrap_err();
         assert!(error.message.starts_with("not an event"), "{error}");
     }

@@ -1,7 +1,7 @@
 //! Faults on an embedded cluster, with their proofs: needs root, `runc`, `nft` and `redis-server`.
 
 mod containers;
-mod cut_file;
+mod truncate_file;
 mod kill;
 mod kind;
 mod node_agents;
@@ -16,7 +16,7 @@ pub fn tests() -> Vec<live_test::Test> {
         outage::tests(),
         traffic::tests(),
         node_agents::tests(),
-        cut_file::tests(),
+        truncate_file::tests(),
         kill::tests(),
         overlap::tests(),
         containers::tests(),

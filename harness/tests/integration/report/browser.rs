@@ -193,11 +193,11 @@ fn a_search_says_how_much_was_searched_and_where_the_rest_is() {
     let states = serde_json::json!([true, { "open": false, "hidden": false }, { "open": true, "hidden": false }]);
     assert_eq!(serde_json::json!([seen["idle"], seen["found"], seen["none"]]), states);
     let parts = seen["parts"].as_array().unwrap();
-    let cut = records().into_iter().filter_map(|record| match record.event {
-        Event::DiagnosticsCollected { scenario: Some(_), file } if file.cut => Some(file.path),
+    let truncated = records().into_iter().filter_map(|record| match record.event {
+        Event::DiagnosticsCollected { scenario: Some(_), file } if file.truncated => Some(file.path),
         _ => None,
     });
-    assert_eq!(parts.iter().filter_map(|part| part[1].as_str()).collect::<Vec<_>>(), cut.collect::<Vec<_>>());
+    assert_eq!(parts.iter().filter_map(|part| part[1].as_str()).collect::<Vec<_>>(), truncated.collect::<Vec<_>>());
     let pods = parts.iter().find(|part| part[1].as_str().unwrap().ends_with("cordum.pods.json")).unwrap();
     let text = pods[0].as_str().unwrap();
     assert!(text.starts_with("searched ") && text.contains(" of 195.7 KiB of cordum.pods.json"), "{text}");

@@ -188,7 +188,7 @@ impl Files {
             // The library's error quotes the bytes that it has read.
             let entry = entry.map_err(|_| {
                 io::Error::other(
-                    "it is cut off, or not a tar file that is plain or compressed with gzip, zstd, xz or bzip2",
+                    "it is truncated, or not a tar file that is plain or compressed with gzip, zstd, xz or bzip2",
                 )
             })?;
             let path = plain(&entry.path()?);

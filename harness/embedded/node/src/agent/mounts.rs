@@ -86,7 +86,7 @@ pub fn for_pod(directory: &Path, pod: &Value, address: IpAddr, container: &Value
     Ok(mounts)
 }
 
-/// The pod's host name: `spec.hostname`, or its name, cut to what a host name may be.
+/// The pod's host name: `spec.hostname`, or its name, truncated to what a host name may be.
 pub fn hostname(pod: &Value) -> String {
     let name = match object::str_at(pod, "/spec/hostname") {
         "" => object::name(pod),

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::client::{Answer, Client, Request};
-use super::rules::matcher::{Matcher, cut};
+use super::rules::matcher::{Matcher, truncate};
 use super::rules::pointer::{holds, plain, resolve};
 use super::rules::shape::shape;
 use super::rules::variables::Variables;
@@ -247,7 +247,7 @@ impl Replay<'_> {
         if Instant::now() < deadline {
             return Ok(());
         }
-        let last = cut(self.variables.strip(last).to_string(), 3000);
+        let last = truncate(self.variables.strip(last).to_string(), 3000);
         Err(format!("timed out waiting for {unmet:?}; last: {last}").into())
     }
 
@@ -267,7 +267,7 @@ impl Replay<'_> {
         let mut done = false;
         while !done {
             let Ok(line) = timeout_at(deadline, lines.next()).await else {
-                let seen = cut(json!(events).to_string(), 3000);
+                let seen = truncate(json!(events).to_string(), 3000);
                 return Err(format!("the watch timed out after {seen}").into());
             };
             let Some(line) = line? else { break };

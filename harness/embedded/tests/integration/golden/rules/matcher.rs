@@ -214,15 +214,15 @@ fn sorted_by_generated_names(items: &[Value]) -> bool {
 }
 
 fn short(value: &Value) -> String {
-    cut(value.to_string(), 300)
+    truncate(value.to_string(), 300)
 }
 
 fn join(events: &[Value]) -> String {
-    cut(events.iter().map(Value::to_string).collect::<Vec<_>>().join(", "), 3000)
+    truncate(events.iter().map(Value::to_string).collect::<Vec<_>>().join(", "), 3000)
 }
 
 /// At most `limit` characters.
-pub fn cut(text: String, limit: usize) -> String {
+pub fn truncate(text: String, limit: usize) -> String {
     match text.char_indices().nth(limit) {
         Some((at, _)) => format!("{}...", &text[..at]),
         None => text,

@@ -45,7 +45,7 @@ pub struct Content {
 }
 
 /// Damages a file on a PVC. Healing restores the file.
-pub struct CutFile {
+pub struct TruncateFile {
     pvc: Pvc,
     /// Relative to the volume root. For a directory, its largest file is damaged.
     path: String,
@@ -53,7 +53,7 @@ pub struct CutFile {
     whole: Option<Content>,
 }
 
-impl CutFile {
+impl TruncateFile {
     pub fn damaged(pvc: Pvc, path: impl Into<String>, damage: Damage) -> Self {
         Self { pvc, path: path.into(), damage, whole: None }
     }
@@ -76,7 +76,7 @@ impl CutFile {
 }
 
 #[async_trait]
-impl Fault for CutFile {
+impl Fault for TruncateFile {
     fn disturbance(&self) -> Arc<dyn Disturbance> {
         Arc::new(FileDamaged { pvc: self.pvc.clone(), path: self.path.clone(), damage: self.damage })
     }
@@ -84,12 +84,12 @@ impl Fault for CutFile {
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
         self.whole = Some(self.read(fault_context).await?);
         let damage = self.damage.to_string();
-        let words = ["cut", MOUNT, &self.path, "--damage", &damage];
+        let words = ["truncate", MOUNT, &self.path, "--damage", &damage];
         self.pvc.run_dataset_command(fault_context.cluster.access(), &words).await.map(drop)
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        let judge = if self.damage == Damage::LastByte { is_changed } else { is_cut };
+        let judge = if self.damage == Damage::LastByte { is_changed } else { is_truncated };
         self.shown(fault_context, judge).await
     }
 
@@ -98,7 +98,7 @@ impl Fault for CutFile {
     }
 }
 
-fn is_cut(whole: &Content, now: &Content) -> Result<Finding, Finding> {
+fn is_truncated(whole: &Content, now: &Content) -> Result<Finding, Finding> {
     if now.file == whole.file && now.size < whole.size {
         return Ok(FileTruncated { file: now.file.clone(), size: now.size, of: whole.size }.into());
     }
@@ -141,13 +141,13 @@ pub struct FileDamaged {
 #[async_trait]
 impl Disturbance for FileDamaged {
     fn name() -> &'static str {
-        "cut-file"
+        "truncate-file"
     }
 
     fn description(&self) -> String {
         let place = format!("{} on {}/{}", self.path, self.pvc.namespace, self.pvc.pvc);
         match self.damage {
-            Damage::Half => format!("cut {place} in half"),
+            Damage::Half => format!("truncate {place} to half its size"),
             Damage::Empty => format!("empty {place}"),
             Damage::LastByte => format!("change the last byte of {place}"),
         }
@@ -174,13 +174,13 @@ mod tests {
     #[test]
     fn truncation_corruption_and_restoration_are_distinguished() {
         let whole = content(10, "a");
-        for (now, cut, healed) in [
+        for (now, truncated, healed) in [
             (content(5, "b"), true, false),
             (content(10, "a"), false, true),
             (content(10, "b"), false, false),
             (Content { file: "other".into(), ..content(5, "b") }, false, false),
         ] {
-            assert_eq!((is_cut(&whole, &now).is_ok(), is_whole(&whole, &now).is_ok()), (cut, healed), "{now:?}");
+            assert_eq!((is_truncated(&whole, &now).is_ok(), is_whole(&whole, &now).is_ok()), (truncated, healed), "{now:?}");
             assert_eq!(is_changed(&whole, &now).is_ok(), now == content(10, "b"), "{now:?}");
         }
     }

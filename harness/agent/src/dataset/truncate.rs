@@ -13,7 +13,7 @@ use super::bytes::Summary;
 use crate::output;
 
 /// Damages the file at `path` below `root`, or the largest file if `path` is a directory. Idempotent.
-pub fn cut(root: &Path, path: &Path, damage: Damage) -> Result<()> {
+pub fn truncate(root: &Path, path: &Path, damage: Damage) -> Result<()> {
     let file = largest(root, path)?;
     let aside = aside(root, &file);
     if !aside.exists() {
@@ -64,7 +64,7 @@ pub fn restore(root: &Path, path: &Path) -> Result<()> {
     output::line(json!({"file": file, "mended": mended}))
 }
 
-/// Prints the size and digest of the file that `cut` would damage.
+/// Prints the size and digest of the file that `truncate` would damage.
 pub fn digest(root: &Path, path: &Path) -> Result<()> {
     let file = largest(root, path)?;
     let bytes = fs::read(&file).with_context(|| format!("{} could not be read", file.display()))?;
@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_largest_file_is_cut_in_half_and_mended_to_the_byte() {
+    fn the_largest_file_is_truncated_and_mended_to_the_byte() {
         let root = tempfile::tempdir().unwrap();
         let root = root.path();
         let path = Path::new("n-1/A.snapshot");
@@ -121,7 +121,7 @@ mod tests {
         fs::write(directory.join("small"), "abcdef").unwrap();
         fs::write(directory.join("large"), "0123456789").unwrap();
         for _ in 0..2 {
-            cut(root, path, Damage::Half).unwrap();
+            truncate(root, path, Damage::Half).unwrap();
             assert_eq!(fs::read_to_string(directory.join("large")).unwrap(), "01234");
         }
         assert_eq!(fs::read_dir(&directory).unwrap().count(), 2, "nothing is left among the files of the backup");
@@ -140,7 +140,7 @@ mod tests {
             let path = Path::new("a");
             fs::write(root.join(path), "012").unwrap();
             for _ in 0..2 {
-                cut(root, path, damage).unwrap();
+                truncate(root, path, damage).unwrap();
                 assert_eq!(fs::read(root.join(path)).unwrap(), expected);
             }
             restore(root, path).unwrap();
@@ -151,7 +151,7 @@ mod tests {
     #[test]
     fn missing_file_cannot_be_damaged() {
         let root = tempfile::tempdir().unwrap();
-        assert!(cut(root.path(), Path::new("absent"), Damage::Half).is_err());
-        assert!(cut(root.path(), Path::new(""), Damage::Half).unwrap_err().to_string().contains("holds no file"));
+        assert!(truncate(root.path(), Path::new("absent"), Damage::Half).is_err());
+        assert!(truncate(root.path(), Path::new(""), Damage::Half).unwrap_err().to_string().contains("holds no file"));
     }
 }
