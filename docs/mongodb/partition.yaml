@@ -1,4 +1,4 @@
-# Cuts each member off from the others in turn, and so the primary at least once. Clients still reach it.
+# Partitions each member from the others in turn, and so the primary at least once. Clients still reach it.
 steps:
-  - faults: [{cut-from-peers: {each: mongo}}]
+  - faults: [{partition-from-peers: {each: mongo}}]
     meanwhile: [{wait: 25s}]

@@ -13,7 +13,7 @@ beforeBackups:
 
   - name: store.partition
     summary: >-
-      a primary is cut off from its peers, then one is frozen: one primary remains, with no more losses than allowed
+      a primary is partitioned from its peers, then one is frozen: one primary remains, with no more losses than allowed
     files: [primary-partition]
     stores:
       protocols: [redis, postgres]
@@ -81,7 +81,7 @@ beforeBackups:
 
   - name: nats.partition
     summary: >-
-      servers are cut off from peers, then from clients: the minority acknowledges nothing, the majority goes on
+      servers are partitioned from peers, then from clients: the minority acknowledges nothing, the majority goes on
     files: [voter-partition]
     stores:
       protocols: [nats]
@@ -145,7 +145,7 @@ beforeBackups:
 
   - name: node.isolation
     summary: >-
-      a node is cut off until its pods are evicted, then reconnected: they are replaced, and none is left over
+      a node is partitioned until its pods are evicted, then reconnected: they are replaced, and none is left over
     files: [node-isolation]
     takesLong: true
     expected: 75s

@@ -8,7 +8,7 @@ before:
   - one-primary
 steps:
   - faults:
-      - cut-from-peers: {primary: $store}
+      - partition-from-peers: {primary: $store}
     checks:
       - one-primary
   - faults:

@@ -10,7 +10,7 @@ before:
   - stream-replicas
 steps:
   - faults:
-      - cut-from-peers: {primary: $store}
+      - partition-from-peers: {primary: $store}
     checks:
       - nothing-acknowledged
       - majority-served
@@ -18,7 +18,7 @@ steps:
       - served-again
       - members-catch-up
   - faults:
-      - cut-from-clients: {each: $store}
+      - partition-from-clients: {each: $store}
     checks:
       - nothing-acknowledged
       - majority-served

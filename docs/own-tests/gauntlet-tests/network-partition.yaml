@@ -3,7 +3,7 @@ description: Without Redis, the counter reports an error and the front page is s
 steps:
   - http: {url: 'http://web/cgi-bin/visits', expect: {body: {visits: {$atLeast: 1}}}}
   - faults:
-      - cut: {of: {all: web}, from: redis}
+      - partition: {of: {all: web}, from: redis}
     # The partition lasts until these steps have ended.
     meanwhile:
       - http: {url: 'http://web/cgi-bin/visits', expect: {status: 503}, timeout: 5s}

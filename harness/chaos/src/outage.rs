@@ -235,7 +235,7 @@ fn from_others(snapshot: &Snapshot, nodes: &[String]) -> TrafficFault {
         to: nodes.iter().map(Party::node).collect(),
         both_ways: false,
         ports: vec![],
-        effect: Effect::Cut,
+        effect: Effect::Partition,
     }
 }
 

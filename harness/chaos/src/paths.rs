@@ -252,7 +252,7 @@ mod tests {
 
     fn texts(from: Party, to: Party, both_ways: bool, ports: &[u16]) -> Vec<String> {
         let fault =
-            TrafficFault { from: vec![from], to: vec![to], both_ways, ports: ports.to_vec(), effect: Effect::Cut };
+            TrafficFault { from: vec![from], to: vec![to], both_ways, ports: ports.to_vec(), effect: Effect::Partition };
         paths(&snapshot(), &fault).iter().map(Path::to_string).collect()
     }
 
@@ -285,7 +285,7 @@ mod tests {
         let node = Party::node;
         let from = vec![node("n1"), node("n3")];
         let to = vec![node("n2")];
-        let fault = TrafficFault { from, to, both_ways: false, ports: vec![], effect: Effect::Cut };
+        let fault = TrafficFault { from, to, both_ways: false, ports: vec![], effect: Effect::Partition };
         let texts: Vec<String> = paths(&snapshot, &fault).iter().map(Path::to_string).collect();
         assert_eq!(texts, ["ns/own to ns/b port 80"]);
     }

@@ -1,6 +1,6 @@
 //! Disturbs the traffic between some parties until healed.
 //!
-//! A cut is proven by connections between its parties: each responds before the cut, none responds during it while
+//! A partition is proven by connections between its parties: each responds before the partition, none responds during it while
 //! packets are dropped, and each responds again afterwards. A refusal is proven in the same way.
 //! Faults that only degrade traffic are proven by their counters.
 
@@ -27,7 +27,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 findings! {
-    ConnectionsCut { connections: Connections, dropped: u64 } = "connections-cut"
+    ConnectionsPartitioned { connections: Connections, dropped: u64 } = "connections-partitioned"
         => format!("{}; packets dropped: {}", unanswered(connections), count(*dropped));
     ConnectionsRejected { connections: Connections, are_refused: bool, rejected: u64 } = "connections-rejected" => {
         let answer = if *are_refused { "refused" } else { "reset" };
@@ -46,7 +46,7 @@ const BOTH_SIDES: &str = "pods to run on both sides of the traffic fault";
 /// How many times a path is dialled to generate traffic for the fault to affect.
 const TRIES: usize = 40;
 
-/// A cut, a refusal, a reset, a loss or a delay.
+/// A partition, a refusal, a reset, a loss or a delay.
 pub struct DisturbTraffic {
     id: String,
     fault: TrafficFault,
@@ -60,15 +60,15 @@ pub struct DisturbTraffic {
     followed: (Vec<WorkloadRef>, Vec<WorkloadRef>),
 }
 
-/// A cut between `from` and `to`; see [`TrafficFault`] for what its parts mean.
-pub struct CutTraffic;
+/// A partition between `from` and `to`; see [`TrafficFault`] for what its parts mean.
+pub struct NetworkPartition;
 
-impl CutTraffic {
+impl NetworkPartition {
     pub const NEEDS: Capability = Capability::ShapeNetwork;
 
     /// All traffic, both ways.
     pub fn between(from: Vec<Party>, to: Vec<Party>) -> DisturbTraffic {
-        DisturbTraffic::new(TrafficFault { from, to, both_ways: true, ports: vec![], effect: Effect::Cut })
+        DisturbTraffic::new(TrafficFault { from, to, both_ways: true, ports: vec![], effect: Effect::Partition })
     }
 }
 
@@ -118,9 +118,9 @@ impl DisturbTraffic {
     async fn effect(&self, fault_context: &FaultContext, paths: &[Path]) -> Result<Finding, Finding> {
         let connections = connections(paths)?;
         match self.fault.effect {
-            Effect::Cut => {
+            Effect::Partition => {
                 dialling::silent(fault_context, paths).await?;
-                Ok(ConnectionsCut { connections, dropped: self.dropping(fault_context).await?.dropped }.into())
+                Ok(ConnectionsPartitioned { connections, dropped: self.dropping(fault_context).await?.dropped }.into())
             }
             Effect::Refuse | Effect::Reset => {
                 let are_refused = self.fault.effect == Effect::Refuse;
@@ -265,8 +265,8 @@ impl Disturbance for TrafficDisturbed {
             // Sources are given by address only to cover the pods of all nodes.
             Party::Address { .. } => true,
         };
-        let is_cut = self.fault.ports.is_empty() && self.fault.effect == Effect::Cut;
-        self.fault.from.iter().any(includes).then_some(if is_cut { Impact::Partitioned } else { Impact::Impaired })
+        let is_partition = self.fault.ports.is_empty() && self.fault.effect == Effect::Partition;
+        self.fault.from.iter().any(includes).then_some(if is_partition { Impact::Partitioned } else { Impact::Impaired })
     }
 
     fn description(&self) -> String {
@@ -274,7 +274,7 @@ impl Disturbance for TrafficDisturbed {
         let from = parties(from);
         let to = parties(to);
         let ends = if *both_ways { format!("between {from} and {to}") } else { format!("from {from} to {to}") };
-        describe_effect(&format!("the traffic {ends}{}", on_ports(ports)), *effect)
+        describe_effect(&format!("{ends}{}", on_ports(ports)), *effect)
     }
 
     async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
@@ -282,10 +282,11 @@ impl Disturbance for TrafficDisturbed {
     }
 }
 
-/// What the effect does to the traffic, as in `cut the traffic from a to b`.
-fn describe_effect(traffic: &str, effect: Effect) -> String {
+/// What the effect does to the traffic, between these `ends`, as in `refuse the traffic from a to b`.
+fn describe_effect(ends: &str, effect: Effect) -> String {
+    let traffic = format!("the traffic {ends}");
     match effect {
-        Effect::Cut => format!("cut {traffic}"),
+        Effect::Partition => format!("partition the network {ends}"),
         Effect::Refuse => format!("refuse {traffic}"),
         Effect::Reset => format!("reset the connections of {traffic}"),
         Effect::Loss { percent } => format!("drop {percent} % of {traffic}"),

@@ -633,7 +633,7 @@ mod tests {
     }
 
     #[test]
-    fn only_operations_begun_during_the_cut_count() {
+    fn only_operations_begun_during_the_partition_count() {
         let status = |failed: u64| json!({"under_way": 1, "groups": {"stream:a": {"ok": 7, "failed": failed}}});
         let stream = OperationGroup::Stream("a".to_owned());
         assert_eq!([0, 5, 6, 9].map(|failed| still_to_end(&status(0), &status(failed), &stream, 5)), [6, 1, 0, 0]);

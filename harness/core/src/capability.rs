@@ -30,7 +30,7 @@ pub enum Capability {
     LoseUnsynced,
     /// Stop the API server, which blocks all its clients, and restart it.
     StopApi,
-    /// Cut, refuse, reset or drop the traffic between pods and nodes.
+    /// Partition the network, or refuse, reset or drop the traffic between pods and nodes.
     ShapeNetwork,
     /// Delay the traffic between pods.
     DelayTraffic,

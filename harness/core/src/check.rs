@@ -177,10 +177,10 @@ pub enum Situation {
     PodDown(String),
     /// So many members were down that the others were no quorum.
     QuorumLost,
-    /// This pod was cut off from its peers, and not from its clients.
-    CutOffFromPeers(String),
-    /// This pod was cut off from its clients, and not from its peers.
-    CutOffFromClients(String),
+    /// This pod was partitioned from its peers, and not from its clients.
+    PartitionedFromPeers(String),
+    /// This pod was partitioned from its clients, and not from its peers.
+    PartitionedFromClients(String),
     NodeDrained(String),
     /// Pods of this workload were evicted.
     PodsEvicted(String),
@@ -246,8 +246,8 @@ impl Situation {
         match self {
             Self::PodDown(pod) => format!("while {pod} is down"),
             Self::QuorumLost => "without a quorum".to_owned(),
-            Self::CutOffFromPeers(pod) => format!("while {pod} is cut off from its peers"),
-            Self::CutOffFromClients(pod) => format!("while {pod} is cut off from its clients"),
+            Self::PartitionedFromPeers(pod) => format!("while {pod} is partitioned from its peers"),
+            Self::PartitionedFromClients(pod) => format!("while {pod} is partitioned from its clients"),
             Self::NodeDrained(node) => format!("during the drain of {node}"),
             Self::PodsEvicted(workload) => format!("during the evictions of {workload}"),
             Self::DataDeleted => "after all data was deleted".to_owned(),
@@ -265,8 +265,8 @@ impl Situation {
         match self {
             Self::PodDown(pod) => format!("after the loss of {pod}"),
             Self::QuorumLost => "after the loss of the quorum".to_owned(),
-            Self::CutOffFromPeers(pod) => format!("after {pod} was cut off from its peers"),
-            Self::CutOffFromClients(pod) => format!("after {pod} was cut off from its clients"),
+            Self::PartitionedFromPeers(pod) => format!("after {pod} was partitioned from its peers"),
+            Self::PartitionedFromClients(pod) => format!("after {pod} was partitioned from its clients"),
             Self::NodeDrained(node) => format!("after the drain of {node}"),
             Self::PodsEvicted(workload) => format!("after the evictions of {workload}"),
             Self::Restarted => "after the rolling restart".to_owned(),
@@ -282,8 +282,8 @@ impl Situation {
     pub fn role(&self) -> Self {
         match self {
             Self::PodDown(_) => Self::PodDown(String::new()),
-            Self::CutOffFromPeers(_) => Self::CutOffFromPeers(String::new()),
-            Self::CutOffFromClients(_) => Self::CutOffFromClients(String::new()),
+            Self::PartitionedFromPeers(_) => Self::PartitionedFromPeers(String::new()),
+            Self::PartitionedFromClients(_) => Self::PartitionedFromClients(String::new()),
             Self::NodeDrained(_) => Self::NodeDrained(String::new()),
             other => other.clone(),
         }

@@ -73,7 +73,7 @@ pub enum Impact {
     PoweredOff,
     /// Its node was frozen or disconnected. Its processes went on afterwards.
     Unreachable,
-    /// It was cut off from some pods, while others reached it.
+    /// It was partitioned from some pods, while others reached it.
     Partitioned,
     /// It ran without something that it needs: its calls, DNS, or room on its volume.
     Impaired,
@@ -104,7 +104,7 @@ impl Impact {
             Self::Paused => "paused",
             Self::PoweredOff => "without power",
             Self::Unreachable => "unreachable",
-            Self::Partitioned => "cut off",
+            Self::Partitioned => "partitioned",
             Self::Impaired => "impaired by the fault",
         }
     }

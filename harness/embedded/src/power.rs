@@ -75,12 +75,12 @@ impl NodeFaults for Faults {
         let index = self.index(node)?;
         let others = self.indices.keys().filter(|other| *other != node).map(Party::node);
         let others = others.chain(everywhere_but(index).map(Party::address)).collect();
-        let cut = self.cut(node, others).await;
-        if cut.is_err() {
+        let partition = self.partition(node, others).await;
+        if partition.is_err() {
             // The first error is the one to report.
             let _ = self.agent.return_node(node).await;
         }
-        cut.map(drop)
+        partition.map(drop)
     }
 
     async fn return_node(&self, node: &str) -> Result<(), String> {
@@ -130,18 +130,18 @@ impl Faults {
     async fn silence(&self, node: &str) -> Result<NodeIndex, String> {
         // An address block does not match nodes, so they are named one by one.
         let nodes = self.indices.keys().map(Party::node);
-        self.cut(node, nodes.chain([Party::address("0.0.0.0/0")]).collect()).await
+        self.partition(node, nodes.chain([Party::address("0.0.0.0/0")]).collect()).await
     }
 
     /// Drops all that passes between a node with its pods and these.
-    async fn cut(&self, node: &str, others: Vec<Party>) -> Result<NodeIndex, String> {
+    async fn partition(&self, node: &str, others: Vec<Party>) -> Result<NodeIndex, String> {
         let index = self.index(node)?;
         let fault = TrafficFault {
             from: vec![Party::node(node)],
             to: others,
             both_ways: true,
             ports: Vec::new(),
-            effect: Effect::Cut,
+            effect: Effect::Partition,
         };
         self.network.disturb(&silence(index), fault).await.map_err(|error| error.to_string())?;
         Ok(index)

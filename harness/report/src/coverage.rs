@@ -131,8 +131,8 @@ mod tests {
         for (other, expected) in
             [(Data::NotVerified, "verified"), (Data::LossNotJudged, "partly verified"), (Data::Lost, "lost")]
         {
-            let run = run_with([db("a", other, "kill"), db("a", Data::Verified, "cut")]);
-            assert_eq!(rows(&run), [["db", "real", "none", expected, "cut, kill"]]);
+            let run = run_with([db("a", other, "kill"), db("a", Data::Verified, "partition")]);
+            assert_eq!(rows(&run), [["db", "real", "none", expected, "kill, partition"]]);
         }
     }
 

@@ -83,7 +83,7 @@ impl Plan<'_> {
             .contains(&Capability::DrainNodes)
             .then_some("cordon and drain nodes in turn, including other users' pods on them");
         let agents = node_agent::GIVE.iter().any(|power| self.capabilities.contains(power)).then_some(
-            "a privileged agent on every node kills containers and cuts the traffic of this run's pods, \
+            "a privileged agent on every node kills containers and partitions the network of this run's pods, \
              and reverts that after 30 s without contact with Gauntlet",
         );
         match drains.into_iter().chain(agents).collect::<Vec<&str>>() {

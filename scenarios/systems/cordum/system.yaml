@@ -827,7 +827,7 @@ accepted:
   - promise: redis.failover
     check: store.partition/acknowledged-writes
     overlays: [production]
-    reason: a master that is cut off acknowledges writes for five seconds, which its successor lacks (finding 57)
+    reason: a master that is partitioned acknowledges writes for five seconds, which its successor lacks (finding 57)
     link: FINDINGS.md#finding-57
   - &no-room-for-replacements
     promise: kubernetes.replaces-pods

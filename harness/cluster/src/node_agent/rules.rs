@@ -156,8 +156,8 @@ mod tests {
         rules.iter().flat_map(|(node, rules)| rules.iter().map(move |rule| text(node, rule))).collect()
     }
 
-    fn cut(from: Party, to: Party) -> TrafficFault {
-        TrafficFault { from: vec![from], to: vec![to], both_ways: false, ports: vec![], effect: Effect::Cut }
+    fn partition(from: Party, to: Party) -> TrafficFault {
+        TrafficFault { from: vec![from], to: vec![to], both_ways: false, ports: vec![], effect: Effect::Partition }
     }
 
     #[test]
@@ -165,12 +165,12 @@ mod tests {
         let a = Party::pod("ns", "a");
         let b = Party::pod("ns", "b");
         let there = "n2 uid-b Input ip saddr { 10.0.0.1 }";
-        assert_eq!(texts(&cut(a.clone(), b.clone())), [there]);
-        let both = TrafficFault { both_ways: true, ..cut(a.clone(), b) };
+        assert_eq!(texts(&partition(a.clone(), b.clone())), [there]);
+        let both = TrafficFault { both_ways: true, ..partition(a.clone(), b) };
         assert_eq!(texts(&both), ["n1 uid-a Input ip saddr { 10.0.0.2 }", there]);
-        let outside = cut(a.clone(), Party::address("198.51.100.0/24"));
+        let outside = partition(a.clone(), Party::address("198.51.100.0/24"));
         assert_eq!(texts(&outside), ["n1 uid-a Output ip daddr { 198.51.100.0/24 }"]);
-        let node = cut(a, Party::node("n2"));
+        let node = partition(a, Party::node("n2"));
         assert_eq!(texts(&node), ["n1 uid-a Output ip daddr { 192.0.2.2 }", there]);
     }
 
@@ -178,7 +178,7 @@ mod tests {
     fn port_faults_match_source_and_destination_ports() {
         let a = Party::pod("ns", "a");
         let b = Party::pod("ns", "b");
-        let fault = TrafficFault { both_ways: true, ports: vec![80], ..cut(a, b) };
+        let fault = TrafficFault { both_ways: true, ports: vec![80], ..partition(a, b) };
         let expected = [
             "n1 uid-a Input ip saddr { 10.0.0.2 } meta l4proto { tcp, udp, sctp } th dport { 80 }",
             "n1 uid-a Input ip saddr { 10.0.0.2 } meta l4proto { tcp, udp, sctp } th sport { 80 }",
@@ -190,7 +190,7 @@ mod tests {
 
     #[test]
     fn peers_of_both_address_families_have_rules_of_their_own() {
-        let fault = cut(Party::pod("ns", "a"), Party::pod("ns", "b"));
+        let fault = partition(Party::pod("ns", "a"), Party::pod("ns", "b"));
         let dropped = "counter name seen counter name dropped drop";
         let rules = drops(&fault, Direction::Output, &["10.0.0.1", "fd00::1"]);
         assert_eq!(rules, [format!("ip daddr {{ 10.0.0.1 }} {dropped}"), format!("ip6 daddr {{ fd00::1 }} {dropped}")]);
@@ -199,10 +199,10 @@ mod tests {
 
     #[test]
     fn faults_that_cannot_be_applied_are_rejected() {
-        let gone = cut(Party::pod("ns", "gone"), Party::pod("ns", "gone"));
+        let gone = partition(Party::pod("ns", "gone"), Party::pod("ns", "gone"));
         assert!(by_node(&gone, &snapshot()).unwrap_err().contains("none of its parties"));
         let delay = Effect::Delay { ms: 5 };
-        let late = TrafficFault { effect: delay, ..cut(Party::pod("ns", "a"), Party::pod("ns", "b")) };
+        let late = TrafficFault { effect: delay, ..partition(Party::pod("ns", "a"), Party::pod("ns", "b")) };
         assert!(by_node(&late, &snapshot()).unwrap_err().contains("cannot delay"));
     }
 }

@@ -12,7 +12,7 @@
 //! - [`services`]: Services and EndpointSlices compiled to nftables
 //! - [`policies`]: NetworkPolicies compiled to nftables
 //! - [`attempts`]: the record of the connections that pods open
-//! - [`faults`]: cuts, packet loss and delays
+//! - [`faults`]: partitions, packet loss and delays
 //! - [`dns`]: the `cluster.local` zone
 //! - [`outside`]: simulated hosts outside the cluster; [`egress`]: real ones
 //! - [`diverted`]: outside hosts for which a pod answers

@@ -32,7 +32,7 @@ pub fn tests() -> Vec<Test> {
         cluster_test("pods_of_a_stopped_node_move_or_stay_as_their_kind_demands", pods_move_or_stay),
         cluster_test("a_node_that_was_stopped_starts_its_pods_anew", pods_are_started_anew),
         cluster_test("a_node_that_was_frozen_goes_on_where_it_stood", pods_go_on),
-        cluster_test("a_node_that_was_cut_off_runs_on_and_ends_what_was_replaced", pods_run_on_alone),
+        cluster_test("a_node_that_was_partitioned_runs_on_and_ends_what_was_replaced", pods_run_on_alone),
         cluster_test("containers_do_not_inherit_the_users_session_keyring", keyring_is_the_clusters),
         cluster_test("an_autoscaler_adds_a_pod_only_where_cpu_is_really_used", measured_use_scales),
     ];
@@ -338,9 +338,9 @@ async fn pods_run_on_alone(ctx: TestContext) -> Outcome {
     ctx.admin.disconnect_node("node-1").await?;
     let api = "10.96.0.1:443".parse()?;
     let dial = |from: &str, to| Dial { namespace: "default".into(), pod: from.into(), to, within_ms: 1500 };
-    check(ctx.dial("caller", &called).await? == DialResult::Timeout, "a pod that is cut off responds")?;
-    check(ctx.dial("called", &caller).await? == DialResult::Timeout, "a pod that is cut off reaches others")?;
-    check(ctx.admin.dial(dial("called", api)).await? == DialResult::Timeout, "a pod that is cut off reaches the API")?;
+    check(ctx.dial("caller", &called).await? == DialResult::Timeout, "a pod that is partitioned responds")?;
+    check(ctx.dial("called", &caller).await? == DialResult::Timeout, "a pod that is partitioned reaches others")?;
+    check(ctx.admin.dial(dial("called", api)).await? == DialResult::Timeout, "a pod that is partitioned reaches the API")?;
     check(ctx.admin.dial(dial("caller", api)).await? == DialResult::Open, "others do not reach the API any more")?;
     check(ctx.dial("neighbour", &called).await? == DialResult::Open, "pods of the node do not reach each other")?;
     ctx.node_is("Unknown", &LOST).await?;

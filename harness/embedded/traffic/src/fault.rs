@@ -43,7 +43,7 @@ pub enum Party {
 #[schemars(rename = "TrafficEffect")]
 pub enum Effect {
     /// All are dropped.
-    Cut,
+    Partition,
     /// As if the process on these ports were down: new connections and datagrams are refused,
     /// and open connections are reset.
     Refuse,
@@ -160,7 +160,7 @@ mod tests {
             "to": [{"kind": "address", "address": "10.0.0.1"}], "both_ways": true, "ports": [],
             "effect": {"kind": "loss", "percent": 9}});
         assert_eq!(written, expected);
-        assert_eq!(serde_json::to_value(Effect::Cut).unwrap(), json!({"kind": "cut"}));
+        assert_eq!(serde_json::to_value(Effect::Partition).unwrap(), json!({"kind": "partition"}));
         assert_eq!(serde_json::from_value::<TrafficFault>(written).unwrap(), fault);
     }
 }

@@ -11,7 +11,7 @@ pub const COUNTERS: &str = "\tcounter seen {}\n\tcounter dropped {}\n";
 /// A delay drops nothing and has no rules here.
 pub fn drops(fault: &TrafficFault, addresses: &str) -> Vec<String> {
     let share = match fault.effect {
-        Effect::Cut => String::new(),
+        Effect::Partition => String::new(),
         Effect::Loss { percent } => format!("numgen random mod 100 < {percent} "),
         Effect::Refuse | Effect::Reset => return rejections(fault, addresses),
         Effect::Delay { .. } => return vec![],
@@ -73,9 +73,9 @@ mod tests {
     fn each_effect_has_its_rules() {
         let l4 = "meta l4proto { tcp, udp, sctp }";
         for (fault, expected) in [
-            (fault(true, &[], Effect::Cut), vec!["A counter name seen counter name dropped drop".to_owned()]),
+            (fault(true, &[], Effect::Partition), vec!["A counter name seen counter name dropped drop".to_owned()]),
             (
-                fault(false, &[80, 81], Effect::Cut),
+                fault(false, &[80, 81], Effect::Partition),
                 vec![format!("A {l4} th dport {{ 80, 81 }} counter name seen counter name dropped drop")],
             ),
             (

@@ -120,7 +120,7 @@ impl<'a> LiveInjector<'a> {
             (Some(targets), None) => self.find(index, targets, &[]).await?,
         };
         let other_side =
-            if let Fault::Cut(cut) = fault { self.find(index, &cut.from, &victims).await? } else { vec![] };
+            if let Fault::Partition(partition) = fault { self.find(index, &partition.from, &victims).await? } else { vec![] };
         Aim::new(self.stage.ctx, fault, victims, other_side)
     }
 

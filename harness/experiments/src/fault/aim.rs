@@ -22,7 +22,7 @@ pub struct Site<'a> {
 #[derive(Clone)]
 pub struct Aim {
     pub victims: Vec<Victim>,
-    /// The pods from which a cut separates them.
+    /// The pods from which a partition separates them.
     pub(super) other_side: Vec<Victim>,
     pub nodes: Vec<String>,
     pub(super) workloads: Vec<WorkloadRef>,

@@ -24,7 +24,7 @@ pub use aim::{Aim, Site};
 pub use containers::main_container;
 pub use injection::{Injection, Work};
 pub use settings::{
-    BadRelease, Calls, CallsAre, ClockSkew, CpuStress, Cut, DamagedFiles, MemoryStress, Pause, Sidecar,
+    BadRelease, Calls, CallsAre, ClockSkew, CpuStress, Partition, DamagedFiles, MemoryStress, Pause, Sidecar,
 };
 pub use target::{Target, Targets};
 
@@ -97,14 +97,14 @@ faults! {
     ExhaustPdbs: OTHER.at_once().needs(Capability::DrainNodes)
         => Injection::default().then(Work::Exhaustion);
     /// Drops all packets between some pods and others.
-    Cut(sides: Cut): ON_PODS.needs(DisturbTraffic::NEEDS)
-        => Injection::of([traffic::cut(ctx, sides, aim)?]);
-    /// Cuts these pods off from the others of their workload and from what it calls, but not from its clients.
-    CutFromPeers(pods: Targets): ON_PODS.needs(DisturbTraffic::NEEDS)
-        => Injection::of([traffic::cut_from_peers(ctx, &aim.victims).await?]);
-    /// Cuts these pods off from all pods but those of their workload.
-    CutFromClients(pods: Targets): ON_PODS.needs(DisturbTraffic::NEEDS)
-        => Injection::of([traffic::cut_from_clients(site)]);
+    Partition(sides: Partition): ON_PODS.needs(DisturbTraffic::NEEDS)
+        => Injection::of([traffic::partition(ctx, sides, aim)?]);
+    /// Partitions these pods from the others of their workload and from what it calls, but not from its clients.
+    PartitionFromPeers(pods: Targets): ON_PODS.needs(DisturbTraffic::NEEDS)
+        => Injection::of([traffic::partition_from_peers(ctx, &aim.victims).await?]);
+    /// Partitions these pods from all pods but those of their workload.
+    PartitionFromClients(pods: Targets): ON_PODS.needs(DisturbTraffic::NEEDS)
+        => Injection::of([traffic::partition_from_clients(site)]);
     /// Disturbs the calls of one workload to another.
     Calls(calls: Calls): OTHER.needs(calls.are.needs())
         => Injection::of([traffic::disturbed(ctx, calls)?]);
@@ -206,7 +206,7 @@ impl Fault {
 
     /// All that it names, with the other side of a network partition.
     pub fn targets(&self) -> impl Iterator<Item = &Target> {
-        let other_side = if let Self::Cut(cut) = self { Some(&cut.from) } else { None };
+        let other_side = if let Self::Partition(partition) = self { Some(&partition.from) } else { None };
         self.own_targets().into_iter().chain(other_side).flat_map(|targets| &targets.0)
     }
 

@@ -50,7 +50,7 @@ macro_rules! with_targets_in_of {
     };
 }
 
-with_targets_in_of!(Sidecar, Pause, CpuStress, MemoryStress, ClockSkew, DamagedFiles, Cut, BadRelease);
+with_targets_in_of!(Sidecar, Pause, CpuStress, MemoryStress, ClockSkew, DamagedFiles, Partition, BadRelease);
 
 /// One container in each of some pods.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -138,18 +138,18 @@ pub struct DamagedFiles {
     pub named: String,
 }
 
-/// The two sides of a cut.
+/// The two sides of a partition.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "CutSides")]
-pub struct Cut {
-    /// The pods that are cut off.
+#[schemars(rename = "PartitionSides")]
+pub struct Partition {
+    /// The pods that are partitioned.
     pub of: Targets,
     /// The pods that they cannot reach. None is on both sides.
     pub from: Targets,
 }
 
-impl Cut {
+impl Partition {
     /// The workload that has all pods of both sides, and so needs more than one.
     pub fn only_workload(&self) -> Option<&str> {
         let targets = || self.of.0.iter().chain(&self.from.0);

@@ -1,10 +1,10 @@
-//! Cuts between pods, and faults on the calls of a workload.
+//! Network partitions between pods, and faults on the calls of a workload.
 
 use super::victims::{self, Victim};
-use super::{Aim, Calls, CallsAre, Cut, Site, Target, Targets};
+use super::{Aim, Calls, CallsAre, Partition, Site, Target, Targets};
 use crate::calls;
 use crate::calls::edges::Dependency;
-use gauntlet_chaos::traffic::{CutTraffic, DisturbTraffic};
+use gauntlet_chaos::traffic::{NetworkPartition, DisturbTraffic};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::traffic::{Effect, Party};
 use gauntlet_core::Error;
@@ -24,9 +24,9 @@ fn followed(ctx: &ScenarioContext, side: &Targets, opposite: &[Victim]) -> Resul
     Ok(workloads)
 }
 
-pub(super) fn cut(ctx: &ScenarioContext, sides: &Cut, aim: &Aim) -> Result<DisturbTraffic, Error> {
-    let cut = CutTraffic::between(parties(&aim.victims), parties(&aim.other_side));
-    Ok(cut.following(followed(ctx, &sides.of, &aim.other_side)?, followed(ctx, &sides.from, &aim.victims)?))
+pub(super) fn partition(ctx: &ScenarioContext, sides: &Partition, aim: &Aim) -> Result<DisturbTraffic, Error> {
+    let partition = NetworkPartition::between(parties(&aim.victims), parties(&aim.other_side));
+    Ok(partition.following(followed(ctx, &sides.of, &aim.other_side)?, followed(ctx, &sides.from, &aim.victims)?))
 }
 
 /// The workloads of the victims, and those of the other members and the managers of their stores.
@@ -40,19 +40,19 @@ fn with_peers(ctx: &ScenarioContext, victims: &[Victim]) -> BTreeSet<WorkloadRef
 }
 
 /// Peers are the other members, and what they call, such as the etcd that holds the lease of a primary.
-pub(super) async fn cut_from_peers(ctx: &ScenarioContext, victims: &[Victim]) -> Result<DisturbTraffic, Error> {
+pub(super) async fn partition_from_peers(ctx: &ScenarioContext, victims: &[Victim]) -> Result<DisturbTraffic, Error> {
     let dependencies = calls::find(ctx).await?;
     let own = with_peers(ctx, victims);
     let outgoing = dependencies.into_iter().filter(|it| own.contains(&it.caller) && !own.contains(&it.callee));
     let callees: Vec<WorkloadRef> = outgoing.map(|dependency| dependency.callee).collect();
-    let cut_off = parties(victims);
+    let partitioned = parties(victims);
     let pods = own.iter().chain(&callees).flat_map(|workload| parties(&victims::pods(ctx, workload)));
-    let peers = pods.filter(|pod| !cut_off.contains(pod)).collect();
-    Ok(CutTraffic::between(cut_off, peers).following(vec![], callees))
+    let peers = pods.filter(|pod| !partitioned.contains(pod)).collect();
+    Ok(NetworkPartition::between(partitioned, peers).following(vec![], callees))
 }
 
 /// Clients are those of the run, and the pods of all other long-running workloads.
-pub(super) fn cut_from_clients(site: Site<'_>) -> DisturbTraffic {
+pub(super) fn partition_from_clients(site: Site<'_>) -> DisturbTraffic {
     let ctx = site.ctx;
     let victims = &site.aim.victims;
     let peers = with_peers(ctx, victims);
@@ -61,7 +61,7 @@ pub(super) fn cut_from_clients(site: Site<'_>) -> DisturbTraffic {
     let own = site.fleet.pods().into_iter().map(|(_, pod, namespace)| Party::pod(namespace, pod));
     let running = others.iter().flat_map(|workload| victims::pods(ctx, workload)).filter(Victim::is_running);
     let clients = own.chain(parties(&running.collect::<Vec<Victim>>())).collect();
-    CutTraffic::between(parties(victims), clients).following(vec![], others)
+    NetworkPartition::between(parties(victims), clients).following(vec![], others)
 }
 
 pub(super) fn disturbed(ctx: &ScenarioContext, calls: &Calls) -> Result<DisturbTraffic, Error> {
@@ -76,7 +76,7 @@ pub(super) fn disturbed(ctx: &ScenarioContext, calls: &Calls) -> Result<DisturbT
 fn effect(are: CallsAre) -> Effect {
     match are {
         CallsAre::Refused => Effect::Refuse,
-        CallsAre::Unanswered => Effect::Cut,
+        CallsAre::Unanswered => Effect::Partition,
         CallsAre::Reset => Effect::Reset,
         CallsAre::Delayed(by) => Effect::Delay { ms: by.0.as_millis() as u32 },
         CallsAre::Lossy(share) => Effect::Loss { percent: share.0.round() as u8 },

@@ -27,7 +27,7 @@ pub mod timeline;
 mod timing;
 mod validation;
 
-pub use crate::fault::{BadRelease, Calls, CallsAre, Cut, DamagedFiles, Fault, Pause, Sidecar, Target, Targets};
+pub use crate::fault::{BadRelease, Calls, CallsAre, Partition, DamagedFiles, Fault, Pause, Sidecar, Target, Targets};
 pub use action::{Action, Change, Exec, ExpectedOutput, Http, HttpToken, PatchType, Patience};
 pub use check::{ExperimentCheck, Precondition, StepCheck, name as name_of_check};
 pub use impact::Impact;
@@ -216,8 +216,8 @@ impl Entry for Schedule {
         for step in &self.steps {
             for timed in &step.faults {
                 names.extend(timed.workloads().into_iter().map(|name| workload_name(name, timed)));
-                if let Fault::Cut(cut) = &timed.fault {
-                    names.extend(cut.only_workload().map(|name| ManifestName::Replicated(placed(name, timed))));
+                if let Fault::Partition(partition) = &timed.fault {
+                    names.extend(partition.only_workload().map(|name| ManifestName::Replicated(placed(name, timed))));
                 }
                 for target in timed.fault.targets() {
                     let name = target.workload().map(|name| placed(name, timed));

@@ -101,7 +101,7 @@ mod tests {
 atStart: true
 steps:
   - faults:
-      - {cut-from-peers: {primary: db}, id: a, until: {new-primary: db}, atMost: "60s"}
+      - {partition-from-peers: {primary: db}, id: a, until: {new-primary: db}, atMost: "60s"}
       - {kill: [web, {same-pod: a}], after: {began: a}, plus: "1500ms"}
       - {dns-outage: null, for: "5s"}
       - {calls: {from: web, to: db, are: {lossy: "20%"}}}

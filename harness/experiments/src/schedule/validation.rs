@@ -51,8 +51,8 @@ fn in_settings(fault: &Fault) -> Option<&'static str> {
             CallsAre::Lossy(share) if share.0 < 1.0 => Some("a loss is from 1% to 100%"),
             _ => None,
         },
-        Fault::Cut(cut) if cut.from.0.iter().all(|it| is_fixed(it) && cut.of.0.contains(it)) => {
-            Some("both sides of the cut have the same pods")
+        Fault::Partition(partition) if partition.from.0.iter().all(|it| is_fixed(it) && partition.of.0.contains(it)) => {
+            Some("both sides of the partition have the same pods")
         }
         _ if !matches!(fault, Fault::Hold(_)) && fault.targets().any(|it| matches!(it, Target::MostSentinels(_))) => {
             Some("`most-sentinels` is a target only for `hold`")
@@ -249,7 +249,7 @@ mod tests {
             ("faults: [{kill: web, for: 1s}]", "nothing to heal"),
             ("faults: [{kill: web, aftr: {ready: web}}]", "aftr"),
             ("faults: [{kill: web, hold: web}]", "one fault"),
-            ("faults: [{cut: {of: {all: web}, from: {all: web}}}]", "the same pods"),
+            ("faults: [{partition: {of: {all: web}, from: {all: web}}}]", "the same pods"),
             ("faults: [{for: 1s}]", "names no fault"),
             ("faults: [{restart: {primary: web}}]", "whole workloads"),
             ("faults: [{damage-files: {of: {majority: web}, named: db}}]", "only on a minority"),

@@ -126,7 +126,7 @@ impl Draw<'_> {
         let is_possible = match fault {
             Fault::Hold(_) => !own.iter().any(is_worn),
             // Its proof needs connections that were answered just before.
-            Fault::Calls(_) | Fault::CutFromPeers(_) => !meets_hit_pods,
+            Fault::Calls(_) | Fault::PartitionFromPeers(_) => !meets_hit_pods,
             _ => true,
         };
         is_possible && chain.iter().all(|link| may_share_step(&link.fault, fault))

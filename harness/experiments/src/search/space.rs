@@ -106,7 +106,7 @@ impl Space {
             (true, Effect::Outage, Fault::Hold(one())),
             (true, Effect::Outage, Fault::Pause(Pause { of: one(), process: None })),
             (self.nodes > 1, Effect::Outage, Fault::StopNodeOf(one())),
-            (has_peers, Effect::Partition, Fault::CutFromPeers(one())),
+            (has_peers, Effect::Partition, Fault::PartitionFromPeers(one())),
         ];
         faults.into_iter().filter(|(applies, ..)| *applies).map(|(_, effect, fault)| (effect, fault)).collect()
     }

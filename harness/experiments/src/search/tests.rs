@@ -224,8 +224,8 @@ fn a_correct_deployment_passes_when_the_time_is_over_and_what_it_has_not_met_is_
     let searched = fake.campaign.conclude(None).2.searched.unwrap();
     let pairs = || searched.exposure.values().flat_map(|it| it.pairs.values()).flat_map(BTreeMap::values);
     assert!(searched.faults > 0 && pairs().any(|count| *count > 0) && pairs().any(|count| *count == 0));
-    assert!(searched.exposure["db"].kinds.contains_key("cut-from-peers"));
-    assert!(!searched.exposure["web"].kinds.contains_key("cut-from-peers"));
+    assert!(searched.exposure["db"].kinds.contains_key("partition-from-peers"));
+    assert!(!searched.exposure["web"].kinds.contains_key("partition-from-peers"));
 }
 
 #[test]

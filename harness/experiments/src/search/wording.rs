@@ -56,7 +56,7 @@ fn what(fault: &Fault) -> String {
         Fault::Stop(_) => format!("{pods} is stopped"),
         Fault::Hold(_) => format!("{pods} is down"),
         Fault::Pause(_) => format!("{pods} is paused"),
-        Fault::CutFromPeers(_) => format!("{pods} is cut off from its peers"),
+        Fault::PartitionFromPeers(_) => format!("{pods} is partitioned from its peers"),
         Fault::StopNodeOf(_) => format!("the node of {pods} is without power"),
         Fault::DrainNodeOf(_) => format!("the node of {pods} is drained"),
         Fault::Restart(_) => format!("a rollout of {} begins", fault.workloads().join(" and ")),

@@ -1,5 +1,5 @@
 //! Objects of siblings that are not deployed, and that affect the pods of those that are. A pod that its namespace
-//! refuses, or that a policy cuts off, would pass without them.
+//! refuses, or that a policy blocks, would pass without them.
 
 use super::manifests_of;
 use crate::deployment::repository::Application;

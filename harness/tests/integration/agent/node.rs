@@ -108,10 +108,10 @@ impl Node {
         self.try_ask(request).unwrap()
     }
 
-    fn cut(&self, of: &str, from: &str) -> Request {
+    fn partition(&self, of: &str, from: &str) -> Request {
         let rule = format!("ip saddr {from} counter name seen counter name dropped drop");
         let rule = Rule { pod: self.uid(of), direction: Direction::Input, rule };
-        Request::Disturb { id: "cut".into(), rules: vec![rule] }
+        Request::Disturb { id: "partition".into(), rules: vec![rule] }
     }
 
     fn dial(&self, from: &str, to: &str) -> Response {
@@ -168,7 +168,7 @@ fn await_no_rules(pod: &Pod) {
     wait_until("the rules to be gone", SOON, || if has_rules(pod) { Err("they still exist".into()) } else { Ok(()) });
 }
 
-fn traffic_is_cut_counted_and_restored() {
+fn traffic_is_partitioned_counted_and_restored() {
     require_all();
     let node = Node::start(60);
     let a = node.pod("a");
@@ -179,20 +179,20 @@ fn traffic_is_cut_counted_and_restored() {
         other => Err(format!("{other:?}")),
     });
     assert_eq!(node.dial("a", "192.0.2.2:8081"), Response::Dialled(DialOutcome::Refused));
-    assert_eq!(node.ask(&node.cut("b", "192.0.2.1")), Response::Done);
+    assert_eq!(node.ask(&node.partition("b", "192.0.2.1")), Response::Done);
     assert_eq!(node.dial("a", "192.0.2.2:8080"), Response::Dialled(DialOutcome::Timeout));
-    let Response::Packets { seen, dropped } = node.ask(&Request::Count { id: "cut".into() }) else { panic!() };
+    let Response::Packets { seen, dropped } = node.ask(&Request::Count { id: "partition".into() }) else { panic!() };
     assert!(dropped > 0 && seen == dropped, "{seen} {dropped}");
     // Injecting the fault again keeps its counters.
-    assert_eq!(node.ask(&node.cut("b", "192.0.2.1")), Response::Done);
-    let Response::Packets { seen: later, .. } = node.ask(&Request::Count { id: "cut".into() }) else { panic!() };
+    assert_eq!(node.ask(&node.partition("b", "192.0.2.1")), Response::Done);
+    let Response::Packets { seen: later, .. } = node.ask(&Request::Count { id: "partition".into() }) else { panic!() };
     assert!(later >= seen);
-    assert_eq!(node.ask(&Request::Restore { id: "cut".into() }), Response::Done);
+    assert_eq!(node.ask(&Request::Restore { id: "partition".into() }), Response::Done);
     assert_eq!(node.dial("a", "192.0.2.2:8080"), Response::Dialled(DialOutcome::Open));
-    assert_eq!(node.ask(&Request::Restore { id: "cut".into() }), Response::NotInEffect);
+    assert_eq!(node.ask(&Request::Restore { id: "partition".into() }), Response::NotInEffect);
     assert!(!has_rules(&b));
-    assert!(matches!(node.ask(&Request::Count { id: "cut".into() }), Response::Failed(_)));
-    assert!(matches!(node.ask(&node.cut("missing", "192.0.2.1")), Response::Failed(why) if why.contains("missing")));
+    assert!(matches!(node.ask(&Request::Count { id: "partition".into() }), Response::Failed(_)));
+    assert!(matches!(node.ask(&node.partition("missing", "192.0.2.1")), Response::Failed(why) if why.contains("missing")));
 }
 
 fn restarted_container_is_stopped_until_released() {
@@ -217,11 +217,11 @@ fn restarted_container_is_stopped_until_released() {
     );
 }
 
-/// Returns a pod whose traffic is cut, and the stopped replacement of a held one.
+/// Returns a pod that is partitioned, and the stopped replacement of a held one.
 fn disturbed(node: &Node) -> (Pod, Pod) {
     let a = node.pod("a");
     let mut first = node.pod("b");
-    assert_eq!(node.ask(&node.cut("a", "192.0.2.1")), Response::Done);
+    assert_eq!(node.ask(&node.partition("a", "192.0.2.1")), Response::Done);
     assert_eq!(node.ask(&Request::Hold(node.container("b"))), Response::Done);
     first.process.exit_code();
     let second = node.pod("b");
@@ -238,7 +238,7 @@ fn assert_nothing_is_in_effect(node: &Node, a: &Pod, second: &Pod) {
     await_state(second.pid, 'S');
     await_no_rules(a);
     assert_eq!(node.ask(&Request::Release(node.container("b"))), Response::NotInEffect);
-    assert_eq!(node.ask(&Request::Restore { id: "cut".into() }), Response::NotInEffect);
+    assert_eq!(node.ask(&Request::Restore { id: "partition".into() }), Response::NotInEffect);
 }
 
 fn lease_expiry_heals_all_faults() {
@@ -269,7 +269,7 @@ fn sigterm_heals_all_faults_before_exit() {
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
-        traffic_is_cut_counted_and_restored,
+        traffic_is_partitioned_counted_and_restored,
         restarted_container_is_stopped_until_released,
         lease_expiry_heals_all_faults,
         next_agent_heals_the_faults_of_a_killed_one,

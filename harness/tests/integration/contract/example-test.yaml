@@ -9,11 +9,11 @@ steps:
   - faults: [{stop-node-of: db}, {freeze-node-of: db}, {isolate-node-of: db}]
   - faults: [{calls: {from: web, to: db, are: {delayed: 500ms}}}, {calls: {from: db, to: web, ports: [8080], are: {lossy: 20%}}}]
   - faults:
-      - {id: a, cut-from-peers: {primary: db}, until: {new-primary: db}, atMost: 60s}
+      - {id: a, partition-from-peers: {primary: db}, until: {new-primary: db}, atMost: 60s}
       - {pause: {of: {replica: db}, process: patroni}, after: {began: a}, plus: 2s, for: 10s}
       - {stop: {same-pod: a}, after: {ended: a}}
       - {kill: {pod: db-0}, after: {ready: db}}
-  - faults: [{cut: {of: {majority: db}, from: {all: web}}}, {cut-from-clients: {one: db}}]
+  - faults: [{partition: {of: {majority: db}, from: {all: web}}}, {partition-from-clients: {one: db}}]
   - faults: [{drain-node-of: {node: node-1}}, {start-cron-job: backup}, {fill-volumes-of: db}]
   - faults: [{cpu-load: web}, {renew-certificate: web-tls}]
   - faults: [{damage-files: {of: {replica: db}, named: '*.wal'}, id: a}, {stop: {same-pod: a}}]

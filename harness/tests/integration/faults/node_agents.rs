@@ -5,7 +5,7 @@ use super::{containers, overlap, traffic};
 use gauntlet_chaos::fault::{Fault, FaultContext};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::inject;
-use gauntlet_chaos::traffic::CutTraffic;
+use gauntlet_chaos::traffic::NetworkPartition;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::provider::ClusterSpec;
@@ -28,7 +28,7 @@ async fn all(fault_context: &FaultContext) -> Outcome {
     check(capabilities.contains(&Capability::HoldContainer), format!("{capabilities:?}"))?;
     run_pods(&fault_context, &[("a", ""), ("b", ""), ("client", "")]).await?;
     check(reaches(&fault_context, "a", "b").await?, "a does not reach b")?;
-    traffic::a_cut_is_proven_and_healed(&fault_context).await?;
+    traffic::a_partition_is_proven_and_healed(&fault_context).await?;
     traffic::loss_is_proven_by_what_it_dropped(&fault_context).await?;
     a_container_is_killed_and_kept_down(&fault_context).await?;
     containers::a_skew_outlasts_a_restart_and_is_healed(&fault_context).await?;
@@ -48,15 +48,15 @@ async fn a_container_is_killed_and_kept_down(fault_context: &FaultContext) -> Ou
 /// Simulates an expired lease: the initial proof does not show how long a fault lasted.
 async fn fault_that_ended_early_is_an_error(fault_context: &FaultContext, provider: &Kubeconfig) -> Outcome {
     let pod = |name: &str| Party::pod("default", name);
-    let fault = CutTraffic::between(vec![pod("a")], vec![pod("b")]);
+    let fault = NetworkPartition::between(vec![pod("a")], vec![pod("b")]);
     let recorded = fault.disturbance().to_json()?;
-    let cut = inject(fault_context, fault).await.map_err(text)?;
-    shown(cut.effect())?;
+    let partition = inject(fault_context, fault).await.map_err(text)?;
+    shown(partition.effect())?;
     let other_process =
         provider.find(fault_context.cluster.id()).await.map_err(text)?.ok_or("the cluster is not found again")?;
     let id = recorded["id"].as_str().ok_or("no fault of traffic")?;
     other_process.traffic().map_err(text)?.restore(id).await.map_err(text)?;
-    match cut.heal().await {
+    match partition.heal().await {
         Err(error) => check(error.message.contains("was over on"), error.message),
         Ok(diagnostics) => Err(format!("it counts as healed: {diagnostics:?}").into()),
     }

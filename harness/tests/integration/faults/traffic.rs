@@ -1,18 +1,18 @@
-//! Traffic that is cut or degraded.
+//! Traffic that is partitioned or degraded.
 
 use super::support::{Outcome, check, cluster_test, reaches, run_pods, shown, text};
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::inject;
 use gauntlet_chaos::open_faults::heal_all;
 use gauntlet_chaos::paths::NoAnswerBefore;
-use gauntlet_chaos::traffic::{CutTraffic, DisturbTraffic};
+use gauntlet_chaos::traffic::{NetworkPartition, DisturbTraffic};
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_core::Proof;
 
 async fn all(fault_context: &FaultContext) -> Outcome {
     run_pods(fault_context, &[("a", ""), ("b", ""), ("client", "")]).await?;
-    a_cut_is_proven_and_healed(fault_context).await?;
-    a_cut_of_an_unreachable_path_proves_nothing(fault_context).await?;
+    a_partition_is_proven_and_healed(fault_context).await?;
+    a_partition_of_an_unreachable_path_proves_nothing(fault_context).await?;
     loss_is_proven_by_what_it_dropped(fault_context).await?;
     a_delay_is_proven_by_how_long_it_took(fault_context).await?;
     another_process_heals_what_is_left(fault_context).await
@@ -22,26 +22,26 @@ fn pod(name: &str) -> Party {
     Party::pod("default", name)
 }
 
-pub async fn a_cut_is_proven_and_healed(fault_context: &FaultContext) -> Outcome {
-    let cut = inject(fault_context, CutTraffic::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
-    shown(cut.effect())?;
+pub async fn a_partition_is_proven_and_healed(fault_context: &FaultContext) -> Outcome {
+    let partition = inject(fault_context, NetworkPartition::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
+    shown(partition.effect())?;
     check(!reaches(fault_context, "a", "b").await?, "a still reaches b")?;
     check(
         reaches(fault_context, "client", "a").await? && reaches(fault_context, "client", "b").await?,
-        "the client was cut off too",
+        "the client was partitioned too",
     )?;
-    shown(&cut.heal().await.map_err(text)?)?;
+    shown(&partition.heal().await.map_err(text)?)?;
     check(reaches(fault_context, "a", "b").await?, "a does not reach b again")
 }
 
-/// A second cut of a path that is already cut: without a response beforehand, a timeout proves nothing.
-async fn a_cut_of_an_unreachable_path_proves_nothing(fault_context: &FaultContext) -> Outcome {
-    let first = inject(fault_context, CutTraffic::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
+/// A second partition of a path that is already partitioned: without a response beforehand, a timeout proves nothing.
+async fn a_partition_of_an_unreachable_path_proves_nothing(fault_context: &FaultContext) -> Outcome {
+    let first = inject(fault_context, NetworkPartition::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
     let one_way =
-        TrafficFault { from: vec![pod("a")], to: vec![pod("b")], both_ways: false, ports: vec![], effect: Effect::Cut };
+        TrafficFault { from: vec![pod("a")], to: vec![pod("b")], both_ways: false, ports: vec![], effect: Effect::Partition };
     let second = inject(fault_context, DisturbTraffic::new(one_way)).await.map_err(text)?;
     let vacuous = matches!(second.effect(), Proof::Missing(why) if why.is::<NoAnswerBefore>());
-    check(vacuous, format!("a vacuous cut has a proof: {:?}", second.effect()))?;
+    check(vacuous, format!("a vacuous partition has a proof: {:?}", second.effect()))?;
     second.heal().await.map_err(text)?;
     shown(&first.heal().await.map_err(text)?)
 }
@@ -73,7 +73,7 @@ async fn a_delay_is_proven_by_how_long_it_took(fault_context: &FaultContext) -> 
 }
 
 pub async fn another_process_heals_what_is_left(fault_context: &FaultContext) -> Outcome {
-    drop(inject(fault_context, CutTraffic::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?);
+    drop(inject(fault_context, NetworkPartition::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?);
     check(!reaches(fault_context, "a", "b").await?, "a still reaches b")?;
     let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
     check(errors.is_empty(), format!("{errors:?}"))?;
@@ -81,5 +81,5 @@ pub async fn another_process_heals_what_is_left(fault_context: &FaultContext) ->
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    vec![cluster_test(module_path!(), "traffic_is_cut_degraded_and_healed_with_proof", all)]
+    vec![cluster_test(module_path!(), "traffic_is_partitioned_degraded_and_healed_with_proof", all)]
 }

@@ -68,14 +68,14 @@ mod tests {
     fn impossible_faults_are_refused_with_the_reason() {
         let any_address = || Party::address("0.0.0.0/0");
         let refused = |name: &str, fault: TrafficFault| check(name, &fault).err().unwrap_or_default();
-        assert_eq!(refused("a-1", fault(any_address(), Effect::Cut)), "");
-        assert!(refused("a b", fault(any_address(), Effect::Cut)).contains("the fault's name \"a b\""));
-        assert!(refused("a", fault(Party::address("x"), Effect::Cut)).contains("\"x\" is not an IPv4"));
+        assert_eq!(refused("a-1", fault(any_address(), Effect::Partition)), "");
+        assert!(refused("a b", fault(any_address(), Effect::Partition)).contains("the fault's name \"a b\""));
+        assert!(refused("a", fault(Party::address("x"), Effect::Partition)).contains("\"x\" is not an IPv4"));
         assert!(refused("a", fault(any_address(), Effect::Loss { percent: 0 })).contains("a loss of 0 %"));
         let delay = |ms| Effect::Delay { ms };
         assert!(refused("a", fault(any_address(), delay(0))).contains("must be greater than 0"));
         assert!(refused("a", fault(any_address(), delay(9))).contains("0.0.0.0/0 is not within the pod CIDR"));
-        let no_destination = TrafficFault { to: vec![], ..fault(any_address(), Effect::Cut) };
+        let no_destination = TrafficFault { to: vec![], ..fault(any_address(), Effect::Partition) };
         assert!(refused("a", no_destination).contains("one source and one destination"));
     }
 }

@@ -1,10 +1,10 @@
-//! Network faults between parties: cuts, packet loss and delays, one way or both ways, with counters.
+//! Network faults between parties: partitions, packet loss and delays, one way or both ways, with counters.
 //!
 //! - [`nft`]: the table of a fault (pure)
 //! - [`delay`]: how packets are delayed
 //!
 //! Each fault has its own table, so that it is added and removed without touching anything else. Packets are filtered
-//! at the same hooks as for policies, but before connection state is checked: a cut also affects established
+//! at the same hooks as for policies, but before connection state is checked: a partition also affects established
 //! connections.
 //!
 //! A node's probes are unaffected unless the node itself is named: CIDR blocks never include nodes. Only pod-to-pod

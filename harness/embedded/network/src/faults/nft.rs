@@ -38,7 +38,7 @@ fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, way: Option<&Way>) 
         set(&mut text, &format!("set {name}"), "ipv4_addr\n\t\tflags interval", addresses.texts());
     }
     text.push_str(rules::COUNTERS);
-    if fault.effect == Effect::Cut {
+    if fault.effect == Effect::Partition {
         add_unanswered(&mut text);
     }
     text.push_str("\tchain judge {\n");
@@ -62,7 +62,7 @@ fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, way: Option<&Way>) 
     text
 }
 
-/// Keeps a connection unanswered that a Service has sent into a cut, also when the Service has other endpoints by then.
+/// Keeps a connection unanswered that a Service has sent into a partition, also when the Service has other endpoints by then.
 ///
 /// On a real cluster conntrack on the client's node sends retransmissions of a SYN to the pod that was chosen first,
 /// for two minutes (`nf_conntrack_tcp_timeout_syn_sent`). Here all nodes share one conntrack table,
@@ -83,7 +83,7 @@ fn remember_unanswered(fault: &TrafficFault, parties: &str) -> Vec<String> {
     let connection = "ct original ip saddr . ct original proto-src . ct original ip daddr . ct original proto-dst";
     let is_opened = "meta l4proto tcp ct state new ct status dnat";
     let rule = |ports| format!("{is_opened} {parties} {ports}add @unanswered {{ {connection} }}");
-    rules::ports(fault).into_iter().filter(|_| fault.effect == Effect::Cut).map(rule).collect()
+    rules::ports(fault).into_iter().filter(|_| fault.effect == Effect::Partition).map(rule).collect()
 }
 
 /// Replaces the parties of a fault and keeps its counters.
@@ -134,7 +134,7 @@ mod tests {
 
     #[test]
     fn each_direction_has_its_own_parties() {
-        let text = table_of("x", &fault(true, &[], Effect::Cut), &Sides::default(), None);
+        let text = table_of("x", &fault(true, &[], Effect::Partition), &Sides::default(), None);
         let rules: Vec<&str> = text.lines().map(str::trim).filter(|line| line.starts_with("ip saddr")).collect();
         let drops = |addresses| format!("{addresses} counter name seen counter name dropped drop");
         assert_eq!(rules, ["ip saddr @from ip daddr @to", "ip saddr @to ip daddr @from"].map(drops));

@@ -1,6 +1,6 @@
 //! Stopping, freezing, disconnecting and returning nodes.
 //!
-//! Pod traffic is not blocked here: the caller cuts a node's traffic before switching it.
+//! Pod traffic is not blocked here: the caller partitions a node from the network before switching it.
 
 use std::sync::Arc;
 

@@ -17,8 +17,8 @@ fn pod(name: &str) -> Party {
     Party::pod("ns", name)
 }
 
-fn cut(from: Party, to: Party) -> TrafficFault {
-    TrafficFault { from: vec![from], to: vec![to], both_ways: true, ports: vec![], effect: Effect::Cut }
+fn partition(from: Party, to: Party) -> TrafficFault {
+    TrafficFault { from: vec![from], to: vec![to], both_ways: true, ports: vec![], effect: Effect::Partition }
 }
 
 /// Two servers on different nodes and a client beside one of them.
@@ -33,13 +33,13 @@ async fn three(cluster: &Cluster) -> [PodAttachment; 3] {
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cut_affects_only_the_named_parties_until_it_is_healed() {
+async fn a_partition_affects_only_the_named_parties_until_it_is_healed() {
     let cluster = Cluster::start().await;
     let [a, b, client] = three(&cluster).await;
     let at = |pod: &PodAttachment, port: u16| SocketAddr::from((pod.address, port));
     let mut established = Connection::open(&a, at(&b, 80)).await;
     assert!(established.works(SOON).await);
-    cluster.network.disturb("one", cut(pod("a"), pod("b"))).await.unwrap();
+    cluster.network.disturb("one", partition(pod("a"), pod("b"))).await.unwrap();
     assert_eq!(cluster.network.counters("one").await.unwrap().dropped, 0);
     assert!(!established.works(NEVER).await, "an established connection still works");
     assert_eq!(tcp(&a, at(&b, 80), NEVER).await, ProbeResult::Timeout);
@@ -78,7 +78,7 @@ async fn a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it() {
     cluster.serve("web", service, &[b.address]);
     // Not from the client, so that nothing but its SYN is dropped.
     until_open(&a).await;
-    cluster.network.disturb("lost", cut(pod("client"), pod("b"))).await.unwrap();
+    cluster.network.disturb("lost", partition(pod("client"), pod("b"))).await.unwrap();
     let from = client.clone();
     let early = tokio::spawn(async move { tcp(&from, web, SOON * 6).await });
     let begun = Instant::now();
@@ -93,54 +93,54 @@ async fn a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it() {
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cut_may_be_one_way_and_of_some_ports_only() {
+async fn a_partition_may_be_one_way_and_of_some_ports_only() {
     let cluster = Cluster::start().await;
     let [a, b, _] = three(&cluster).await;
     let at = |pod: &PodAttachment, port: u16| SocketAddr::from((pod.address, port));
-    let one_way = TrafficFault { both_ways: false, ports: vec![80], ..cut(pod("a"), pod("b")) };
+    let one_way = TrafficFault { both_ways: false, ports: vec![80], ..partition(pod("a"), pod("b")) };
     cluster.network.disturb("f", one_way).await.unwrap();
     assert_eq!(tcp(&a, at(&b, 80), NEVER).await, ProbeResult::Timeout);
     assert_eq!(tcp(&a, at(&b, 81), SOON).await, ProbeResult::Open);
     assert_eq!(tcp(&b, at(&a, 80), SOON).await, ProbeResult::Open);
-    let both = TrafficFault { ports: vec![80], ..cut(pod("a"), pod("b")) };
+    let both = TrafficFault { ports: vec![80], ..partition(pod("a"), pod("b")) };
     cluster.network.disturb("f", both).await.unwrap();
     assert_eq!(tcp(&a, at(&b, 80), NEVER).await, ProbeResult::Timeout);
     assert_eq!(tcp(&b, at(&a, 80), NEVER).await, ProbeResult::Timeout);
     assert_eq!(tcp(&b, at(&a, 81), SOON).await, ProbeResult::Open);
-    // Without ports, answers of what is cut one way do not arrive either, but datagrams the other way do.
-    let all = TrafficFault { both_ways: false, ..cut(pod("a"), pod("b")) };
+    // Without ports, answers of what is partitioned one way do not arrive either, but datagrams the other way do.
+    let all = TrafficFault { both_ways: false, ..partition(pod("a"), pod("b")) };
     cluster.network.disturb("f", all).await.unwrap();
     assert_eq!(tcp(&b, at(&a, 81), NEVER).await, ProbeResult::Timeout);
     cluster.stop().await;
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn nodes_are_cut_with_their_pods_and_only_then_with_probes() {
+async fn nodes_are_partitioned_with_their_pods_and_only_then_with_probes() {
     let cluster = Cluster::start().await;
     let [a, b, client] = three(&cluster).await;
     let at = |pod: &PodAttachment| SocketAddr::from((pod.address, 80));
-    let nodes = cut(Party::node("node-1"), Party::node("node-2"));
+    let nodes = partition(Party::node("node-1"), Party::node("node-2"));
     cluster.network.disturb("nodes", nodes).await.unwrap();
     assert_eq!(tcp(&a, at(&b), NEVER).await, ProbeResult::Timeout);
     assert_eq!(tcp(&client, at(&a), SOON).await, ProbeResult::Open);
     for pod in [&a, &b] {
-        assert!(cluster.network.connect(at(pod)).await.is_ok(), "the node's own probes are cut");
+        assert!(cluster.network.connect(at(pod)).await.is_ok(), "the node's own probes are dropped");
     }
     cluster.network.restore("nodes").await.unwrap();
     // 0.0.0.0/0 does not include nodes.
-    cluster.network.disturb("all", cut(pod("b"), Party::address("0.0.0.0/0"))).await.unwrap();
+    cluster.network.disturb("all", partition(pod("b"), Party::address("0.0.0.0/0"))).await.unwrap();
     assert_eq!(tcp(&a, at(&b), NEVER).await, ProbeResult::Timeout);
     assert!(cluster.network.connect(at(&b)).await.is_ok());
-    cluster.network.disturb("all", cut(pod("b"), Party::node("node-2"))).await.unwrap();
+    cluster.network.disturb("all", partition(pod("b"), Party::node("node-2"))).await.unwrap();
     assert!(tokio::time::timeout(NEVER, cluster.network.connect(at(&b))).await.is_err(), "its node was named");
     cluster.stop().await;
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cut_follows_a_pod_that_comes_back_with_another_address() {
+async fn a_partition_follows_a_pod_that_comes_back_with_another_address() {
     let cluster = Cluster::start().await;
     let [_, b, client] = three(&cluster).await;
-    cluster.network.disturb("f", cut(pod("a"), pod("b"))).await.unwrap();
+    cluster.network.disturb("f", partition(pod("a"), pod("b"))).await.unwrap();
     cluster.store.remove(&PODS, &embedded_apimachinery::ObjectKey::new("ns", "a"));
     cluster.network.detach("a").await.unwrap();
     let again = serde_json::json!({"metadata": {"namespace": "ns", "name": "a", "uid": "a2"}});
@@ -148,7 +148,7 @@ async fn a_cut_follows_a_pod_that_comes_back_with_another_address() {
     serve(&again, &[80], &[]).await;
     assert_eq!(tcp(&again, (b.address, 80).into(), NEVER).await, ProbeResult::Timeout);
     assert_eq!(tcp(&client, (again.address, 80).into(), SOON).await, ProbeResult::Open);
-    let unknown = cluster.network.disturb("g", cut(pod("missing"), pod("b"))).await.unwrap_err();
+    let unknown = cluster.network.disturb("g", partition(pod("missing"), pod("b"))).await.unwrap_err();
     assert!(unknown.to_string().contains("ns/missing is not on the network"), "{unknown}");
     cluster.stop().await;
 }
@@ -157,7 +157,7 @@ async fn a_cut_follows_a_pod_that_comes_back_with_another_address() {
 async fn loss_drops_its_share() {
     let cluster = Cluster::start().await;
     let [a, b, _] = three(&cluster).await;
-    let loss = TrafficFault { effect: Effect::Loss { percent: 30 }, both_ways: false, ..cut(pod("a"), pod("b")) };
+    let loss = TrafficFault { effect: Effect::Loss { percent: 30 }, both_ways: false, ..partition(pod("a"), pod("b")) };
     cluster.network.disturb("f", loss).await.unwrap();
     let socket = embedded_network::netns::NetNs::open(&a.netns).unwrap();
     let socket = socket.bind_udp("0.0.0.0:0".parse().unwrap()).await.unwrap();
@@ -189,7 +189,7 @@ async fn a_delay_affects_only_the_named_parties_until_it_is_healed() {
     let mut named = Connection::open(&a, (b.address, 80).into()).await;
     let mut other = Connection::open(&client, (b.address, 80).into()).await;
     let effect = Effect::Delay { ms: 300 };
-    cluster.network.disturb("late", TrafficFault { effect, ..cut(pod("a"), pod("b")) }).await.unwrap();
+    cluster.network.disturb("late", TrafficFault { effect, ..partition(pod("a"), pod("b")) }).await.unwrap();
     // Both ways: an echo is delayed twice, also on an established connection.
     let late = round_trip(&mut named).await;
     assert!(late >= LATE * 2 && late < LATE * 10, "{late:?}");
@@ -202,7 +202,7 @@ async fn a_delay_affects_only_the_named_parties_until_it_is_healed() {
     let counters = cluster.network.counters("late").await.unwrap();
     assert!(counters.delayed > 0 && counters.dropped == 0, "{counters:?}");
     // One way: replies are not delayed.
-    let one_way = TrafficFault { both_ways: false, effect, ..cut(pod("a"), pod("b")) };
+    let one_way = TrafficFault { both_ways: false, effect, ..partition(pod("a"), pod("b")) };
     cluster.network.disturb("late", one_way).await.unwrap();
     let late = round_trip(&mut named).await;
     assert!(late >= LATE && late < LATE * 2, "{late:?}");
@@ -218,9 +218,9 @@ async fn delayed_packets_are_filtered_like_others() {
     let cluster = Cluster::start().await;
     let [a, b, _] = three(&cluster).await;
     let effect = Effect::Delay { ms: 50 };
-    cluster.network.disturb("late", TrafficFault { effect, ..cut(pod("a"), pod("b")) }).await.unwrap();
+    cluster.network.disturb("late", TrafficFault { effect, ..partition(pod("a"), pod("b")) }).await.unwrap();
     // Other faults see a packet once.
-    let all = TrafficFault { effect: Effect::Loss { percent: 1 }, ..cut(pod("a"), pod("b")) };
+    let all = TrafficFault { effect: Effect::Loss { percent: 1 }, ..partition(pod("a"), pod("b")) };
     cluster.network.disturb("counted", TrafficFault { both_ways: false, ports: vec![53], ..all }).await.unwrap();
     let socket = embedded_network::netns::NetNs::open(&a.netns).unwrap();
     let socket = socket.bind_udp("0.0.0.0:0".parse().unwrap()).await.unwrap();
@@ -239,9 +239,9 @@ async fn delayed_packets_are_filtered_like_others() {
     tokio::spawn(async move { while tcp_53.accept().await.is_ok() {} });
     // Behind a Service too, whose rules follow it a moment later.
     while tcp(&a, (service, 80).into(), Duration::from_secs(1)).await != ProbeResult::Open {}
-    cluster.network.disturb("cut", cut(pod("a"), pod("b"))).await.unwrap();
+    cluster.network.disturb("partition", partition(pod("a"), pod("b"))).await.unwrap();
     assert_eq!(tcp(&a, (b.address, 80).into(), NEVER).await, ProbeResult::Timeout);
-    cluster.network.restore("cut").await.unwrap();
+    cluster.network.restore("partition").await.unwrap();
     assert_eq!(tcp(&a, (b.address, 80).into(), SOON).await, ProbeResult::Open);
     let deny = serde_json::json!({"metadata": {"name": "deny", "namespace": "ns"},
         "spec": {"podSelector": {}, "policyTypes": ["Ingress"]}});
@@ -255,11 +255,11 @@ async fn delayed_packets_are_filtered_like_others() {
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
-        a_cut_affects_only_the_named_parties_until_it_is_healed,
+        a_partition_affects_only_the_named_parties_until_it_is_healed,
         a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it,
-        a_cut_may_be_one_way_and_of_some_ports_only,
-        nodes_are_cut_with_their_pods_and_only_then_with_probes,
-        a_cut_follows_a_pod_that_comes_back_with_another_address,
+        a_partition_may_be_one_way_and_of_some_ports_only,
+        nodes_are_partitioned_with_their_pods_and_only_then_with_probes,
+        a_partition_follows_a_pod_that_comes_back_with_another_address,
         loss_drops_its_share,
         a_delay_affects_only_the_named_parties_until_it_is_healed,
         delayed_packets_are_filtered_like_others,

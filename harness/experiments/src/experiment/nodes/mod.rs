@@ -30,7 +30,7 @@ use std::time::Duration;
 
 const FROZEN: Situation = Situation::unplanned("node-frozen", "while a node is frozen", "after a node was frozen");
 const ISOLATED: Situation =
-    Situation::unplanned("node-isolated", "while a node is cut off", "after a node was cut off");
+    Situation::unplanned("node-isolated", "while a node is partitioned", "after a node was partitioned");
 const ZONE_LOST: Situation = Situation::unplanned("zone-lost", "while a zone is down", "after the loss of a zone");
 
 /// How long the cluster may take to mark a node unreachable: its controller waits 40 s or 50 s for a heartbeat

@@ -128,8 +128,8 @@ fn situation(fault: &Fault, loss: Loss, victims: &[String]) -> Situation {
         }
         Loss::Member | Loss::Replacement => Situation::PodDown(pod),
         Loss::Quorum | Loss::Sentinels => Situation::QuorumLost,
-        Loss::FromPeers => Situation::CutOffFromPeers(pod),
-        Loss::FromClients => Situation::CutOffFromClients(pod),
+        Loss::FromPeers => Situation::PartitionedFromPeers(pod),
+        Loss::FromClients => Situation::PartitionedFromClients(pod),
         Loss::Freeze => FROZEN,
     }
 }

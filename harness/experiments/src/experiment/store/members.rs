@@ -148,7 +148,7 @@ impl StoreChecks<'_> {
         watch::record(self.ctx(), sampled)
     }
 
-    /// A primary that was cut off or frozen cannot know at once that it has a successor.
+    /// A primary that was partitioned or frozen cannot know at once that it has a successor.
     async fn check_one_primary(&self, stage: &Stage<'_>, turn: &Turn<'_>) -> bool {
         let condition = Condition::OnePrimary { throughout: turn.aim.loss == Loss::Member };
         let expected = expect(self.check(ONE_PRIMARY, turn), condition, IN_SYNC_WITHIN);

@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn a_primary_that_is_cut_off_remains_one_beside_its_elected_successor() {
+    fn a_primary_that_is_partitioned_remains_one_beside_its_elected_successor() {
         let others = [answer("b", Role::Primary, AFTER), answer("c", Role::Primary, AFTER)];
         let status = status(&[answer("a", Role::Primary, BEFORE)].into_iter().chain(others).collect::<Vec<_>>());
         assert_eq!(status.primaries(), ["a", "b"]);

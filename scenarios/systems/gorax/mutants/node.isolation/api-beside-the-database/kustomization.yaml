@@ -1,4 +1,4 @@
-# Pods of the API must be on the node of the database, to be near it. They are cut off together.
+# Pods of the API must be on the node of the database, to be near it. They are partitioned together.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,6 +1,6 @@
-# A primary of a Redis Cluster that is cut off with its clients acknowledges writes, which its successor lacks.
+# A primary of a Redis Cluster that is partitioned with its clients acknowledges writes, which its successor lacks.
 # The cluster's specification documents this under "Write safety". The contract promises more.
-name: redis-primary-cut-off
+name: redis-primary-partitioned
 packagedPrograms: true
 overlays: {default: {path: app.yaml, namespace: store, default: true}}
 

@@ -1,0 +1,3 @@
+name: primary-is-cut-off
+steps:
+  - faults: [{partition-from-peers: {primary: redis}, until: {new-primary: redis}, atMost: 30s}]
