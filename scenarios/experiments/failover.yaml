@@ -9,7 +9,7 @@ before:
   - settings-as-promised
 steps:
   - faults:
-      - hold: {primary: $store}
+      - crash: {primary: $store}
     checks:
       - replica-takeover
       - served-again

@@ -5,4 +5,4 @@ description: >-
 forEach: {store: {has: [routes]}}
 steps:
   - faults:
-      - {hold: {each: $store}, for: 5s}
+      - {crash: {each: $store}, for: 5s}

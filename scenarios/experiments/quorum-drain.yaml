@@ -12,5 +12,5 @@ steps:
   - faults:
       - drain-node-of: {node: $each-with-quorum}
   - faults:
-      - {id: member, hold: {pod: $member}, until: {stalled: drain}}
+      - {id: member, crash: {pod: $member}, until: {stalled: drain}}
       - {id: drain, drain-node-of: {node: $other-member}, after: {unready: member}, atMost: 60s}

@@ -8,7 +8,7 @@ before:
   - stream-replicas
 steps:
   - faults:
-      - hold: {majority: $store}
+      - crash: {majority: $store}
     checks:
       - nothing-acknowledged
       - survivors-keep-running

@@ -8,6 +8,6 @@ before:
   - sentinel-quorum
 steps:
   - faults:
-      - hold: {most-sentinels: $store}
+      - crash: {most-sentinels: $store}
     checks:
       - sentinel-quorum

@@ -8,7 +8,7 @@ before:
   - stream-replicas
 steps:
   - faults:
-      - hold: {each: $store}
+      - crash: {each: $store}
     checks:
       - served-again
       - survivors-keep-running

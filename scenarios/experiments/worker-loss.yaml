@@ -6,7 +6,7 @@ promise: kubernetes.replaces-pods
 clients: {pause: 20ms}
 steps:
   - faults:
-      - hold: {all: $workers}
+      - crash: {all: $workers}
     attempts: 9
     checks:
       - interrupted-runs-repeated

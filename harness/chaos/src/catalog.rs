@@ -32,7 +32,7 @@ disturbances! {
     crate::database_migration::MigrationBroken,
     crate::deny::PolicyCreated,
     crate::full_volume::VolumesFull,
-    crate::hold::ContainerHeld,
+    crate::crash::ContainerCrashed,
     crate::load::PodsLoaded,
     crate::member_files::MemberFilesDamaged,
     crate::outage::NodesDown,
@@ -108,9 +108,9 @@ mod tests {
         let pod =
             json!({"metadata": {"namespace": "shop", "name": "web-0"}, "spec": {"nodeName": "n1", "containers": []}});
         let pod: Pod = serde_json::from_value(pod).unwrap();
-        let hold = |namespace, pod| {
+        let crash = |namespace, pod| {
             json!({
-                "disturbance": "hold-container",
+                "disturbance": "crash-container",
                 "namespace": namespace,
                 "pod": pod,
                 "container": "web",
@@ -118,9 +118,9 @@ mod tests {
         };
         let stop = |node| json!({"disturbance": "node-outage", "nodes": [node], "outage": Outage::Stop});
         for (json, expected) in [
-            (hold("shop", "web-0"), true),
-            (hold("shop", "web-1"), false),
-            (hold("bank", "web-0"), false),
+            (crash("shop", "web-0"), true),
+            (crash("shop", "web-1"), false),
+            (crash("bank", "web-0"), false),
             (stop("n1"), true),
             (stop("n2"), false),
             (json!({"disturbance": "kill-pods", "pods": ["web-0"]}), true),

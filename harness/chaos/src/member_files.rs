@@ -1,4 +1,4 @@
-//! Flips bits in the files of one member of a StatefulSet, while it runs or is held.
+//! Flips bits in the files of one member of a StatefulSet, while it runs or is kept down.
 //!
 //! A server that refuses to start with damaged files is right, so healing puts the bits back if the member does not get
 //! ready. A member that is ready keeps the damage: clients must not be able to tell.

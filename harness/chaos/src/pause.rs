@@ -5,7 +5,7 @@
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
-use crate::hold::{PodDeleted, started, starts_within, status_of};
+use crate::crash::{PodDeleted, started, starts_within, status_of};
 use crate::replace::{PodId, SHOWS_WITHIN};
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
@@ -39,7 +39,7 @@ pub struct PauseProcess {
 }
 
 impl PauseProcess {
-    pub const NEEDS: Capability = Capability::HoldContainer;
+    pub const NEEDS: Capability = Capability::CrashContainer;
 
     /// `process` is the name of a program or script, of which the oldest process is paused. By default it is the
     /// container's first process that is no shell or init program.

@@ -5,7 +5,7 @@
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::followed::{Followed, PAUSE};
-use crate::hold::status_of;
+use crate::crash::status_of;
 use crate::replace::SHOWS_WITHIN;
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
@@ -52,7 +52,7 @@ pub struct SkewClock {
 }
 
 impl SkewClock {
-    pub const NEEDS: Capability = Capability::HoldContainer;
+    pub const NEEDS: Capability = Capability::CrashContainer;
 
     /// A negative offset sets the clock back.
     pub fn new(container: Followed, offset_ms: i64) -> Self {

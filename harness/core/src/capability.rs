@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 #[strum(serialize_all = "kebab-case")]
 pub enum Capability {
     /// Kill the process of a container and keep it from starting again until released.
-    HoldContainer,
+    CrashContainer,
     /// Use CPU time or memory in the cgroup of a container.
     StressContainer,
     /// Freeze or stop a node, or take it off its network, and bring it back.

@@ -12,8 +12,8 @@ pub enum Request {
     /// Only renew the lease.
     Renew,
     /// Kill a container's processes, and pause those that are started in their place.
-    Hold(Container),
-    /// Resume the processes started in the meantime; [`Response::NotInEffect`] if the container was not held.
+    Crash(Container),
+    /// Resume the processes started in the meantime; [`Response::NotInEffect`] if the container was not kept down.
     Release(Container),
     /// Report the state of a container's processes.
     Look(Container),
@@ -64,7 +64,7 @@ pub enum Response {
     Done,
     /// There was nothing to revert: it was already reverted, or never applied.
     NotInEffect,
-    /// A container was released. `ran_ms` is the longest that replacement processes can have run while it was held.
+    /// A container was released. `ran_ms` is the longest that replacement processes can have run while it was kept down.
     #[serde(rename_all = "kebab-case")]
     Released {
         ran_ms: u64,
@@ -107,7 +107,7 @@ mod tests {
         let rule = Rule { pod: "u".into(), direction: Direction::Input, rule: "ip saddr 10.0.0.1 drop".into() };
         for request in [
             Request::Renew,
-            Request::Hold(container),
+            Request::Crash(container),
             Request::Disturb { id: "a".into(), rules: vec![rule] },
             Request::Dial { pod: "u".into(), address: "[::1]:80".into(), within_ms: 5 },
         ] {

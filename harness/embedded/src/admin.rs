@@ -58,8 +58,8 @@ pub enum Request {
     /// How the cluster is reached; the reply is a [`ClusterInfo`].
     Info,
     /// Kills the container's process and keeps it down.
-    HoldContainer(ContainerId),
-    /// Lets a held container be restarted.
+    CrashContainer(ContainerId),
+    /// Lets a crashed container be restarted.
     ReleaseContainer(ContainerId),
     /// Kills all containers of a pod; the reply is how many have died.
     KillPod(Kill),
@@ -160,8 +160,8 @@ impl Client {
         self.request(&Request::Info).await
     }
 
-    pub async fn hold_container(&self, container: ContainerId) -> Result<()> {
-        self.request(&Request::HoldContainer(container)).await
+    pub async fn crash_container(&self, container: ContainerId) -> Result<()> {
+        self.request(&Request::CrashContainer(container)).await
     }
 
     pub async fn kill_pod(&self, kill: Kill) -> Result<usize> {
@@ -317,9 +317,9 @@ async fn exchange(socket: &Path, line: &str) -> std::io::Result<String> {
 #[async_trait]
 pub trait NodeFaults: Send + Sync {
     /// Kills a container's process (SIGKILL) and keeps it from being restarted. Done when the process is dead.
-    async fn hold(&self, container: &ContainerId) -> Result<(), String>;
+    async fn crash(&self, container: &ContainerId) -> Result<(), String>;
 
-    /// Lets a held container be restarted.
+    /// Lets a crashed container be restarted.
     async fn release(&self, container: &ContainerId);
 
     /// Kills all containers of a pod (SIGKILL), and returns their number when they are dead.
@@ -426,7 +426,7 @@ impl Server {
     async fn answer(&self, line: &str) -> Result<Value, String> {
         match serde_json::from_str(line).map_err(|error| format!("not a request: {error}"))? {
             Request::Info => value(&self.info),
-            Request::HoldContainer(container) => self.nodes.hold(&container).await.and_then(value),
+            Request::CrashContainer(container) => self.nodes.crash(&container).await.and_then(value),
             Request::ReleaseContainer(container) => {
                 self.nodes.release(&container).await;
                 Ok(Value::Null)
@@ -572,7 +572,7 @@ mod tests {
 
     #[async_trait]
     impl NodeFaults for Nodes {
-        async fn hold(&self, container: &ContainerId) -> Result<(), String> {
+        async fn crash(&self, container: &ContainerId) -> Result<(), String> {
             if container.pod == "web" { Ok(()) } else { Err(format!("there is no pod {:?}", container.pod)) }
         }
 
@@ -667,9 +667,9 @@ mod tests {
         let client = Client::new(&socket);
         assert_eq!(client.info().await.unwrap(), info());
         let container = |pod: &str| ContainerId { namespace: "ns".into(), pod: pod.into(), container: "c".into() };
-        client.hold_container(container("web")).await.unwrap();
+        client.crash_container(container("web")).await.unwrap();
         client.release_container(container("web")).await.unwrap();
-        assert!(refusal(client.hold_container(container("db")).await).contains("there is no pod \"db\""));
+        assert!(refusal(client.crash_container(container("db")).await).contains("there is no pod \"db\""));
         assert!(refusal(client.stop_node("node-1").await).contains("asked to stop node-1"));
         assert!(refusal(client.freeze_node("node-1").await).contains("asked to freeze node-1"));
         assert!(refusal(client.disconnect_node("node-1").await).contains("asked to disconnect node-1"));

@@ -32,8 +32,8 @@ pub(crate) struct Faults {
 
 #[async_trait]
 impl NodeFaults for Faults {
-    async fn hold(&self, target: &ContainerId) -> Result<(), String> {
-        self.agent.hold(&target.namespace, &target.pod, &target.container).await
+    async fn crash(&self, target: &ContainerId) -> Result<(), String> {
+        self.agent.crash(&target.namespace, &target.pod, &target.container).await
     }
 
     async fn release(&self, target: &ContainerId) {

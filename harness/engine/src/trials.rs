@@ -58,7 +58,7 @@ mod tests {
     fn a_fault_without_effect_is_forgotten_only_if_it_is_gone() {
         let proof = |is_shown| if is_shown { Proof::Shown(Finding::quote("seen")) } else { Proof::unchecked() };
         for (effect, healed, expected) in [(true, true, true), (false, false, true), (false, true, false)] {
-            let fault = FaultRecord::new(FaultId::new("hold", 1), "hold a", proof(true).into());
+            let fault = FaultRecord::new(FaultId::new("crash", 1), "crash a", proof(true).into());
             let fault = FaultRecord { effect: proof(effect), healed: proof(healed), ..fault };
             assert_eq!(may_have_left_trace(&fault), expected, "{fault:?}");
         }

@@ -100,8 +100,8 @@ mod tests {
     fn what_a_workload_has_not_met_is_named_and_differs_from_what_it_cannot_meet() {
         let counts = |counts: &[(&str, usize)]| counts.iter().map(|(kind, n)| ((*kind).to_owned(), *n)).collect();
         let exposure = Exposure {
-            kinds: counts(&[("hold", 2), ("kill", 0)]),
-            pairs: [("hold", counts(&[("hold", 0), ("kill", 1)])), ("kill", counts(&[("hold", 0)]))]
+            kinds: counts(&[("crash", 2), ("kill", 0)]),
+            pairs: [("crash", counts(&[("crash", 0), ("kill", 1)])), ("kill", counts(&[("crash", 0)]))]
                 .map(|(kind, pairs)| (kind.to_owned(), pairs))
                 .into(),
         };

@@ -102,11 +102,11 @@ mod tests {
     #[test]
     fn a_run_needs_the_capabilities_of_its_applicable_scenarios() {
         use Capability::{
-            DrainNodes, EnterPods, HoldContainer, LoadPods, RestoreData, ShapeNetwork, StopApi, StopNode,
+            DrainNodes, EnterPods, CrashContainer, LoadPods, RestoreData, ShapeNetwork, StopApi, StopNode,
         };
         for (system, filter, needs) in [
             ("cordum", "backup", &[RestoreData][..]),
-            ("cordum", "drain", &[DrainNodes, HoldContainer]),
+            ("cordum", "drain", &[DrainNodes, CrashContainer]),
             ("nexus", "", &[StopNode, StopApi, ShapeNetwork, DrainNodes, EnterPods, LoadPods]),
         ] {
             let contract = systems::load(system).unwrap().contract;

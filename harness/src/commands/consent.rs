@@ -172,7 +172,7 @@ mod tests {
         const AGENTS: &str = "a privileged agent on every node";
         let cluster = cluster(true);
         for (capabilities, expected) in [
-            (&[Capability::DrainNodes, Capability::HoldContainer][..], &[DRAINS, AGENTS][..]),
+            (&[Capability::DrainNodes, Capability::CrashContainer][..], &[DRAINS, AGENTS][..]),
             (&[Capability::DrainNodes], &[DRAINS]),
             (&[Capability::ShapeNetwork], &[AGENTS]),
             (&[Capability::EnterPods], &["no node: none of the scenarios needs it"]),

@@ -99,7 +99,7 @@ fn events(checked: &[Checked]) -> String {
     let control = checked.iter().find_map(|checked| checked.control.clone()).unwrap();
     let mut checks: Vec<_> = checked.iter().flat_map(|checked| checked.results.clone()).collect();
     checks.push(Check::new(SCENARIO, STEADY_STATE, "redis.failover").held(AsExpected));
-    let fault = FaultRecord::new(FaultId::new("hold-container", 1), "kill", control);
+    let fault = FaultRecord::new(FaultId::new("crash-container", 1), "kill", control);
     let fault = FaultRecord { effect: shown(), healed: shown(), ..fault };
     let observations = Observations { faults: vec![fault], checks, ..Observations::default() };
     let verdict = observations.judge();

@@ -24,6 +24,6 @@ steps:
       - {id: damage, damage-files: {of: {pod: nats-0}, named: '_meta_/snapshots/snap.*'}}
       - {kill: {same-pod: damage}}
       # nats-1 misses a new stream, and returns while nats-2 is down. So only nats-0 can be elected.
-      - {id: behind, hold: {pod: nats-1}, after: {ready: nats}, for: 25s}
-      - {hold: {pod: nats-2}, after: {began: behind}, plus: 23s, for: 20s}
+      - {id: behind, crash: {pod: nats-1}, after: {ready: nats}, for: 25s}
+      - {crash: {pod: nats-2}, after: {began: behind}, plus: 23s, for: 20s}
     meanwhile: [{wait: 15s}, {exec: {<<: *create-stream, in: {pod: nats-0}}}]

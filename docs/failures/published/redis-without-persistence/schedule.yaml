@@ -1,3 +1,3 @@
 name: primary-restarts-at-once
 steps:
-  - faults: [{hold: {primary: redis}, for: 0s}]
+  - faults: [{crash: {primary: redis}, for: 0s}]

@@ -1,6 +1,6 @@
 name: known
 steps:
   - faults:
-      - {id: a, hold: ids-db, for: 20s}
+      - {id: a, crash: ids-db, for: 20s}
       - {kill: ids-web, after: {began: a}, plus: 2s}
 promise: works

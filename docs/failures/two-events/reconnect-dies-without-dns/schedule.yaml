@@ -2,5 +2,5 @@ name: known
 steps:
   - faults:
       - {id: a, dns-outage, for: 20s}
-      - {hold: pool-db, after: {began: a}, plus: 3s, for: 8s}
+      - {crash: pool-db, after: {began: a}, plus: 3s, for: 8s}
 promise: works

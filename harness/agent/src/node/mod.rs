@@ -1,13 +1,13 @@
 //! `agent node`: the node agent. Performs operations on one node's pods that the Kubernetes API does not offer, under a
 //! lease.
 //!
-//! - [`processes`]: maps processes to containers; [`hold`]: holds containers down; [`pause`]: pauses and clock skews
+//! - [`processes`]: maps processes to containers; [`crash`]: crashes containers and keeps them down; [`pause`]: pauses and clock skews
 //! - [`traffic`]: network faults in pods; [`netns`]: enters their network namespaces
 //!
 //! It runs privileged, since it must see and signal the node's processes. All faults are healed when no request arrives
 //! within the lease, or on SIGTERM. If an instance dies, the next one heals its faults before serving requests.
 
-mod hold;
+mod crash;
 mod netns;
 mod pause;
 mod processes;
@@ -28,11 +28,11 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 
 use crate::lifecycle;
-use hold::Holds;
+use crash::Crashes;
 use pause::Pauses;
 use traffic::Faults;
 
-/// Interval between scans for new processes in held containers: shorter than a program's startup time.
+/// Interval between scans for new processes in crashed containers: shorter than a program's startup time.
 const SCAN_INTERVAL: Duration = Duration::from_millis(10);
 
 #[derive(Subcommand)]
@@ -53,8 +53,8 @@ pub struct ServeArgs {
     #[arg(long, default_value = SOCKET)]
     socket: PathBuf,
     /// File for state that must survive a restart of this program.
-    #[arg(long, default_value = "/run/gauntlet/held.json")]
-    held: PathBuf,
+    #[arg(long, default_value = "/run/gauntlet/kept-down.json")]
+    kept_down: PathBuf,
     /// Heal all faults after this many seconds without a request.
     #[arg(long, default_value_t = 30)]
     lease_seconds: u64,
@@ -142,7 +142,7 @@ enum Asked {
 /// The faults in effect on this node, and the lease.
 struct Node {
     proc: PathBuf,
-    holds: Mutex<Holds>,
+    crashes: Mutex<Crashes>,
     pauses: Mutex<Pauses>,
     faults: Mutex<Faults>,
     lease: Duration,
@@ -152,14 +152,14 @@ struct Node {
 
 impl Node {
     fn new(args: &ServeArgs) -> Result<Self> {
-        for file in [&args.socket, &args.held] {
+        for file in [&args.socket, &args.kept_down] {
             let directory = file.parent().unwrap_or(Path::new("/"));
             std::fs::create_dir_all(directory).with_context(|| format!("cannot create {}", directory.display()))?;
         }
         Ok(Self {
             proc: args.proc.clone(),
-            holds: Mutex::new(Holds::new(args.held.clone())),
-            pauses: Mutex::new(Pauses::new(args.held.with_extension("paused"))),
+            crashes: Mutex::new(Crashes::new(args.kept_down.clone())),
+            pauses: Mutex::new(Pauses::new(args.kept_down.with_extension("paused"))),
             faults: Mutex::new(Faults::new(&args.run)?),
             lease: Duration::from_secs(args.lease_seconds),
             renewed_at: Mutex::new(Instant::now()),
@@ -168,7 +168,7 @@ impl Node {
 
     /// Heals faults left by an instance that died.
     fn heal_leftovers(&self) {
-        self.holds.lock().load_persisted(&self.proc);
+        self.crashes.lock().load_persisted(&self.proc);
         let left = self.faults.lock().remove_left(&self.proc);
         if let Err(error) = left {
             tracing::warn!(error = format!("{error:#}"), "network faults may still be in effect");
@@ -177,7 +177,7 @@ impl Node {
     }
 
     fn look(&self) {
-        self.holds.lock().stop_new_processes(&self.proc);
+        self.crashes.lock().stop_new_processes(&self.proc);
         if self.renewed_at.lock().elapsed() > self.lease {
             self.heal_all("the lease has expired");
             *self.renewed_at.lock() = Instant::now();
@@ -185,7 +185,7 @@ impl Node {
     }
 
     fn heal_all(&self, why: &str) {
-        let released = self.holds.lock().release_all(&self.proc);
+        let released = self.crashes.lock().release_all(&self.proc);
         let removed = self.faults.lock().remove_all();
         let resumed = self.pauses.lock().resume_all(&self.proc);
         if released + removed + resumed > 0 {
@@ -216,18 +216,18 @@ impl Node {
         let request = match asked {
             Asked::Node(request) => request,
             Asked::Process(request) => {
-                let is_held = self.holds.lock().has(&request.container);
-                return self.pauses.lock().handle(&self.proc, is_held, request);
+                let is_kept_down = self.crashes.lock().has(&request.container);
+                return self.pauses.lock().handle(&self.proc, is_kept_down, request);
             }
         };
         match request {
             Request::Renew => {}
-            Request::Hold(container) => self.holds.lock().hold(&self.proc, container)?,
+            Request::Crash(container) => self.crashes.lock().crash(&self.proc, container)?,
             Request::Release(container) => {
-                let ran = self.holds.lock().release(&self.proc, &container)?;
+                let ran = self.crashes.lock().release(&self.proc, &container)?;
                 return Ok(ran.map_or(Response::NotInEffect, |ran| Response::Released { ran_ms: millis(ran) }));
             }
-            Request::Look(container) => return Ok(hold::processes(&self.proc, &container)),
+            Request::Look(container) => return Ok(crash::processes(&self.proc, &container)),
             Request::Disturb { id, rules } => self.faults.lock().put(&self.proc, &id, rules)?,
             Request::Restore { id } => return self.faults.lock().remove(&id).map(heal_answer),
             Request::Count { id } => return self.faults.lock().count(&id),

@@ -7,7 +7,7 @@ use anyhow::{Context, Error, Result};
 use embedded_processes::{ProcessAction, ProcessRequest, ProcessState};
 use gauntlet_core::node_agent::{Container, Response};
 
-use super::hold::container_processes;
+use super::crash::container_processes;
 
 pub struct Pauses {
     /// By container and name, with the action that heals each.
@@ -23,11 +23,11 @@ impl Pauses {
         Self { paused: left.unwrap_or_default(), file }
     }
 
-    /// Answers with the state that the process had. A held container counts as having no process.
+    /// Answers with the state that the process had. A crashed container counts as having no process.
     ///
     /// # Errors
     /// The signal cannot be sent, or the pause cannot be persisted.
-    pub fn handle(&mut self, proc: &Path, is_held: bool, request: ProcessRequest<Container>) -> Result<Response> {
+    pub fn handle(&mut self, proc: &Path, is_kept_down: bool, request: ProcessRequest<Container>) -> Result<Response> {
         let ProcessRequest { container, process, action } = request;
         let key = (container.clone(), process.clone(), action.undo());
         let heals = matches!(action, ProcessAction::Resume | ProcessAction::RestoreClock);
@@ -37,7 +37,7 @@ impl Pauses {
         if action != action.undo() && self.paused.insert(key.clone()) {
             self.persist()?;
         }
-        let found = if is_held { vec![] } else { container_processes(proc, &container) };
+        let found = if is_kept_down { vec![] } else { container_processes(proc, &container) };
         let state = action.apply(proc, found.iter().map(|one| one.pid), process.as_deref()).map_err(Error::msg)?;
         if heals && self.paused.remove(&key) {
             self.persist()?;

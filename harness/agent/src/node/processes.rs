@@ -196,7 +196,7 @@ mod tests {
         shows(2, "containerd-shim", "/");
         shows(3, "runc:[2:INIT]", redis);
         assert_eq!(seen(&mut newcomers), none, "none runs its program yet");
-        // Holding another container must not mark pending processes as known.
+        // Crashing another container must not mark pending processes as known.
         newcomers.mark_known(proc.path());
         shows(2, "sh", redis);
         shows(3, "redis-server", redis);

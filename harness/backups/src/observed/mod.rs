@@ -31,7 +31,7 @@ use super::procedure;
 use super::section::Backup;
 use backups::Observed;
 use candidate::Candidate;
-use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_chaos::crash::CrashContainer;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::{WorkloadEntry, WorkloadKind};
@@ -52,7 +52,7 @@ impl Scenario for BackupJobs {
         Info {
             name: "backup.jobs",
             summary: "CronJobs are run: their dumps restore all data, and they fail safely while the store is down",
-            needs: &[HoldContainer::NEEDS, Capability::RestoreData],
+            needs: &[CrashContainer::NEEDS, Capability::RestoreData],
             needs_contract: false,
             may_reach_outside: true,
             ..Info::USUAL

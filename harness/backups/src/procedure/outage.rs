@@ -4,7 +4,7 @@
 use super::Backups;
 use crate::damaged::{BackupsRestored, INCOMPLETE_BACKUP_REPORTED};
 use crate::survival::{BACKUP_SURVIVES, Survival};
-use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_chaos::crash::CrashContainer;
 use gauntlet_cluster::ready;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::store::Store;
@@ -19,7 +19,7 @@ use kube::ResourceExt;
 /// # Errors
 /// Gauntlet could not take a step.
 pub async fn back_up_without_servers<'a>(ctx: &'a ScenarioContext, backups: &dyn Backups<'a>) -> Result<bool, Error> {
-    if !ctx.cluster().capabilities().contains(&HoldContainer::NEEDS) {
+    if !ctx.cluster().capabilities().contains(&CrashContainer::NEEDS) {
         ctx.note("no backup is tried while the servers are down: this cluster cannot keep containers down");
         return Ok(true);
     }
@@ -43,13 +43,13 @@ async fn try_without<'a>(ctx: &'a ScenarioContext, backups: &dyn Backups<'a>, st
         Ok(has_failed_openly && has_survived)
     };
     let control = Control::from(Proof::Shown(BackupsRestored.into()));
-    let observed = ctx.with_faults(holds(&Members::new(ctx, store)?), &control, observe).await?;
+    let observed = ctx.with_faults(crashes(&Members::new(ctx, store)?), &control, observe).await?;
     let steady = Check { subject: None, ..check.named(STEADY_STATE) };
     let within = ctx.deployment().contract.steady_state.within.0;
     Ok(observed.is_some() && ctx.check_steady_state(&steady, within).await && observed == Some(true))
 }
 
-fn holds(members: &Members<'_>) -> Vec<HoldContainer> {
+fn crashes(members: &Members<'_>) -> Vec<CrashContainer> {
     let names = members.pods().into_iter().filter(|pod| ready::is_ready(pod)).map(|pod| pod.name_any());
-    names.map(|pod| HoldContainer::new(members.namespace(), &pod, members.container(&pod))).collect()
+    names.map(|pod| CrashContainer::new(members.namespace(), &pod, members.container(&pod))).collect()
 }

@@ -56,7 +56,7 @@ const TRIES: u32 = 4;
 const PAUSE: Duration = Duration::from_millis(700);
 
 /// The capabilities that node agents provide.
-pub const GIVE: [Capability; 2] = [Capability::HoldContainer, Capability::ShapeNetwork];
+pub const GIVE: [Capability; 2] = [Capability::CrashContainer, Capability::ShapeNetwork];
 
 /// The agents on the nodes of a cluster.
 pub struct NodeAgents {
@@ -69,15 +69,15 @@ struct Inner {
     access: Access,
     namespace: String,
     view: View,
-    /// The node and identity of each held container, recorded when it was held.
-    held: Mutex<BTreeMap<Held, (String, Container)>>,
+    /// The node and identity of each crashed container, recorded when it was crashed.
+    kept_down: Mutex<BTreeMap<ContainerKey, (String, Container)>>,
     /// The processes that this program has paused, by container and name.
     paused: Mutex<BTreeSet<(Container, Option<String>)>>,
     active: Mutex<BTreeMap<String, ActiveFault>>,
 }
 
 /// Namespace, pod and container.
-type Held = (String, String, String);
+type ContainerKey = (String, String, String);
 
 /// An active traffic fault.
 struct ActiveFault {
@@ -138,7 +138,7 @@ impl NodeAgents {
             access: access.clone(),
             namespace: manifest::namespace(run),
             view: View::watch(access),
-            held: Mutex::default(),
+            kept_down: Mutex::default(),
             paused: Mutex::default(),
             active: Mutex::default(),
         });
@@ -164,25 +164,25 @@ impl NodeAgents {
 
 #[async_trait]
 impl Containers for NodeAgents {
-    async fn hold(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error> {
+    async fn crash(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error> {
         let (node, uid) = self.inner.place_of(namespace, pod).await?;
         let target = Container { pod: uid, container: container.to_owned() };
         let key = (namespace.to_owned(), pod.to_owned(), container.to_owned());
-        self.inner.held.lock().await.insert(key, (node.clone(), target.clone()));
-        self.inner.request(&node, &Request::Hold(target)).await.map(drop)
+        self.inner.kept_down.lock().await.insert(key, (node.clone(), target.clone()));
+        self.inner.request(&node, &Request::Crash(target)).await.map(drop)
     }
 
     async fn kill(&self, namespace: &str, pod: &str, uid: &str, down_for: Duration) -> Result<usize, Error> {
         let (node, _) = self.inner.place_of(namespace, pod).await?;
         let found = self.inner.view.snapshot().pods.into_iter().find(|pod| pod.uid().as_deref() == Some(uid));
         let found = found.ok_or_else(|| Error::harness(format!("pod {pod} has been replaced")))?;
-        let mut holds = Vec::new();
+        let mut crashes = Vec::new();
         for status in ready::statuses(&found).filter(|status| ready::is_running(status)) {
             let target = Container { pod: uid.to_owned(), container: status.name.clone() };
             tokio::spawn(release_later(Arc::downgrade(&self.inner), node.clone(), target.clone(), down_for));
-            holds.push(Request::Hold(target));
+            crashes.push(Request::Crash(target));
         }
-        let answers = join_all(holds.iter().map(|hold| self.inner.request(&node, hold))).await;
+        let answers = join_all(crashes.iter().map(|crash| self.inner.request(&node, crash))).await;
         answers.into_iter().collect::<Result<Vec<Response>, Error>>().map(|answers| answers.len())
     }
 
@@ -206,21 +206,21 @@ impl Containers for NodeAgents {
 
     async fn release(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error> {
         let key = (namespace.to_owned(), pod.to_owned(), container.to_owned());
-        let mut held = self.inner.held.lock().await;
+        let mut kept_down = self.inner.kept_down.lock().await;
         let now = place(&self.inner.view.snapshot(), namespace, pod);
-        let Some((node, target)) = held.get(&key).cloned() else {
-            // An earlier process may have held it.
+        let Some((node, target)) = kept_down.get(&key).cloned() else {
+            // An earlier process may have crashed it.
             let Some((node, pod)) = now else { return Ok(()) };
             let target = Container { pod, container: container.to_owned() };
             return self.inner.request(&node, &Request::Release(target)).await.map(drop);
         };
         if now.is_none_or(|(_, uid)| uid != target.pod) {
-            held.remove(&key);
+            kept_down.remove(&key);
             tokio::spawn(release_later(Arc::downgrade(&self.inner), node, target, SEEN_WITHIN));
             return Ok(());
         }
         let answer = self.inner.request(&node, &Request::Release(target)).await?;
-        held.remove(&key);
+        kept_down.remove(&key);
         was_in_effect(&node, &answer)?;
         was_kept_down(&node, container, &answer)
     }
@@ -410,7 +410,7 @@ fn place(snapshot: &Snapshot, namespace: &str, name: &str) -> Option<(String, St
     pod.spec.as_ref()?.node_name.clone().zip(pod.uid())
 }
 
-/// Ends the hold of a container whose pod is deleted. If this program ends first, the agent's lease does that.
+/// Releases a crashed container whose pod is deleted. If this program ends first, the agent's lease does that.
 async fn release_later(agents: Weak<Inner>, node: String, container: Container, after: Duration) {
     tokio::time::sleep(after).await;
     if let Some(agents) = agents.upgrade()

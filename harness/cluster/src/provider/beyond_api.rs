@@ -19,7 +19,7 @@ pub trait Containers: Send + Sync {
     ///
     /// # Errors
     /// There is no such container, or its node refuses.
-    async fn hold(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error>;
+    async fn crash(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error>;
 
     /// Kills all containers of the pod with this uid (SIGKILL), and returns how many ran. None of them starts again for
     /// `down_for`, which ends by itself.
@@ -42,13 +42,13 @@ pub trait Containers: Send + Sync {
         Err(super::unsupported(Capability::StressContainer))
     }
 
-    /// Lets a held container start again. A hold ends with its pod, and never affects a new pod of that name.
+    /// Lets a crashed container start again. The fault ends with its pod, and never affects a new pod of that name.
     ///
     /// # Errors
     /// Its node refuses, or the container was released prematurely.
     async fn release(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error>;
 
-    /// Whether a held container that shows as running is paused: some nodes pause the replacement of the killed
+    /// Whether a crashed container that shows as running is paused: some nodes pause the replacement of the killed
     /// process.
     ///
     /// # Errors

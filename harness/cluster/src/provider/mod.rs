@@ -298,9 +298,9 @@ pub trait Cluster: Send + Sync {
     }
 
     /// # Errors
-    /// Without [`Capability::HoldContainer`].
+    /// Without [`Capability::CrashContainer`].
     fn containers(&self) -> Result<&dyn Containers, Error> {
-        Err(unsupported(Capability::HoldContainer))
+        Err(unsupported(Capability::CrashContainer))
     }
 
     /// # Errors

@@ -86,7 +86,7 @@ impl Cluster for RemoteCluster {
         let by_agents = self.agents.is_some();
         let has = [
             (Capability::DrainNodes, drains),
-            (Capability::HoldContainer, by_agents),
+            (Capability::CrashContainer, by_agents),
             (Capability::ShapeNetwork, by_agents),
             (Capability::StopNode, self.backend.node_lifecycle().is_some()),
             (Capability::StopApi, self.backend.api_lifecycle().is_some()),
@@ -110,7 +110,7 @@ impl Cluster for RemoteCluster {
                 Some("nodes may not be drained without --allow-node-faults".to_owned())
             }
             Capability::DrainNodes => Some(self.nodes.too_few()),
-            Capability::HoldContainer | Capability::ShapeNetwork => Some(agents.to_owned()),
+            Capability::CrashContainer | Capability::ShapeNetwork => Some(agents.to_owned()),
             Capability::StopNode => Some("this provider cannot stop nodes".to_owned()),
             Capability::LoseUnsynced => Some("its nodes keep unsynced writes when they are stopped".to_owned()),
             Capability::DelayTraffic => Some("node agents cannot delay traffic".to_owned()),
@@ -147,7 +147,7 @@ impl Cluster for RemoteCluster {
         self.agents
             .as_ref()
             .map(|agents| agents as &dyn Containers)
-            .ok_or_else(|| unsupported(Capability::HoldContainer))
+            .ok_or_else(|| unsupported(Capability::CrashContainer))
     }
 
     fn traffic(&self) -> Result<&dyn Traffic, Error> {

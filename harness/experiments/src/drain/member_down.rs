@@ -3,7 +3,7 @@
 use super::attempt;
 use super::floor::Floor;
 use crate::eviction::pdbs::selects;
-use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_chaos::crash::CrashContainer;
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
@@ -45,7 +45,7 @@ impl MemberDown {
         if groups.is_empty() {
             return Ok(None);
         }
-        if !ctx.cluster().capabilities().contains(&HoldContainer::NEEDS) {
+        if !ctx.cluster().capabilities().contains(&CrashContainer::NEEDS) {
             ctx.remark(NoMemberWasDown { why: "this cluster cannot keep a container down".to_owned() });
             return Ok(None);
         }

@@ -28,7 +28,7 @@ findings! {
         => format!("a condition of the schedule never held: {message}");
 }
 
-/// What stands for one fault of a schedule on the cluster, such as a hold for each of its pods.
+/// What stands for one fault of a schedule on the cluster, such as a crash for each of its pods.
 type Parts = Vec<Ongoing<Box<dyn gauntlet_chaos::Fault>>>;
 
 pub(super) struct LiveInjector<'a> {
@@ -192,7 +192,7 @@ impl<'a> LiveInjector<'a> {
             if all_run && self.state().healed.contains(&index) { Ok(()) } else { Err("a container is down") }
         };
         // The drain shows what comes of a container that does not start.
-        let _ = ctx.poll_until("the held containers to run again", self.terms.recovers_within, have_started).await;
+        let _ = ctx.poll_until("the crashed containers to run again", self.terms.recovers_within, have_started).await;
     }
 
     async fn holds(&self, condition: &Condition) -> Result<(), String> {

@@ -3,7 +3,7 @@
 use super::victims::Victim;
 use super::{Pause, Site};
 use gauntlet_chaos::followed::Followed;
-use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_chaos::crash::CrashContainer;
 use gauntlet_chaos::pause::PauseProcess;
 use gauntlet_chaos::skew::SkewClock;
 use gauntlet_chaos::stress::StressContainer;
@@ -12,12 +12,12 @@ use gauntlet_engine::ScenarioContext;
 use kube::ResourceExt;
 
 /// Without a `sidecar`, the main containers are kept down.
-pub(super) fn held(site: Site<'_>, sidecar: Option<&String>) -> Vec<HoldContainer> {
-    let hold = |victim: &Victim| {
+pub(super) fn crashed(site: Site<'_>, sidecar: Option<&String>) -> Vec<CrashContainer> {
+    let crash = |victim: &Victim| {
         let container = sidecar.cloned().unwrap_or_else(|| main_container(site.ctx, victim));
-        HoldContainer::new(&victim.workload.namespace, victim.pod.name_any(), container)
+        CrashContainer::new(&victim.workload.namespace, victim.pod.name_any(), container)
     };
-    site.aim.victims.iter().map(hold).collect()
+    site.aim.victims.iter().map(crash).collect()
 }
 
 pub(super) fn paused(site: Site<'_>, settings: &Pause) -> Vec<PauseProcess> {

@@ -33,7 +33,7 @@ use crate::certificate;
 use gauntlet_chaos::api_outage::ApiOutage;
 use gauntlet_chaos::cron_job::StartCronJob;
 use gauntlet_chaos::full_volume::VolumesFull;
-use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_chaos::crash::CrashContainer;
 use gauntlet_chaos::load::LoadPods;
 use gauntlet_chaos::member_files::MemberFilesDamaged;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
@@ -58,11 +58,11 @@ faults! {
     Stop(pods: Targets): ON_PODS.at_once()
         => Injection::of([StopPods::new(aim.pods())]);
     /// Kills the main container of these pods, and keeps it down.
-    Hold(pods: Targets): ON_PODS.needs(HoldContainer::NEEDS)
-        => Injection::of(containers::held(site, None));
+    Crash(pods: Targets): ON_PODS.needs(CrashContainer::NEEDS)
+        => Injection::of(containers::crashed(site, None));
     /// Kills another container of some pods, and keeps it down.
-    HoldSidecar(sidecar: Sidecar): ON_PODS.needs(HoldContainer::NEEDS)
-        => Injection::of(containers::held(site, Some(&sidecar.container)));
+    CrashSidecar(sidecar: Sidecar): ON_PODS.needs(CrashContainer::NEEDS)
+        => Injection::of(containers::crashed(site, Some(&sidecar.container)));
     /// Pauses one process with SIGSTOP.
     Pause(pause: Pause): ON_PODS.needs(PauseProcess::NEEDS)
         => Injection::of(containers::paused(site, pause));
@@ -243,6 +243,6 @@ impl Fault {
 
     /// Whether it keeps the main process of its pods from running.
     pub fn suspends(&self) -> bool {
-        matches!(self, Self::Hold(_) | Self::Pause(_))
+        matches!(self, Self::Crash(_) | Self::Pause(_))
     }
 }

@@ -55,7 +55,7 @@ with_targets_in_of!(Sidecar, Pause, CpuStress, MemoryStress, ClockSkew, DamagedF
 /// One container in each of some pods.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "HeldSidecar")]
+#[schemars(rename = "CrashedSidecar")]
 pub struct Sidecar {
     /// The pods.
     pub of: Targets,

@@ -24,7 +24,7 @@ pub enum Target {
     Replica(String),
     /// Each pod of this workload in turn, primaries first: the step is taken once for each.
     Each(String),
-    /// So many Sentinels of the store that this workload runs that the others are no majority, for a `hold`.
+    /// So many Sentinels of the store that this workload runs that the others are no majority, for a `crash`.
     MostSentinels(String),
     /// The pods that the earlier fault with this `id` has hit, or those that have replaced them.
     SamePod(String),

@@ -158,7 +158,7 @@ impl StepCheck {
     pub fn faults(self) -> Option<&'static [&'static str]> {
         Some(match self {
             Self::SyncedWritesKept => &["stop-node-of"],
-            Self::InterruptedRunsRepeated => &["hold", "kill"],
+            Self::InterruptedRunsRepeated => &["crash", "kill"],
             Self::JobsDone => &["api-outage", "api-outage-after-kill"],
             Self::ControllersCatchUp => &["api-outage-after-kill"],
             Self::NewPodsStart | Self::StoresHaveOnePrimary => &["dns-outage"],

@@ -53,11 +53,11 @@ impl Loss {
         let is_one =
             !matches!(target, Target::All(_) | Target::Majority(_) | Target::MostSentinels(_) | Target::Node(_));
         match (&timed.fault, target) {
-            (Fault::Hold(_), Target::MostSentinels(_)) => Some(Self::Sentinels),
-            (Fault::Hold(_) | Fault::StopNodeOf(_), Target::All(_) | Target::Majority(_)) => Some(Self::Quorum),
+            (Fault::Crash(_), Target::MostSentinels(_)) => Some(Self::Sentinels),
+            (Fault::Crash(_) | Fault::StopNodeOf(_), Target::All(_) | Target::Majority(_)) => Some(Self::Quorum),
             (Fault::Kill(_) | Fault::Stop(_), _) => Some(Self::Replacement),
             _ if !is_one => None,
-            (Fault::Hold(_) | Fault::StopNodeOf(_), _) => Some(Self::Member),
+            (Fault::Crash(_) | Fault::StopNodeOf(_), _) => Some(Self::Member),
             (Fault::PartitionFromPeers(_), _) => Some(Self::FromPeers),
             (Fault::PartitionFromClients(_), _) => Some(Self::FromClients),
             (Fault::FreezeNodeOf(_) | Fault::Pause(_), _) => Some(Self::Freeze),
@@ -68,9 +68,9 @@ impl Loss {
     /// The faults that cause it, for messages.
     pub(super) fn example(self) -> &'static str {
         match self {
-            Self::Member => "`hold` or `stop-node-of` of one member",
-            Self::Quorum => "`hold` of a `majority`",
-            Self::Sentinels => "`hold` of `most-sentinels`",
+            Self::Member => "`crash` or `stop-node-of` of one member",
+            Self::Quorum => "`crash` of a `majority`",
+            Self::Sentinels => "`crash` of `most-sentinels`",
             Self::Replacement => "`kill` or `stop`",
             Self::FromPeers => "`partition-from-peers` of one member",
             Self::FromClients => "`partition-from-clients` of one member",

@@ -165,8 +165,8 @@ mod tests {
 
     #[test]
     fn workloads_take_the_role_and_the_conditions_of_their_placeholder() {
-        let written = step("dns-outage, {hold: {all: $workers}}, {kill: db, after: {ready: $workers}}");
-        let expected = step("dns-outage, {hold: [{all: a}, {all: b}]}, {kill: db, after: {ready: a}}");
+        let written = step("dns-outage, {crash: {all: $workers}}, {kill: db, after: {ready: $workers}}");
+        let expected = step("dns-outage, {crash: [{all: a}, {all: b}]}, {kill: db, after: {ready: a}}");
         assert_eq!(json!(written.with_workloads(&["a".to_owned(), "b".to_owned()])), json!(expected));
     }
 }

@@ -67,13 +67,13 @@ async fn play(faults: &str) -> (String, Option<Halt>) {
 #[tokio::test(start_paused = true)]
 async fn faults_begin_and_end_at_their_moments_and_no_healing_is_proven_under_another_fault() {
     for (faults, expected) in [
-        ("{hold: a}, {hold: b}", "+0@0 +1@1 -1@2 -0@2 ?1@2 ?0@2"),
-        ("{hold: a, for: 5s}, {hold: b, plus: 2s, for: 9s}", "+0@0 +1@2 -0@5 -1@11 ?0@11 ?1@11"),
-        ("{hold: a}, {hold: b, after: {ready: b}, plus: 2s}", "+0@0 +1@10 -1@11 -0@11 ?1@11 ?0@11"),
+        ("{crash: a}, {crash: b}", "+0@0 +1@1 -1@2 -0@2 ?1@2 ?0@2"),
+        ("{crash: a, for: 5s}, {crash: b, plus: 2s, for: 9s}", "+0@0 +1@2 -0@5 -1@11 ?0@11 ?1@11"),
+        ("{crash: a}, {crash: b, after: {ready: b}, plus: 2s}", "+0@0 +1@10 -1@11 -0@11 ?1@11 ?0@11"),
         ("{kill: a}, {kill: a, plus: 2s}", "+0@0 +1@3 -1@4 -0@4 ?1@4 ?0@4"),
-        ("{hold: a, id: x, until: {new-primary: a}}, {kill: b, after: {ended: x}}", "+0@0 -0@8 ?0@8 +1@8 -1@9 ?1@9"),
+        ("{crash: a, id: x, until: {new-primary: a}}, {kill: b, after: {ended: x}}", "+0@0 -0@8 ?0@8 +1@8 -1@9 ?1@9"),
         ("{kill: a}, {kill: a, after: {ready: a}, plus: 1s}", "+0@0 +1@9 -1@10 -0@10 ?1@10 ?0@10"),
-        ("{freeze-node-of: a}, {hold: b}", "+0@0 +1@0 -0@20 -1@20 ?0@20 ?1@20"),
+        ("{freeze-node-of: a}, {crash: b}", "+0@0 +1@0 -0@20 -1@20 ?0@20 ?1@20"),
         ("{freeze-node-of: a, for: 5s}", "+0@0 -0@20 ?0@20"),
     ] {
         assert_eq!(play(faults).await, (expected.to_owned(), None), "{faults}");
@@ -83,9 +83,9 @@ async fn faults_begin_and_end_at_their_moments_and_no_healing_is_proven_under_an
 #[tokio::test(start_paused = true)]
 async fn nothing_begins_after_a_fault_without_an_effect_or_a_target_or_after_a_condition_that_never_holds() {
     for (faults, expected, halt) in [
-        ("{hold: a, for: 60s}, {hold: numb}, {kill: b}", "+0@0 +1@1 -1@2 -0@2 ?1@2 ?0@2", Halt::Unproven),
-        ("{hold: a}, {kill: b, after: {ready: numb}}, {kill: c}", "+0@0 -0@8 ?0@8", Halt::NeverDue(1)),
-        ("{hold: a, for: 60s}, {kill: gone}, {kill: c}", "+0@0 -0@1 ?0@1", Halt::NoTarget(1)),
+        ("{crash: a, for: 60s}, {crash: numb}, {kill: b}", "+0@0 +1@1 -1@2 -0@2 ?1@2 ?0@2", Halt::Unproven),
+        ("{crash: a}, {kill: b, after: {ready: numb}}, {kill: c}", "+0@0 -0@8 ?0@8", Halt::NeverDue(1)),
+        ("{crash: a, for: 60s}, {kill: gone}, {kill: c}", "+0@0 -0@1 ?0@1", Halt::NoTarget(1)),
     ] {
         assert_eq!(play(faults).await, (expected.to_owned(), Some(halt)), "{faults}");
     }

@@ -54,8 +54,8 @@ fn in_settings(fault: &Fault) -> Option<&'static str> {
         Fault::Partition(partition) if partition.from.0.iter().all(|it| is_fixed(it) && partition.of.0.contains(it)) => {
             Some("both sides of the partition have the same pods")
         }
-        _ if !matches!(fault, Fault::Hold(_)) && fault.targets().any(|it| matches!(it, Target::MostSentinels(_))) => {
-            Some("`most-sentinels` is a target only for `hold`")
+        _ if !matches!(fault, Fault::Crash(_)) && fault.targets().any(|it| matches!(it, Target::MostSentinels(_))) => {
+            Some("`most-sentinels` is a target only for `crash`")
         }
         Fault::DamageFiles(_)
             if fault.targets().any(|it| matches!(it, Target::All(_) | Target::Majority(_) | Target::Each(_))) =>
@@ -139,7 +139,7 @@ fn in_references(step: &Step, index: usize) -> Option<String> {
                 return Some("`stalled` needs the `id` of a `drain-node-of`".to_owned());
             }
             (Condition::Unready(_), Some(other)) if other.pods().is_none() || other.nodes().is_some() => {
-                return Some("`unready` needs the `id` of a fault on pods, such as `hold`".to_owned());
+                return Some("`unready` needs the `id` of a fault on pods, such as `crash`".to_owned());
             }
             _ => {}
         }
@@ -172,8 +172,8 @@ fn conflict(step: &Step, index: usize) -> Option<String> {
     if (0..step.faults.len()).any(|other| undo_each_other(step, index, other)) {
         return Some("a `pause` and a `freeze-node-of` that overlap must both end with the step".to_owned());
     }
-    if awaits_held_pod(step, index) {
-        return Some("it waits until pods are ready that the fault before it holds; give that one a `for`".to_owned());
+    if awaits_crashed_pod(step, index) {
+        return Some("it waits until pods are ready that the fault before it keeps down; give that one a `for`".to_owned());
     }
     let is_in_place =
         |other: &usize| step.precedes(Began(*other), Began(index)) && !step.precedes(Ended(*other), Began(index));
@@ -186,11 +186,11 @@ fn conflict(step: &Step, index: usize) -> Option<String> {
     Some(format!("its target is still down by fault {} of the step; begin it `after` that has `ended`", other + 1))
 }
 
-fn awaits_held_pod(step: &Step, index: usize) -> bool {
+fn awaits_crashed_pod(step: &Step, index: usize) -> bool {
     let Some(Condition::Ready(workload)) = &step.faults[index].timing.after else { return false };
     let Some(Began(before)) = step.trigger(index) else { return false };
     let fault = &step.faults[before].fault;
-    matches!(fault, Fault::Hold(_) | Fault::HoldSidecar(_))
+    matches!(fault, Fault::Crash(_) | Fault::CrashSidecar(_))
         && fault.targets().any(|target| target.workload() == Some(workload.as_str()))
         && step.precedes(Began(index), Ended(before))
 }
@@ -236,19 +236,19 @@ mod tests {
             ("faults: [{kill: web}, dns-outage], meanwhile: [{wait: 5s}]", ""),
             ("faults: [{calls: {from: web, to: web, are: {delayed: 1s}}}]", ""),
             ("faults: [{calls: {from: web, to: web, are: refused}}, {kill: web}]", ""),
-            ("faults: [{kill: web}, {api-outage, id: a, for: 5s}, {hold: web, after: {ended: a}}]", ""),
-            ("faults: [{hold: web, until: {began: b}}, {kill: web, id: b, plus: 1s}]", ""),
-            ("faults: [{hold: web, id: a, for: 1s}, {hold: {same-pod: a}, after: {ended: a}}]", ""),
-            ("faults: [{hold: web, id: a}, {pause: {of: {same-pod: a}}}]", "still down by fault 1"),
+            ("faults: [{kill: web}, {api-outage, id: a, for: 5s}, {crash: web, after: {ended: a}}]", ""),
+            ("faults: [{crash: web, until: {began: b}}, {kill: web, id: b, plus: 1s}]", ""),
+            ("faults: [{crash: web, id: a, for: 1s}, {crash: {same-pod: a}, after: {ended: a}}]", ""),
+            ("faults: [{crash: web, id: a}, {pause: {of: {same-pod: a}}}]", "still down by fault 1"),
             ("faults: [{stop-node-of: {all: web}}, {kill: web}]", "still down by fault 1"),
-            ("faults: [{hold: web, id: a}, {kill: web, after: {ended: a}}]", "waits for a moment that waits for it"),
+            ("faults: [{crash: web, id: a}, {kill: web, after: {ended: a}}]", "waits for a moment that waits for it"),
             ("faults: [{kill: web, after: {began: b}}, {kill: web, id: b}]", "waits for a moment that waits for it"),
             ("faults: [{kill: web, after: {began: a}}]", "no fault of the step has the id `a`"),
             ("faults: [{kill: web, id: a}, {kill: web, id: a}]", "two faults"),
             ("faults: [{dns-outage, id: a}, {kill: {same-pod: a}}]", "hits pods"),
             ("faults: [{kill: web, for: 1s}]", "nothing to heal"),
             ("faults: [{kill: web, aftr: {ready: web}}]", "aftr"),
-            ("faults: [{kill: web, hold: web}]", "one fault"),
+            ("faults: [{kill: web, crash: web}]", "one fault"),
             ("faults: [{partition: {of: {all: web}, from: {all: web}}}]", "the same pods"),
             ("faults: [{for: 1s}]", "names no fault"),
             ("faults: [{restart: {primary: web}}]", "whole workloads"),
@@ -262,14 +262,14 @@ mod tests {
             ("faults: [{pause: {of: web}}, {freeze-node-of: web}]", ""),
             ("faults: [{pause: {of: web}, id: a, for: 1s}, {freeze-node-of: web, after: {ended: a}}]", ""),
             ("faults: [{pause: {of: web}}, {freeze-node-of: web, for: 1s}]", "both end with the step"),
-            ("faults: [{hold: web}, {kill: web, after: {ready: web}}]", "the fault before it holds"),
-            ("faults: [{hold: web, for: 1s}, {kill: web, after: {ready: web}}]", ""),
+            ("faults: [{crash: web}, {kill: web, after: {ready: web}}]", "the fault before it keeps down"),
+            ("faults: [{crash: web, for: 1s}, {kill: web, after: {ready: web}}]", ""),
             ("faults: [dns-outage, {kill: {replica: $all}}]", ""),
-            ("faults: [{hold: $all}]", "no placeholder that this `hold` can have"),
+            ("faults: [{crash: $all}]", "no placeholder that this `crash` can have"),
             ("faults: [{kill: [$all, web]}]", "the only target"),
             ("faults: [{kill: $all}, {restart: $all}]", "one placeholder"),
             ("faults: [{kill: web, after: {ready: $workers}}]", "cannot wait for `$workers`"),
-            ("faults: [{hold: web, until: {stalled: a}}, {kill: web, id: a}]", "the `id` of a `drain-node-of`"),
+            ("faults: [{crash: web, until: {stalled: a}}, {kill: web, id: a}]", "the `id` of a `drain-node-of`"),
             ("faults: [{kill: web}], checks: [rollback-possible]", "needs one of these faults"),
             ("faults: [{restart: $all}, {kill: web, after: {ready: $all}}]", "cannot wait for `$all`"),
             ("faults: [{kill: web}], meanwhile: [{await-ready: {workload: $typo, within: 1s}}]", "name of a workload"),

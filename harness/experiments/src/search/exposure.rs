@@ -100,6 +100,6 @@ mod tests {
         };
         let web = || Target::One("web".into()).into();
         assert_eq!(times_us(&Fault::Kill(web()), &record), Some(1..5));
-        assert_eq!(times_us(&Fault::Hold(web()), &record), Some(1..30));
+        assert_eq!(times_us(&Fault::Crash(web()), &record), Some(1..30));
     }
 }

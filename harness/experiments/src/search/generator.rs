@@ -20,7 +20,7 @@ const MOST_STEPS: usize = 3;
 /// The numbers of faults in a step, with their weights. A later fault may repair what a pair has broken.
 const SIZES: [(usize, f64); 3] = [(2, 5.0), (3, 3.5), (4, 1.5)];
 
-/// A container that has restarted so often is not held again: its back-off would take most of a round.
+/// A container that has restarted so often is not crashed again: its back-off would take most of a round.
 const MOST_RESTARTS: usize = 2;
 
 /// What has been drawn so far.
@@ -112,8 +112,8 @@ impl Draw<'_> {
         let weighted = fitting.map(|fault| (fault.clone(), speed(fault) / f64::from(1 + uses(fault))));
         let Some(fault) = self.choose(weighted.collect()) else { return };
         *self.generator.uses.entry(json!(fault).to_string()).or_default() += 1;
-        if let Some(held) = site.workload.as_ref().filter(|_| matches!(fault, Fault::Hold(_))) {
-            self.space.workloads.entry(held.clone()).or_default().restarts += 1;
+        if let Some(crashed) = site.workload.as_ref().filter(|_| matches!(fault, Fault::Crash(_))) {
+            self.space.workloads.entry(crashed.clone()).or_default().restarts += 1;
         }
         chain.push(Link { site, fault });
     }
@@ -124,7 +124,7 @@ impl Draw<'_> {
         let is_hit = |name: &str| own.iter().any(|it| self.space.are_peers(it, name));
         let meets_hit_pods = chain.iter().any(|link| link.fault.workloads().into_iter().any(is_hit));
         let is_possible = match fault {
-            Fault::Hold(_) => !own.iter().any(is_worn),
+            Fault::Crash(_) => !own.iter().any(is_worn),
             // Its proof needs connections that were answered just before.
             Fault::Calls(_) | Fault::PartitionFromPeers(_) => !meets_hit_pods,
             _ => true,

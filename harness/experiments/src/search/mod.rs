@@ -54,7 +54,7 @@ findings! {
 
 /// What the faults of a search use, where the cluster has it.
 const USES: [Capability; 6] = [
-    Capability::HoldContainer,
+    Capability::CrashContainer,
     Capability::ShapeNetwork,
     Capability::DelayTraffic,
     Capability::DrainNodes,

@@ -155,18 +155,18 @@ mod tests {
     fn the_other_faults_keep_their_moments_and_targets_when_one_is_removed() {
         for (faults, index, expected) in [
             (
-                "{hold: a, for: 9s}, {kill: b, plus: 2s}, {kill: c, plus: 3s}",
+                "{crash: a, for: 9s}, {kill: b, plus: 2s}, {kill: c, plus: 3s}",
                 1,
-                "{hold: a, for: 9s}, {kill: c, plus: 5s}",
+                "{crash: a, for: 9s}, {kill: c, plus: 5s}",
             ),
-            ("{hold: a, for: 9s}, {kill: b, plus: 2s}", 0, "{kill: b}"),
+            ("{crash: a, for: 9s}, {kill: b, plus: 2s}", 0, "{kill: b}"),
             ("{kill: {primary: a}, id: a}, {kill: {same-pod: a}, plus: 1s}", 0, "{kill: {primary: a}}"),
             ("{kill: a, id: a}, {kill: {same-pod: a}, plus: 1s}", 1, "{kill: a}"),
-            ("{hold: a, id: a, for: 1s}, {kill: b, after: {ended: a}}", 0, "{kill: b}"),
+            ("{crash: a, id: a, for: 1s}, {kill: b, after: {ended: a}}", 0, "{kill: b}"),
             (
-                "{hold: a, id: a, for: 1s}, {kill: b, after: {ended: a}}, {kill: c, plus: 1s}",
+                "{crash: a, id: a, for: 1s}, {kill: b, after: {ended: a}}, {kill: c, plus: 1s}",
                 1,
-                "{hold: a, id: a, for: 1s}, {kill: c, after: {ended: a}, plus: 1s}",
+                "{crash: a, id: a, for: 1s}, {kill: c, after: {ended: a}, plus: 1s}",
             ),
         ] {
             assert_eq!(json!(without_fault(&step(faults), index)), json!(step(expected)), "{faults}");
@@ -184,6 +184,6 @@ mod tests {
 
     #[test]
     fn one_short_fault_on_one_pod_cannot_be_shrunk() {
-        assert!(Shrinker::new().next(&[step("{hold: a, for: 3s}")], 0).is_none());
+        assert!(Shrinker::new().next(&[step("{crash: a, for: 3s}")], 0).is_none());
     }
 }

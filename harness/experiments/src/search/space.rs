@@ -103,7 +103,7 @@ impl Space {
             (true, Effect::Stop, Fault::Stop(one())),
             (workload.rolls, Effect::Stop, Fault::Restart(one())),
             (workload.moves && self.nodes > 1, Effect::Stop, Fault::DrainNodeOf(one())),
-            (true, Effect::Outage, Fault::Hold(one())),
+            (true, Effect::Outage, Fault::Crash(one())),
             (true, Effect::Outage, Fault::Pause(Pause { of: one(), process: None })),
             (self.nodes > 1, Effect::Outage, Fault::StopNodeOf(one())),
             (has_peers, Effect::Partition, Fault::PartitionFromPeers(one())),

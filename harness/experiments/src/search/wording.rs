@@ -54,7 +54,7 @@ fn what(fault: &Fault) -> String {
     match fault {
         Fault::Kill(_) => format!("{pods} is killed"),
         Fault::Stop(_) => format!("{pods} is stopped"),
-        Fault::Hold(_) => format!("{pods} is down"),
+        Fault::Crash(_) => format!("{pods} crashes and is kept down"),
         Fault::Pause(_) => format!("{pods} is paused"),
         Fault::PartitionFromPeers(_) => format!("{pods} is partitioned from its peers"),
         Fault::StopNodeOf(_) => format!("the node of {pods} is without power"),
@@ -100,8 +100,8 @@ mod tests {
     fn a_step_is_one_sentence_that_says_while_only_of_faults_that_overlap() {
         for (faults, expected) in [
             (
-                "{hold: db, for: 5s}, {kill: web, plus: 3s}",
-                "while a pod of db is down for 5 s, 3 s into that, a pod of web is killed",
+                "{crash: db, for: 5s}, {kill: web, plus: 3s}",
+                "while a pod of db crashes and is kept down for 5 s, 3 s into that, a pod of web is killed",
             ),
             (
                 "{dns-outage, for: 2s}, {kill: {all: web}, plus: 3s}",

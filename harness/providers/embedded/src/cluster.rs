@@ -89,9 +89,9 @@ fn container_id(namespace: &str, pod: &str, container: &str) -> ContainerId {
 
 #[async_trait]
 impl Containers for Running {
-    async fn hold(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error> {
-        let doing = format!("cannot hold {namespace}/{pod} {container}");
-        with_timeout(doing, self.admin().hold_container(container_id(namespace, pod, container))).await
+    async fn crash(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error> {
+        let doing = format!("cannot crash {namespace}/{pod} {container}");
+        with_timeout(doing, self.admin().crash_container(container_id(namespace, pod, container))).await
     }
 
     async fn kill(&self, namespace: &str, pod: &str, uid: &str, down_for: Duration) -> Result<usize, Error> {
@@ -220,10 +220,10 @@ impl Cluster for Running {
 
     fn capabilities(&self) -> BTreeSet<Capability> {
         use Capability::{
-            DelayTraffic, DrainNodes, EnforcePolicies, EnterPods, FillVolumes, HoldContainer, LoadPods, LoseUnsynced,
+            DelayTraffic, DrainNodes, EnforcePolicies, EnterPods, FillVolumes, CrashContainer, LoadPods, LoseUnsynced,
             MakeVolumes, MeasureProcessors, RestoreData, ShapeNetwork, StopApi, StopNode,
         };
-        let of_nodes = [HoldContainer, StopNode, LoseUnsynced, DrainNodes, ShapeNetwork, DelayTraffic, EnforcePolicies];
+        let of_nodes = [CrashContainer, StopNode, LoseUnsynced, DrainNodes, ShapeNetwork, DelayTraffic, EnforcePolicies];
         let others = [StopApi, EnterPods, LoadPods, RestoreData, MeasureProcessors, MakeVolumes, FillVolumes];
         let with_cgroups = self.info.enforces_limits.then_some(Capability::StressContainer);
         of_nodes

@@ -42,7 +42,7 @@ pub struct Kubeconfig {
 }
 
 /// The capabilities that require `--allow-node-faults`.
-const NODE_FAULTS: [Capability; 3] = [Capability::DrainNodes, Capability::HoldContainer, Capability::ShapeNetwork];
+const NODE_FAULTS: [Capability; 3] = [Capability::DrainNodes, Capability::CrashContainer, Capability::ShapeNetwork];
 
 /// Where `kubectl` would look: the first file of `KUBECONFIG`, or `~/.kube/config`.
 pub fn default_file() -> PathBuf {
@@ -232,7 +232,7 @@ mod tests {
 
     #[test]
     fn node_faults_are_requested_only_when_allowed_and_needed() {
-        use Capability::{DrainNodes, EnterPods, HoldContainer};
+        use Capability::{DrainNodes, EnterPods, CrashContainer};
         let cluster = |node_faults| Kubeconfig {
             file: "f".into(),
             context: "c".to_owned(),
@@ -240,7 +240,7 @@ mod tests {
             agent_image: "a".to_owned(),
         };
         for (node_faults, needs, capabilities) in [
-            (false, &[DrainNodes, HoldContainer, EnterPods][..], &[EnterPods][..]),
+            (false, &[DrainNodes, CrashContainer, EnterPods][..], &[EnterPods][..]),
             (true, &[DrainNodes, EnterPods], &[DrainNodes, EnterPods]),
             (true, &[], &[]),
         ] {

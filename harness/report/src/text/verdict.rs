@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn a_missing_proof_names_the_fault_and_the_reason() {
-        let fault = FaultRecord::new(FaultId::new("hold-container", 1), "kill a", Control::NotRun);
+        let fault = FaultRecord::new(FaultId::new("crash-container", 1), "kill a", Control::NotRun);
         let check = Check::new("s", "a-new-check", "p").unknown(Finding::quote("no answer"));
         let seen = Observations { faults: vec![fault], checks: vec![check], ..Observations::default() };
         let expected = [
@@ -137,8 +137,8 @@ mod tests {
         let missing =
             |capability, message: Option<&str>| MissingCapability { capability, message: message.map(Into::into) };
         let capabilities =
-            vec![missing(Capability::HoldContainer, None), missing(Capability::RestoreData, Some("not allowed"))];
+            vec![missing(Capability::CrashContainer, None), missing(Capability::RestoreData, Some("not allowed"))];
         let reason = SkipReason::MissingCapabilities { provider: "there".into(), capabilities };
-        assert!(skipped(&reason).ends_with("do not support hold-container; restore-data (not allowed)"));
+        assert!(skipped(&reason).ends_with("do not support crash-container; restore-data (not allowed)"));
     }
 }

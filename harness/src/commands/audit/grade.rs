@@ -197,7 +197,7 @@ mod tests {
             (missing(), shown(), Grade::Unclear),
             (shown(), missing(), Grade::Unclear),
         ] {
-            let fault = FaultRecord::new(FaultId::new("hold-container", 1), "kill it", Control::from(control));
+            let fault = FaultRecord::new(FaultId::new("crash-container", 1), "kill it", Control::from(control));
             let faults = vec![FaultRecord { effect, ..fault }];
             let checks = vec![Check::new("a.b", "takeover", "p").broken(AsExpected)];
             let run =
@@ -210,7 +210,7 @@ mod tests {
     #[test]
     fn a_run_is_decided_by_the_expected_check_once_all_faults_took_effect() {
         let scenario = || "a.b".to_owned();
-        let fault = || FaultId::new("hold-container", 1);
+        let fault = || FaultId::new("crash-container", 1);
         let injecting = Event::FaultInjecting { scenario: scenario(), fault: fault(), description: "".into() };
         let proven = |proof| Event::FaultProven { scenario: scenario(), fault: fault(), proof };
         let shown = Proof::Shown(gauntlet_core::Finding::quote("seen"));

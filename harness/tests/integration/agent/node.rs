@@ -51,7 +51,7 @@ impl Node {
             "serve",
             &format!("--run={}", self.run),
             &format!("--socket={}", self.path("s").display()),
-            &format!("--held={}", self.path("held.json").display()),
+            &format!("--kept-down={}", self.path("kept-down.json").display()),
             &format!("--lease-seconds={}", self.lease_seconds),
         ]);
         self.agent = Some(Process::start("node", self.directory.path(), PROGRAM, &args, &[]));
@@ -150,7 +150,7 @@ fn await_state(pid: i32, wanted: char) {
     });
 }
 
-/// Checks that all processes of a held container are stopped.
+/// Checks that all processes of a crashed container are stopped.
 fn is_stopped(node: &Node, name: &str) -> Result<(), String> {
     match node.ask(&Request::Look(node.container(name))) {
         Response::Processes { running: 0, still: 1.. } => Ok(()),
@@ -203,7 +203,7 @@ fn restarted_container_is_stopped_until_released() {
         Response::Processes { running: 1, still: 0 } => Ok(()),
         other => Err(format!("{other:?}")),
     });
-    assert_eq!(node.ask(&Request::Hold(node.container("a"))), Response::Done);
+    assert_eq!(node.ask(&Request::Crash(node.container("a"))), Response::Done);
     assert_eq!(first.process.exit_code(), None, "it was not killed");
     let second = node.pod("a");
     // Its child processes are stopped too.
@@ -213,16 +213,16 @@ fn restarted_container_is_stopped_until_released() {
     assert_eq!(node.ask(&Request::Release(node.container("a"))), Response::NotInEffect);
     await_state(second.pid, 'S');
     assert!(
-        matches!(node.ask(&Request::Hold(node.container("b"))), Response::Failed(why) if why.contains("container main"))
+        matches!(node.ask(&Request::Crash(node.container("b"))), Response::Failed(why) if why.contains("container main"))
     );
 }
 
-/// Returns a pod that is partitioned, and the stopped replacement of a held one.
+/// Returns a pod that is partitioned, and the stopped replacement of a crashed one.
 fn disturbed(node: &Node) -> (Pod, Pod) {
     let a = node.pod("a");
     let mut first = node.pod("b");
     assert_eq!(node.ask(&node.partition("a", "192.0.2.1")), Response::Done);
-    assert_eq!(node.ask(&Request::Hold(node.container("b"))), Response::Done);
+    assert_eq!(node.ask(&Request::Crash(node.container("b"))), Response::Done);
     first.process.exit_code();
     let second = node.pod("b");
     wait_until("the second to be stopped", SOON, || {

@@ -2,7 +2,7 @@
 name: bad-day
 atStart: false
 steps:
-  - faults: [{hold: db}, {restart: web}, dns-outage]
+  - faults: [{crash: db}, {restart: web}, dns-outage]
     meanwhile: [{await-ready: {workload: web, within: 30s}}]
     services: [{name: web, unavailableAtMost: 5s}]
     recoversWithin: 2m
@@ -17,7 +17,7 @@ steps:
   - faults: [{drain-node-of: {node: node-1}}, {start-cron-job: backup}, {fill-volumes-of: db}]
   - faults: [{cpu-load: web}, {renew-certificate: web-tls}]
   - faults: [{damage-files: {of: {replica: db}, named: '*.wal'}, id: a}, {stop: {same-pod: a}}]
-  - faults: [{hold-sidecar: {of: web, container: proxy}}]
+  - faults: [{crash-sidecar: {of: web, container: proxy}}]
   - faults: [{stress-cpu: {of: web, workers: 2}}, {stress-memory: {of: web, size: 200Mi}}]
   - faults: [{skew-clock: {of: {primary: db}, offset: -1h}}]
   - faults: [{bad-release: {of: web, defect: image}}]
@@ -64,7 +64,7 @@ description: Most Sentinels are down. Then each server is replaced in turn.
 forEach: {store: {name: carts, has: [failover, sentinels], lacks: [streams]}}
 before: [replicas-in-sync, sentinel-quorum]
 steps:
-  - faults: [{hold: {most-sentinels: $store}}]
+  - faults: [{crash: {most-sentinels: $store}}]
     checks: [sentinel-quorum]
   - faults: [{kill: {each: $store}}]
 ---
@@ -74,7 +74,7 @@ checks: [quorum-kept]
 steps:
   - faults: [{exhaust-pdbs, id: a}]
   - faults:
-      - {id: member, hold: {pod: db-0}, until: {stalled: drain}}
+      - {id: member, crash: {pod: db-0}, until: {stalled: drain}}
       - {id: drain, drain-node-of: {pod: db-1}, after: {unready: member}}
   - faults: [{moderate-cpu-load: web}, {load-below-target: web}, {drain-node-of: web, id: a}, {kill: web, after: {stalled: a}}]
     optional: true

@@ -3,7 +3,7 @@
 use super::support::{DEADLINE, Outcome, check, cluster_test, shown, text};
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::followed::Followed;
-use gauntlet_chaos::hold::{HoldContainer, status_of};
+use gauntlet_chaos::crash::{CrashContainer, status_of};
 use gauntlet_chaos::inject;
 use gauntlet_chaos::skew::{SkewClock, TimeRead};
 use gauntlet_chaos::stress::{LimitExceeded, StressContainer};
@@ -55,9 +55,9 @@ pub async fn a_skew_outlasts_a_restart_and_is_healed(fault_context: &FaultContex
     let skewed = inject(fault_context, skew).await.map_err(text)?;
     shown(skewed.effect())?;
     redis_is_behind_by(fault_context, 3600).await?;
-    let held = inject(fault_context, HoldContainer::new("default", "a", "c")).await.map_err(text)?;
-    shown(held.effect())?;
-    shown(&held.heal().await.map_err(text)?)?;
+    let crashed = inject(fault_context, CrashContainer::new("default", "a", "c")).await.map_err(text)?;
+    shown(crashed.effect())?;
+    shown(&crashed.heal().await.map_err(text)?)?;
     redis_is_behind_by(fault_context, 3600).await?;
     let healed = skewed.heal().await.map_err(text)?;
     check(matches!(&healed, Proof::Shown(how) if how.is::<TimeRead>()), format!("{healed:?}"))?;

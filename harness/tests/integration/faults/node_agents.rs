@@ -3,7 +3,7 @@
 use super::support::{Outcome, check, cluster_test, reaches, run_pods, shown, text};
 use super::{containers, overlap, traffic};
 use gauntlet_chaos::fault::{Fault, FaultContext};
-use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_chaos::crash::CrashContainer;
 use gauntlet_chaos::inject;
 use gauntlet_chaos::traffic::NetworkPartition;
 use gauntlet_cluster::Provider;
@@ -20,12 +20,12 @@ async fn all(fault_context: &FaultContext) -> Outcome {
     let file = fault_context.cluster.access().kubeconfig.clone();
     let context = File::read_from(&file)?.current_context.ok_or("the kubeconfig has no context")?;
     let provider = Kubeconfig { file, context, node_faults: true, agent_image: AGENT_IMAGE.to_owned() };
-    let needs = [Capability::HoldContainer, Capability::ShapeNetwork].into();
+    let needs = [Capability::CrashContainer, Capability::ShapeNetwork].into();
     let wanted = ClusterSpec { run: RUN.to_owned(), needs, ..ClusterSpec::bare(format!("{RUN}-1-1"), 2) };
     let cluster = provider.launch(wanted).await.map_err(text)?;
     let fault_context = FaultContext { cluster: cluster.into(), ..fault_context.clone() };
     let capabilities = fault_context.cluster.capabilities();
-    check(capabilities.contains(&Capability::HoldContainer), format!("{capabilities:?}"))?;
+    check(capabilities.contains(&Capability::CrashContainer), format!("{capabilities:?}"))?;
     run_pods(&fault_context, &[("a", ""), ("b", ""), ("client", "")]).await?;
     check(reaches(&fault_context, "a", "b").await?, "a does not reach b")?;
     traffic::a_partition_is_proven_and_healed(&fault_context).await?;
@@ -40,9 +40,9 @@ async fn all(fault_context: &FaultContext) -> Outcome {
 }
 
 async fn a_container_is_killed_and_kept_down(fault_context: &FaultContext) -> Outcome {
-    let held = inject(fault_context, HoldContainer::new("default", "a", "c")).await.map_err(text)?;
-    shown(held.effect())?;
-    shown(&held.heal().await.map_err(text)?)
+    let crashed = inject(fault_context, CrashContainer::new("default", "a", "c")).await.map_err(text)?;
+    shown(crashed.effect())?;
+    shown(&crashed.heal().await.map_err(text)?)
 }
 
 /// Simulates an expired lease: the initial proof does not show how long a fault lasted.

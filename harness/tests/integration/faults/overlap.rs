@@ -1,8 +1,8 @@
-//! Pauses and holds, also when another fault takes their pod or its node away.
+//! Pauses and crashes, also when another fault takes their pod or its node away.
 
 use super::support::{Outcome, check, cluster_test, run_pods, shown, text};
 use gauntlet_chaos::fault::FaultContext;
-use gauntlet_chaos::hold::HoldContainer;
+use gauntlet_chaos::crash::CrashContainer;
 use gauntlet_chaos::inject;
 use gauntlet_chaos::pause::PauseProcess;
 use gauntlet_chaos::replace::{KillPods, KilledAndGone, PodId};
@@ -13,7 +13,7 @@ async fn all(fault_context: &FaultContext) -> Outcome {
     run_pods(fault_context, &[("a", node), ("b", ""), ("client", "")]).await?;
     a_pause_is_proven_and_healed(fault_context).await?;
     faults_of_a_killed_pod_are_healed(fault_context).await?;
-    a_hold_is_released_while_its_node_is_off(fault_context, node).await
+    a_crashed_container_is_released_while_its_node_is_off(fault_context, node).await
 }
 
 fn pause(process: Option<&str>) -> PauseProcess {
@@ -30,8 +30,8 @@ pub async fn a_pause_is_proven_and_healed(fault_context: &FaultContext) -> Outco
 pub async fn faults_of_a_killed_pod_are_healed(fault_context: &FaultContext) -> Outcome {
     let paused = inject(fault_context, pause(None)).await.map_err(text)?;
     shown(paused.effect())?;
-    let held = inject(fault_context, HoldContainer::new("default", "client", "c")).await.map_err(text)?;
-    shown(held.effect())?;
+    let crashed = inject(fault_context, CrashContainer::new("default", "client", "c")).await.map_err(text)?;
+    shown(crashed.effect())?;
     let snapshot = fault_context.view.snapshot();
     let pods = ["b", "client"].into_iter().filter_map(|name| snapshot.pod("default", name));
     let kill = KillPods::new(pods.map(|pod| PodId::from_pod(pod)).collect());
@@ -39,17 +39,17 @@ pub async fn faults_of_a_killed_pod_are_healed(fault_context: &FaultContext) -> 
     let is_by_signal = matches!(killed.effect(), Proof::Shown(how) if how.is::<KilledAndGone>());
     check(is_by_signal, format!("{:?}", killed.effect()))?;
     shown(&paused.heal().await.map_err(text)?)?;
-    shown(&held.heal().await.map_err(text)?)
+    shown(&crashed.heal().await.map_err(text)?)
 }
 
-async fn a_hold_is_released_while_its_node_is_off(fault_context: &FaultContext, node: &str) -> Outcome {
+async fn a_crashed_container_is_released_while_its_node_is_off(fault_context: &FaultContext, node: &str) -> Outcome {
     let nodes = fault_context.cluster.node_lifecycle().map_err(text)?;
-    let held = inject(fault_context, HoldContainer::new("default", "a", "c")).await.map_err(text)?;
-    shown(held.effect())?;
+    let crashed = inject(fault_context, CrashContainer::new("default", "a", "c")).await.map_err(text)?;
+    shown(crashed.effect())?;
     nodes.stop(node).await.map_err(text)?;
-    held.heal_unproven().await.map_err(text)?;
+    crashed.heal_unproven().await.map_err(text)?;
     nodes.bring_back(node).await.map_err(text)?;
-    shown(&held.prove_healing().await)
+    shown(&crashed.prove_healing().await)
 }
 
 pub fn tests() -> Vec<live_test::Test> {

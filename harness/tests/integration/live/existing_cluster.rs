@@ -33,7 +33,7 @@ fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up(cluster: &El
     // The API has no verb for this scenario's fault, so it is skipped, but everything is deployed before.
     let skipped = cluster.run("run", &["gorax", "--yes", "--only", "worker.loss"]);
     assert_eq!(skipped.code, 3, "a run that judged nothing: {}{}", skipped.stdout, skipped.stderr);
-    assert!(skipped.stdout.contains("do not support hold-container"), "{}", skipped.stdout);
+    assert!(skipped.stdout.contains("do not support crash-container"), "{}", skipped.stdout);
     assert_eq!(cluster.names("namespaces"), namespaces, "the run left a namespace");
     assert_eq!(cluster.names("crd"), kinds, "the run left kinds");
 }

@@ -62,7 +62,7 @@ fn events(scenario: &dyn Scenario, promise: &str, failure: Option<&str>) -> Vec<
     events.extend((0..WAITS_MINUTES).map(|minute| waiting(info.name, minute * 60_000)));
     let mut seen = Observations::default();
     for number in 1..=FAULTS {
-        let fault = FaultId::new("hold-container", number);
+        let fault = FaultId::new("crash-container", number);
         let description = String::from("kill a container and keep it down");
         let control = Control::Clean { finding: Finding::from(AsExpected) };
         let record = FaultRecord::new(fault.clone(), description.clone(), control);

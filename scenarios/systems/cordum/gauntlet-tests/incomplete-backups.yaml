@@ -37,7 +37,7 @@ steps:
 
   # One shard is down. The other two still have their primaries.
   - faults:
-      - hold: [{pod: cordum-redis-2}, {pod: cordum-redis-3}, {pod: cordum-redis-4}, {pod: cordum-redis-5}]
+      - crash: [{pod: cordum-redis-2}, {pod: cordum-redis-3}, {pod: cordum-redis-4}, {pod: cordum-redis-5}]
     meanwhile:
       - run:
           command: [sh, scripts/run-job.sh, cordum-redis-backup]
@@ -73,13 +73,13 @@ steps:
       timeout: 2m
 
   # One server is down. Once the others have elected leaders, the backup succeeds. It is restored below.
-  - faults: [{hold: {pod: cordum-nats-2}}]
+  - faults: [{crash: {pod: cordum-nats-2}}]
     meanwhile:
       - exec: {in: {pod: nats-client}, command: [sh, /scripts/data.sh, verify], retry: true, timeout: 1m}
       - run: {command: [sh, scripts/run-job.sh, cordum-nats-backup], timeout: 3m}
 
   # There is no quorum. A leader serves complete snapshots until it notices that (finding 32).
-  - faults: [{hold: [{pod: cordum-nats-1}, {pod: cordum-nats-2}]}]
+  - faults: [{crash: [{pod: cordum-nats-1}, {pod: cordum-nats-2}]}]
     meanwhile:
       - exec: {in: {pod: nats-client}, command: [sh, /scripts/data.sh, unreadable], retry: true, timeout: 90s}
       - run: {command: [sh, scripts/run-job.sh, cordum-nats-backup], expect: {exitCode: 10}, timeout: 5m}

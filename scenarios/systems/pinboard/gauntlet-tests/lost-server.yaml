@@ -8,4 +8,4 @@ steps:
   - faults:
       - {calls: {from: web, to: redis, are: refused}, until: {began: crash}}
       - {id: loss, kill: web}
-      - {id: crash, hold: {same-pod: loss}, for: 1s}
+      - {id: crash, crash: {same-pod: loss}, for: 1s}

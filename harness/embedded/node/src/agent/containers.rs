@@ -1,4 +1,4 @@
-//! Requests to kill, hold, pause and stress containers, which are passed on to their workers or the runtime.
+//! Requests to kill, crash, pause and stress containers, which are passed on to their workers or the runtime.
 
 use std::path::Path;
 use std::time::Duration;
@@ -17,12 +17,12 @@ use crate::runtime::standstill::Container;
 
 impl NodeAgent {
     /// Kills a container's process and keeps it from being restarted. Done when the process is dead.
-    pub async fn hold(&self, namespace: &str, pod: &str, container: &str) -> Result<(), String> {
-        let message = |done| Message::Hold { container: container.to_owned(), done };
+    pub async fn crash(&self, namespace: &str, pod: &str, container: &str) -> Result<(), String> {
+        let message = |done| Message::Crash { container: container.to_owned(), done };
         self.request(namespace, pod, message).await
     }
 
-    /// Lets a held container be restarted: at once, or when its node is back. A hold ends with its pod anyway.
+    /// Lets a crashed container be restarted: at once, or when its node is back. The fault ends with its pod anyway.
     pub async fn release(&self, namespace: &str, pod: &str, container: &str) {
         let Some(found) = self.machine.store.get(&PODS, namespace, pod) else { return };
         let Some(node) = self.nodes.get(object::str_at(&found, "/spec/nodeName")) else { return };
@@ -30,7 +30,7 @@ impl NodeAgent {
         if let Some(directory) = node.remains.lock().get(object::uid(&found))
             && let Some(slot) = directory.lock().get_mut(container)
         {
-            slot.held = false;
+            slot.kept_down = false;
         }
         self.tell(namespace, pod, Message::Release { container: container.to_owned() });
     }

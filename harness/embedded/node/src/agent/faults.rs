@@ -1,4 +1,4 @@
-//! Faults in a pod's worker: containers killed or held down, nodes frozen or powered off.
+//! Faults in a pod's worker: containers killed or kept down, nodes frozen or powered off.
 
 use std::time::{Duration, Instant};
 
@@ -12,25 +12,25 @@ use super::worker::Worker;
 
 impl Worker {
     /// Kills a container and keeps it down; replies once it has exited.
-    pub(super) async fn hold(&mut self, container: String, done: oneshot::Sender<Result<(), String>>) {
+    pub(super) async fn crash(&mut self, container: String, done: oneshot::Sender<Result<(), String>>) {
         let Some(slot) = self.slots.iter_mut().find(|slot| slot.name == container) else {
             let _ = done.send(Err(format!("pod {} has no container {container}", object::name(&self.pod))));
             return;
         };
-        slot.held = true;
+        slot.kept_down = true;
         slot.disturb();
         let Some(running) = slot.running() else {
             let _ = done.send(Ok(()));
             return;
         };
         match self.node.machine.runtime.signal(&running.id, nix::libc::SIGKILL).await {
-            Ok(()) => self.holders.push((container, done)),
+            Ok(()) => self.crash_replies.push((container, done)),
             Err(error) => drop(done.send(Err(error.to_string()))),
         }
     }
 
     pub(super) fn release(&mut self, container: &str) {
-        self.slots.iter_mut().filter(|slot| slot.name == container).for_each(|slot| slot.held = false);
+        self.slots.iter_mut().filter(|slot| slot.name == container).for_each(|slot| slot.kept_down = false);
     }
 
     pub(super) fn note_pause(&mut self, container: &str) {

@@ -26,7 +26,7 @@ pub enum Message {
     /// The pod exceeds a storage limit; the message says which.
     Evict(String),
     /// Kill a container and keep it down.
-    Hold {
+    Crash {
         container: String,
         done: oneshot::Sender<Result<(), String>>,
     },

@@ -8,7 +8,7 @@
 //! - `storage`: limits of a pod's files, and the eviction of those that exceed them
 //! - `hooks`: lifecycle hooks; `backoff`: waits between restarts
 //! - [`power`], `switch`, `faults`: nodes that are stopped, frozen, disconnected and brought back, containers that are
-//!   held down; `containers`: requests to kill, hold and pause them
+//!   kept down; `containers`: requests to kill, crash and pause them
 //! - [`metrics`]: resource usage of pods and nodes; [`mod@load`]: simulated CPU load
 //! - `references`: the objects that a pod uses; `access`: logs, commands and port-forwarding for the API server
 //! - [`context`], [`network`]: the kubelet's dependencies

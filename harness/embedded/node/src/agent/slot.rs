@@ -45,8 +45,8 @@ pub struct Slot {
     pub image_backoff: Backoff,
     /// Since when the container has been waiting for its image pull.
     pub pulls_since: Option<Instant>,
-    /// Set while a fault holds the container down.
-    pub held: bool,
+    /// Set while a fault keeps the container down.
+    pub kept_down: bool,
     /// Set if a fault has hit the current or last run. The next one starts at once, and no back-off follows from it.
     pub is_disturbed: bool,
     /// Set for a completed init container that must run again because the pod has lost its network.
@@ -99,7 +99,7 @@ impl Slot {
             backoff: Backoff::default(),
             image_backoff: Backoff::default(),
             pulls_since: None,
-            held: false,
+            kept_down: false,
             is_disturbed: false,
             must_rerun: false,
         }

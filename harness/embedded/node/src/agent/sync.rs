@@ -237,7 +237,7 @@ impl Worker {
     fn image_awaited(&mut self, name: &str) -> Option<Instant> {
         let container = slot::container(&self.pod, name)?;
         let slot = self.slots.iter_mut().find(|slot| slot.name == name)?;
-        let is_new = slot.container_id.is_empty() && !slot.held;
+        let is_new = slot.container_id.is_empty() && !slot.kept_down;
         if is_new { images::awaited(&self.node, &self.pod, container, slot, Instant::now()) } else { None }
     }
 
@@ -247,7 +247,7 @@ impl Worker {
         let index = self.slots.iter().position(|slot| slot.name == name)?;
         let container = slot::container(&pod, name)?;
         let slot = &mut self.slots[index];
-        if slot.running().is_some() || slot.held {
+        if slot.running().is_some() || slot.kept_down {
             return None;
         }
         let now = Instant::now();

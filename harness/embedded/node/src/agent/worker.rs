@@ -47,8 +47,8 @@ pub struct Worker {
     pub(super) probes: HashMap<String, AbortHandle>,
     pub(super) started_at: DateTime<Utc>,
     pub(super) verdict: Option<(String, String)>,
-    /// Pending replies to requests to hold a container down.
-    pub(super) holders: Vec<(String, oneshot::Sender<Result<(), String>>)>,
+    /// Pending replies to requests to crash a container.
+    pub(super) crash_replies: Vec<(String, oneshot::Sender<Result<(), String>>)>,
     /// Until when no container starts, because the pod was killed and is about to be deleted.
     pub(super) killed_until: Option<Instant>,
     /// When the pod was fully torn down, except for its API object.
@@ -124,7 +124,7 @@ impl Worker {
             probes: HashMap::new(),
             started_at: started.unwrap_or_else(Utc::now),
             verdict: None,
-            holders: Vec::new(),
+            crash_replies: Vec::new(),
             killed_until: None,
             settled: None,
             removed: false,
@@ -223,7 +223,7 @@ impl Worker {
             Message::Exited { container, id } => self.note_exit(&container, &id).await,
             Message::Probed { container, id, report } => self.note_probe(&container, &id, report).await,
             Message::Evict(why) => self.evict(why),
-            Message::Hold { container, done } => self.hold(container, done).await,
+            Message::Crash { container, done } => self.crash(container, done).await,
             Message::Release { container } => self.release(&container),
             Message::Paused { container } => self.note_pause(&container),
             Message::Kill { uid, down_for, done } => drop(done.send(self.kill(&uid, down_for).await)),
@@ -284,7 +284,7 @@ impl Worker {
         if let Err(error) = self.node.machine.runtime.remove(id).await {
             tracing::warn!("pod {}: {error}", object::name(&self.pod));
         }
-        for (_, done) in self.holders.extract_if(.., |(held, _)| held == container) {
+        for (_, done) in self.crash_replies.extract_if(.., |(kept_down, _)| kept_down == container) {
             let _ = done.send(Ok(()));
         }
         self.publish();

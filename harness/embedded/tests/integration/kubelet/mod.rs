@@ -157,15 +157,15 @@ async fn a_container_whose_readiness_probe_fails_again_is_not_ready() {
 }
 
 #[tokio::main(flavor = "current_thread")]
-async fn held_containers_stay_down_until_they_are_released() {
+async fn crashed_containers_stay_down_until_they_are_released() {
     let node = TestNode::start();
     node.create(&["run"], |_| {});
     node.pod(object::pod_is_ready).await;
-    node.agent.hold("ns", "p", "c").await.unwrap();
+    node.agent.crash("ns", "p", "c").await.unwrap();
     let pod = node.pod(|pod| container_status_field(pod, "/state/terminated/reason") == "Error").await;
     assert_eq!(object::int_at(&pod, "/status/containerStatuses/0/state/terminated/exitCode"), Some(137));
     // Any change makes the kubelet look at the pod again: it must leave the container alone.
-    node.agent.hold("ns", "p", "c").await.unwrap();
+    node.agent.crash("ns", "p", "c").await.unwrap();
     assert_eq!(node.runtime.asked().iter().filter(|asked| asked.starts_with("start")).count(), 1);
     node.agent.release("ns", "p", "c").await;
     node.pod(object::pod_is_ready).await;
@@ -174,8 +174,8 @@ async fn held_containers_stay_down_until_they_are_released() {
     assert_eq!(node.agent.kill("ns", "p", object::uid(&pod), down_for).await, Ok(1));
     node.pod(|pod| !object::pod_is_ready(pod)).await;
     assert_eq!(node.agent.kill("ns", "p", object::uid(&pod), down_for).await, Ok(0), "it has started again");
-    assert!(node.agent.hold("ns", "p", "other").await.unwrap_err().contains("has no container other"));
-    assert!(node.agent.hold("ns", "q", "c").await.unwrap_err().contains("no node runs pod ns/q"));
+    assert!(node.agent.crash("ns", "p", "other").await.unwrap_err().contains("has no container other"));
+    assert!(node.agent.crash("ns", "q", "c").await.unwrap_err().contains("no node runs pod ns/q"));
 }
 
 #[tokio::main(flavor = "current_thread")]
@@ -269,7 +269,7 @@ pub fn tests() -> Vec<live_test::Test> {
         a_hook_that_hangs_does_not_keep_a_pod_from_ending,
         a_dead_container_is_stopped_as_any_other_and_started_again,
         a_container_whose_readiness_probe_fails_again_is_not_ready,
-        held_containers_stay_down_until_they_are_released,
+        crashed_containers_stay_down_until_they_are_released,
         attaching_to_an_exited_container_fails,
         a_container_waits_for_what_its_environment_needs,
         a_pod_waits_without_complaint_until_its_pvc_is_bound,

@@ -34,7 +34,7 @@ async fn stopping_a_node_kills_containers_without_a_status_update() {
     node.delete(0);
     node.agent.stop_node(NODE).await.unwrap();
     assert!(node.agent.freeze_node(NODE).await.unwrap_err().contains("is stopped"));
-    assert!(node.agent.hold("ns", "p", "c").await.unwrap_err().contains("no node runs pod ns/p"));
+    assert!(node.agent.crash("ns", "p", "c").await.unwrap_err().contains("no node runs pod ns/p"));
     assert!(node.agent.stop_node("other").await.unwrap_err().contains("no node \"other\""));
     assert!(object::is_deleting(node.pod(|_| true).await.as_ref()), "a pod was removed although its kubelet is down");
 }
@@ -124,7 +124,7 @@ async fn frozen_node_does_nothing_until_resumed() {
     let before = node.pod(object::pod_is_ready).await;
     node.agent.freeze_node(NODE).await.unwrap();
     node.agent.freeze_node(NODE).await.unwrap();
-    assert!(node.agent.hold("ns", "p", "c").await.unwrap_err().contains("is frozen"));
+    assert!(node.agent.crash("ns", "p", "c").await.unwrap_err().contains("is frozen"));
     mark_unready(&node);
     node.agent.return_node(NODE).await.unwrap();
     // The kubelet corrects the status, and nothing was restarted.
@@ -173,7 +173,7 @@ async fn disconnected_node_keeps_running_and_catches_up() {
     node.agent.disconnect_node(NODE).await.unwrap();
     assert!(node.agent.freeze_node(NODE).await.unwrap_err().contains("disconnected"));
     // The kubelet restarts the container without reporting it.
-    node.agent.hold("ns", "p", "c").await.unwrap();
+    node.agent.crash("ns", "p", "c").await.unwrap();
     node.agent.release("ns", "p", "c").await;
     while !node.runtime.asked().contains(&"start c-1".to_owned()) {
         tokio::task::yield_now().await;
@@ -188,7 +188,7 @@ async fn disconnected_node_keeps_running_and_catches_up() {
     node.agent.disconnect_node(NODE).await.unwrap();
     node.delete(30);
     let asked = node.runtime.asked();
-    node.agent.hold("ns", "p", "other").await.unwrap_err();
+    node.agent.crash("ns", "p", "other").await.unwrap_err();
     assert_eq!(node.runtime.asked(), asked, "the kubelet has heard of the deletion");
     assert!(object::is_deleting(node.pod(|_| true).await.as_ref()));
     node.agent.return_node(NODE).await.unwrap();

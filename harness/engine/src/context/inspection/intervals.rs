@@ -211,7 +211,7 @@ mod tests {
     use super::*;
     use gauntlet_chaos::Fault;
     use gauntlet_chaos::cordon::Cordon;
-    use gauntlet_chaos::hold::HoldContainer;
+    use gauntlet_chaos::crash::CrashContainer;
     use gauntlet_chaos::replace::{KillPods, PodId, RollingRestart};
     use serde_json::json;
     use std::sync::Arc;
@@ -271,8 +271,8 @@ mod tests {
 
     #[test]
     fn a_pod_that_counts_as_ready_has_not_returned_before_the_healing() {
-        let hold = || HoldContainer::new("shop", "db-0", "main");
-        assert_eq!(targets(hold(), &[]), [(Impact::KeptDown, 10, 51)]);
-        assert_eq!(targets(hold(), &[(55, "old", false), (70, "old", true)]), [(Impact::KeptDown, 10, 70)]);
+        let crash = || CrashContainer::new("shop", "db-0", "main");
+        assert_eq!(targets(crash(), &[]), [(Impact::KeptDown, 10, 51)]);
+        assert_eq!(targets(crash(), &[(55, "old", false), (70, "old", true)]), [(Impact::KeptDown, 10, 70)]);
     }
 }

@@ -87,7 +87,7 @@ pub fn always() -> BTreeSet<Need> {
 pub fn for_capability(capability: Capability) -> BTreeSet<Need> {
     each(match capability {
         Capability::DrainNodes => DRAINS,
-        Capability::HoldContainer | Capability::ShapeNetwork => AGENTS,
+        Capability::CrashContainer | Capability::ShapeNetwork => AGENTS,
         Capability::EnterPods => ENTERS,
         Capability::RestoreData => RESTORES,
         Capability::MakeVolumes => VOLUMES,
@@ -115,12 +115,12 @@ fn each(rows: &[Row]) -> BTreeSet<Need> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Capability::{DrainNodes, EnterPods, HoldContainer, MakeVolumes, RestoreData, ShapeNetwork};
+    use Capability::{DrainNodes, EnterPods, CrashContainer, MakeVolumes, RestoreData, ShapeNetwork};
 
     #[test]
     fn verbs_are_those_of_the_api() {
         const VERBS: [&str; 6] = ["get", "list", "watch", "create", "patch", "delete"];
-        let capabilities = [DrainNodes, HoldContainer, ShapeNetwork, EnterPods, RestoreData, MakeVolumes];
+        let capabilities = [DrainNodes, CrashContainer, ShapeNetwork, EnterPods, RestoreData, MakeVolumes];
         for need in capabilities.into_iter().flat_map(for_capability).chain(always()) {
             assert!(VERBS.contains(&need.verb), "{need}");
         }
@@ -131,7 +131,7 @@ mod tests {
         for (capability, verb, group, resource, subresource) in [
             (DrainNodes, "patch", "", "nodes", ""),
             (DrainNodes, "create", "", "pods", "eviction"),
-            (HoldContainer, "create", "apps", "daemonsets", ""),
+            (CrashContainer, "create", "apps", "daemonsets", ""),
             (ShapeNetwork, "create", "apps", "daemonsets", ""),
             (EnterPods, "patch", "", "pods", "ephemeralcontainers"),
             (RestoreData, "create", "batch", "jobs", ""),

@@ -157,7 +157,7 @@ impl Cluster for IneffectiveCluster {
 
 #[async_trait]
 impl Containers for IneffectiveCluster {
-    async fn hold(&self, _: &str, _: &str, _: &str) -> Result<(), Error> {
+    async fn crash(&self, _: &str, _: &str, _: &str) -> Result<(), Error> {
         Ok(())
     }
 

@@ -21,8 +21,8 @@ struct Fault {
 /// Faults that a cluster injects through one of its capabilities, or that delete data or create a NetworkPolicy.
 const OF_THE_CLUSTER: &[Fault] = &[
     Fault { kind: "api-outage", system: "guestbook", scenario: "api.outage" },
+    Fault { kind: "crash-container", system: "voting", scenario: "worker.loss" },
     Fault { kind: "full-volumes", system: "pinboard", scenario: "disk.full" },
-    Fault { kind: "hold-container", system: "voting", scenario: "worker.loss" },
     Fault { kind: "load-pods", system: "nexus", scenario: "autoscaler.load" },
     Fault { kind: "node-outage", system: "guestbook", scenario: "node.loss" },
     Fault { kind: "policy", system: "nexus", scenario: "network.matrix" },

@@ -1,6 +1,6 @@
 //! How long the probes of pods tolerate a failure, and which containers their liveness probes have killed.
 
-use gauntlet_chaos::hold::status_of;
+use gauntlet_chaos::crash::status_of;
 use gauntlet_cluster::ready::terminations;
 use gauntlet_cluster::running::containers_and_sidecars;
 use gauntlet_cluster::startup::WorkloadRef;

@@ -34,7 +34,7 @@ findings! {
 const SHOWS_WITHIN: Duration = Duration::from_secs(30);
 
 /// Kills a container and keeps it down until healed.
-pub struct HoldContainer {
+pub struct CrashContainer {
     namespace: String,
     pod: String,
     container: String,
@@ -42,8 +42,8 @@ pub struct HoldContainer {
     victim: Option<(PodId, ContainerStatus)>,
 }
 
-impl HoldContainer {
-    pub const NEEDS: Capability = Capability::HoldContainer;
+impl CrashContainer {
+    pub const NEEDS: Capability = Capability::CrashContainer;
 
     pub fn new(namespace: impl Into<String>, pod: impl Into<String>, container: impl Into<String>) -> Self {
         Self { namespace: namespace.into(), pod: pod.into(), container: container.into(), victim: None }
@@ -115,9 +115,9 @@ impl HoldContainer {
 }
 
 #[async_trait]
-impl Fault for HoldContainer {
+impl Fault for CrashContainer {
     fn disturbance(&self) -> Arc<dyn Disturbance> {
-        Arc::new(ContainerHeld {
+        Arc::new(ContainerCrashed {
             namespace: self.namespace.clone(),
             pod: self.pod.clone(),
             container: self.container.clone(),
@@ -126,7 +126,7 @@ impl Fault for HoldContainer {
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
         self.victim = started(fault_context, &self.namespace, &self.pod, &self.container).await;
-        fault_context.cluster.containers()?.hold(&self.namespace, &self.pod, &self.container).await
+        fault_context.cluster.containers()?.crash(&self.namespace, &self.pod, &self.container).await
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
@@ -207,16 +207,16 @@ fn return_of(victim: &ContainerStatus, now: &ContainerStatus) -> Result<i32, Str
 
 /// The container's process is killed and kept from starting.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct ContainerHeld {
+pub struct ContainerCrashed {
     pub namespace: String,
     pub pod: String,
     pub container: String,
 }
 
 #[async_trait]
-impl Disturbance for ContainerHeld {
+impl Disturbance for ContainerCrashed {
     fn name() -> &'static str {
-        "hold-container"
+        "crash-container"
     }
 
     fn impact(&self, pod: &Pod) -> Option<Impact> {

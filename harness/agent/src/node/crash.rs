@@ -1,5 +1,5 @@
-//! Holds containers down: their processes are killed, and the restarted ones are stopped with SIGSTOP until release.
-//! Killing them repeatedly would outlast the hold, since the kubelet's CrashLoopBackOff delays restarts by up to five
+//! Crashes containers and keeps them down: their processes are killed, and the restarted ones are stopped with SIGSTOP until release.
+//! Killing them repeatedly would outlast the fault, since the kubelet's CrashLoopBackOff delays restarts by up to five
 //! minutes.
 
 use std::collections::BTreeMap;
@@ -14,39 +14,39 @@ use nix::unistd::Pid;
 
 use super::processes::{self, Newcomers, Process};
 
-pub struct Holds {
-    /// For each held container, the longest time its replacement may have run before it was stopped. `None` until it is
+pub struct Crashes {
+    /// For each crashed container, the longest time its replacement may have run before it was stopped. `None` until it is
     /// restarted.
-    held: BTreeMap<Container, Option<Duration>>,
+    kept_down: BTreeMap<Container, Option<Duration>>,
     newcomers: Newcomers,
     /// Time of the last scan for new processes.
     looked: Instant,
-    /// The file that persists the list of held containers.
+    /// The file that persists the list of crashed containers.
     file: PathBuf,
 }
 
-impl Holds {
+impl Crashes {
     pub fn new(file: PathBuf) -> Self {
-        Self { held: BTreeMap::new(), newcomers: Newcomers::default(), looked: Instant::now(), file }
+        Self { kept_down: BTreeMap::new(), newcomers: Newcomers::default(), looked: Instant::now(), file }
     }
 
-    /// Loads the persisted holds, so that they can be released.
+    /// Loads the persisted crashes, so that they can be released.
     pub fn load_persisted(&mut self, proc: &Path) {
         let written =
             std::fs::read(&self.file).ok().and_then(|text| serde_json::from_slice::<Vec<Container>>(&text).ok());
-        self.held.extend(written.into_iter().flatten().map(|container| (container, None)));
+        self.kept_down.extend(written.into_iter().flatten().map(|container| (container, None)));
         self.stop_new_processes(proc);
     }
 
     /// # Errors
-    /// The container has no process on this node, a process cannot be killed, or the hold cannot be persisted. The
-    /// container is then not held.
-    pub fn hold(&mut self, proc: &Path, container: Container) -> Result<()> {
-        self.hold_with(proc, container, |victim| signal(victim, Signal::SIGKILL))
+    /// The container has no process on this node, a process cannot be killed, or the crash cannot be persisted. The
+    /// container is then not kept down.
+    pub fn crash(&mut self, proc: &Path, container: Container) -> Result<()> {
+        self.crash_with(proc, container, |victim| signal(victim, Signal::SIGKILL))
     }
 
-    fn hold_with(&mut self, proc: &Path, container: Container, kill: impl Fn(&Process) -> Result<()>) -> Result<()> {
-        if self.held.contains_key(&container) {
+    fn crash_with(&mut self, proc: &Path, container: Container, kill: impl Fn(&Process) -> Result<()>) -> Result<()> {
+        if self.kept_down.contains_key(&container) {
             return Ok(());
         }
         self.newcomers.mark_known(proc);
@@ -56,30 +56,30 @@ impl Holds {
         }
         self.looked = Instant::now();
         victims.iter().try_for_each(kill)?;
-        self.held.insert(container.clone(), None);
+        self.kept_down.insert(container.clone(), None);
         let persisted = self.persist();
         if persisted.is_err() {
-            self.held.remove(&container);
+            self.kept_down.remove(&container);
         }
         persisted
     }
 
     pub fn has(&self, container: &Container) -> bool {
-        self.held.contains_key(container)
+        self.kept_down.contains_key(container)
     }
 
-    /// Sends SIGSTOP to new processes in held containers.
+    /// Sends SIGSTOP to new processes in crashed containers.
     pub fn stop_new_processes(&mut self, proc: &Path) {
-        if self.held.is_empty() {
+        if self.kept_down.is_empty() {
             return;
         }
         // A new process cannot have started before the previous scan.
         let before = std::mem::replace(&mut self.looked, Instant::now());
         let found = self.newcomers.scan(proc);
         for process in found.into_iter().filter(|process| !process.is_stopped() && !process.is_dead()) {
-            let Some(ran) = self.held.get_mut(&process.container) else { continue };
+            let Some(ran) = self.kept_down.get_mut(&process.container) else { continue };
             if let Err(error) = signal(&process, Signal::SIGSTOP) {
-                tracing::error!(error = format!("{error:#}"), "a held container could not be stopped");
+                tracing::error!(error = format!("{error:#}"), "a crashed container could not be stopped");
             }
             let at_most = before.elapsed();
             // Other processes are exec commands, such as probes, which cannot reach the stopped program.
@@ -95,37 +95,37 @@ impl Holds {
         }
     }
 
-    /// Releases a container. Returns how long its replacement may have run during the hold, or `None` if it was not
-    /// held.
+    /// Releases a container. Returns how long its replacement may have run while it was kept down, or `None` if it was not
+    /// kept down.
     ///
     /// # Errors
-    /// SIGCONT cannot be sent to a process. The container stays held.
+    /// SIGCONT cannot be sent to a process. The container stays down.
     pub fn release(&mut self, proc: &Path, container: &Container) -> Result<Option<Duration>> {
         // A process that is first found now may have run since the last scan.
         self.stop_new_processes(proc);
-        let Some(ran) = self.held.get(container).copied() else { return Ok(None) };
+        let Some(ran) = self.kept_down.get(container).copied() else { return Ok(None) };
         container_processes(proc, container).iter().try_for_each(|one| signal(one, Signal::SIGCONT))?;
-        self.held.remove(container);
-        if self.held.is_empty() {
+        self.kept_down.remove(container);
+        if self.kept_down.is_empty() {
             self.newcomers = Newcomers::default();
         }
         self.persist().map(|()| Some(ran.unwrap_or_default()))
     }
 
-    /// Releases all containers and returns how many were held.
+    /// Releases all containers and returns how many were kept down.
     pub fn release_all(&mut self, proc: &Path) -> usize {
-        let held: Vec<Container> = self.held.keys().cloned().collect();
-        for container in &held {
+        let kept_down: Vec<Container> = self.kept_down.keys().cloned().collect();
+        for container in &kept_down {
             if let Err(error) = self.release(proc, container) {
                 tracing::error!(error = format!("{error:#}"), "a container may still be stopped");
             }
         }
-        held.len()
+        kept_down.len()
     }
 
     fn persist(&self) -> Result<()> {
-        let text = serde_json::to_vec(&self.held.keys().collect::<Vec<_>>())
-            .context("cannot serialize the held containers")?;
+        let text = serde_json::to_vec(&self.kept_down.keys().collect::<Vec<_>>())
+            .context("cannot serialize the crashed containers")?;
         std::fs::write(&self.file, text).with_context(|| format!("cannot write {}", self.file.display()))
     }
 }
@@ -156,20 +156,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_container_is_held_only_once_it_is_killed() {
+    fn a_container_is_kept_down_only_once_it_is_killed() {
         let proc = tempfile::tempdir().unwrap();
         let directory = proc.path().join("7");
-        let file = proc.path().join("held.json");
+        let file = proc.path().join("kept-down.json");
         std::fs::create_dir(&directory).unwrap();
         std::fs::write(directory.join("stat"), "7 (redis-server) S 1").unwrap();
         std::fs::write(directory.join("mountinfo"), "22 1 8:1 /kubelet/pods/u/containers/redis/0a /dev/x rw").unwrap();
         let container = Container { pod: "u".into(), container: "redis".into() };
-        let mut holds = Holds::new(file.clone());
+        let mut crashes = Crashes::new(file.clone());
         for _ in 0..2 {
-            let failed = holds.hold_with(proc.path(), container.clone(), |_| Err(Errno::EPERM.into()));
-            assert!(failed.is_err() && holds.held.is_empty() && !file.exists());
+            let failed = crashes.crash_with(proc.path(), container.clone(), |_| Err(Errno::EPERM.into()));
+            assert!(failed.is_err() && crashes.kept_down.is_empty() && !file.exists());
         }
-        holds.hold_with(proc.path(), container.clone(), |_| Ok(())).unwrap();
-        assert!(holds.held.contains_key(&container) && file.exists());
+        crashes.crash_with(proc.path(), container.clone(), |_| Ok(())).unwrap();
+        assert!(crashes.kept_down.contains_key(&container) && file.exists());
     }
 }
