@@ -40,7 +40,7 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
         false
     }
 
-    /// What it does to a pod that runs when it is injected. Pods that are stopped in order are observed instead.
+    /// What it does to a pod that runs when it is injected. Pods that are shut down gracefully are observed instead.
     fn impact(&self, _pod: &Pod) -> Option<Impact> {
         None
     }
@@ -55,7 +55,7 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
         false
     }
 
-    /// Whether an orderly stop of this pod of the workload is its doing, also if another fault has begun since.
+    /// Whether a graceful shutdown of this pod of the workload is its doing, also if another fault has begun since.
     fn may_stop(&self, _workload: &str, _pod: &Pod) -> bool {
         false
     }

@@ -380,7 +380,7 @@ pub struct PodsStopped {
     pub pods: Vec<String>,
 }
 
-/// It declares no impact: orderly stops are observed.
+/// It declares no impact: graceful shutdowns are observed.
 #[async_trait]
 impl Disturbance for PodsStopped {
     fn name() -> &'static str {

@@ -89,7 +89,7 @@ impl Part<'_> {
         self.faults.iter().flat_map(|fault| &fault.targets).map(|target| target.impact).collect()
     }
 
-    /// Whether no request has to fail, since pods are only stopped in order.
+    /// Whether no request has to fail, since pods are only shut down gracefully.
     fn is_planned(&self) -> bool {
         self.situation().is_planned() || self.impacts() == [Impact::Stopped].into()
     }

@@ -42,7 +42,7 @@ pub fn tests() -> Vec<Test> {
             a_released_volume_deletes_nothing_of_the_machine,
         ),
         cluster_test("scripts_for_busybox_run", scripts_for_busybox_run).slow(),
-        cluster_test("sigterm_ends_a_cluster_in_order", sigterm_ends_a_cluster_in_order).slow(),
+        cluster_test("sigterm_shuts_a_cluster_down_gracefully", sigterm_shuts_a_cluster_down_gracefully).slow(),
         cluster_test("the_end_of_the_launcher_ends_the_cluster", the_end_of_the_launcher_ends_the_cluster).slow(),
         cluster_test("a_launch_given_up_at_any_moment_leaves_nothing", a_launch_given_up_at_any_moment_leaves_nothing)
             .slow(),
@@ -209,7 +209,7 @@ async fn scripts_for_busybox_run() -> Outcome {
     if is_right { Ok(()) } else { Err(format!("the pod printed {printed:?}").into()) }
 }
 
-async fn sigterm_ends_a_cluster_in_order() -> Outcome {
+async fn sigterm_shuts_a_cluster_down_gracefully() -> Outcome {
     let sandbox = Sandbox::new()?;
     let before = Host::look(&sandbox);
     let cluster = launch_busy(&sandbox).await?;
@@ -326,13 +326,13 @@ async fn clean_removes_what_a_killed_cluster_left() -> Outcome {
 async fn nodes_that_stand_still_keep_nothing_alive() -> Outcome {
     let sandbox = Sandbox::new()?;
     let before = Host::look(&sandbox);
-    for ending in ["in order", "killed server", "killed at once"] {
+    for ending in ["gracefully", "killed server", "killed at once"] {
         let cluster = launch_busy(&sandbox).await?;
         for node in &cluster.info().nodes {
             Client::new(cluster.admin_socket()).freeze_node(node).await?;
         }
         match ending {
-            "in order" => cluster.stop(DEADLINE).await?,
+            "gracefully" => cluster.stop(DEADLINE).await?,
             "killed server" => {
                 send(SIGKILL, cluster.info().pid)?;
                 drop(tokio::time::timeout(DEADLINE, cluster.ended()).await?);

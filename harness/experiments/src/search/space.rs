@@ -50,7 +50,7 @@ pub struct Workload {
 pub enum Effect {
     /// Pods end without warning, and new ones start.
     Crash,
-    /// Pods end in order, and new ones start.
+    /// Pods shut down gracefully, and new ones start.
     Stop,
     /// Callers get no proper answer for a while.
     Outage,

@@ -1,4 +1,4 @@
-//! Whether accepted jobs succeed while pods are only stopped in order. A job that ends as failed is not lost, and its
+//! Whether accepted jobs succeed while pods are only shut down gracefully. A job that ends as failed is not lost, and its
 //! submission is no failed request, so no other check sees it.
 
 use super::excuses::{StoreOutages, Tolerable};
@@ -55,7 +55,7 @@ impl Completion {
         )
     }
 
-    /// When jobs were accepted that met only orderly stops. Any workload may have a part in a job.
+    /// When jobs were accepted that met only graceful shutdowns. Any workload may have a part in a job.
     fn untolerated(&self, judgement: &Judgement) -> Vec<TimeWindow> {
         let targets = || judgement.faults.iter().flat_map(|fault| &fault.targets);
         let settled = |target: &Target| target.window.widened(0, SETTLES_WITHIN_US);

@@ -395,7 +395,7 @@ fn an_excuse_is_shown_with_its_length() {
 }
 
 #[test]
-fn jobs_must_succeed_while_pods_are_stopped_in_order_and_others_remain() {
+fn jobs_must_succeed_while_pods_are_shut_down_gracefully_and_others_remain() {
     let completion = Completion {
         check: Check::new("s", "c", "p"),
         client: "c".to_owned(),

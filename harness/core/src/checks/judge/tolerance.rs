@@ -34,7 +34,7 @@ pub struct Tolerance {
 pub enum Persistence {
     /// It is a cache.
     Never,
-    /// It saves a snapshot when it is stopped in order.
+    /// It saves a snapshot when it is shut down gracefully.
     AtStop,
     /// It writes at once, and syncs within this time; zero means before it acknowledges.
     SyncedWithin(Duration),

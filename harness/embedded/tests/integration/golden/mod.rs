@@ -89,7 +89,7 @@ impl Stage {
             if let Some(Ok(cluster)) = self.cluster.lock().await.take()
                 && let Err(error) = cluster.handle.stop(DEADLINE).await
             {
-                eprintln!("the cluster did not end in order: {error}");
+                eprintln!("the cluster did not shut down gracefully: {error}");
             }
         });
     }

@@ -1,4 +1,4 @@
-//! Records faults as intervals. A fault says which pods it hits; pods that are stopped in order, and the return of
+//! Records faults as intervals. A fault says which pods it hits; pods that are shut down gracefully, and the return of
 //! every workload, are observed.
 
 use gauntlet_chaos::Disturbance;
@@ -19,7 +19,7 @@ pub(super) const OPEN: u64 = u64::MAX;
 pub(crate) struct Intervals {
     /// In the order of the scenario's fault records. The windows of targets end once the fault is healed.
     faults: Vec<FaultInterval>,
-    /// For each fault, the names of the pods that it may stop in order.
+    /// For each fault, the names of the pods that it may shut down gracefully.
     stoppable: Vec<BTreeSet<String>>,
     /// The names of the pods that have been ready and are not terminating, by workload and uid.
     members: BTreeMap<String, BTreeMap<String, String>>,
@@ -167,7 +167,7 @@ impl Intervals {
         Some(from_us.max(*at_us))
     }
 
-    /// Whether a fault had ended the pod, so that its deletion was no orderly stop.
+    /// Whether a fault had ended the pod, so that its deletion was no graceful shutdown.
     fn is_forced(&self, stop: &Target) -> bool {
         let targets = self.faults.iter().flat_map(|fault| &fault.targets);
         let mut ended = targets.filter(|target| target.impact.is_absence() || target.impact == Impact::Killed);
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn a_killed_pod_was_not_stopped_in_order() {
+    fn a_killed_pod_was_not_shut_down_gracefully() {
         let kill = KillPods::new(vec![PodId::from_pod(&snapshot("old", true).pods[0])]);
         assert_eq!(targets(kill, &[(11, "new", false), (30, "new", true)]), [(Impact::Killed, 10, 30)]);
     }
