@@ -163,7 +163,7 @@ impl Disturbance for ContainerStressed {
         self.heal(cluster).await
     }
 
-    /// Stress within the limits is a load that the application has to bear, so it excuses nothing.
+    /// Stress within the limits is a load that the application has to bear, so no outage is tolerated.
     fn impact(&self, pod: &Pod) -> Option<Impact> {
         self.exceeds_memory_limit(pod).then_some(Impact::Killed)
     }

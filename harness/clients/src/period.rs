@@ -21,7 +21,7 @@ pub const BETWEEN_FAULTS: Situation =
 pub const PLANNED_STEPS: Situation =
     Situation::planned("planned-test-steps", "during the steps of the test", "after the steps of the test");
 
-/// Limits that the contract states for one period. They replace the default ones, and no fault excuses them.
+/// Limits that the contract states for one period. They replace the default ones, and apply during every fault.
 #[derive(Debug, Clone, PartialEq)]
 pub struct StatedLimits {
     /// The name of an endpoint, a store, a pipeline or records.

@@ -34,8 +34,8 @@ const FAILED_OPERATIONS_PERCENT: u64 = 50;
 /// The least time that a client gets to recover, counted from the steady state.
 const SHORTEST_WAIT: Duration = Duration::from_secs(60);
 
-/// How long an outage of an application is watched beyond its excuse: longer than every default limit.
-const BEYOND_EXCUSE: Duration = Duration::from_secs(15);
+/// How long an outage of an application is watched beyond the tolerated time: longer than every default limit.
+const BEYOND_TOLERATED: Duration = Duration::from_secs(15);
 
 /// The pause before the second sample of jobs. It doubles each time, since every sample needs a pod.
 const FIRST_PAUSE: Duration = Duration::from_secs(5);
@@ -85,7 +85,7 @@ impl<'a> Fleet<'a> {
         Ok(are_all_served && is_redundant)
     }
 
-    /// Waits until the application is served, or has failed for longer than the judge excuses. Call it once a store
+    /// Waits until the application is served, or has failed for longer than the judge tolerates. Call it once a store
     /// serves without a member, and before that returns: its return would hide that the application depends on it.
     pub async fn await_application(&self) {
         let of_stores = self.endpoints().iter().filter(|endpoint| is_of_store(self.ctx, endpoint));
@@ -93,7 +93,7 @@ impl<'a> Fleet<'a> {
             of_stores.map(|endpoint| OperationGroup::Service(endpoint.name.clone())).collect();
         let clients = self.clients().into_iter().filter(|client| client.store().is_none());
         let waits: Vec<_> =
-            clients.map(|client| self.await_recovery(client, FOLLOWS_STORE_WITHIN + BEYOND_EXCUSE, &ignored)).collect();
+            clients.map(|client| self.await_recovery(client, FOLLOWS_STORE_WITHIN + BEYOND_TOLERATED, &ignored)).collect();
         let is_behind = |recovery: &Recovery| self.client(&recovery.client).is_some() && !is_served(recovery, &ignored);
         if join_all(waits).await.iter().any(is_behind) {
             self.ctx.suspect("the application is not served, although its store is".to_owned());

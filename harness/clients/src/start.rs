@@ -169,7 +169,7 @@ async fn request_without_fault<'a>(
 }
 
 /// Adds the clients that write, and returns their control. Once in a run, a load without any fault is also read back
-/// beforehand, under the name `control`: a fault could excuse what that loses.
+/// beforehand, under the name `control`: during a fault, its losses could be tolerated.
 async fn add_writers<'a>(
     ctx: &'a ScenarioContext,
     fleet: &mut Fleet<'a>,

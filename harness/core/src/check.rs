@@ -2,7 +2,7 @@
 
 pub use gauntlet_findings::Outcome;
 
-use crate::finding::{Finding, Tolerated};
+use crate::finding::{Finding, ExternalCause};
 use crate::timeline::{Loss, Operations};
 use gauntlet_histories::history::OperationGroup;
 use serde::{Deserialize, Serialize};
@@ -475,8 +475,8 @@ impl CheckResult {
     /// This result when a cause outside of the deployment may explain it: unknown, with what was seen wrapped in the
     /// finding of that cause. Its metrics are dropped, so that other runs are not compared with them.
     #[must_use]
-    pub fn tolerated(self, cause: impl Into<Finding>) -> Self {
-        let finding = Tolerated { cause: cause.into(), seen: self.finding }.into();
+    pub fn inconclusive_because(self, cause: impl Into<Finding>) -> Self {
+        let finding = ExternalCause { cause: cause.into(), seen: self.finding }.into();
         Self { outcome: Outcome::Unknown, finding, metrics: vec![], ..self }
     }
 

@@ -58,7 +58,7 @@ pub fn unless_generated(result: CheckResult, generated: Vec<String>) -> CheckRes
 
 /// If generated values may keep one workload from starting, the programs of the others may only be waiting for it.
 /// That explains no crash of the `isolated` ones, which call nothing.
-pub(crate) fn excuse_dependents(results: &mut [CheckResult], isolated: &BTreeSet<String>) {
+pub(crate) fn mark_dependents_inconclusive(results: &mut [CheckResult], isolated: &BTreeSet<String>) {
     let not_started = |result: &CheckResult| result.finding.read::<NotStarted>();
     if results.iter().filter_map(not_started).all(|it| it.generated.is_empty()) {
         return;
@@ -107,13 +107,13 @@ mod tests {
     use gauntlet_core::{Check, yaml};
 
     #[test]
-    fn the_generated_values_of_others_do_not_excuse_a_crash_without_calls() {
+    fn the_generated_values_of_others_do_not_explain_a_crash_without_calls() {
         let crash = |name: &str| {
             let check = Check::new("a.b", "workload-starts", "p").about(gauntlet_core::Subject::workload(name));
             check.broken(StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) })
         };
         let mut results = [unless_generated(crash("db"), vec!["db/user".to_owned()]), crash("web"), crash("mailer")];
-        excuse_dependents(&mut results, &["db".to_owned(), "mailer".to_owned()].into());
+        mark_dependents_inconclusive(&mut results, &["db".to_owned(), "mailer".to_owned()].into());
         assert_eq!(results.map(|it| it.is_broken()), [false, false, true]);
     }
 
@@ -134,14 +134,14 @@ mod tests {
     }
 
     #[test]
-    fn a_generated_value_excuses_programs_that_failed_and_nothing_else() {
+    fn a_generated_value_explains_programs_that_failed_and_nothing_else() {
         let broken = |cause| Check::new("a.b", "workload-starts", "p").broken(cause);
         let crash = |code| broken(StartupCause::CrashLoop { restarts: 2, exit_code: Some(code) });
-        for (values, is_tolerated) in [(vec!["db/user".to_owned()], true), (vec![], false)] {
+        for (values, is_inconclusive) in [(vec!["db/user".to_owned()], true), (vec![], false)] {
             let missing = broken(StartupCause::MissingObject { object: "ConfigMap a".into() });
             let mut results = [unless_generated(crash(1), values), crash(1), crash(127), missing];
-            excuse_dependents(&mut results, &BTreeSet::new());
-            assert_eq!(results.map(|it| it.outcome == Outcome::Unknown), [is_tolerated, is_tolerated, false, false]);
+            mark_dependents_inconclusive(&mut results, &BTreeSet::new());
+            assert_eq!(results.map(|it| it.outcome == Outcome::Unknown), [is_inconclusive, is_inconclusive, false, false]);
         }
     }
 }

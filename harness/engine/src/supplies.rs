@@ -107,7 +107,7 @@ pub(crate) struct Failing<'a> {
 impl Failing<'_> {
     /// Why its failure says nothing about the deployment, whose manifests are `objects`.
     /// A contract that asks for packaged programs is judged with them.
-    pub fn excuse(&self, objects: &[Value]) -> Option<Error> {
+    pub fn why_inconclusive(&self, objects: &[Value]) -> Option<Error> {
         if matches!(self.supply, Supply::Packaged { because: None, .. }) {
             return None;
         }
@@ -267,7 +267,7 @@ mod tests {
             let lines = &[line.to_owned()];
             let missed_hosts = &Vec::from_iter(host.map(str::to_owned));
             let found = Failing { container: &container, supply, lines, missed_hosts, exits: false }
-                .excuse(&objects)
+                .why_inconclusive(&objects)
                 .map(|it| it.message);
             assert_eq!(
                 found.as_ref().map(|it| expected.is_some_and(|words| it.contains(words))),
@@ -328,7 +328,7 @@ mod tests {
             let failing = Failing { container, supply, lines, missed_hosts: &[], exits: true };
             let names_both = |error: Error| error.message.contains(program) && error.message.contains(image);
             assert_eq!(
-                failing.excuse(&[]).map(names_both),
+                failing.why_inconclusive(&[]).map(names_both),
                 is_inconclusive.then_some(true),
                 "{program} for {image}: {log}"
             );

@@ -167,7 +167,7 @@ findings! {
     pub OneReadyPod = "one-ready-pod" => "its Service has only one ready pod, which serves every client";
     /// A limit was exceeded, and the machine's speed may be the cause.
     #[derive(Deserialize)]
-    pub Tolerated { cause: Finding, seen: Finding } = "tolerated" => {
+    pub ExternalCause { cause: Finding, seen: Finding } = "external-cause" => {
         let (first, examples) = seen.message.split_at(seen.message.find('\n').unwrap_or(seen.message.len()));
         format!("{cause}: {first}; {RELIEF}{examples}")
     };

@@ -173,7 +173,7 @@ impl Resolution {
     }
 
     /// A failure is no mistake if an unknown setting may be its cause.
-    pub fn tolerated(&self, why: NotRead) -> NotRead {
+    pub fn unless_unknown_setting(&self, why: NotRead) -> NotRead {
         match why {
             NotRead::Mistake(error) if self.unknowns.iter().any(Unknown::affects_all) => NotRead::Unavailable(error),
             why => why,

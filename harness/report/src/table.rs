@@ -275,7 +275,7 @@ fn metrics(outcome: &ScenarioOutcome, room: usize) -> String {
     // Tiny values are shown only if they have a limit.
     let says_something = |metric: &&Metric| metric.limit.is_some() || !is_negligible(metric);
     let mut metrics: Vec<&Metric> = outcome.metrics.iter().filter(says_something).collect();
-    // A share of failures leaves out tolerated requests, and would seem to deny their outage.
+    // A share of failures leaves out the requests of tolerated outages, and would seem to deny their outage.
     if metrics.iter().any(|metric| metric.id.as_str() == names::TOLERATED_OUTAGE) {
         metrics.retain(|metric| metric.id.as_str() != names::FAILED_REQUESTS || metric.value > 0.0);
     }

@@ -79,7 +79,7 @@ async fn check(arguments: &LintArgs, entries: &[Entry], lines: &mut Lines) -> Re
         let server = Some(server).filter(|_| entries.len() == 1 && !cluster.refused.is_empty());
         rules::record(cluster, server, lines, &mut report).await;
     }
-    causes::excuse_bases(entries, &mut report);
+    causes::tolerate_in_bases(entries, &mut report);
     report
 }
 

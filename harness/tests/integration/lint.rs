@@ -50,7 +50,7 @@ fn siblings_supply_objects_and_a_broken_one_does_not_end_the_others() {
     ends(&place, "lint web shared --rules-only", 0, "no mistakes");
 }
 
-fn an_unread_chart_excuses_only_what_it_may_supply() {
+fn an_unread_chart_explains_only_what_it_may_supply() {
     let cache = "apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata: {name: cache}
@@ -111,7 +111,7 @@ pub fn tests() -> Vec<live_test::Test> {
         a_variable_from_a_secret_is_not_printed,
         a_base_and_its_overlay_have_one_report_with_each_cause_once,
         siblings_supply_objects_and_a_broken_one_does_not_end_the_others,
-        an_unread_chart_excuses_only_what_it_may_supply,
+        an_unread_chart_explains_only_what_it_may_supply,
         one_finding_is_accepted_in_lint_and_in_a_run,
         an_object_that_one_cluster_gets_in_two_ways_is_a_mistake,
     ]

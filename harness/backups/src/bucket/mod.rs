@@ -3,11 +3,11 @@
 //! - `settings`: what the job is told; `endpoint`: the endpoints in that
 //! - `keys`: the values with which it may sign its requests
 //! - `stub`: the server that answers for outside endpoints; `deployed`: a server of the deployment
-//! - `reach`: whether the job may run; `excuses`: failures that are not the deployment's
+//! - `reach`: whether the job may run; `inconclusive`: failures that are not the deployment's
 
 mod deployed;
 mod endpoint;
-mod excuses;
+mod inconclusive;
 mod keys;
 mod reach;
 mod settings;
@@ -57,7 +57,7 @@ findings! {
 /// The objects of one job are held in memory up to this size.
 const MOST_BYTES: usize = 512 << 20;
 
-/// How much of a failed container's log is searched for an excuse.
+/// How much of a failed container's log is searched for a reason why the failure is inconclusive.
 const LOG_LINES: i64 = 40;
 
 /// Why Gauntlet's server has refused a request.
@@ -226,9 +226,9 @@ impl<'a> Bucket<'a> {
     }
 
     /// Why the failure of a Job, which still exists, says nothing about the deployment.
-    pub async fn excuse(&self, job: &str, refusal: Option<&Refusal>) -> Option<Finding> {
-        let unsigned = matches!(refusal, Some(Refusal::Unsigned)).then(|| excuses::UnsignedRequest.into());
-        excuses::in_log(&self.log(job).await, self.stub.is_some()).or(unsigned)
+    pub async fn why_inconclusive(&self, job: &str, refusal: Option<&Refusal>) -> Option<Finding> {
+        let unsigned = matches!(refusal, Some(Refusal::Unsigned)).then(|| inconclusive::UnsignedRequest.into());
+        inconclusive::in_log(&self.log(job).await, self.stub.is_some()).or(unsigned)
     }
 
     async fn log(&self, job: &str) -> String {

@@ -296,8 +296,8 @@ impl<'a> Trial<'a> {
             return;
         }
         let workload = startup::WorkloadRef::new("Job", self.namespace(), &run.name);
-        let mut result = match self.bucket.excuse(&run.name, run.refusal.as_ref()).await {
-            Some(excuse) => check.unknown(excuse),
+        let mut result = match self.bucket.why_inconclusive(&run.name, run.refusal.as_ref()).await {
+            Some(reason) => check.unknown(reason),
             None => ctx.judge_failed_job(&check, &workload, five_minutes().0).await,
         };
         if self.may_miss_application() {

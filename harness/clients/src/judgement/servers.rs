@@ -76,7 +76,7 @@ pub(super) async fn roles(ctx: &ResultContext) -> BTreeMap<String, Role> {
     let mut graph = ctx.connections();
     match ctx.recent_calls().await {
         Ok(recent) => graph.add(recent.edges().to_vec()),
-        Err(error) => ctx.note(format!("only earlier calls can excuse an outage: {error}")),
+        Err(error) => ctx.note(format!("an outage is tolerated only on the basis of earlier calls: {error}")),
     }
     for edge in graph.edges().iter().filter(|edge| edge.from != edge.to) {
         if let Some(role) = roles.get_mut(&workload_key(&edge.from.namespace, &edge.from.name)) {

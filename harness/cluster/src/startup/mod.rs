@@ -108,7 +108,7 @@ pub struct Startup {
     begun: Option<Instant>,
     /// The pods' last observed state, and when it last changed.
     last_change: Option<(Vec<PodState>, Instant)>,
-    /// The names whose stale DNS answers have tolerated a crash loop.
+    /// The names whose stale DNS answers have been blamed for a crash loop.
     stale_names: HashSet<String>,
 }
 

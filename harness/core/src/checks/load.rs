@@ -128,7 +128,7 @@ impl Writes {
         let waited = if self.has_replicas { NEEDED } else { 0 };
         let mut report = writes::check(history, writes::Needs { plain: NEEDED, waited });
         let lost_before = report.lost_waited.len() + report.lost_plain.len();
-        report.excuse(&self.tolerated);
+        report.tolerate(&self.tolerated);
         let all_lost = [report.lost_waited.as_slice(), &report.lost_plain].concat();
         let [replicated, mut acknowledged] = [self.replicated(&report), self.plain(&report)].map(|result| {
             if result.is_broken() || report.insufficient.is_empty() {
@@ -209,7 +209,7 @@ impl Messages {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
         let mut report = nats::check(history, &self.stream, NEEDED);
-        report.excuse(&self.tolerated);
+        report.tolerate(&self.tolerated);
         concluded(
             &self.check,
             (history, &self.client),
@@ -618,7 +618,7 @@ impl Transactions {
         let whole = concluded(&whole, seen, totals.conclude(), (totals.reads, "reads of {subject}"));
         let mut report = registers::check(history, NEEDED);
         if self.may_lose {
-            report.excuse_losses();
+            report.tolerate_losses();
         }
         let reads =
             concluded(&self.check.named(READS_CURRENT), seen, report.conclude(), (report.reads, "reads of {subject}"));

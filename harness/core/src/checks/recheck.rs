@@ -3,7 +3,7 @@
 use super::Checked;
 use super::findings::HistoryChecked;
 use crate::check::{CheckResult, Outcome, pairs};
-use crate::finding::{Finding, Tolerated};
+use crate::finding::{Finding, ExternalCause};
 use crate::verdict::{Control, FaultRecord, Observations, Verdict};
 use gauntlet_histories::checkers::sentences::Insufficient;
 
@@ -75,7 +75,7 @@ pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Ch
 /// stays accepted, a check that was not judged cannot hold, and a finding blamed on an overloaded machine stays so.
 fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
     let was_overloaded =
-        |old: &&CheckResult| old.finding.read::<Tolerated>().is_some_and(|it| is_same(&it.seen, &new.finding));
+        |old: &&CheckResult| old.finding.read::<ExternalCause>().is_some_and(|it| is_same(&it.seen, &new.finding));
     if let Some(old) = old.filter(was_overloaded) {
         return old.clone();
     }
@@ -262,7 +262,7 @@ mod tests {
     #[test]
     fn limit_exceeded_on_overloaded_machine_stays_unknown() {
         let new = result("limit", Outcome::Broken);
-        let finding = Finding::from(Tolerated { cause: Finding::quote("busy"), seen: new.finding.clone() });
+        let finding = Finding::from(ExternalCause { cause: Finding::quote("busy"), seen: new.finding.clone() });
         let old = CheckResult { outcome: Outcome::Unknown, finding, ..new.clone() };
         assert_eq!(counted_as(Some(&old), &new), old);
         let other = CheckResult { finding: Finding::quote("other"), ..new.clone() };

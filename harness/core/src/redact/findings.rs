@@ -48,7 +48,7 @@ fn changes(before: &Value, after: &Value) -> Vec<(String, String)> {
 
 #[cfg(test)]
 mod tests {
-    use crate::finding::{Finding, RequestFailed, Tolerated};
+    use crate::finding::{Finding, RequestFailed, ExternalCause};
     use crate::property::{Compared, PropertyDifference};
     use crate::{Event, Record, Redactor};
     use serde_json::json;
@@ -67,8 +67,8 @@ mod tests {
             [("wrong: correct-horse", "correct-horse"), ("password=battery-staple", "battery-staple")]
         {
             let finding = Finding::from(RequestFailed { url: "http://web/".into(), message: message.into() });
-            let tolerated = Tolerated { cause: Finding::quote("busy"), seen: finding.clone() };
-            for line in [redacted(finding.summarized(message)), redacted(tolerated)] {
+            let inconclusive = ExternalCause { cause: Finding::quote("busy"), seen: finding.clone() };
+            for line in [redacted(finding.summarized(message)), redacted(inconclusive)] {
                 assert!(!line.contains(secret) && line.contains("REDACTED"), "{line}");
             }
         }

@@ -44,7 +44,7 @@ impl LateRules {
         let Some(update) = self.updates.borrow().iter().copied().find(|update| explains(*update, &result)) else {
             return result;
         };
-        result.tolerated(LateServiceRules { us: update.to_us - update.from_us })
+        result.inconclusive_because(LateServiceRules { us: update.to_us - update.from_us })
     }
 }
 

@@ -31,8 +31,8 @@ const SUSTAINED_US: u64 = 60_000_000;
 /// failed, no pod was ready or a wait timed out under extreme CPU pressure. Where that pressure was sustained, also if
 /// clients were not served for any length of time.
 pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
-    let pressure = excuse(&result, readings, now_us).or_else(|| starvation(&result, readings, now_us));
-    tolerated(result, pressure)
+    let pressure = explaining_pressure(&result, readings, now_us).or_else(|| starvation(&result, readings, now_us));
+    inconclusive_under(result, pressure)
 }
 
 /// Changes the outcome to unknown if a workload stayed unready or kept restarting during a long start under extreme CPU
@@ -41,13 +41,13 @@ pub fn unless_start_overloaded(result: CheckResult, readings: &Readings, from_us
     let cause = result.finding.read::<NotStarted>().map(|it| it.cause);
     let may_be_late = matches!(cause, Some(StartupCause::NotReady { .. } | StartupCause::CrashLoop { .. }));
     let is_slow = result.is_broken() && may_be_late && to_us.saturating_sub(from_us) >= SLOW_START_US;
-    tolerated(result, readings.during(from_us, to_us).filter(|pressure| is_slow && pressure.explains_any_delay()))
+    inconclusive_under(result, readings.during(from_us, to_us).filter(|pressure| is_slow && pressure.explains_any_delay()))
 }
 
 /// Changes a broken result about failed probes or restarts to unknown if it follows sustained extreme pressure.
 pub fn unless_pods_starved(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
     let at_us = moment_us(&result, now_us);
-    tolerated(result, sustained(readings, at_us, at_us))
+    inconclusive_under(result, sustained(readings, at_us, at_us))
 }
 
 /// Results without a moment are recorded as soon as they are seen.
@@ -55,16 +55,16 @@ fn moment_us(result: &CheckResult, now_us: u64) -> u64 {
     result.moment.as_ref().map_or(now_us, |moment| moment.at_ms * 1000)
 }
 
-fn tolerated(result: CheckResult, pressure: Option<Pressure>) -> CheckResult {
+fn inconclusive_under(result: CheckResult, pressure: Option<Pressure>) -> CheckResult {
     let Some(pressure) = pressure else { return result };
-    result.tolerated(Overloaded {
+    result.inconclusive_because(Overloaded {
         // The value is small and not negative.
         runnable: pressure.runnable.round() as u32,
         processors: u32::try_from(pressure.processors).unwrap_or(u32::MAX),
     })
 }
 
-fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pressure> {
+fn explaining_pressure(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pressure> {
     let at_us = moment_us(result, now_us);
     let finding = Some(&result.finding).filter(|_| result.is_broken())?;
     // The moment is when the timeout expired. How much longer it would have taken is unknown.

@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn only_probe_timeouts_under_overload_are_tolerated() {
+    fn only_probe_timeouts_under_overload_are_inconclusive() {
         let busy = 5;
         let overloaded = 21;
         let runs = json!({"running": {}});
@@ -191,7 +191,7 @@ mod tests {
         let silent = event("Warning", "Unhealthy", "Liveness probe failed: ");
         let missing = event("Warning", "FailedMount", "secret \"db\" not found");
         let creating = json!({"waiting": {"reason": "ContainerCreating"}});
-        for (why, events, state, last, runnable, is_tolerated) in [
+        for (why, events, state, last, runnable, is_inconclusive) in [
             ("a probe timed out", vec![&late], &runs, &none, overloaded, true),
             ("the same on a machine with one cluster", vec![&late], &runs, &none, busy, false),
             ("restarted for it", vec![&late, &killed], &runs, &ended(137, "Error"), overloaded, true),
@@ -210,12 +210,12 @@ mod tests {
                 events.into_iter().map(|event| serde_json::from_value(event.clone()).unwrap()).collect();
             let at = |second| Timestamp::from_second(second).unwrap();
             let found = why_late(&events, &[pod(state, last, 0)], at(10), at(60), &readings(runnable));
-            assert_eq!(found.is_some(), is_tolerated, "{why}: {found:?}");
+            assert_eq!(found.is_some(), is_inconclusive, "{why}: {found:?}");
         }
     }
 
     #[test]
-    fn back_off_is_tolerated_only_if_probes_caused_every_restart() {
+    fn back_off_is_inconclusive_only_if_probes_caused_every_restart() {
         let events = [
             event("Warning", "Unhealthy", TIMEOUT),
             event("Normal", "Killing", "Container main failed liveness probe, will be restarted"),
@@ -224,10 +224,10 @@ mod tests {
         let events = events.map(|event| serde_json::from_value::<Event>(event).unwrap());
         let killed = json!({"terminated": {"exitCode": 137, "finishedAt": "1970-01-01T00:00:41Z"}});
         let at = |second| Timestamp::from_second(second).unwrap();
-        for (restarts, is_tolerated) in [(1, true), (2, false)] {
+        for (restarts, is_inconclusive) in [(1, true), (2, false)] {
             let pod = pod(&json!({"waiting": {"reason": "CrashLoopBackOff"}}), &killed, restarts);
             let found = why_late(&events, &[pod], at(10), at(60), &readings(21));
-            assert_eq!(found.is_some(), is_tolerated, "{restarts}: {found:?}");
+            assert_eq!(found.is_some(), is_inconclusive, "{restarts}: {found:?}");
         }
     }
 }

@@ -10,7 +10,7 @@ pub(crate) use helm::HelmRun;
 pub(crate) use part::Part;
 
 use crate::bus::Emitter;
-use crate::generated::{excuse_dependents, unless_generated};
+use crate::generated::{mark_dependents_inconclusive, unless_generated};
 use crate::killed;
 use crate::overload::Processors;
 use crate::release::Release;
@@ -289,33 +289,33 @@ impl Start<'_> {
         }
         all.truncate(NAMED);
         let mut logs = Vec::new();
-        let mut excuses = Vec::new();
+        let mut external_causes = Vec::new();
         for (problem, _) in &all {
             let log = last_lines(self.access(), &snapshot, self.redactor, problem).await;
             let place = problem.pod_in(&snapshot).zip(problem.container.as_ref());
             let was_oom_killed = place.is_some_and(|(pod, name)| ready::was_oom_killed(pod, name));
-            excuses.push(if was_oom_killed { None } else { self.excuse(problem, &snapshot, &log).await });
+            external_causes.push(if was_oom_killed { None } else { self.why_inconclusive(problem, &snapshot, &log).await });
             logs.push(log);
         }
         let isolated = self.isolated().await;
-        if let Some((at, error)) = excuses.iter().enumerate().find_map(|(at, excuse)| Some((at, excuse.clone()?))) {
+        if let Some((at, error)) = external_causes.iter().enumerate().find_map(|(at, external_cause)| Some((at, external_cause.clone()?))) {
             let creators = creators(&all, &snapshot, self.system.known_objects());
-            let with_excuse = all.iter().zip(&excuses).filter(|(_, excuse)| excuse.is_some());
-            let with_excuse: Vec<WorkloadRef> = with_excuse.map(|((problem, _), _)| problem.workload.clone()).collect();
-            for ((problem, outcome), excuse) in all.iter_mut().zip(&excuses) {
+            let with_external_cause = all.iter().zip(&external_causes).filter(|(_, external_cause)| external_cause.is_some());
+            let with_external_cause: Vec<WorkloadRef> = with_external_cause.map(|((problem, _), _)| problem.workload.clone()).collect();
+            for ((problem, outcome), external_cause) in all.iter_mut().zip(&external_causes) {
                 let is_own = is_mistake(problem, &snapshot)
-                    || (!with_excuse.contains(&problem.workload) && is_independent(problem, &isolated, &creators));
-                if excuse.is_some() || !is_own {
+                    || (!with_external_cause.contains(&problem.workload) && is_independent(problem, &isolated, &creators));
+                if external_cause.is_some() || !is_own {
                     *outcome = Outcome::Unknown;
                 }
             }
             if all.iter().all(|(_, outcome)| *outcome == Outcome::Unknown) {
                 let names = all.iter().map(|(problem, _)| problem.workload.name.clone()).collect();
-                return StartupFailure::Error(tolerated(error, &all[at].0.workload, names));
+                return StartupFailure::Error(inconclusive_start(error, &all[at].0.workload, names));
             }
         }
         let mut results = Vec::new();
-        for (((problem, outcome), log), excuse) in all.into_iter().zip(logs).zip(excuses) {
+        for (((problem, outcome), log), external_cause) in all.into_iter().zip(logs).zip(external_causes) {
             let kill = match problem.pod_in(&snapshot).zip(problem.container.as_ref()) {
                 Some((pod, name)) => killed::why(self.access(), pod, Some(name)).await,
                 None => None,
@@ -326,7 +326,7 @@ impl Start<'_> {
             let generated = self.system.generated_values(&problem, &snapshot);
             let mut result =
                 unless_generated(result(self.scenario, deployment, problem, outcome, log, late), generated);
-            if let Some(why) = excuse.as_ref().and_then(|error| error.message.lines().next()) {
+            if let Some(why) = external_cause.as_ref().and_then(|error| error.message.lines().next()) {
                 result.finding = result.finding.hint(why);
             }
             results.push(match busy {
@@ -334,13 +334,13 @@ impl Start<'_> {
                 None => processors.unless_start_overloaded(killed::explained(result, kill)),
             });
         }
-        excuse_dependents(&mut results, &isolated);
+        mark_dependents_inconclusive(&mut results, &isolated);
         results.extend(of_dependents);
         StartupFailure::Broken(results)
     }
 
     /// Why a container that crashes or does not become ready might run elsewhere.
-    async fn excuse(&self, problem: &Problem, snapshot: &Snapshot, log: &[String]) -> Option<Error> {
+    async fn why_inconclusive(&self, problem: &Problem, snapshot: &Snapshot, log: &[String]) -> Option<Error> {
         let name = problem.pod.as_ref()?;
         if let Some(error) = runtime_error::of_node(problem.pod_in(snapshot)?) {
             return Some(error);
@@ -359,7 +359,7 @@ impl Start<'_> {
         let missed_hosts = self.cluster.missed_hosts(&problem.workload.namespace, name).await;
         let mut supplied = self.system.supplies.clone();
         if !self.system.contract.packaged_programs {
-            // Without them, the pods of controllers have no excuse.
+            // Without them, no failure of a controller's pod is inconclusive.
             supplied.extend(self.cluster.late_images().await.unwrap_or_default());
         }
         // Higher codes are those of signals.
@@ -371,7 +371,7 @@ impl Start<'_> {
             }
             let supply = supplied.get(container["image"].as_str()?)?;
             Failing { container, supply, lines: &lines, missed_hosts: &missed_hosts, exits }
-                .excuse(self.system.known_objects())
+                .why_inconclusive(self.system.known_objects())
         })
     }
 
@@ -477,10 +477,10 @@ fn creators(problems: &[(Problem, Outcome)], snapshot: &Snapshot, objects: &[Val
     problems.iter().map(|(problem, _)| problem).filter(has_role).map(|problem| problem.workload.clone()).collect()
 }
 
-/// The error for a workload with an excuse. It names the others of those that have problems.
-fn tolerated(excuse: Error, workload: &WorkloadRef, mut with_problems: BTreeSet<String>) -> Error {
+/// The error for a workload whose failure has an external cause. It names the others of those that have problems.
+fn inconclusive_start(external_cause: Error, workload: &WorkloadRef, mut with_problems: BTreeSet<String>) -> Error {
     with_problems.remove(&workload.name);
-    let error = excuse.doing(does_not_start(workload));
+    let error = external_cause.doing(does_not_start(workload));
     if with_problems.is_empty() {
         return error;
     }

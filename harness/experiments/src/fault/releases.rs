@@ -31,7 +31,7 @@ pub(super) async fn upgrade(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
     Ok(if changes_anything(ctx.deployed_objects(), &release.objects) { upgrade.even_if_unchanged() } else { upgrade })
 }
 
-/// Before a rolling restart, lets the old pods of the step before end, so that it excuses nothing of theirs.
+/// Before a rolling restart, lets the old pods of the step before end, so that none of their failures is tolerated.
 pub async fn await_old_pods(ctx: &ScenarioContext) {
     let are_gone = |snapshot: &Snapshot| {
         let mut pods = ctx.workloads.iter().flat_map(|workload| workload.pods(snapshot));

@@ -192,7 +192,7 @@ impl Inquiry {
         if is_unconfirmed && trial.verdict == Verdict::Failed {
             let is_late = |result: &CheckResult| result.is_broken() && is_time_limit(&result.check);
             for result in trial.observations.checks.iter_mut().filter(|result| is_late(result)) {
-                *result = result.clone().tolerated(NotRecurring { replays: self.replays, undecided: self.undecided });
+                *result = result.clone().inconclusive_because(NotRecurring { replays: self.replays, undecided: self.undecided });
             }
             trial.verdict = trial.observations.judge();
         }

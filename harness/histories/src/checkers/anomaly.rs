@@ -273,7 +273,7 @@ pub struct Report {
 
 impl Report {
     /// Excludes the reads that a loss of writes explains. Versions that nobody had written remain.
-    pub fn excuse_losses(&mut self) {
+    pub fn tolerate_losses(&mut self) {
         self.findings.retain(|anomaly| anomaly.kind() != AnomalyKind::StaleRead);
     }
 

@@ -182,7 +182,7 @@ mod tests {
             (vec![ended(90, 400), interrupted(300)], None),
             // The same, but the other worker began while the end was on its way to the store.
             (vec![ended(90, 400), interrupted(350_000)], None),
-            // A fault does not excuse a run after completion.
+            // A run after completion is not tolerated, even during a fault.
             (vec![ended(90, 400), interrupted(3_000_000)], Some((3_000_000, true))),
             (vec![ended(90, 400), ended(500, 600)], Some((500, true))),
             (vec![ended(210, 220), interrupted(221)], Some((221, true))),

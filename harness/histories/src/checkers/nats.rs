@@ -21,7 +21,7 @@ pub struct Report {
 impl Report {
     /// Excludes lost messages that were acknowledged in one of these windows: they count neither as lost nor as
     /// acknowledged.
-    pub fn excuse(&mut self, times: &[TimeWindow]) {
+    pub fn tolerate(&mut self, times: &[TimeWindow]) {
         let before = self.findings.len();
         self.findings.retain(|anomaly| !anomaly.is_loss_of(times));
         self.published.leave_out((before - self.findings.len()) as u64);

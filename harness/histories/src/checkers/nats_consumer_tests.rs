@@ -20,10 +20,10 @@ fn end(undelivered: u64, unacknowledged: u64) -> Observation {
 
 /// A history whose stream holds messages 1 to `stored` and was read to its end.
 fn judge(attempts: Vec<Attempt>, stored: u64, end: Observation) -> Report {
-    judge_excusing(attempts, stored, end, &[])
+    judge_tolerating(attempts, stored, end, &[])
 }
 
-fn judge_excusing(attempts: Vec<Attempt>, stored: u64, end: Observation, tolerated: &[TimeWindow]) -> Report {
+fn judge_tolerating(attempts: Vec<Attempt>, stored: u64, end: Observation, tolerated: &[TimeWindow]) -> Report {
     let messages = (1..=stored).map(|sequence| stored_message(sequence, &sequence.to_string())).collect();
     let mut history = history(attempts, messages, dump());
     history.observations.push(end);
@@ -48,12 +48,12 @@ fn message_that_comes_again_after_its_acknowledgement_was_confirmed_is_redeliver
 fn acknowledgement_confirmed_in_a_tolerated_time_may_be_undone_once() {
     let tolerated = [TimeWindow { from_us: 0, to_us: 8 }];
     let once = vec![ack(1, 0, Outcome::Ok), ack(1, 10, Outcome::Ok)];
-    let report = judge_excusing(once.clone(), 1, end(0, 0), &tolerated);
+    let report = judge_tolerating(once.clone(), 1, end(0, 0), &tolerated);
     assert_eq!((report.conclude(), report.forgotten), (Conclusion::Clean, 1));
     let elsewhere = [TimeWindow { from_us: 6, to_us: 8 }];
-    assert!(matches!(judge_excusing(once.clone(), 1, end(0, 0), &elsewhere).conclude(), Conclusion::Found(_)));
+    assert!(matches!(judge_tolerating(once.clone(), 1, end(0, 0), &elsewhere).conclude(), Conclusion::Found(_)));
     let twice = once.into_iter().chain([ack(1, 20, Outcome::Ok)]).collect();
-    let report = judge_excusing(twice, 1, end(0, 0), &tolerated);
+    let report = judge_tolerating(twice, 1, end(0, 0), &tolerated);
     assert!(matches!(&report.redelivered[..], [Anomaly::Redelivered { at_us: 20, .. }]), "{report:?}");
 }
 
@@ -61,15 +61,15 @@ fn acknowledgement_confirmed_in_a_tolerated_time_may_be_undone_once() {
 fn tolerated_confirmation_becomes_binding_if_not_rolled_back() {
     let tolerated = [TimeWindow { from_us: 0, to_us: 18 }];
     let undone = vec![ack(1, 0, Outcome::Ok), floor(1, 10), floor(0, 20), ack(1, 30, Outcome::Ok)];
-    assert_eq!(judge_excusing(undone, 1, end(0, 0), &tolerated).conclude(), Conclusion::Clean);
+    assert_eq!(judge_tolerating(undone, 1, end(0, 0), &tolerated).conclude(), Conclusion::Clean);
     // Another server may report its floor before it has replicated the confirmation, but not after it has made
     // progress.
     let not_yet_known = vec![ack(1, 0, Outcome::Ok), floor(0, 20), ack(2, 30, Outcome::Ok), floor(2, 40)];
-    assert_eq!(judge_excusing(not_yet_known, 2, end(0, 0), &tolerated).conclude(), Conclusion::Clean);
+    assert_eq!(judge_tolerating(not_yet_known, 2, end(0, 0), &tolerated).conclude(), Conclusion::Clean);
     let not_undone = vec![ack(1, 0, Outcome::Ok), ack(2, 30, Outcome::Ok), floor(0, 40)];
-    assert!(matches!(judge_excusing(not_undone, 2, end(0, 0), &tolerated).conclude(), Conclusion::Found(_)));
+    assert!(matches!(judge_tolerating(not_undone, 2, end(0, 0), &tolerated).conclude(), Conclusion::Found(_)));
     let after = vec![ack(1, 0, Outcome::Ok), ack(1, 30, Outcome::Ok), floor(0, 40)];
-    assert!(matches!(judge_excusing(after, 1, end(0, 0), &tolerated).conclude(), Conclusion::Found(_)));
+    assert!(matches!(judge_tolerating(after, 1, end(0, 0), &tolerated).conclude(), Conclusion::Found(_)));
 }
 
 #[test]
@@ -130,13 +130,13 @@ fn floor_that_was_right_after_the_final_drain_was_a_stale_answer() {
 fn floor_waits_for_a_message_whose_first_delivery_was_lost() {
     let second = 1_000_000;
     let tolerated = [TimeWindow { from_us: 5 * second, to_us: 6 * second }];
-    // Message 2 is redelivered only when the next server is lost, which excuses its confirmation and nothing before.
+    // Message 2 is redelivered only when the next server is lost, which may undo its confirmation and nothing before.
     let waits = [ack(1, 0, Outcome::Ok), ack(3, second, Outcome::Ok)].into_iter();
     let waits = waits.chain([floor(1, 2 * second), floor(1, 4 * second + 900_000), ack(2, 5 * second, Outcome::Ok)]);
     let goes_on = waits.clone().chain([floor(3, 5 * second + 100_000)]).collect();
-    assert_eq!(judge_excusing(goes_on, 3, end(0, 0), &tolerated).conclude(), Conclusion::Clean);
+    assert_eq!(judge_tolerating(goes_on, 3, end(0, 0), &tolerated).conclude(), Conclusion::Clean);
     let proven = waits.chain([ack(4, 7 * second, Outcome::Ok), floor(1, 8 * second)]).collect();
-    assert!(matches!(judge_excusing(proven, 4, end(0, 0), &tolerated).conclude(), Conclusion::Found(_)));
+    assert!(matches!(judge_tolerating(proven, 4, end(0, 0), &tolerated).conclude(), Conclusion::Found(_)));
 }
 
 #[test]

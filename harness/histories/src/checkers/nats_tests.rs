@@ -20,7 +20,7 @@ fn a_sequence_is_given_twice_only_after_a_loss() {
     let unread = check(&History { attempts: publishes(), observations: vec![] }, "S", 0);
     for mut report in [judge(publishes(), vec![stored_message(1, "b")]), unread] {
         assert_eq!(report.findings, [Anomaly::Lost { what: message("a"), acked_us: 5, found: None }]);
-        report.excuse(&[TimeWindow { from_us: 0, to_us: 5 }]);
+        report.tolerate(&[TimeWindow { from_us: 0, to_us: 5 }]);
         assert_eq!(report.findings, []);
     }
 }

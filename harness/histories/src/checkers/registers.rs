@@ -164,7 +164,7 @@ mod tests {
         let mut report =
             judge(vec![read(Some(1), 0), write(1, 10, Outcome::Unknown), read(Some(1), 20), read(None, 30)]);
         assert!(matches!(report.findings[..], [Anomaly::ReadBeforeWrite { .. }, Anomaly::ReadWentBack { .. }]));
-        report.excuse_losses();
+        report.tolerate_losses();
         assert!(matches!(report.findings[..], [Anomaly::ReadBeforeWrite { at_us: 5, .. }]));
     }
 

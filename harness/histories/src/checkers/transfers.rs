@@ -1,7 +1,7 @@
 //! Checks that the sum of all PostgreSQL accounts stays constant while transactions transfer amounts between them.
 //!
 //! Transfers are atomic, so the sum is the same in every read and on every server, whatever their outcome. That also
-//! holds if a replica is promoted without the last transfers, so no data loss that a contract allows excuses a
+//! holds if a replica is promoted without the last transfers, so no data loss that a contract allows explains a
 //! different sum. For the same reason, unknown outcomes need no special handling.
 
 use super::anomaly::{Anomaly, Counted, Report, Shortfall};

@@ -44,7 +44,7 @@ pub struct Report {
 impl Report {
     /// Excludes lost writes that were acknowledged in one of these windows: they count neither as lost nor as
     /// acknowledged.
-    pub fn excuse(&mut self, times: &[TimeWindow]) {
+    pub fn tolerate(&mut self, times: &[TimeWindow]) {
         for (tally, lost) in [(&mut self.plain, &mut self.lost_plain), (&mut self.waited, &mut self.lost_waited)] {
             let before = lost.len();
             lost.retain(|anomaly| !anomaly.is_loss_of(times));

@@ -1,7 +1,7 @@
 //! Alert checks against a running Prometheus: no alert is active on a healthy system, and target-down alerts reach an
 //! Alertmanager.
 
-use super::excuses::{Excuses, Failure};
+use super::inconclusive::{LeftOutRelabelings, Failure};
 use super::judge::{Judge, SEEN_WITHIN};
 use super::prometheus::{Prometheus, Side};
 use super::waits;
@@ -61,7 +61,7 @@ impl Judge<'_> {
         let metrics = get("label/__name__/values").await.map_err(Error::harness)?;
         for alert in &self.monitoring.alerts {
             let check = self.check(ALERT_SILENT, &alert.name);
-            self.ctx.record(silence(&check, alert, &rules, &metrics, &self.excuses));
+            self.ctx.record(silence(&check, alert, &rules, &metrics, &self.left_out_relabelings));
         }
         Ok(active(&rules))
     }
@@ -83,7 +83,7 @@ impl Judge<'_> {
             let mut result = waits::judge(&check, alert, rules, targets).await?;
             if result.is_broken() && alert.target.is_some() {
                 let failure = Failure::SilentAlert { expression: &alert.expression };
-                result = self.excuses.judge(&check, failure, result.finding);
+                result = self.left_out_relabelings.judge(&check, failure, result.finding);
             }
             self.ctx.record(result);
         }
@@ -117,7 +117,7 @@ impl Judge<'_> {
                     let state = Finding::from(OtherSeverity { severity, promised: alert.severity.clone() });
                     check.broken(state)
                 }
-                (Err(late), None) if has_answered.into_inner() => self.excuses.judge(
+                (Err(late), None) if has_answered.into_inner() => self.left_out_relabelings.judge(
                     &check,
                     Failure::SilentAlert { expression: &alert.expression },
                     late.finding(None),
@@ -129,7 +129,7 @@ impl Judge<'_> {
 }
 
 /// Checks that an alert is inactive, given Prometheus's evaluated `rules` and the names of its `metrics`.
-fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value, excuses: &Excuses) -> CheckResult {
+fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value, left_out_relabelings: &LeftOutRelabelings) -> CheckResult {
     let all = list(rules, "groups").flat_map(|group| list(group, "rules"));
     let own: Vec<&Value> = all.filter(|rule| rule["name"] == alert.name.as_str()).collect();
     let query = |rule: &Value| rule["query"].as_str().unwrap_or_default().to_owned();
@@ -141,7 +141,7 @@ fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value, excuses
             // Gauntlet serves the `kube_*` series itself, without relabelings.
             let reads_scraped_series = words(expression).filter(exists).any(|metric| !metric.starts_with("kube_"));
             let finding = Finding::from(AlertActive { expression: expression.clone() });
-            excuses.judge(check, Failure::ActiveAlert { expression, reads_scraped_series }, finding)
+            left_out_relabelings.judge(check, Failure::ActiveAlert { expression, reads_scraped_series }, finding)
         }
         None if own.is_empty() => check.broken(NoAlertRule),
         None if own.iter().any(has_series) => check.held(AsExpected),
@@ -202,7 +202,7 @@ mod tests {
         ] {
             let rules = json!({"groups": [{"rules": rules}]});
             assert_eq!(
-                silence(&check, &alert(), &rules, &metrics, &Excuses::default()).outcome,
+                silence(&check, &alert(), &rules, &metrics, &LeftOutRelabelings::default()).outcome,
                 expected,
                 "{rules} {metrics}"
             );
@@ -210,9 +210,9 @@ mod tests {
     }
 
     #[test]
-    fn a_left_out_filter_excuses_only_an_active_alert_on_scraped_series() {
+    fn a_left_out_filter_explains_only_an_active_alert_on_scraped_series() {
         let check = Check::new("monitoring.scrape", ALERT_SILENT, "monitoring");
-        let excuses = Excuses::new(vec![LeftOut { label: "zone".to_owned(), changes: Changes::Targets }], &json!({}));
+        let left_out_relabelings = LeftOutRelabelings::new(vec![LeftOut { label: "zone".to_owned(), changes: Changes::Targets }], &json!({}));
         let metrics = json!(["shop_up", "kube_pod_info"]);
         for (query, state, expected) in [
             ("shop_up == 0", "firing", Outcome::NotJudged),
@@ -221,7 +221,7 @@ mod tests {
             ("absent(typo)", "firing", Outcome::Broken),
         ] {
             let rules = json!({"groups": [{"rules": [{"name": "ShopDown", "query": query, "state": state}]}]});
-            assert_eq!(silence(&check, &alert(), &rules, &metrics, &excuses).outcome, expected, "{rules}");
+            assert_eq!(silence(&check, &alert(), &rules, &metrics, &left_out_relabelings).outcome, expected, "{rules}");
         }
     }
 

@@ -1,6 +1,6 @@
 //! What the checks of targets, metrics and alerts have in common.
 
-use super::excuses::Excuses;
+use super::inconclusive::LeftOutRelabelings;
 use gauntlet_core::contract::policy::Monitoring;
 use gauntlet_core::{Check, CheckKind, Situation, Subject};
 use gauntlet_engine::ResultContext;
@@ -12,7 +12,7 @@ pub(super) const SEEN_WITHIN: Duration = Duration::from_secs(45);
 pub(super) struct Judge<'a> {
     pub ctx: &'a ResultContext,
     pub monitoring: &'a Monitoring,
-    pub excuses: Excuses,
+    pub left_out_relabelings: LeftOutRelabelings,
 }
 
 impl Judge<'_> {

@@ -4,7 +4,7 @@
 //! - `alerts`: alert checks
 //! - `targets`: translates monitors into scrape targets
 //! - `relabelings`: their rules for Prometheus
-//! - `excuses`: which failures a relabeling that was left out may cause
+//! - `inconclusive`: which failures a relabeling that was left out may cause
 //! - `discovery`: the labels of a target that `relabelings` read
 //! - `kube_state`: the state of objects as metrics
 //! - `prometheus`: the harness Prometheus, placed where the cluster's would run, and its API
@@ -15,7 +15,7 @@
 mod alerts;
 mod cause;
 mod discovery;
-mod excuses;
+mod inconclusive;
 mod judge;
 mod kube_state;
 mod prometheus;

@@ -4,7 +4,7 @@
 //! promised time.
 
 use super::alerts::ALERT_SILENT;
-use super::excuses::{Excuses, Failure, not_applied};
+use super::inconclusive::{LeftOutRelabelings, Failure, not_applied};
 use super::judge::{Judge, SEEN_WITHIN};
 use super::kube_state;
 use super::prometheus::{Prometheus, Settings, Side, monitor_targets};
@@ -81,8 +81,8 @@ impl MonitoringScrape {
         let identity = identity(deployment, monitoring);
         let has_targets = |name: &str| settings.targets.iter().any(|target| target.monitor == name);
         let in_use = monitors(ctx.deployed_objects()).filter(|(name, _)| has_targets(name));
-        let excuses = Excuses::new(in_use.flat_map(|(_, it)| relabelings::left_out(it)).collect(), &rules);
-        let judge = Judge { ctx, monitoring, excuses };
+        let left_out_relabelings = LeftOutRelabelings::new(in_use.flat_map(|(_, it)| relabelings::left_out(it)).collect(), &rules);
+        let judge = Judge { ctx, monitoring, left_out_relabelings };
         let rejected = rejected(ctx.deployed_objects());
         for (monitor, finding) in &rejected {
             ctx.record(judge.check(TARGET_SCRAPED, monitor).broken(finding.clone()));
@@ -211,7 +211,7 @@ impl Judge<'_> {
                 {
                     self.ctx.record(check.not_judged(MetricOfStub { metric: metric.name.clone() }));
                 }
-                Err(late) => self.ctx.record(self.excuses.judge(&check, Failure::MissingMetric, late.finding(None))),
+                Err(late) => self.ctx.record(self.left_out_relabelings.judge(&check, Failure::MissingMetric, late.finding(None))),
             }
         }
     }
@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rule_that_is_left_out_excuses_only_the_failures_that_it_may_cause() {
+    fn a_rule_that_is_left_out_explains_only_the_failures_that_it_may_cause() {
         let check = Check::new("monitoring.scrape", TARGET_SCRAPED, "monitoring");
         let rule = |changes: Changes| vec![LeftOut { label: "zone".to_owned(), changes }];
         let [none, silent, answering] = [(false, false), (true, false), (true, true)]

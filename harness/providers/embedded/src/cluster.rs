@@ -259,7 +259,7 @@ impl Cluster for Running {
 
     async fn missed_hosts(&self, namespace: &str, pod: &str) -> Vec<String> {
         let doing = format!("cannot read which hosts {namespace}/{pod} has looked for");
-        // They only excuse a failure, so it is still reported if they cannot be read.
+        // They only make a failure inconclusive, so it is still reported if they cannot be read.
         with_timeout(doing, self.admin().missed_hosts(namespace, pod)).await.unwrap_or_default()
     }
 
@@ -304,7 +304,7 @@ impl Cluster for Running {
 
     async fn late_service_rules(&self) -> Vec<TimeWindow> {
         let doing = "cannot read when Service rules were late".to_owned();
-        // They only excuse a failure, so it is still reported if they cannot be read.
+        // They only make a failure inconclusive, so it is still reported if they cannot be read.
         let late = with_timeout(doing, self.admin().late_service_rules()).await.unwrap_or_default();
         let us = |time: SystemTime| micros(time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default());
         late.into_iter().map(|update| TimeWindow { from_us: us(update.start), to_us: us(update.end) }).collect()

@@ -1,4 +1,4 @@
-//! Judges the same probes by the deployment's predictions and by the contract's rows, so that a row excuses no failure.
+//! Judges the same probes by the deployment's predictions and by the contract's rows, so that a row removes no failure.
 
 use super::predictions::Prediction;
 use super::plan::Planned;

@@ -32,7 +32,7 @@ pub fn merged(mut found: Vec<Located>) -> Vec<Located> {
 }
 
 /// A base need not work alone: its findings count only if one of its overlays has them too.
-pub fn excuse_bases(entries: &[Entry], report: &mut Report) {
+pub fn tolerate_in_bases(entries: &[Entry], report: &mut Report) {
     let selected = || entries.iter().filter(|entry| entry.is_selected).map(|entry| &entry.application);
     for base in selected().filter(|base| selected().any(|it| base.overlays.contains(&it.name))) {
         let is_of_overlay = |it: &&Located| it.applications.iter().any(|name| base.overlays.contains(name));

@@ -147,7 +147,7 @@ impl<'a> Follower<'a> {
                 parts.and_then(|parts| self.content(own, parts, &mut resolution))
             }
         };
-        let mut node = declared(own, nodes, parent, content.map_err(|why| resolution.tolerated(why)));
+        let mut node = declared(own, nodes, parent, content.map_err(|why| resolution.unless_unknown_setting(why)));
         node.reads = sources.iter().flatten().flat_map(|source| rendering.reads(source)).collect();
         node.created = resolution.created_namespace().cloned();
         node.unread_sources = unread_sources;

@@ -1,7 +1,7 @@
-//! Whether requests were served within their limits, whenever no fault tolerated them.
+//! Whether requests were served within their limits, whenever no outage was tolerated.
 
 use super::Judgement;
-use super::excuses::{Excuse, PAUSE_US, StoreOutages, Tolerable, is_lost_together};
+use super::outages::{ToleratedOutage, PAUSE_US, StoreOutages, Tolerable, is_lost_together};
 use crate::checks::input::{Failures, Latency, Unavailability};
 use crate::words::seconds;
 use crate::{Check, CheckResult, Finding, Metric, Outcome, check_kinds, findings, names};
@@ -18,8 +18,8 @@ check_kinds! {
 }
 
 findings! {
-    AllTolerated = "all-tolerated" => "a fault tolerated nearly all requests, so their failures and latency say nothing";
-    ToleratedOutage { us: u64, reason: String, otherwise: Finding } = "tolerated-outage"
+    AllTolerated = "all-tolerated" => "nearly all requests fell into a tolerated outage, so their failures and latency say nothing";
+    OutageTolerated { us: u64, reason: String, otherwise: Finding } = "tolerated-outage"
         => format!("an outage of {} is tolerated, since {reason}; otherwise {otherwise}", seconds(*us));
 }
 
@@ -41,7 +41,7 @@ pub struct Demand {
     pub window: TimeWindow,
     /// The keys of the workloads that answer.
     pub servers: BTreeSet<String>,
-    /// A fault that takes all of the servers' replicas at once excuses nothing, whatever else it takes.
+    /// No outage is tolerated for a fault that takes all of the servers' replicas at once, whatever else it takes.
     pub needs_spread: bool,
     /// The longest time without a success, in microseconds.
     pub unavailable_us: Limit<u64>,
@@ -71,7 +71,7 @@ impl Demand {
         histories: impl Fn(&str) -> Option<&'h History>,
     ) -> Vec<CheckResult> {
         let history = histories(&self.client);
-        let tolerated = |tolerable| windows(&self.excuses(judgement, outages, tolerable));
+        let tolerated = |tolerable| windows(&self.tolerated_outages(judgement, outages, tolerable));
         let mut results = vec![self.unavailability(judgement, outages, histories)];
         let failures = |limit: Limit<f64>| Failures {
             check: self.check.named(FEW_REQUESTS_FAIL),
@@ -102,14 +102,14 @@ impl Demand {
         results
     }
 
-    fn excuses<'j>(&self, judgement: &'j Judgement, outages: &StoreOutages, tolerable: Tolerable) -> Vec<Excuse<'j>> {
-        let is_own_defect = |excuse: &Excuse<'_>| {
-            let mut own = excuse.fault.targets.iter().filter(|target| self.servers.contains(&target.key()));
+    fn tolerated_outages<'j>(&self, judgement: &'j Judgement, outages: &StoreOutages, tolerable: Tolerable) -> Vec<ToleratedOutage<'j>> {
+        let is_own_defect = |tolerated_outage: &ToleratedOutage<'_>| {
+            let mut own = tolerated_outage.fault.targets.iter().filter(|target| self.servers.contains(&target.key()));
             self.needs_spread && own.any(is_lost_together)
         };
-        let mut excuses = judgement.excuses(&self.servers, tolerable, outages);
-        excuses.retain(|excuse| excuse.window.overlaps(self.window) && !is_own_defect(excuse));
-        excuses
+        let mut tolerated_outages = judgement.tolerated_outages(&self.servers, tolerable, outages);
+        tolerated_outages.retain(|tolerated_outage| tolerated_outage.window.overlaps(self.window) && !is_own_defect(tolerated_outage));
+        tolerated_outages
     }
 
     fn unavailability<'h>(
@@ -118,15 +118,15 @@ impl Demand {
         outages: &StoreOutages,
         histories: impl Fn(&str) -> Option<&'h History>,
     ) -> CheckResult {
-        let excuses = self.excuses(judgement, outages, self.unavailable_us.tolerable);
-        let outage = histories(&self.client).and_then(|history| self.longest_tolerated(history, &excuses));
+        let tolerated_outages = self.tolerated_outages(judgement, outages, self.unavailable_us.tolerable);
+        let outage = histories(&self.client).and_then(|history| self.longest_tolerated(history, &tolerated_outages));
         let input = Unavailability {
             check: self.check.named(UNAVAILABILITY),
             client: self.client.clone(),
             proxy: self.proxy.clone(),
             groups: self.group.clone().map(|group| vec![group]),
             window: self.window,
-            tolerated: windows(&excuses),
+            tolerated: windows(&tolerated_outages),
             limit_us: self.unavailable_us.at_most,
             metric: Some(names::LONGEST_UNAVAILABILITY.to_owned()),
             pods: self.pods.clone(),
@@ -137,15 +137,15 @@ impl Demand {
         result.metrics.retain(|metric| metric.value > 0.0);
         let Some((us, reason)) = outage else { return result };
         if result.outcome == Outcome::Held {
-            result.finding = ToleratedOutage { us, reason, otherwise: result.finding }.into();
+            result.finding = OutageTolerated { us, reason, otherwise: result.finding }.into();
         }
         result.with(Metric::seconds(names::TOLERATED_OUTAGE, us as f64 / 1e6))
     }
 
     /// The tolerated length of the outage that has most of it, and the reason that began closest to it.
-    fn longest_tolerated(&self, history: &History, excuses: &[Excuse<'_>]) -> Option<(u64, String)> {
+    fn longest_tolerated(&self, history: &History, tolerated_outages: &[ToleratedOutage<'_>]) -> Option<(u64, String)> {
         let is_selected = |attempt: &Attempt| self.group.is_none() || attempt.group == self.group;
-        let tolerated = windows(excuses);
+        let tolerated = windows(tolerated_outages);
         let tolerated_us = |outage: &TimeWindow| {
             outage.length_us() - outage.without(&tolerated).into_iter().map(TimeWindow::length_us).sum::<u64>()
         };
@@ -156,17 +156,17 @@ impl Demand {
         let gaps = availability::outages(history, self.window, self.group.is_some(), is_selected).into_iter();
         let gaps = gaps.map(|(_, gap)| TimeWindow { from_us: gap.from_us, to_us: gap.to_us });
         let outage = gaps.filter(|gap| gap.length_us() > PAUSE_US || has_failure(gap)).max_by_key(tolerated_us)?;
-        let reasons = excuses.iter().filter(|excuse| excuse.window.overlaps(outage));
-        let closest = reasons.min_by_key(|excuse| excuse.window.from_us.abs_diff(outage.from_us))?;
+        let reasons = tolerated_outages.iter().filter(|tolerated_outage| tolerated_outage.window.overlaps(outage));
+        let closest = reasons.min_by_key(|tolerated_outage| tolerated_outage.window.from_us.abs_diff(outage.from_us))?;
         Some((tolerated_us(&outage), closest.reason()))
     }
 }
 
-fn windows(excuses: &[Excuse<'_>]) -> Vec<TimeWindow> {
-    excuses.iter().map(|excuse| excuse.window).collect()
+fn windows(tolerated_outages: &[ToleratedOutage<'_>]) -> Vec<TimeWindow> {
+    tolerated_outages.iter().map(|tolerated_outage| tolerated_outage.window).collect()
 }
 
-/// Not judged if excuses leave too few requests for a result.
+/// Not judged if tolerated outages leave too few requests for a result.
 fn unless_tolerated(result: CheckResult, tolerated: &[TimeWindow]) -> CheckResult {
     if result.outcome == Outcome::Unknown && !tolerated.is_empty() {
         result.check.not_judged(AllTolerated)

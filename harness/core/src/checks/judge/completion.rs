@@ -1,7 +1,7 @@
 //! Whether accepted jobs succeed while pods are only shut down gracefully. A job that ends as failed is not lost, and its
 //! submission is no failed request, so no other check sees it.
 
-use super::excuses::{StoreOutages, Tolerable};
+use super::outages::{StoreOutages, Tolerable};
 use super::{Judgement, SETTLES_WITHIN_US};
 use crate::duration::micros;
 use crate::interval::{Impact, Target};
@@ -20,7 +20,7 @@ check_kinds! {
 
 findings! {
     FailedJobsTolerated { failed: usize } = "failed-jobs-tolerated"
-        => format!("{} ended as failed, which the fault excuses", plural(*failed, "job"));
+        => format!("{} ended as failed, which is tolerated during the fault", plural(*failed, "job"));
 }
 
 /// The share of jobs that may fail: a pod that stops may have been working on some.
@@ -60,9 +60,9 @@ impl Completion {
         let targets = || judgement.faults.iter().flat_map(|fault| &fault.targets);
         let settled = |target: &Target| target.window.widened(0, SETTLES_WITHIN_US);
         let downtimes =
-            judgement.excuses(&targets().map(Target::key).collect(), Tolerable::Failover, &StoreOutages::new());
+            judgement.tolerated_outages(&targets().map(Target::key).collect(), Tolerable::Failover, &StoreOutages::new());
         let abrupt = targets().filter(|target| target.impact != Impact::Stopped).map(settled);
-        let tolerated = downtimes.iter().map(|excuse| excuse.window).chain(abrupt);
+        let tolerated = downtimes.iter().map(|tolerated_outage| tolerated_outage.window).chain(abrupt);
         let tolerated: Vec<TimeWindow> = tolerated.map(|window| window.widened(micros(self.done_within), 0)).collect();
         targets().flat_map(|target| settled(target).without(&tolerated)).collect()
     }

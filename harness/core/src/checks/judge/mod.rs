@@ -2,14 +2,14 @@
 //! scenario, so a fault has the same verdict wherever it occurs.
 //!
 //! - `data`: integrity and durability; `tolerance`: which writes a store may lose
-//! - `availability`: the limits of requests; `excuses`: when a workload may be down
+//! - `availability`: the limits of requests; `outages`: when a workload may be down
 //! - `completion`: whether jobs succeed; `deliveries`: whether messages that are not stored arrive
 
 mod availability;
 mod completion;
 mod data;
 mod deliveries;
-mod excuses;
+mod outages;
 #[cfg(test)]
 mod tests;
 mod tolerance;
@@ -25,7 +25,7 @@ use std::time::Duration;
 pub use availability::{ANSWERS_IN_TIME, Demand, FEW_REQUESTS_FAIL, Limit, UNAVAILABILITY};
 pub use completion::{Completion, JOBS_DONE};
 pub use data::{Data, DurableConsumer, MESSAGES_INTACT, StoreData, Writer};
-pub use excuses::{Role, Tolerable};
+pub use outages::{Role, Tolerable};
 pub use tolerance::{Failover, Persistence, Replicas, Share, Tolerance, WRITTEN_BACK, unsynced_time};
 
 /// How long after a target's return its clients may still notice the fault. DNS keeps an address for up to 30 s, and

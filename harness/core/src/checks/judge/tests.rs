@@ -228,7 +228,7 @@ fn lost_writes_belong_to_the_fault_during_which_their_loss_ends_or_to_none() {
 }
 
 #[test]
-fn a_fault_of_another_workload_excuses_no_loss() {
+fn no_loss_is_tolerated_for_a_fault_of_another_workload() {
     assert_eq!(durability(replicated(None, Some(1.0)), vec![fault("web", PoweredOff, 1, 1)], 99..100), BROKEN);
 }
 
@@ -253,8 +253,8 @@ fn the_members_of_a_store_stub_for_each_other_across_workloads() {
             workloads: members.iter().map(|key| (key.clone(), role.clone())).collect(),
             ..Judgement::default()
         };
-        let excuses = judgement.excuses(&servers, Tolerable::Failover, &Default::default());
-        assert_eq!(excuses.iter().any(|it| it.window.contains(150 * SECOND)), expected, "{lost:?} {servers:?}");
+        let tolerated_outages = judgement.tolerated_outages(&servers, Tolerable::Failover, &Default::default());
+        assert_eq!(tolerated_outages.iter().any(|it| it.window.contains(150 * SECOND)), expected, "{lost:?} {servers:?}");
     }
 }
 
@@ -295,7 +295,7 @@ fn requests(server: &str, tolerable: Tolerable, fault: FaultInterval, failed: Ra
 }
 
 #[test]
-fn an_application_is_tolerated_for_as_long_as_its_store_does_not_serve_and_half_a_minute() {
+fn an_applications_outage_is_tolerated_for_as_long_as_its_store_does_not_serve_and_half_a_minute() {
     let mut judgement = judgement("web", Tolerable::Downtime, fault("db", KeptDown, 1, 3));
     let store = StoreData {
         workload: "shop/db".to_owned(),
@@ -336,7 +336,7 @@ fn an_application_that_keeps_sending_some_requests_to_a_lost_member_fails() {
 }
 
 #[test]
-fn an_application_is_tolerated_only_by_its_only_replica_its_network_or_what_it_calls() {
+fn an_applications_outage_is_tolerated_only_for_its_only_replica_its_network_or_what_it_calls() {
     let mut surge = fault("web", Stopped, 1, 1);
     surge.targets[0].remaining = 1;
     let mut beside_its_database = fault("web", PoweredOff, 2, 2);
@@ -382,12 +382,12 @@ fn a_store_must_answer_after_its_failover_unless_too_many_members_are_lost() {
 }
 
 #[test]
-fn a_limit_of_an_experiment_has_no_excuse() {
+fn a_limit_of_an_experiment_tolerates_no_outage() {
     assert!(requests("web", Tolerable::Nothing, fault("web", Impaired, 2, 2), 100..116)[0].is_broken());
 }
 
 #[test]
-fn an_excuse_is_shown_with_its_length() {
+fn a_tolerated_outage_is_shown_with_its_length() {
     let result = requests("web", Tolerable::Downtime, fault("db", Killed, 1, 1), 101..116).remove(0);
     assert!(result.finding.message.starts_with("an outage of 16"), "{}", result.finding);
     assert!(result.finding.message.contains("is tolerated, since db-0 was killed"), "{}", result.finding);

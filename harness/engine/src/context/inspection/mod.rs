@@ -3,10 +3,10 @@
 //! - `noticed`: background checks that run in every scenario
 //! - `faults`: the faults so far; `intervals`: when they were in place, and what they hit
 //! - `steady_state`: waits for it; `back_off`: waits that do not count the back-off that faults have caused
-//! - `excuses`: causes of a failure that are not the system's
+//! - `inconclusive`: causes of a failure that are not the system's
 
 mod back_off;
-mod excuses;
+mod inconclusive;
 mod faults;
 mod intervals;
 pub(crate) mod noticed;

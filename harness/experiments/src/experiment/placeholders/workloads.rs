@@ -40,7 +40,7 @@ fn turns(ctx: &ScenarioContext, step: &Step, groups: Vec<Vec<WorkloadRef>>, none
     if turns.is_empty() { Err(none.into()) } else { Ok(turns) }
 }
 
-/// The long-running workloads that have a ready pod. The loss of an only replica comes last, since it excuses its
+/// The long-running workloads that have a ready pod. The loss of an only replica comes last, since it allows an outage of its
 /// callers.
 fn up(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
     let snapshot = ctx.view().snapshot();
@@ -95,7 +95,7 @@ pub fn rolling(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> Turns {
     turns(ctx, step, groups, NothingRolls)
 }
 
-/// Those that are restarted first, and those afterwards. The restart of a store excuses the real requests of its
+/// Those that are restarted first, and those afterwards. The restart of a store allows an outage of the real requests of its
 /// callers, and would hide what their own rollout costs.
 fn in_order(ctx: &ScenarioContext, workloads: Vec<WorkloadRef>, snapshot: &Snapshot) -> [Vec<WorkloadRef>; 2] {
     let deployment = ctx.deployment();

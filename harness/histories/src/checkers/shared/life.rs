@@ -65,7 +65,7 @@ pub struct Life<'a> {
 }
 
 /// The shared records of a history, by their names.
-/// An operation that was under way at an `tolerated` time counts as unanswered.
+/// An operation that was under way at a `tolerated` time counts as unanswered.
 pub fn lives<'a>(history: &'a History, tolerated: &[TimeWindow]) -> BTreeMap<&'a str, Life<'a>> {
     let clock = Clock::new(history);
     let mut lives: BTreeMap<&str, Life<'_>> = BTreeMap::new();

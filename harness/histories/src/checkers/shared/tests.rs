@@ -47,7 +47,7 @@ fn kinds(history: &History, consistency: Consistency) -> Vec<AnomalyKind> {
 }
 
 #[test]
-fn each_anomaly_has_its_name_and_a_delay_excuses_only_what_the_final_state_mends() {
+fn each_anomaly_has_its_name_and_a_delay_explains_only_what_the_final_state_mends() {
     for (stages, last, current, eventual) in [
         ("set:b set:c read:a, read:b", "b", None, None),
         ("set:b set:c", "c", None, None),
@@ -101,7 +101,7 @@ fn a_record_is_unsettled_until_its_final_state_has_every_change() {
 }
 
 #[test]
-fn a_window_excuses_its_own_changes_and_reads_and_no_others() {
+fn a_window_tolerates_its_own_changes_and_reads_and_no_others() {
     // The creation is stage 0.
     for (stages, last, tolerated_stage, expected) in [
         ("set:b, read:a", "a", 1, None),

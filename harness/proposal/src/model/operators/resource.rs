@@ -1,4 +1,4 @@
-//! What an operator may create for a custom resource. Since this excuses failures, the names must fit more closely than
+//! What an operator may create for a custom resource. Since this makes failures inconclusive, the names must fit more closely than
 //! for a reference that `lint` leaves unchecked.
 
 use super::OperatorAbsent;

@@ -43,7 +43,7 @@ fn a_dependent_of_an_absent_operator_is_inconclusive_whether_it_starts_or_not() 
     }
 }
 
-fn an_absent_operator_excuses_no_other_workload() {
+fn an_absent_operator_explains_no_failure_of_another_workload() {
     let ended = smoke(&[DATABASE, &pod("web", "nc -z stock-rw 5432"), &pod("mailer", "false")].concat());
     assert_says(&ended, 1, &["mailer does not start"]);
 }
@@ -58,6 +58,6 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         a_dependent_of_an_absent_operator_is_inconclusive_whether_it_starts_or_not,
         #[slow]
-        an_absent_operator_excuses_no_other_workload,
+        an_absent_operator_explains_no_failure_of_another_workload,
     ]
 }

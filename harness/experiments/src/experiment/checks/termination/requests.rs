@@ -55,7 +55,7 @@ impl DirectRequests {
         let attempts: Vec<&Attempt> = all.filter(|attempt| attempt.group == group).collect();
         let result = judge(&self.check, &self.pod, &attempts, self.begun_us);
         match why_late(attempts, Some(REQUESTS_PER_SECOND)).filter(|_| result.is_broken()) {
-            Some(slowness) => result.tolerated(slowness),
+            Some(slowness) => result.inconclusive_because(slowness),
             None => result,
         }
     }

@@ -32,7 +32,7 @@ pub struct Role {
     pub members: BTreeSet<String>,
 }
 
-/// What excuses requests that are not served. Each includes those before it.
+/// The causes for which an outage is tolerated. Each includes those before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Tolerable {
@@ -49,13 +49,13 @@ pub enum Tolerable {
 
 /// A time in which requests need not be served.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Excuse<'a> {
+pub(super) struct ToleratedOutage<'a> {
     pub window: TimeWindow,
     pub fault: &'a FaultInterval,
     target: &'a Target,
 }
 
-impl Excuse<'_> {
+impl ToleratedOutage<'_> {
     /// `db-0 was killed`
     pub fn reason(&self) -> String {
         let Target { pods, impact, .. } = self.target;
@@ -88,17 +88,17 @@ impl Judgement {
         outages
     }
 
-    /// The excuses of requests to these workloads.
-    pub(super) fn excuses(
+    /// The tolerated outages of these workloads.
+    pub(super) fn tolerated_outages(
         &self,
         servers: &BTreeSet<String>,
         tolerable: Tolerable,
         outages: &StoreOutages,
-    ) -> Vec<Excuse<'_>> {
+    ) -> Vec<ToleratedOutage<'_>> {
         let answering = self.with_members(servers);
         let callees = self.with_members(&self.callees(servers));
         let unknown = Role::default();
-        let mut excuses = Vec::new();
+        let mut tolerated_outages = Vec::new();
         for workload in answering.union(&callees) {
             let is_callee = !answering.contains(workload);
             let tolerable = if is_callee && tolerable >= Tolerable::Downtime { Tolerable::Failover } else { tolerable };
@@ -108,10 +108,10 @@ impl Judgement {
                 let is_last = !has_others && leaves_no_replica(&hit);
                 let followed = is_callee.then(|| outages.get(workload).map_or(&[][..], Vec::as_slice));
                 let windows = downtimes(&hit, tolerable, *failover, followed, is_last).into_iter();
-                excuses.extend(windows.map(|window| Excuse { window, fault: hit.fault, target: hit.target }));
+                tolerated_outages.extend(windows.map(|window| ToleratedOutage { window, fault: hit.fault, target: hit.target }));
             }
         }
-        excuses
+        tolerated_outages
     }
 
     /// These workloads, and the others of their stores.

@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_the_test_cluster_lacks_excuses_a_job() {
+    fn only_what_the_test_cluster_lacks_makes_a_job_inconclusive() {
         let cases: [(&str, bool, Option<Finding>); 6] = [
             ("upload failed: Unable to locate credentials", false, Some(NeedsCloudIdentity.into())),
             ("SSL validation failed for https://a.example", true, Some(BucketNotTrusted.into())),

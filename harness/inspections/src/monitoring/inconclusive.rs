@@ -36,13 +36,13 @@ pub enum Failure<'a> {
 
 /// The left-out relabelings of the monitors that have targets.
 #[derive(Debug, Default)]
-pub struct Excuses {
+pub struct LeftOutRelabelings {
     left_out: Vec<LeftOut>,
     /// The name and the expression of each recording rule, in the order of evaluation.
     recorded: Vec<(String, String)>,
 }
 
-impl Excuses {
+impl LeftOutRelabelings {
     /// `rules` are the deployment's rule groups.
     pub fn new(left_out: Vec<LeftOut>, rules: &Value) -> Self {
         let all = list(rules, "groups").flat_map(|group| list(group, "rules"));
@@ -99,7 +99,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_left_out_rule_excuses_only_what_it_may_cause() {
+    fn a_left_out_rule_explains_only_what_it_may_cause() {
         let check = Check::new("monitoring.scrape", ALERT_SILENT, "monitoring");
         let rules = json!({"groups": [{"rules": [{"record": "zone:up", "expr": "sum by (zone) (up)"}]}]});
         let label = |name: &str| Changes::Label(name.to_owned());
@@ -120,8 +120,8 @@ mod tests {
             (Changes::Targets, silent("up{job=\"typo\"} == 0"), Broken),
             (Changes::UnknownLabels, silent("up{zone=\"a\"} == 0"), NotJudged),
         ] {
-            let excuses = Excuses::new(vec![LeftOut { label: "node".to_owned(), changes: changes.clone() }], &rules);
-            let result = excuses.judge(&check, failure, Finding::quote("wrong"));
+            let left_out_relabelings = LeftOutRelabelings::new(vec![LeftOut { label: "node".to_owned(), changes: changes.clone() }], &rules);
+            let result = left_out_relabelings.judge(&check, failure, Finding::quote("wrong"));
             assert_eq!(result.outcome, expected, "{changes:?} {failure:?}");
         }
     }
