@@ -17,7 +17,7 @@ findings! {
     FailedCall { caller: String, obstacle: Finding } = "failed-call" => format!("possible cause: {caller}: {obstacle}");
 }
 
-/// The most failed calls that are named for one failure. The page has all.
+/// The most failed calls that are named for one failure. The HTML report has all.
 const NAMED: usize = 8;
 
 const READ_WITHIN: Duration = Duration::from_secs(15);

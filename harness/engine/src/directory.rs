@@ -49,7 +49,7 @@ impl Directory {
         self.path.join("junit.xml")
     }
 
-    pub fn page(&self) -> PathBuf {
+    pub fn html_report(&self) -> PathBuf {
         self.path.join("index.html")
     }
 

@@ -1,5 +1,5 @@
 //! Excerpts of diagnostics files for events: just enough to read a report without the run's directory. Files of whole
-//! objects have none: pages are passed on, and no redaction recognises every secret in a manifest.
+//! objects have none: HTML reports are passed on, and no redaction recognises every secret in a manifest.
 
 use gauntlet_core::timeline::DiagnosticsFile;
 use std::collections::BTreeSet;

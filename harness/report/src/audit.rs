@@ -1,5 +1,5 @@
 //! Audit results: which check killed each mutant, and whether the healthy deployment passed. Rendered as a text matrix,
-//! as JUnit and as a page.
+//! as JUnit and as an HTML report.
 
 use crate::table::fitting;
 use askama::Template;
@@ -194,7 +194,7 @@ struct Page<'a> {
 ///
 /// # Errors
 /// The template failed to render.
-pub fn page(system: &str, all: &[Audited]) -> Result<String, String> {
+pub fn html(system: &str, all: &[Audited]) -> Result<String, String> {
     let word = |exit| match exit {
         ExitCode::Passed => "passed",
         ExitCode::Failed => "failed",
@@ -202,8 +202,8 @@ pub fn page(system: &str, all: &[Audited]) -> Result<String, String> {
     };
     let mut results: Vec<_> = all.iter().map(|one| (word(one.grade.exit()), one)).collect();
     results.sort_by_key(|(word, one)| (*word, one.name()));
-    let page = Page { system, word: word(exit_code(all)), summary: summary(all), results, style: crate::page::STYLE };
-    page.render().map_err(|error| format!("cannot write the page: {error}"))
+    let page = Page { system, word: word(exit_code(all)), summary: summary(all), results, style: crate::html::STYLE };
+    page.render().map_err(|error| format!("cannot write the HTML report: {error}"))
 }
 
 #[cfg(test)]

@@ -142,7 +142,7 @@ mod tests {
         let run = run_with([db("a", Data::Verified, "kill"), without_driver]);
         let terminal = crate::table::render(&run, std::path::Path::new("r"), false);
         assert!(terminal.ends_with("FAILED: 1 passed, 1 failed, 1 inconclusive, 1 skipped, 1 gap\n"), "{terminal}");
-        for report in [terminal, crate::markdown::render(&run), crate::page::render(&run).unwrap()] {
+        for report in [terminal, crate::markdown::render(&run), crate::html::render(&run).unwrap()] {
             for expected in ["a/db", "files only", "driver writes to b/db", "1 gap"] {
                 assert!(report.contains(expected), "{expected:?} is not in\n{report}");
             }

@@ -18,7 +18,7 @@
 //! - [`lint`]: mistakes in manifests
 //! - [`audit`]: which checks killed a system's mutants
 //! - [`stream`]: events as they happen, for other programs
-//! - [`page`]: the HTML report
+//! - [`html`]: the HTML report
 //! - [`times`]: durations of stages and phases
 //! - [`promise_result`]: the results that a promise can have
 
@@ -35,7 +35,7 @@ pub mod markdown;
 pub mod matrix;
 pub mod merge;
 pub mod model;
-pub mod page;
+pub mod html;
 pub mod promise_result;
 pub mod promises;
 pub mod recheck;

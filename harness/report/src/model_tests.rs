@@ -70,9 +70,9 @@ pub(crate) fn model(events: impl IntoIterator<Item = Event>) -> RunModel {
     RunModel::from_records(&records)
 }
 
-/// The table, the Markdown and the page.
+/// The table, the Markdown and the HTML report.
 fn for_people(run: &RunModel) -> [String; 3] {
-    [crate::table::render(run, Path::new("r"), false), crate::markdown::render(run), crate::page::render(run).unwrap()]
+    [crate::table::render(run, Path::new("r"), false), crate::markdown::render(run), crate::html::render(run).unwrap()]
 }
 
 fn junit(run: &RunModel) -> String {
@@ -239,7 +239,7 @@ fn duplicate_remarks_appear_once_in_every_report() {
     let run = model(events);
     assert_eq!(run.caveats(), [SAYS]);
     for report in every_report(&run) {
-        // The page begins it with a capital letter.
+        // The HTML report begins it with a capital letter.
         assert!(report.contains(&SAYS[1..]), "{report}");
     }
 }

@@ -124,7 +124,7 @@ fn a_promise_of_an_absent_program_is_configured_or_broken() {
         crate::table::render(&held, directory, false),
         crate::table::promises(&held),
         crate::markdown::render(&held),
-        crate::page::render(&held).unwrap(),
+        crate::html::render(&held).unwrap(),
         crate::junit::render(&held, directory).unwrap(),
     ] {
         assert!(report.contains("configured, not proven"), "{report}");
@@ -198,7 +198,7 @@ fn every_promise_is_in_every_report_with_its_reason() {
     for report in [
         crate::table::promises(&run),
         crate::markdown::render(&run),
-        crate::page::render(&run).unwrap(),
+        crate::html::render(&run).unwrap(),
         crate::junit::render(&run, directory).unwrap(),
     ] {
         assert!(report.contains("no entry of the contract refers to it") && report.contains("tokens"), "{report}");

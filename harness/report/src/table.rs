@@ -140,7 +140,7 @@ fn first_lines(mut lines: Vec<String>) -> Vec<String> {
     let Some(more) = lines.len().checked_sub(LINES_OF_REASON).filter(|more| *more > 1) else { return lines };
     let log = lines.iter().take(LINES_OF_REASON / 2).position(|line| line.ends_with("its last log lines:"));
     let (from, word) = log.map_or((LINES_OF_REASON, "and"), |at| (at + 1, "after"));
-    lines.splice(from..from + more, [format!("    {word} {} on the page", plural(more, "more line"))]);
+    lines.splice(from..from + more, [format!("    {word} {} in the HTML report", plural(more, "more line"))]);
     lines
 }
 
@@ -157,7 +157,7 @@ fn line(text: &mut String, run: &RunModel, outcome: &ScenarioOutcome, (width, co
     let mut reasons: Vec<String> = reasons.collect();
     if reasons.len() > REASONS {
         let more = reasons.split_off(REASONS).len();
-        reasons.push(format!("and {more} more on the page"));
+        reasons.push(format!("and {more} more in the HTML report"));
     }
     let lines = |reason: &String| first_lines(reason.lines().flat_map(|line| wrapped(line, 6)).collect());
     for line in reasons.iter().flat_map(lines) {
@@ -180,7 +180,7 @@ fn reasons_of_skips(run: &RunModel, skipped: &[&ScenarioOutcome]) -> String {
     let mut reasons: Vec<(String, Vec<&str>)> = Vec::new();
     for outcome in skipped {
         let why = match does_not_apply(outcome) && count > 1 {
-            true => "they do not apply; the page says why".to_owned(),
+            true => "they do not apply; the HTML report says why".to_owned(),
             false => outcome.reasons(run).join("; "),
         };
         match reasons.iter_mut().find(|(known, _)| *known == why) {
@@ -434,7 +434,7 @@ mod tests {
     }
     #[test]
     fn long_reasons_keep_their_beginning_or_the_end_of_their_log() {
-        for (first, last) in [("failed", "and 3 more lines on the page"), ("etcd died; its last log lines:", "14")] {
+        for (first, last) in [("failed", "and 3 more lines in the HTML report"), ("etcd died; its last log lines:", "14")] {
             let lines = first_lines([first.to_owned()].into_iter().chain((1..=14).map(|n| n.to_string())).collect());
             assert_eq!((lines.len(), &*lines[0], lines[LINES_OF_REASON].trim()), (LINES_OF_REASON + 1, first, last));
         }

@@ -54,7 +54,7 @@ pub fn merge(arguments: &MergeArgs) -> Result<ExitCode, Error> {
         (Some(_), None) => merge_audit(&audits, arguments)?,
         (None, Some(_)) => merge_run(&runs, arguments)?,
     };
-    print_line(format!("merged: {}", directory.page().display()));
+    print_line(format!("merged: {}", directory.html_report().display()));
     Ok(exit)
 }
 
@@ -141,7 +141,7 @@ fn merge_audit(directories: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCo
     let summary = open_summary(arguments)?;
     let directory = Directory::create(&arguments.report, &run_id::unused(&arguments.report))?;
     write(&directory.junit(), audit::junit(&system, &all))?;
-    write(&directory.page(), audit::page(&system, &all))?;
+    write(&directory.html_report(), audit::html(&system, &all))?;
     let text = format!("## Gauntlet: audit of {system}\n\n```\n{}\n```\n", audit::matrix(&all));
     summary.map(|mut summary| summary.append(&text)).transpose().map_err(Error::harness)?;
     print_line(audit::matrix(&all));

@@ -5,7 +5,7 @@ use crate::cli::ReportArgs;
 use crate::console::{self, print_line};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::bus;
-use gauntlet_report::{RunModel, junit, page, table};
+use gauntlet_report::{RunModel, junit, html, table};
 use std::path::Path;
 
 /// With `verbose`, every promise is listed with its result.
@@ -29,6 +29,6 @@ pub fn report(arguments: &ReportArgs, verbose: bool) -> Result<ExitCode, Error> 
 pub fn write_all(directory: &Path) -> Result<RunModel, Error> {
     let run = RunModel::from_records(&bus::read(&directory.join("events.jsonl"))?);
     write(&directory.join("junit.xml"), junit::render(&run, directory))?;
-    write(&directory.join("index.html"), page::render(&run))?;
+    write(&directory.join("index.html"), html::render(&run))?;
     Ok(run)
 }

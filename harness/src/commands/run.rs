@@ -18,7 +18,7 @@ use gauntlet_experiments::search::Settings;
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::stream::Stream;
 use gauntlet_report::terminal::{Style, Terminal};
-use gauntlet_report::{Reporter, Reporters, junit, markdown, page};
+use gauntlet_report::{Reporter, Reporters, junit, markdown, html};
 use gauntlet_scenarios::registry;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -147,7 +147,7 @@ fn reporters(
     let terminal = Terminal::new(style, directory.path().to_owned(), streams);
     let mut reporters: Vec<Box<dyn Reporter>> = vec![
         Box::new(junit::Writer::new(directory.junit())),
-        Box::new(page::Writer::new(directory.page())),
+        Box::new(html::Writer::new(directory.html_report())),
         Box::new(terminal),
     ];
     reporters.extend(summary.map(|writer| Box::new(writer) as Box<dyn Reporter>));

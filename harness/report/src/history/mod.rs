@@ -1,11 +1,11 @@
 //! Many runs side by side: a row for each scenario, a column for each run. The model is also the JSON form. Pure.
 //!
 //! - `changes`: what differs between two runs
-//! - [`markdown`], [`page`]: the forms for people
+//! - [`markdown`], [`html`]: the forms for people
 
 mod changes;
 pub mod markdown;
-pub mod page;
+pub mod html;
 #[cfg(test)]
 mod tests;
 
@@ -33,7 +33,7 @@ pub struct History {
 pub struct Run {
     pub id: String,
     pub date: String,
-    /// Its page, relative to that of the history, if it has been kept.
+    /// Its HTML report, relative to that of the history, if it has been kept.
     pub page: Option<String>,
     pub commit: Option<String>,
     /// What differs from the run before.
@@ -72,7 +72,7 @@ pub struct Trend {
     pub values: Vec<Option<f64>>,
 }
 
-/// A run, and the link to its page.
+/// A run, and the link to its HTML report.
 pub type Recorded = (RunModel, Option<String>);
 
 /// One history for each system, overlay and provider. It shows the `last` runs; a first bad run may be an earlier one.

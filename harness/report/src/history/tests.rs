@@ -45,7 +45,7 @@ fn the_first_bad_run_is_named_with_what_has_changed_since_the_last_good_one() {
     assert_eq!(regression.changes, ["commit c-1 → c-2", "manifests: Deployment shop/web"]);
     assert_eq!(history.flaky(), [""; 0]);
     let all = [history];
-    for form in [markdown::render(&all), markdown::plain(&all[0]), page::render(&all).unwrap()] {
+    for form in [markdown::render(&all), markdown::plain(&all[0]), html::render(&all).unwrap()] {
         assert!(form.contains("a first failed in run 4"), "{form}");
     }
 }

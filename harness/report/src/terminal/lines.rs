@@ -63,7 +63,7 @@ fn error(verdict: &Verdict) -> Option<&str> {
     })
 }
 
-/// Progress lines for logs without a live display. A full run has about 50 faults, so only `--verbose` and the page
+/// Progress lines for logs without a live display. A full run has about 50 faults, so only `--verbose` and the HTML report
 /// list them.
 pub fn progress(event: &Event) -> Option<String> {
     match event {
@@ -124,7 +124,7 @@ pub fn verbose(event: &Event, header: Option<&RunHeader>) -> Option<String> {
             result.finding
         )),
         Event::NetworkMatrix { scenario, matrix } => Some(format!("[{scenario}] {}", matrix::render(matrix))),
-        // Shown in the final table or on the page.
+        // Shown in the final table or in the HTML report.
         _ => None,
     }
 }

@@ -6,14 +6,14 @@
 use super::chromium::{Browser, Loaded};
 use super::records;
 use gauntlet_core::event::Event;
-use gauntlet_report::{RunModel, page};
+use gauntlet_report::{RunModel, html};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// The recorded run in a browser, after `script` has run.
 fn load(script: &str) -> Loaded {
     let browser = Browser::find();
-    let page = page::render(&RunModel::from_records(&records())).unwrap();
+    let page = html::render(&RunModel::from_records(&records())).unwrap();
     let end = page.rfind("</body>").unwrap();
     browser.load(&format!("{}<script>{script}</script>{}", &page[..end], &page[end..]))
 }
@@ -29,7 +29,7 @@ fn an_error_on_the_console_would_be_seen() {
     assert!(loaded.console.iter().any(|line| line.contains("on purpose")), "{:?}", loaded.console);
 }
 
-fn links_lead_to_elements_of_the_page_or_files_of_the_run() {
+fn links_lead_to_elements_of_the_html_report_or_files_of_the_run() {
     let loaded = load("");
     let ids: BTreeSet<String> = attributes(&loaded.dom, "id").into_iter().collect();
     let files: BTreeSet<String> = records()
@@ -73,7 +73,7 @@ fn every_citation_links_to_its_passage() {
     assert_eq!(Some(in_checks), checks, "one for each check of the scenario's own table");
 }
 
-fn metrics_on_the_page_equal_those_of_the_events() {
+fn metrics_on_the_html_report_equal_those_of_the_events() {
     let loaded = load("");
     let mut metrics = Vec::new();
     for record in records() {
@@ -101,13 +101,13 @@ fn every_chart_has_labels() {
           const canvases = [...document.querySelectorAll('.timeline canvas')];
           document.body.dataset.labels = JSON.stringify(canvases.map((canvas) => (canvas.labels ?? []).length));
         }, 2000);</script><script>";
-    let page = page::render(&RunModel::from_records(&records())).unwrap().replacen("<script>", listen, 1);
+    let page = html::render(&RunModel::from_records(&records())).unwrap().replacen("<script>", listen, 1);
     let counts = browser.load(&page).json("labels");
     let counts: Vec<u64> = counts.as_array().unwrap().iter().filter_map(Value::as_u64).collect();
     assert!(counts.len() > 4 && counts.iter().all(|labels| *labels > 0), "labels on each chart: {counts:?}");
 }
 
-fn the_page_loads_without_errors_and_draws_what_the_clients_recorded() {
+fn the_html_report_loads_without_errors_and_draws_what_the_clients_recorded() {
     let script = "const t = Gauntlet.timelines[0]; document.body.dataset.charts = JSON.stringify({
         drawn: t.charts.map((chart) => chart.data.slice(1).map((list) => list.reduce((sum, n) => sum + (n || 0), 0))),
         pods: document.querySelectorAll('.tracks rect.pod').length, faults: document.querySelectorAll('.tracks rect.fault').length,
@@ -189,7 +189,7 @@ fn a_search_says_how_much_was_searched_and_where_the_rest_is() {
         document.body.dataset.searched = JSON.stringify(seen);";
     let loaded = load(script);
     let seen = loaded.json("searched");
-    assert_eq!(seen["output"], "0 lines in 0 files of what this page holds");
+    assert_eq!(seen["output"], "0 lines in 0 files of what this report holds");
     let states = serde_json::json!([true, { "open": false, "hidden": false }, { "open": true, "hidden": false }]);
     assert_eq!(serde_json::json!([seen["idle"], seen["found"], seen["none"]]), states);
     let parts = seen["parts"].as_array().unwrap();
@@ -204,9 +204,9 @@ fn a_search_says_how_much_was_searched_and_where_the_rest_is() {
 }
 
 /// Nothing is wider than a phone screen, so there is no horizontal scrolling.
-fn the_page_fits_a_phone() {
+fn the_html_report_fits_a_phone() {
     let browser = Browser::find();
-    let page = page::render(&RunModel::from_records(&records())).unwrap();
+    let page = html::render(&RunModel::from_records(&records())).unwrap();
     let seen = browser.load_at_width(&page, 390).json("width");
     assert!(seen["page"].as_f64().unwrap() <= 390.0, "{seen}");
     assert!(
@@ -222,14 +222,14 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         an_error_on_the_console_would_be_seen,
         #[slow]
-        links_lead_to_elements_of_the_page_or_files_of_the_run,
+        links_lead_to_elements_of_the_html_report_or_files_of_the_run,
         #[slow]
         every_citation_links_to_its_passage,
         #[slow]
-        metrics_on_the_page_equal_those_of_the_events,
+        metrics_on_the_html_report_equal_those_of_the_events,
         #[slow]
         every_chart_has_labels,
-        the_page_loads_without_errors_and_draws_what_the_clients_recorded,
+        the_html_report_loads_without_errors_and_draws_what_the_clients_recorded,
         #[slow]
         keys_move_and_zoom_the_timeline,
         #[slow]
@@ -237,7 +237,7 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         a_search_says_how_much_was_searched_and_where_the_rest_is,
         #[slow]
-        the_page_fits_a_phone,
+        the_html_report_fits_a_phone,
     ];
     // A browser keeps a processor busy.
     tests.into_iter().map(live_test::Test::busy).collect()

@@ -8,7 +8,7 @@ use gauntlet_core::event::{Event, Record};
 use gauntlet_core::matrix::{Cell, CellFinding, ConnectionEnd, Effect, Matrix, PolicyEffect, ProbeResult};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Observations, Seed, Verdict};
-use gauntlet_report::{RunModel, page};
+use gauntlet_report::{RunModel, html};
 
 const SOURCES: usize = 40;
 const DESTINATIONS: usize = 20;
@@ -68,10 +68,10 @@ fn page() -> String {
         },
     ];
     let records: Vec<Record> = events.into_iter().map(|event| Record::new(1_000, event)).collect();
-    page::render(&RunModel::from_records(&records)).unwrap()
+    html::render(&RunModel::from_records(&records)).unwrap()
 }
 
-/// Loads the page and runs `script`, which stores its results in `seen`.
+/// Loads the HTML report and runs `script`, which stores its results in `seen`.
 fn load(script: &str) -> Loaded {
     let browser = Browser::find();
     let page = page();
@@ -146,7 +146,7 @@ fn only_differences_are_shown_on_demand_and_names_narrow_it_further() {
     assert_eq!((seen["all"]["cells"].as_u64(), seen["all"]["heads"].as_u64()), (Some(2400), Some(20)));
 }
 
-/// With thousands of cells, filtering must stay fast and the page small.
+/// With thousands of cells, filtering must stay fast and the HTML report small.
 fn thousands_of_cells_stay_usable() {
     let bytes = page().len();
     assert!(bytes < 600_000, "{bytes} bytes");

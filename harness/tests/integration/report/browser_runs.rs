@@ -6,14 +6,14 @@ use super::records;
 use gauntlet_core::event::{Event, Record, Stage};
 use gauntlet_core::verdict::SkipReason;
 use gauntlet_core::{Finding, Observations, Outcome, Verdict};
-use gauntlet_report::{RunModel, page};
+use gauntlet_report::{RunModel, html};
 use serde_json::Value;
 
-/// Loads the page of these records and returns the value of `script`. Asserts that the console is empty and that every
-/// link within the page resolves.
+/// Loads the HTML report of these records and returns the value of `script`. Asserts that the console is empty and that every
+/// link within the HTML report resolves.
 fn seen(records: &[Record], options: &[&str], script: &str) -> Value {
     let browser = Browser::find();
-    let page = page::render(&RunModel::from_records(records)).unwrap();
+    let page = html::render(&RunModel::from_records(records)).unwrap();
     let end = page.rfind("</body>").unwrap();
     let tail = format!(
         "<script>const text = (what) => document.querySelector(what)?.textContent;

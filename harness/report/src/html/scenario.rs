@@ -114,7 +114,7 @@ pub struct FileView {
     pub truncated: bool,
 }
 
-/// How much of the diagnostics files is embedded in the page and therefore searchable.
+/// How much of the diagnostics files is embedded in the HTML report and therefore searchable.
 pub struct SearchCoverage {
     /// `1.2 MiB of 5.6 MiB`.
     pub share: String,

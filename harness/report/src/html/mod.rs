@@ -50,7 +50,7 @@ impl Reporter for Writer {
 /// # Errors
 /// The template failed to render.
 pub fn render(run: &RunModel) -> Result<String, String> {
-    view::Page::new(run).render().map_err(|error| format!("cannot write the page: {error}"))
+    view::HtmlReport::new(run).render().map_err(|error| format!("cannot write the HTML report: {error}"))
 }
 
 /// Serializes `data` as JSON that is safe inside a `<script>` element.

@@ -1,4 +1,4 @@
-//! The top of the page: every broken promise, and everything else that did not pass.
+//! The top of the HTML report: every broken promise, and everything else that did not pass.
 
 use super::anchors::anchor;
 use super::document::Citation;
@@ -48,7 +48,7 @@ pub struct LogEnd {
 /// The lines of a log that are shown with a failure.
 const LOG_LINES: usize = 15;
 
-/// The characters of a text at the top of the page.
+/// The characters of a text at the top of the HTML report.
 const FIRST_SCREEN: usize = 180;
 
 pub fn failures(run: &RunModel) -> Vec<Failure> {
@@ -150,7 +150,7 @@ fn also(result: &CheckResult) -> String {
     first_screen(&summary(result).unwrap_or_else(|| sentence(&broken::seen(result))))
 }
 
-/// Truncates a text for the top of the page. The scenario's checks have the full text.
+/// Truncates a text for the top of the HTML report. The scenario's checks have the full text.
 fn first_screen(text: &str) -> String {
     shortened(text, FIRST_SCREEN)
 }

@@ -1,12 +1,12 @@
-//! Assets embedded in the page: styles, scripts and the chart library (see `assets/uplot/README.md` for its origin).
+//! Assets embedded in the HTML report: styles, scripts and the chart library (see `assets/uplot/README.md` for its origin).
 
-pub const STYLE: &str = concat!(include_str!("../../assets/page.css"), include_str!("../../assets/matrix.css"));
+pub const STYLE: &str = concat!(include_str!("../../assets/report.css"), include_str!("../../assets/matrix.css"));
 pub const SCRIPT: &str = concat!(
     include_str!("../../assets/tracks.js"),
     include_str!("../../assets/charts.js"),
     include_str!("../../assets/timeline.js"),
     include_str!("../../assets/matrix.js"),
-    include_str!("../../assets/page.js")
+    include_str!("../../assets/report.js")
 );
 pub const UPLOT_STYLE: &str = include_str!("../../assets/uplot/uPlot.min.css");
 pub const UPLOT_SCRIPT: &str = include_str!("../../assets/uplot/uPlot.iife.js");

@@ -1,4 +1,4 @@
-//! The page's table of promises: each result, its reason, and the scenarios that checked it.
+//! The HTML report's table of promises: each result, its reason, and the scenarios that checked it.
 
 use super::anchors::anchor;
 use super::document::Citation;

@@ -25,8 +25,8 @@ use gauntlet_core::{CheckResult, ExitCode, Outcome, Verdict};
 use std::collections::BTreeSet;
 
 #[derive(Template)]
-#[template(path = "page.html")]
-pub struct Page {
+#[template(path = "report.html")]
+pub struct HtmlReport {
     title: String,
     run: String,
     /// The overall verdict, which determines the colour.
@@ -90,7 +90,7 @@ struct TimesRow {
     took: String,
 }
 
-impl Page {
+impl HtmlReport {
     pub fn new(run: &RunModel) -> Self {
         let header = run.header.as_ref();
         let name = header.map_or("run".to_owned(), |header| header.run.to_string());

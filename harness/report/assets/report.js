@@ -1,4 +1,4 @@
-// The rest of the page: copying commands, filtering, searching diagnostics, and initialising the timelines.
+// The rest of the HTML report: copying commands, filtering, searching diagnostics, and initialising the timelines.
 
 function copyable(button) {
   const text = button.previousElementSibling.textContent;
@@ -41,7 +41,7 @@ function searchable(diagnostics) {
       file.box.hidden = Boolean(wanted) && !found && !file.path.toLowerCase().includes(wanted);
     }
     const shown = count > MOST_HITS ? `, the first ${MOST_HITS} are shown` : "";
-    const where = searched ? " of what this page holds" : "";
+    const where = searched ? " of what this report holds" : "";
     output.textContent = wanted ? `${count} lines in ${inFiles} files${where}${shown}` : "";
     if (!searched) return;
     // There may be matches in the parts that were not searched.

@@ -1,4 +1,4 @@
-//! Tests of the page's HTML: content, order and escaping.
+//! Tests of the HTML report: content, order and escaping.
 
 use super::*;
 use crate::model::tests::{finished, header, observations, skipped, unconfirmed_events};
@@ -135,7 +135,7 @@ fn a_run_without_confirmed_promises_says_so_and_what_was_not_run() {
     for expected in
         ["unconfirmed, looks broken", "0 of 1 check would have held, and none counts", "the real program was not run"]
     {
-        assert!(page.contains(expected), "{expected} is not on the page");
+        assert!(page.contains(expected), "{expected} is not in the HTML report");
     }
     let (head, _) = page.split_once("</section>").unwrap();
     assert!(head.contains("The real programs of these images were not run: shop/web"), "{head}");
@@ -209,7 +209,7 @@ fn matrix_differences_precede_the_grid() {
     let held = observations(Outcome::Held);
     let seen = Event::NetworkMatrix { scenario: "a".into(), matrix };
     let page = page(vec![header(&["a"]), started("a"), seen, finished("a", held.judge(), held)]);
-    let at = |text: &str| page.find(text).unwrap_or_else(|| panic!("{text} is not on the page"));
+    let at = |text: &str| page.find(text).unwrap_or_else(|| panic!("{text} is not in the HTML report"));
     let difference = at("web → db <span class=\"ports\">5432/tcp</span>");
     assert!(at("1 broken") < difference && difference < at("<table class=\"grid\">"));
     assert!(page.contains("denied (Ingress Rules)") && page.contains("no policy selects the destination"));
@@ -275,12 +275,12 @@ fn system_output_is_escaped() {
         Event::DiagnosticsCollected { scenario: Some(a()), file },
         finished("a", broken.judge(), broken),
     ]);
-    assert_eq!(page.matches("</script>").count(), 3, "the data and the two scripts of the page");
+    assert_eq!(page.matches("</script>").count(), 3, "the data and the two scripts of the HTML report");
     assert!(!page.contains("<img") && !page.contains("alert(1)</script>"));
 }
 
 #[test]
-fn the_page_is_self_contained() {
+fn the_html_report_is_self_contained() {
     let page = page(vec![header(&["a"]), error(), Event::RunFinished { exit: ExitCode::Inconclusive, took_ms: 5 }]);
     let attributes = ["src=", "href=\"http", "href=\"//", "@import", "url(http"];
     // The chart library names its home in its first comment only.
@@ -291,7 +291,7 @@ fn the_page_is_self_contained() {
 }
 
 #[test]
-fn a_run_without_events_is_a_page_too() {
+fn a_run_without_events_has_an_html_report_too() {
     assert!(render(&RunModel::default()).unwrap().contains("</html>"));
     assert!(page(vec![header(&["a", "b"])]).contains("no verdict"));
 }

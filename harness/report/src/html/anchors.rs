@@ -1,4 +1,4 @@
-//! The HTML ids that links within the page lead to.
+//! The HTML ids that links within the HTML report lead to.
 
 /// Sanitizes a name for use in an HTML id.
 pub fn id(name: &str) -> String {
