@@ -5,7 +5,7 @@ use gauntlet_core::{Check, CheckResult, Situation};
 
 const THESE_FAULTS: Situation = Situation::unplanned("these-faults", "during these faults", "after these faults");
 
-/// `while db is down for 5 s, 3 s into that, web is killed: 13 acknowledged records are lost`
+/// `while db crashes and is kept down for 5 s, 3 s into that, web is killed: 13 acknowledged records are lost`
 pub fn finding(steps: &[Step], failure: Option<&CheckResult>) -> String {
     let faults = steps.iter().map(step).collect::<Vec<String>>().join("; then ");
     let Some(failure) = failure else { return faults };
@@ -15,7 +15,7 @@ pub fn finding(steps: &[Step], failure: Option<&CheckResult>) -> String {
     format!("{faults}: {}", named.failure().unwrap_or_else(seen))
 }
 
-/// `while db is down for 5 s, 3 s into that, web is killed`
+/// `while db crashes and is kept down for 5 s, 3 s into that, web is killed`
 pub fn step(step: &Step) -> String {
     let Some((first, others)) = step.faults.split_first() else { return String::new() };
     let begins_within = |next: &TimedFault| {
