@@ -139,7 +139,7 @@ mod tests {
     #[test]
     fn only_the_processes_of_the_other_container_are_read() {
         let found = read(proc("server\0--port=1\0", MOUNTS).path()).unwrap();
-        let names: Vec<(u32, &str)> = found.processes.iter().map(|it| (it.id, it.name.as_str())).collect();
+        let names: Vec<(u32, &str)> = found.processes.iter().map(|process| (process.id, process.name.as_str())).collect();
         assert_eq!(names, [(1, "server"), (12, "worker")]);
         let first = &found.processes[0];
         assert_eq!((&first.users[..], &first.groups[..]), (&[999, 999, 0, 999][..], &[998; 4][..]));

@@ -154,7 +154,7 @@ impl Procedure<'_> {
         drop(deleted.map_err(|error| Stopped::Failed(gauntlet_cluster::access::error_message(&error)))?);
         // The watch lags. Without this wait the next step would mistake the old pod for its replacement.
         let leaves = |snapshot: &Snapshot| {
-            let stays = |it: &Arc<Pod>| it.uid() == uid && it.metadata.deletion_timestamp.is_none();
+            let stays = |pod: &Arc<Pod>| pod.uid() == uid && pod.metadata.deletion_timestamp.is_none();
             if snapshot.pods.iter().any(stays) { Err("it is not terminating".to_owned()) } else { Ok(()) }
         };
         let left =

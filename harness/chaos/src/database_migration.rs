@@ -77,7 +77,7 @@ impl DatabaseMigration {
         }
         let of_release = |container: &&Container| {
             let mut variables = container.env.iter().flatten();
-            variables.any(|it| it.name == RELEASE && it.value.as_deref() == Some(self.release()))
+            variables.any(|variable| variable.name == RELEASE && variable.value.as_deref() == Some(self.release()))
         };
         let spec = pod.spec.as_ref()?;
         spec.init_containers.iter().flatten().chain(&spec.containers).find(of_release)

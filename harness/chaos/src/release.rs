@@ -150,7 +150,7 @@ impl Release {
         containers.any(|container| match self.defect {
             Defect::Image => container.image.as_deref() == Some(IMAGE),
             Defect::Program => container.command.as_ref().is_some_and(|command| *command == [PROGRAM]),
-            Defect::Settings | Defect::Unnoticed => container.env.iter().flatten().any(|it| it.name == VARIABLE),
+            Defect::Settings | Defect::Unnoticed => container.env.iter().flatten().any(|variable| variable.name == VARIABLE),
         })
     }
 
@@ -189,9 +189,9 @@ impl Release {
 
     /// Whether the API rejects new pods of the Deployment: an exhausted quota also stops a release.
     fn is_refused(&self, snapshot: &Snapshot) -> bool {
-        let status = self.found(snapshot).and_then(|it| it.status.as_ref());
+        let status = self.found(snapshot).and_then(|workload| workload.status.as_ref());
         let conditions = status.iter().flat_map(|status| status.conditions.iter().flatten());
-        conditions.into_iter().any(|it| it.type_ == "ReplicaFailure" && it.status == "True")
+        conditions.into_iter().any(|condition| condition.type_ == "ReplicaFailure" && condition.status == "True")
     }
 }
 

@@ -29,13 +29,13 @@ impl Server {
             return Self::Store;
         }
         let manifests = Manifests::new(&rendered);
-        let workloads = manifests.workloads.iter().filter(|it| it.is_serving() && it.namespace == endpoint.namespace);
+        let workloads = manifests.workloads.iter().filter(|workload| workload.is_serving() && workload.namespace == endpoint.namespace);
         let behind: Vec<&Workload<'_>> =
-            workloads.filter(|it| manifests.services(it).any(|service| service.name() == endpoint.service)).collect();
-        let mut containers = behind.iter().flat_map(|it| it.containers_and_sidecars());
-        if deployment.stores().any(|store| behind.iter().any(|it| store.involves(it.name))) {
+            workloads.filter(|workload| manifests.services(workload).any(|service| service.name() == endpoint.service)).collect();
+        let mut containers = behind.iter().flat_map(|workload| workload.containers_and_sidecars());
+        if deployment.stores().any(|store| behind.iter().any(|workload| store.involves(workload.name))) {
             Self::Store
-        } else if endpoint.is_outside() || containers.any(|it| is_substitute(it, &deployment.contract.images)) {
+        } else if endpoint.is_outside() || containers.any(|container| is_substitute(container, &deployment.contract.images)) {
             Self::Other
         } else {
             Self::Program
@@ -60,7 +60,7 @@ pub fn promised_errors(
     is_planned: bool,
 ) -> Option<Percent> {
     let objective = ctx.deployment().serving(endpoint)?;
-    let of_rollout = objective.rollout_limit(situation).map(|it| it.errors_at_most);
+    let of_rollout = objective.rollout_limit(situation).map(|limit| limit.errors_at_most);
     of_rollout.or(objective.planned.errors_at_most.filter(|_| is_planned))
 }
 
@@ -73,6 +73,6 @@ pub fn default_errors(ctx: &DeploymentContext, endpoint: Option<&Endpoint>) -> P
 pub fn promise<'a>(ctx: &'a DeploymentContext, endpoint: &Endpoint, situation: &Situation) -> &'a str {
     let objective = ctx.deployment().serving(endpoint);
     let promise =
-        objective.and_then(|it| it.rollout_limit(situation).map(|limit| &limit.promise).or(it.promise.as_ref()));
-    promise.map_or(expectation::SERVES.id, |it| it.as_str())
+        objective.and_then(|objective| objective.rollout_limit(situation).map(|limit| &limit.promise).or(objective.promise.as_ref()));
+    promise.map_or(expectation::SERVES.id, |promise| promise.as_str())
 }

@@ -48,8 +48,8 @@ pub fn jobs_done_after(ctx: &InspectionContext, histories: &Histories, check: &C
     for pipeline in ctx.deployment().pipelines() {
         let client = pipeline.name.value.clone();
         let check = check.named("jobs").about(Subject::client(&client));
-        let seen = histories.get(&client).and_then(|it| not_done(it, &pipeline.done_state, pipeline.done_within.0));
-        if let Some(finding) = seen.filter(|it| it.read::<JobsNotDone>().is_some_and(|it| !it.states.is_empty())) {
+        let seen = histories.get(&client).and_then(|history| not_done(history, &pipeline.done_state, pipeline.done_within.0));
+        if let Some(finding) = seen.filter(|finding| finding.read::<JobsNotDone>().is_some_and(|not_done| !not_done.states.is_empty())) {
             ctx.record(check.named(JOBS_DONE).broken(finding));
             are_done = false;
         }
@@ -104,7 +104,7 @@ impl JobsDone {
 }
 
 fn is_tolerated(finding: &Finding, percent: u64) -> bool {
-    finding.read::<JobsNotDone>().is_some_and(|it| (it.late + it.states.values().sum::<u64>()) * 100 <= it.of * percent)
+    finding.read::<JobsNotDone>().is_some_and(|not_done| (not_done.late + not_done.states.values().sum::<u64>()) * 100 <= not_done.of * percent)
 }
 
 /// Checks that no request of a group succeeded while there was no quorum for it.
@@ -243,7 +243,7 @@ fn is_gone(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
 /// The promise that the endpoint answers. An objective's promise applies if the objective names a URL.
 pub(super) fn promise_to_answer<'a>(ctx: &'a InspectionContext, endpoint: &'a Endpoint) -> &'a str {
     let objective = ctx.deployment().serving(endpoint).filter(|objective| objective.url.is_some());
-    let promise = objective.and_then(|it| it.promise.as_ref()).map(|it| it.as_str());
+    let promise = objective.and_then(|objective| objective.promise.as_ref()).map(|promise| promise.as_str());
     promise.or(endpoint.promise.as_deref()).unwrap_or(expectation::ANSWERS.id)
 }
 

@@ -197,7 +197,7 @@ async fn add_writers<'a>(
 /// Records may be written slowly, and are read only after their delay.
 fn progress_timeout(ctx: &InspectionContext) -> Duration {
     let time_needed =
-        |it: &Records| it.visible_within.0 + Duration::from_secs(MIN_SUCCESSES) / it.writes_per_second.max(1);
+        |records: &Records| records.visible_within.0 + Duration::from_secs(MIN_SUCCESSES) / records.writes_per_second.max(1);
     MIN_SUCCESSES_WITHIN + ctx.deployment().records().map(time_needed).max().unwrap_or_default()
 }
 

@@ -58,7 +58,7 @@ fn allow_low_ports(spec: &mut Value) {
     if is_map
         && spec["hostNetwork"] != true
         && !names_user(spec)
-        && sysctls.iter().all(|it| it["name"] != sysctl["name"])
+        && sysctls.iter().all(|existing| existing["name"] != sysctl["name"])
     {
         sysctls.push(sysctl);
         spec["securityContext"]["sysctls"] = sysctls.into();
@@ -231,7 +231,7 @@ fn listen(container: &mut Value, ports: &[u16], jobs: &[JobPart], context: Conta
         }
         // A listener binds its pod's address, which may differ from the node's. Probes of other hosts stay unchanged.
         let actions =
-            container.get_mut(probe).and_then(Value::as_object_mut).into_iter().flat_map(|it| it.values_mut());
+            container.get_mut(probe).and_then(Value::as_object_mut).into_iter().flat_map(|fields| fields.values_mut());
         for action in actions.filter_map(Value::as_object_mut) {
             if action.get("host").and_then(Value::as_str).is_some_and(is_own) {
                 action.remove("host");

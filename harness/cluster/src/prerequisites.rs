@@ -104,12 +104,12 @@ pub fn crds_and_pvcs(deployment: Deployment<'_>, directory: &Path) -> Result<Vec
 /// A file that cannot be read.
 pub fn described(deployment: Deployment<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
     let mut all = [crds_and_pvcs(deployment, directory)?, namespaces(deployment)].concat();
-    all.extend(deployment.contract.prerequisites.authorities.iter().map(|it| json!([*it.name, it.common_name])));
-    all.extend(deployment.secrets().map(|it| json!([*it.namespace, *it.name, format!("{:?}", it.values)])));
-    all.extend(deployment.contract.prerequisites.sourced.iter().map(|it| json!(format!("{it:?}"))));
-    all.extend(deployment.certificates().map(|it| {
-        let contents = format!("{:?}", (&it.common_name, &it.dns_names, &it.usage, &it.keys, &it.aliases));
-        json!([*it.namespace, *it.secret, *it.authority, contents])
+    all.extend(deployment.contract.prerequisites.authorities.iter().map(|authority| json!([*authority.name, authority.common_name])));
+    all.extend(deployment.secrets().map(|secret| json!([*secret.namespace, *secret.name, format!("{:?}", secret.values)])));
+    all.extend(deployment.contract.prerequisites.sourced.iter().map(|source| json!(format!("{source:?}"))));
+    all.extend(deployment.certificates().map(|certificate| {
+        let contents = format!("{:?}", (&certificate.common_name, &certificate.dns_names, &certificate.usage, &certificate.keys, &certificate.aliases));
+        json!([*certificate.namespace, *certificate.secret, *certificate.authority, contents])
     }));
     Ok(all)
 }

@@ -23,16 +23,16 @@ const IN_PATH: &AsciiSet = &IN_QUERY.remove(b'/');
 pub fn is_mentioned(text: &str) -> bool {
     const WORDS: [&str; 9] = ["s3", "s3api", "s3cmd", "s5cmd", "sigv4", "rclone", "mc", "mcli", "minio"];
     let text = text.to_lowercase();
-    text.contains("aws_") || text.split(|it: char| !it.is_alphanumeric()).any(|word| WORDS.contains(&word))
+    text.contains("aws_") || text.split(|character: char| !character.is_alphanumeric()).any(|word| WORDS.contains(&word))
 }
 
 /// Whether a CronJob mentions S3, or a ConfigMap or Secret that it names does.
 pub fn may_be_used_by_cron_job(objects: &[Value]) -> bool {
     let text = |object: &Value| object.to_string().replace("\\n", " ");
-    objects.iter().filter(|it| it["kind"] == "CronJob").map(text).any(|job| {
-        let sources = objects.iter().filter(|it| it["kind"] == "ConfigMap" || it["kind"] == "Secret");
-        let mut named = sources.filter(|it| job.contains(&it["metadata"]["name"].to_string()));
-        is_mentioned(&job) || named.any(|it| is_mentioned(&text(it)))
+    objects.iter().filter(|object| object["kind"] == "CronJob").map(text).any(|job| {
+        let sources = objects.iter().filter(|object| object["kind"] == "ConfigMap" || object["kind"] == "Secret");
+        let mut named = sources.filter(|source| job.contains(&source["metadata"]["name"].to_string()));
+        is_mentioned(&job) || named.any(|source| is_mentioned(&text(source)))
     })
 }
 
@@ -95,7 +95,7 @@ impl Server {
         for _ in 0..MOST_PAGES {
             let page = self.document(access, bucket, &query, "ListBucketResult").await?;
             all.extend(listed(bucket, &page)?);
-            if !elements(&page, "IsTruncated").any(|it| it == "true") {
+            if !elements(&page, "IsTruncated").any(|element| element == "true") {
                 return Ok(all);
             }
             let token = text(&page, "NextContinuationToken")?;

@@ -78,7 +78,7 @@ async fn discover(access: &Access) -> Result<Discovery, Error> {
 
 /// The objects that a cluster is expected to have. Manifests that define any RuntimeClass must define all.
 fn assumed(objects: &[Value]) -> Vec<Value> {
-    let named = |pointer| objects.iter().filter_map(|it| it.pointer(pointer)?.as_str()).collect::<BTreeSet<&str>>();
+    let named = |pointer| objects.iter().filter_map(|object| object.pointer(pointer)?.as_str()).collect::<BTreeSet<&str>>();
     let namespace = |name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
     let class = |name| {
         json!({
@@ -91,7 +91,7 @@ fn assumed(objects: &[Value]) -> Vec<Value> {
     let has_classes = objects.iter().any(|object| object["kind"] == "RuntimeClass");
     let classes = named("/spec/runtimeClassName").into_iter().filter(|_| !has_classes).map(class);
     let is_defined =
-        |name: &&str| objects.iter().any(|it| it["kind"] == "Namespace" && it["metadata"]["name"] == *name);
+        |name: &&str| objects.iter().any(|object| object["kind"] == "Namespace" && object["metadata"]["name"] == *name);
     named("/metadata/namespace").into_iter().filter(|name| !is_defined(name)).map(namespace).chain(classes).collect()
 }
 
@@ -100,7 +100,7 @@ fn for_any_network(service: &Value) -> Value {
     let mut service = service.clone();
     let Some(spec) = service.get_mut("spec").and_then(Value::as_object_mut) else { return service };
     let names = |spec: &Map<String, Value>, key: &str, is_it: fn(&str) -> bool| {
-        let values = spec.get(key).map(|it| it.as_array().map_or(std::slice::from_ref(it), Vec::as_slice));
+        let values = spec.get(key).map(|value| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice));
         values.unwrap_or_default().iter().filter_map(Value::as_str).any(is_it)
     };
     for key in ["clusterIP", "clusterIPs"] {
@@ -108,7 +108,7 @@ fn for_any_network(service: &Value) -> Value {
             spec.remove(key);
         }
     }
-    if names(spec, "ipFamilies", |it| it == "IPv6") || names(spec, "ipFamilyPolicy", |it| it == "RequireDualStack") {
+    if names(spec, "ipFamilies", |family| family == "IPv6") || names(spec, "ipFamilyPolicy", |policy| policy == "RequireDualStack") {
         spec.retain(|key, _| !key.starts_with("ipFamil"));
     }
     service
@@ -195,7 +195,7 @@ mod tests {
     fn a_namespace_of_the_manifests_is_not_replaced_by_an_assumed_one() {
         let pod = |namespace| json!({"kind": "Pod", "metadata": {"namespace": namespace}});
         let assumed = assumed(&[json!({"kind": "Namespace", "metadata": {"name": "own"}}), pod("own"), pod("other")]);
-        assert_eq!(assumed.iter().map(|it| &it["metadata"]["name"]).collect::<Vec<_>>(), ["other"]);
+        assert_eq!(assumed.iter().map(|object| &object["metadata"]["name"]).collect::<Vec<_>>(), ["other"]);
     }
 
     #[test]

@@ -28,12 +28,12 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let monitoring = context.deployment.monitoring().into_iter().flat_map(|monitoring| {
         let promise = monitoring.promise.as_ref();
         let targets = monitoring.targets.iter();
-        let targets = targets.filter_map(move |it| {
-            context.result(SCRAPED, Subject::entry(it.name.as_str()), promise, compare_target(context, it)?)
+        let targets = targets.filter_map(move |target| {
+            context.result(SCRAPED, Subject::entry(target.name.as_str()), promise, compare_target(context, target)?)
         });
         let alerts = monitoring.alerts.iter();
-        targets.chain(alerts.filter_map(move |it| {
-            context.result(ALERT, Subject::entry(it.name.as_str()), promise, compare_alert(context, it))
+        targets.chain(alerts.filter_map(move |alert| {
+            context.result(ALERT, Subject::entry(alert.name.as_str()), promise, compare_alert(context, alert))
         }))
     });
     ingresses.chain(monitoring).collect()
@@ -60,7 +60,7 @@ fn compare_ingress(context: &Context<'_>, promised: &Ingress) -> Comparison {
         let backend = paths.find(|path| path["path"] == route.path.as_str()).map(|path| &path["backend"]["service"]);
         let leads_there = backend.is_some_and(|backend| leads_to(context, found, backend, route));
         let expected = format!("{}:{}", route.workload.value, route.port.value);
-        let found = or_absent(backend.map(|it| format!("{}:{}", it["name"], it["port"])));
+        let found = or_absent(backend.map(|backend| format!("{}:{}", backend["name"], backend["port"])));
         comparison.expect(format!("route {}", route.path), leads_there, expected, found);
     }
     for (annotation, value) in &promised.annotations {
@@ -73,13 +73,13 @@ fn compare_ingress(context: &Context<'_>, promised: &Ingress) -> Comparison {
 
 /// Whether a backend's Service sends to the route's port of its workload.
 fn leads_to(context: &Context<'_>, ingress: &Manifest, backend: &Value, route: &Route) -> bool {
-    let Some(service) = backend["name"].as_str().and_then(|it| context.object("Service", ingress.namespace(), it))
+    let Some(service) = backend["name"].as_str().and_then(|name| context.object("Service", ingress.namespace(), name))
     else {
         return false;
     };
     let workload = context.manifests.workloads.iter().find(|workload| workload.name == route.workload.value);
     let Some(workload) = workload else { return false };
-    let is_in_front = context.manifests.services(workload).any(|it| it.object["metadata"] == service["metadata"]);
+    let is_in_front = context.manifests.services(workload).any(|selecting| selecting.object["metadata"] == service["metadata"]);
     let port = list(&service["spec"], "ports").find(|port| match &backend["port"]["name"] {
         Value::Null => port["port"] == backend["port"]["number"],
         name => port["name"] == *name,
@@ -120,7 +120,7 @@ fn compare_monitor(context: &Context<'_>, promised: &Target) -> Comparison {
     let expected = format!("to select a Service of {} with port {}", promised.workload.value, promised.port.value);
     comparison.expect("selector", !scrapes.is_empty(), expected, "no match");
     let Some((_, endpoint)) = scrapes.first() else {
-        let exists = context.manifests.by_kind("ServiceMonitor").any(|it| it.name() == promised.name);
+        let exists = context.manifests.by_kind("ServiceMonitor").any(|monitor| monitor.name() == promised.name);
         return if exists { comparison } else { Comparison::missing("ServiceMonitor") };
     };
     comparison.equal("path", &promised.path, endpoint["path"].as_str().or(Some("/metrics")));
@@ -135,7 +135,7 @@ fn compare_alert(context: &Context<'_>, promised: &Alert) -> Comparison {
     let mut comparison = Comparison::default();
     let squeezed = |text: &str| text.split_whitespace().collect::<Vec<&str>>().join(" ");
     let expression = found["expr"].as_str();
-    let is_same = expression.is_some_and(|it| promql::is_same(it, &promised.expression));
+    let is_same = expression.is_some_and(|expression| promql::is_same(expression, &promised.expression));
     comparison.expect("expression", is_same, squeezed(&promised.expression), or_absent(expression.map(squeezed)));
     comparison.equal("severity", &promised.severity, found["labels"]["severity"].as_str());
     let waits = !found["for"].is_null() && found["for"] != "0";

@@ -77,12 +77,12 @@ pub fn object(context: &Context<'_>, manifest: &Manifest) -> Value {
 fn service_port<'a>(context: &Context<'a>, namespace: &str, backend: &Value) -> Option<&'a Value> {
     let service = context.object("Service", namespace, backend["name"].as_str()?)?;
     let port = &backend["port"];
-    let wanted = [&port["name"], &port["number"], port].into_iter().find(|it| !it.is_null())?;
-    list(&service["spec"], "ports").find(|it| it["name"] == *wanted || it["port"] == *wanted)
+    let wanted = [&port["name"], &port["number"], port].into_iter().find(|value| !value.is_null())?;
+    list(&service["spec"], "ports").find(|service_port| service_port["name"] == *wanted || service_port["port"] == *wanted)
 }
 
 fn add_implied_to_pod(context: &Context<'_>, namespace: &str, pod: &mut Value) {
-    let sidecars = list(pod, "initContainers").filter(|it| it["restartPolicy"] == "Always").cloned().collect();
+    let sidecars = list(pod, "initContainers").filter(|container| container["restartPolicy"] == "Always").cloned().collect();
     append(pod, "containers", sidecars);
     let inherited = pod["securityContext"].clone();
     for pointer in ["/containers", "/initContainers"] {
@@ -97,7 +97,7 @@ fn add_implied_to_pod(context: &Context<'_>, namespace: &str, pod: &mut Value) {
     }
     for key in INHERITED {
         let all = list(pod, "containers").chain(list(pod, "initContainers"));
-        let mut values: Vec<Value> = all.map(|it| it["securityContext"][key].clone()).collect();
+        let mut values: Vec<Value> = all.map(|container| container["securityContext"][key].clone()).collect();
         values.dedup();
         if values.len() == 1 && !values[0].is_null() {
             add_defaults(pod, &json!({"securityContext": {key: values[0]}}));
@@ -139,8 +139,8 @@ fn add_variables(context: &Context<'_>, namespace: &str, container: &mut Value) 
     for source in list(container, "envFrom") {
         let prefix = source["prefix"].as_str().unwrap_or_default();
         let from = &source["secretRef"];
-        let secrets = context.deployment.secrets().filter(|it| it.namespace.value == namespace);
-        for key in secrets.filter(|it| from["name"] == it.name.as_str()).flat_map(|it| it.values.keys()) {
+        let secrets = context.deployment.secrets().filter(|secret| secret.namespace.value == namespace);
+        for key in secrets.filter(|secret| from["name"] == secret.name.as_str()).flat_map(|secret| secret.values.keys()) {
             let name = format!("{prefix}{key}");
             let from = json!({"secretKeyRef": {"name": from["name"], "key": key, "optional": from["optional"]}});
             imported.entry(name.clone()).or_insert_with(|| json!({"name": name, "valueFrom": from}));
@@ -158,7 +158,7 @@ fn add_variables(context: &Context<'_>, namespace: &str, container: &mut Value) 
 pub fn add_implied(context: &Context<'_>, manifest: &Manifest, object: &mut Value) {
     if let Some(pod) = spec_path(object).and_then(|path| object.pointer_mut(path)) {
         let apart = &pod["affinity"]["podAntiAffinity"];
-        let preferred = list(apart, "preferredDuringSchedulingIgnoredDuringExecution").map(|it| &it["podAffinityTerm"]);
+        let preferred = list(apart, "preferredDuringSchedulingIgnoredDuringExecution").map(|term| &term["podAffinityTerm"]);
         let terms = list(apart, "requiredDuringSchedulingIgnoredDuringExecution").chain(preferred).cloned().collect();
         append(pod, "topologySpreadConstraints", terms);
     }
@@ -171,21 +171,21 @@ pub fn add_implied(context: &Context<'_>, manifest: &Manifest, object: &mut Valu
 fn add_policies(context: &Context<'_>, policy: &Manifest, spec: &mut Value) {
     let selected = |policy: &Manifest| -> Vec<&str> {
         let selector = &policy.object["spec"]["podSelector"];
-        context.manifests.selected(policy.namespace(), selector).map(|it| it.name).collect()
+        context.manifests.selected(policy.namespace(), selector).map(|workload| workload.name).collect()
     };
     let own = selected(policy);
-    let same = context.manifests.by_kind("NetworkPolicy").filter(|it| !own.is_empty() && selected(it) == own);
-    let same: Vec<&Value> = same.map(|it| &it.object["spec"]).collect();
+    let same = context.manifests.by_kind("NetworkPolicy").filter(|other| !own.is_empty() && selected(other) == own);
+    let same: Vec<&Value> = same.map(|other| &other.object["spec"]).collect();
     if same.len() < 2 {
         return;
     }
     spec["policyTypes"] = json!([]);
     for (direction, key) in [("Ingress", "ingress"), ("Egress", "egress")] {
         let restricts = |spec: &&Value| match list(spec, "policyTypes").next() {
-            Some(_) => list(spec, "policyTypes").any(|it| it == direction),
+            Some(_) => list(spec, "policyTypes").any(|policy_type| policy_type == direction),
             None => key == "ingress" || list(spec, key).next().is_some(),
         };
-        spec[key] = same.iter().copied().filter(restricts).flat_map(|it| list(it, key)).cloned().collect();
+        spec[key] = same.iter().copied().filter(restricts).flat_map(|policy| list(policy, key)).cloned().collect();
         if same.iter().any(restricts) {
             append(spec, "policyTypes", vec![json!(direction)]);
         }
@@ -194,7 +194,7 @@ fn add_policies(context: &Context<'_>, policy: &Manifest, spec: &mut Value) {
 
 /// The objects in the list at a JSON pointer.
 pub fn items<'a>(object: &'a mut Value, pointer: &str) -> impl Iterator<Item = &'a mut Value> + use<'a> {
-    object.pointer_mut(pointer).and_then(Value::as_array_mut).into_iter().flatten().filter(|it| it.is_object())
+    object.pointer_mut(pointer).and_then(Value::as_array_mut).into_iter().flatten().filter(|element| element.is_object())
 }
 
 fn append(object: &mut Value, key: &str, more: Vec<Value>) {

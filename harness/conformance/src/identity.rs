@@ -25,25 +25,25 @@ const APPLY_TO: [(&str, &str); 6] = [
 /// and the contract says what it applies to.
 pub fn objects<'a>(deployment: Deployment<'_>, manifests: &Manifests<'a>, entry: &ObjectFields) -> Vec<&'a Manifest> {
     let kind = entry.kind.as_str();
-    let named: Vec<_> = manifests.by_kind(kind).filter(|it| entry.refers_to(kind, it.namespace(), it.name())).collect();
+    let named: Vec<_> = manifests.by_kind(kind).filter(|manifest| entry.refers_to(kind, manifest.namespace(), manifest.name())).collect();
     let Some(name) = entry.name.as_deref().filter(|_| named.is_empty() && !entry.absent) else { return named };
     let does_its_job = |found: &&Manifest| {
         let naming = |name| {
-            deployment.objects().filter(move |it| it.name.is_some() && it.refers_to(kind, found.namespace(), name))
+            deployment.objects().filter(move |entry| entry.name.is_some() && entry.refers_to(kind, found.namespace(), name))
         };
-        let mut promised = naming(name).flat_map(|it| [&it.has, &it.exactly]);
+        let mut promised = naming(name).flat_map(|entry| [&entry.has, &entry.exactly]);
         let has = |fields: Value| Matching::new(manifests, found).matches("", &fields, &found.object);
         let has_same_target = match kind {
             "LimitRange" | "ResourceQuota" => entry.namespace.is_some(),
             "RoleBinding" | "ClusterRoleBinding" => {
-                promised.any(|it| it["roleRef"]["name"].is_string() && has(json!({"roleRef": it["roleRef"]})))
+                promised.any(|fields| fields["roleRef"]["name"].is_string() && has(json!({"roleRef": fields["roleRef"]})))
             }
             "Ingress" => {
-                let entries = deployment.ingresses().filter(|it| it.name.value == name);
-                entries.flat_map(|it| ingresses(manifests, it)).any(|it| std::ptr::eq(it, *found))
+                let entries = deployment.ingresses().filter(|ingress| ingress.name.value == name);
+                entries.flat_map(|entry| ingresses(manifests, entry)).any(|ingress| std::ptr::eq(ingress, *found))
             }
             _ => APPLY_TO.into_iter().find(|(known, _)| *known == kind).is_some_and(|(_, field)| {
-                promised.any(|it| !it["spec"][field].is_null() && has(json!({"spec": {field: it["spec"][field]}})))
+                promised.any(|fields| !fields["spec"][field].is_null() && has(json!({"spec": {field: fields["spec"][field]}})))
             }),
         };
         has_same_target && entry.refers_to(kind, found.namespace(), name) && naming(found.name()).next().is_none()
@@ -56,14 +56,14 @@ pub fn objects<'a>(deployment: Deployment<'_>, manifests: &Manifests<'a>, entry:
 pub fn ingresses<'a>(manifests: &Manifests<'a>, entry: &Ingress) -> Vec<&'a Manifest> {
     let rules = |ingress| rules_for(ingress, entry.host.as_deref());
     let (named, mut others): (Vec<_>, Vec<_>) =
-        manifests.by_kind("Ingress").partition(|it| it.name() == entry.name.value);
+        manifests.by_kind("Ingress").partition(|ingress| ingress.name() == entry.name.value);
     if !named.is_empty() {
-        let for_host: Vec<_> = named.iter().copied().filter(|it| !rules(it).is_empty()).collect();
+        let for_host: Vec<_> = named.iter().copied().filter(|ingress| !rules(ingress).is_empty()).collect();
         return if for_host.is_empty() { named } else { for_host };
     }
     let is_routed = |name: &str| entry.routes.iter().any(|route| route.workload.value == name);
-    let routed = manifests.workloads.iter().filter(|it| is_routed(it.name));
-    let services: Vec<_> = routed.flat_map(|it| manifests.services(it)).map(|it| (it.namespace(), it.name())).collect();
+    let routed = manifests.workloads.iter().filter(|workload| is_routed(workload.name));
+    let services: Vec<_> = routed.flat_map(|workload| manifests.services(workload)).map(|service| (service.namespace(), service.name())).collect();
     others.retain(|ingress| {
         let paths = rules(ingress).into_iter().flat_map(|rule| list(&rule["http"], "paths"));
         let mut backends = paths.filter_map(|path| path["backend"]["service"]["name"].as_str());
@@ -84,7 +84,7 @@ pub(super) fn rules_for<'a>(ingress: &'a Manifest, host: Option<&str>) -> Vec<&'
 
 /// The ServiceMonitors that scrape a target's port, each with its endpoint. The one with the promised names is first.
 pub(super) fn scrapes<'a>(manifests: &Manifests<'a>, target: &Target) -> Vec<(&'a Manifest, &'a Value)> {
-    let Some(workload) = manifests.workloads.iter().find(|it| it.name == target.workload.value) else { return vec![] };
+    let Some(workload) = manifests.workloads.iter().find(|workload| workload.name == target.workload.value) else { return vec![] };
     let is_promised = |port: &Value| workload.port(port) == Some(target.port.value);
     let mut found = Vec::new();
     for monitor in manifests.by_kind("ServiceMonitor") {
@@ -95,10 +95,10 @@ pub(super) fn scrapes<'a>(manifests: &Manifests<'a>, target: &Target) -> Vec<(&'
                 Value::Null => is_promised(&endpoint["targetPort"]),
                 name => port["name"] == *name,
             };
-            found.extend(list(&monitor.object["spec"], "endpoints").filter(leads_there).map(|it| (monitor, it)));
+            found.extend(list(&monitor.object["spec"], "endpoints").filter(leads_there).map(|endpoint| (monitor, endpoint)));
         }
     }
-    found.sort_by_key(|(monitor, it)| (monitor.name() != target.name, it["port"] != target.port_name.as_str()));
+    found.sort_by_key(|(monitor, endpoint)| (monitor.name() != target.name, endpoint["port"] != target.port_name.as_str()));
     found
 }
 
@@ -120,7 +120,7 @@ pub(super) fn alert<'a>(manifests: &Manifests<'a>, promised: &Alert) -> Option<&
     let groups = manifests.by_kind("PrometheusRule").flat_map(|rule| list(&rule.object["spec"], "groups"));
     let alerts = groups.flat_map(|group| list(group, "rules")).filter(|rule| rule["alert"].is_string());
     let is_named = |rule: &Value| rule["alert"] == promised.name.as_str();
-    let is_same = |rule: &Value| rule["expr"].as_str().is_some_and(|it| promql::is_same(it, &promised.expression));
+    let is_same = |rule: &Value| rule["expr"].as_str().is_some_and(|expression| promql::is_same(expression, &promised.expression));
     let candidates = alerts.filter(|rule| is_named(rule) || is_same(rule));
     candidates.min_by_key(|rule| (!is_named(rule), rule["labels"]["severity"] != promised.severity.as_str()))
 }
@@ -128,7 +128,7 @@ pub(super) fn alert<'a>(manifests: &Manifests<'a>, promised: &Alert) -> Option<&
 /// The promised monitoring, with the names that its ServiceMonitors and alerts have in the manifests.
 pub fn monitoring(manifests: &Manifests<'_>, promised: &Monitoring) -> Monitoring {
     let mut found = promised.clone();
-    for target in found.targets.iter_mut().filter(|it| it.found_by == Discovery::Monitor) {
+    for target in found.targets.iter_mut().filter(|target| target.found_by == Discovery::Monitor) {
         if let Some((monitor, _)) = scrapes(manifests, target).first() {
             monitor.name().clone_into(&mut target.name);
         }
@@ -138,7 +138,7 @@ pub fn monitoring(manifests: &Manifests<'_>, promised: &Monitoring) -> Monitorin
             name.clone_into(&mut own.name);
         }
         if let Some(target) = &mut own.target
-            && let Some(at) = promised.targets.iter().position(|it| it.name == target.value)
+            && let Some(at) = promised.targets.iter().position(|listed| listed.name == target.value)
         {
             target.value.clone_from(&found.targets[at].name);
         }

@@ -94,17 +94,17 @@ impl<'a> Matching<'a> {
         if expected.is_null() || found.is_null() {
             return ZERO_IF_OMITTED.contains(&key) && (*expected == false || *expected == 0);
         }
-        let [wanted, text] = [expected, found].map(|it| it.as_str().map_or_else(|| it.to_string(), str::to_owned));
+        let [wanted, text] = [expected, found].map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned));
         let means_the_same = match (self.manifest.kind(), key) {
             (_, "image") => self.is_image(&wanted, &text),
             ("Ingress", "host" | "hosts") => dns::matches_host(&text, &wanted),
             ("Service", "targetPort") => self.is_port("selector", expected, found),
             ("NetworkPolicy", _) if path == "spec.ingress.ports.port" => self.is_port("podSelector", expected, found),
-            (_, "port") => self.workload().and_then(|it| it.port(expected)).is_some_and(|port| *found == port),
+            (_, "port") => self.workload().and_then(|workload| workload.port(expected)).is_some_and(|port| *found == port),
             (_, "maxSurge" | "maxUnavailable" | "minAvailable") => self.is_share(key, &wanted, &text),
             // Argo Rollouts and Traefik read a number as seconds.
-            ("Rollout", "duration") | ("Middleware", "period") => both(&wanted, &text, |it| {
-                HumanDuration::parse(it).or_else(|| it.parse().ok().map(HumanDuration::from_secs))
+            ("Rollout", "duration") | ("Middleware", "period") => both(&wanted, &text, |duration| {
+                HumanDuration::parse(duration).or_else(|| duration.parse().ok().map(HumanDuration::from_secs))
             }),
             _ => both(wanted.as_str(), &text, HumanDuration::parse),
         };
@@ -132,7 +132,7 @@ impl<'a> Matching<'a> {
     /// Whether a name and a number are the same port in all pods that a field of the `spec` selects.
     fn is_port(self, selector: &str, one: &Value, other: &Value) -> bool {
         let selected = self.selected(&self.manifest.object["spec"][selector]);
-        !selected.is_empty() && selected.iter().all(|it| both(one, other, |port| it.port(port)))
+        !selected.is_empty() && selected.iter().all(|workload| both(one, other, |port| workload.port(port)))
     }
 
     /// Whether a number and a percentage are as many pods, at each size of a Deployment. 0 is 0% of anything.
@@ -144,7 +144,7 @@ impl<'a> Matching<'a> {
                 Some(if key == "maxSurge" { hundredths.div_ceil(100) } else { hundredths / 100 })
             })
         };
-        match self.workload().filter(|it| it.kind == "Deployment") {
+        match self.workload().filter(|workload| workload.kind == "Deployment") {
             Some(workload) => self.manifests.sizes(workload).into_iter().all(is_same_at),
             None => [one, other].iter().all(|amount| ["0", "0%"].contains(amount)),
         }
@@ -162,7 +162,7 @@ impl<'a> Matching<'a> {
             _ => path.ends_with(".labelSelector") && self.workload().is_some(),
         };
         let names = |selector: &Value| {
-            let names: Vec<&str> = self.selected(selector).iter().map(|it| it.name).collect();
+            let names: Vec<&str> = self.selected(selector).iter().map(|workload| workload.name).collect();
             (!names.is_empty()).then_some(names)
         };
         both(expected, found, required_labels) || (is_of_own_pods && both(expected, found, names))
@@ -174,16 +174,16 @@ impl<'a> Matching<'a> {
     }
 
     fn selected(self, selector: &Value) -> Vec<&'a Workload<'a>> {
-        let is_selected = |it: &&Workload<'_>| match self.manifest.kind() {
-            "Service" => service_selects(selector, &it.labels()),
-            _ => it.is_selected(selector),
+        let is_selected = |workload: &&Workload<'_>| match self.manifest.kind() {
+            "Service" => service_selects(selector, &workload.labels()),
+            _ => workload.is_selected(selector),
         };
-        let here = self.manifests.workloads.iter().filter(|it| it.namespace == self.manifest.namespace());
+        let here = self.manifests.workloads.iter().filter(|workload| workload.namespace == self.manifest.namespace());
         here.filter(is_selected).collect()
     }
 
     fn workload(self) -> Option<&'a Workload<'a>> {
-        self.manifests.workloads.iter().find(|it| std::ptr::eq(it.manifest, self.manifest))
+        self.manifests.workloads.iter().find(|workload| std::ptr::eq(workload.manifest, self.manifest))
     }
 }
 

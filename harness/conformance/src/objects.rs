@@ -42,7 +42,7 @@ pub fn check(context: &Context<'_>, all: &[Manifest], answers: &Answers) -> Vec<
             },
             _ if holds(Assumed::Tags) => check.not_judged(TagUnknown),
             Err(error) if holds(Assumed::Defaults) => {
-                let fields = compared.differences.into_iter().map(|it| it.property).collect();
+                let fields = compared.differences.into_iter().map(|difference| difference.property).collect();
                 check.unknown(DefaultsUnknown { fields, error: error.to_string() })
             }
             _ => compared.result(&check),
@@ -62,7 +62,7 @@ fn pdb_without_pods(context: &Context<'_>, promised: &ObjectFields) -> Option<St
 }
 
 pub fn depend_on_defaults(context: &Context<'_>) -> bool {
-    context.deployment.objects().filter(|it| context.deployment.is_promised(&it.promise)).any(|promised| {
+    context.deployment.objects().filter(|entry| context.deployment.is_promised(&entry.promise)).any(|promised| {
         let holds = |assumed| compare_objects(context, promised, &[], assumed).differences.is_empty();
         !holds(Assumed::Tags) && holds(Assumed::Defaults)
     })
@@ -78,7 +78,7 @@ fn compare_objects(
     let matching = |manifest| Matching { ordered: promised.in_order, ..Matching::new(context.manifests, manifest) };
     let mut comparison = Comparison::default();
     if promised.absent {
-        let there = found.into_iter().filter(|it| promised.has.is_null() || has(context, matching(it), &promised.has));
+        let there = found.into_iter().filter(|manifest| promised.has.is_null() || has(context, matching(manifest), &promised.has));
         let there: Vec<&str> = there.map(Manifest::name).collect();
         comparison.expect(&promised.kind.value, there.is_empty(), "none", there.join(", "));
         return comparison;
@@ -90,7 +90,7 @@ fn compare_objects(
         let is_named = promised.name.as_deref() == Some(manifest.name());
         let place = if is_named { String::new() } else { format!("{}: ", manifest.name()) };
         let mut defaulted = manifest.clone();
-        if let Some((_, stored)) = stored.iter().find(|(it, _)| std::ptr::eq(*it, manifest) && it.kind() != "Secret") {
+        if let Some((_, stored)) = stored.iter().find(|(applied, _)| std::ptr::eq(*applied, manifest) && applied.kind() != "Secret") {
             effective::add_defaults(&mut defaulted.object, stored);
         }
         let mut effective = effective::object(context, &defaulted);
@@ -130,13 +130,13 @@ fn with_volume_names(expected: &Value, matching: Matching<'_>) -> Value {
         let mut source = volume.as_object().cloned().unwrap_or_default();
         let Some(name) = source.remove("name").filter(|_| !source.is_empty()) else { continue };
         let is_it =
-            |it: &&Value| source.iter().all(|(key, of)| it[key].is_object() && matching.matches(key, of, &it[key]));
-        let Some(same) = list(found, "volumes").filter(is_it).min_by_key(|it| it["name"] != name) else { continue };
+            |volume: &&Value| source.iter().all(|(key, of)| volume[key].is_object() && matching.matches(key, of, &volume[key]));
+        let Some(same) = list(found, "volumes").filter(is_it).min_by_key(|volume| volume["name"] != name) else { continue };
         volume["name"] = same["name"].clone();
         names.push((name, &same["name"]));
     }
     for containers in ["/containers", "/initContainers"] {
-        for mount in effective::items(pod, containers).flat_map(|it| effective::items(it, "/volumeMounts")) {
+        for mount in effective::items(pod, containers).flat_map(|container| effective::items(container, "/volumeMounts")) {
             if let Some((_, name)) = names.iter().find(|(promised, _)| mount["name"] == *promised) {
                 mount["name"] = (*name).clone();
             }
@@ -149,7 +149,7 @@ fn with_volume_names(expected: &Value, matching: Matching<'_>) -> Value {
 fn set_fields(expected: &Value, found: &Value) -> Value {
     match expected {
         _ if found.is_null() => Value::Null,
-        Value::Object(fields) => fields.iter().map(|(key, it)| (key.clone(), set_fields(it, &found[key]))).collect(),
+        Value::Object(fields) => fields.iter().map(|(key, value)| (key.clone(), set_fields(value, &found[key]))).collect(),
         _ => expected.clone(),
     }
 }
@@ -157,7 +157,7 @@ fn set_fields(expected: &Value, found: &Value) -> Value {
 /// The effective variables of a container. `None` if the object has no such container.
 fn environment(manifests: &Manifests<'_>, manifest: &Manifest, container: &str) -> Option<BTreeMap<String, String>> {
     let workload = manifests.workloads.iter().find(|workload| std::ptr::eq(workload.manifest, manifest))?;
-    let container = workload.all_containers().find(|it| it["name"] == container)?;
+    let container = workload.all_containers().find(|candidate| candidate["name"] == container)?;
     Some(manifests.environment(workload.namespace, container))
 }
 
@@ -173,7 +173,7 @@ impl Fields<'_> {
         let is_one_field = matching.is_selector_of_pdb(path) || matching.selects_the_same(path, expected, found[0]);
         if let Some(fields) = expected.as_object().filter(|_| !is_one_field) {
             for (key, expected) in fields {
-                self.compare(&below(path, key), expected, found.map(|it| &it[key]), matching);
+                self.compare(&below(path, key), expected, found.map(|found| &found[key]), matching);
             }
         } else if !expected.is_null() {
             self.record(path, found.iter().any(|found| matching.matches(path, expected, found)), expected, found[0]);

@@ -20,9 +20,9 @@ findings! {
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
     let room = context.manifests.by_kind("ResourceQuota").flat_map(|quota| {
-        let entries = deployment.objects().filter(|it| !it.absent && it.kind.value == quota.kind());
+        let entries = deployment.objects().filter(|entry| !entry.absent && entry.kind.value == quota.kind());
         let own = entries.filter(|entry| {
-            identity::objects(deployment, context.manifests, entry).into_iter().any(|it| std::ptr::eq(it, quota))
+            identity::objects(deployment, context.manifests, entry).into_iter().any(|manifest| std::ptr::eq(manifest, quota))
         });
         // Accepted failures refer to a quota by its name in the contract.
         match own.map(|entry| entry.name.as_deref()).max() {

@@ -20,7 +20,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
         listed.insert((secret.namespace.as_str(), secret.name.as_str()), listing);
     }
     // Those with aliases are generated, and not of the document.
-    for certificate in deployment.certificates().filter(|it| it.aliases.is_empty()) {
+    for certificate in deployment.certificates().filter(|certificate| certificate.aliases.is_empty()) {
         let keys = certificate.keys.iter().map(|key| key.name()).collect();
         let listing = Listed { keys, is_required: true };
         listed.insert((certificate.namespace.as_str(), certificate.secret.as_str()), listing);

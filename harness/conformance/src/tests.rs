@@ -24,7 +24,7 @@ fn with_outcome(objects: &[Value], is_wanted: impl Fn(Outcome) -> bool) -> Vec<S
     let deployment = contract.deployment(None).unwrap();
     let accepted = deployment.accepted();
     let results =
-        check("deployment.conformance", deployment, objects, &Ok(vec![])).into_iter().map(|it| counted(&accepted, it));
+        check("deployment.conformance", deployment, objects, &Ok(vec![])).into_iter().map(|result| counted(&accepted, result));
     let broken = results.filter(|result| is_wanted(result.outcome)).map(|result| {
         let Some(Compared { differences, .. }) = result.finding.read() else { panic!("{result:?}") };
         let PropertyDifference { property, expected, found } = &differences[0];
@@ -87,9 +87,9 @@ fn only_a_quota_with_scopes_is_not_judged() {
     let contract = Contract::parse("system.yaml", text).unwrap();
     for (scopes, expected) in [(Value::Null, 0), (json!(["NotTerminating"]), 5)] {
         let mut objects = objects();
-        objects.iter_mut().find(|it| it["kind"] == "ResourceQuota").unwrap()["spec"]["scopes"] = scopes;
+        objects.iter_mut().find(|object| object["kind"] == "ResourceQuota").unwrap()["spec"]["scopes"] = scopes;
         let results = check("deployment.conformance", contract.deployment(None).unwrap(), &objects, &Ok(vec![]));
-        assert_eq!(results.iter().filter(|it| it.outcome == Outcome::NotJudged).count(), expected);
+        assert_eq!(results.iter().filter(|result| result.outcome == Outcome::NotJudged).count(), expected);
     }
 }
 
@@ -215,7 +215,7 @@ fn every_kind_of_difference_is_found_for_its_promise() {
     ] {
         let mut objects = objects();
         let (kind, name) = object.split_once('/').unwrap();
-        let found = objects.iter_mut().find(|it| it["kind"] == kind && it["metadata"]["name"] == name);
+        let found = objects.iter_mut().find(|object| object["kind"] == kind && object["metadata"]["name"] == name);
         let found = found.unwrap_or_else(|| panic!("there is no {object}"));
         *found.pointer_mut(pointer).unwrap_or_else(|| panic!("{object} has no {pointer}")) = value;
         let broken = broken(&objects);
@@ -250,7 +250,7 @@ fn an_account_that_needs_no_api_has_no_roles() {
 fn required_secret_must_not_be_optional() {
     let mut objects = objects();
     let dashboard =
-        objects.iter_mut().find(|it| it["kind"] == "Deployment" && it["metadata"]["name"] == "cordum-dashboard");
+        objects.iter_mut().find(|object| object["kind"] == "Deployment" && object["metadata"]["name"] == "cordum-dashboard");
     let env = dashboard.unwrap().pointer_mut("/spec/template/spec/containers/0/env").and_then(Value::as_array_mut);
     let key = env.unwrap().iter_mut().find(|variable| variable["name"] == "API_KEY");
     key.unwrap()["valueFrom"]["secretKeyRef"]["optional"] = json!(true);
@@ -262,7 +262,7 @@ fn required_secret_must_not_be_optional() {
 fn a_workload_of_another_kind_or_none_is_found() {
     let mut objects = objects();
     let dashboard =
-        objects.iter_mut().find(|it| it["kind"] == "Deployment" && it["metadata"]["name"] == "cordum-dashboard");
+        objects.iter_mut().find(|object| object["kind"] == "Deployment" && object["metadata"]["name"] == "cordum-dashboard");
     dashboard.unwrap()["kind"] = json!("DaemonSet");
     assert!(
         broken(&objects)
@@ -279,7 +279,7 @@ fn a_workload_of_another_kind_or_none_is_found() {
 fn workload_of_other_overlays_must_be_absent() {
     let base = include_str!("../../../scenarios/systems/cordum/deploy/k8s/base.yaml");
     let base = yaml::parse_all("base.yaml", base).unwrap();
-    let nats = base.into_iter().find(|it| it["kind"] == "Deployment" && it["metadata"]["name"] == "nats").unwrap();
+    let nats = base.into_iter().find(|object| object["kind"] == "Deployment" && object["metadata"]["name"] == "nats").unwrap();
     let with = |kind: &str, namespace: &str| {
         let mut objects = objects();
         let mut added = nats.clone();
@@ -305,11 +305,11 @@ fn misfits_are_found_without_a_promise() {
         let mut objects = objects();
         objects
             .iter_mut()
-            .filter(|it| it["metadata"]["name"] == "cordum-redis" && it["kind"] == "StatefulSet")
+            .filter(|object| object["metadata"]["name"] == "cordum-redis" && object["kind"] == "StatefulSet")
             .for_each(change);
         let misfits = mismatches(contract.deployment(None).unwrap(), &objects).into_iter();
         misfits
-            .map(|(name, it)| format!("{name} {}: {} for {}", it.property, it.found, it.expected))
+            .map(|(name, difference)| format!("{name} {}: {} for {}", difference.property, difference.found, difference.expected))
             .collect::<Vec<String>>()
     };
     assert_eq!(found(&|_| ()), [""; 0]);

@@ -29,16 +29,16 @@ fn check_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
     let mut results = Vec::new();
     for found in &context.manifests.workloads {
-        let is_it = |it: &&WorkloadEntry| (it.namespace.as_str(), it.name.as_str()) == (found.namespace, found.name);
+        let is_it = |entry: &&WorkloadEntry| (entry.namespace.as_str(), entry.name.as_str()) == (found.namespace, found.name);
         if deployment.listed_workloads().any(|workload| is_it(&workload)) {
             continue;
         }
-        let is_promised = |it: &&WorkloadEntry| {
-            let promise = it.promise.as_ref();
+        let is_promised = |entry: &&WorkloadEntry| {
+            let promise = entry.promise.as_ref();
             promise.is_some_and(|promise| deployment.promises().any(|known| known.id.value == promise.value))
         };
         let mut elsewhere = deployment.contract.workloads.iter().filter(is_it);
-        let Some(listed) = elsewhere.find(|it| it.kind.as_str() == found.kind && is_promised(it)) else { continue };
+        let Some(listed) = elsewhere.find(|entry| entry.kind.as_str() == found.kind && is_promised(entry)) else { continue };
         let overlays: Vec<String> = listed.overlays.iter().map(|overlay| overlay.value.clone()).collect();
         let deployed = format!("in {}", deployment.overlay_name);
         let mut comparison = Comparison::default();
@@ -53,7 +53,7 @@ fn check_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
     let all = declared::workloads(context.manifests).into_iter();
     let is_listed = |found: &Workload<'_>| {
         let mut listed = context.deployment.listed_workloads();
-        listed.any(|it| (it.namespace.as_str(), it.name.as_str()) == (found.namespace, found.name))
+        listed.any(|entry| (entry.namespace.as_str(), entry.name.as_str()) == (found.namespace, found.name))
     };
     let unlisted: Vec<Workload<'_>> = all.filter(|found| !is_listed(found)).collect();
     let mut results = Vec::new();
@@ -87,7 +87,7 @@ pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
         let own = promised.replicas_promise.as_ref().filter(|_| promised.replicas_in.contains_key(overlay_name));
         let promise = own.or(promised.promise.as_ref()).map_or(expectation::STARTS.id, |promise| promise.as_str());
         let is_tolerated =
-            contract.is_unconfirmed(promise) || contract.accepted.iter().any(|it| it.promise.value == promise);
+            contract.is_unconfirmed(promise) || contract.accepted.iter().any(|accepted| accepted.promise.value == promise);
         let check = Check::new(context.scenario, REPLICAS, promise).when(Situation::NoFault);
         let check = check.about(Subject::workload(promised.name.as_str()));
         (!differences.is_empty() && !is_tolerated).then(|| check.broken(Compared { properties, differences }))

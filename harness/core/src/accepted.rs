@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 impl FailureCause {
     fn from_finding(finding: &Finding) -> Option<Self> {
-        let is_quota = finding.read::<NotStarted>().is_some_and(|it| it.cause.is_quota());
+        let is_quota = finding.read::<NotStarted>().is_some_and(|not_started| not_started.cause.is_quota());
         finding.is::<StaleAddress>().then_some(Self::StaleDns).or(is_quota.then_some(Self::Quota))
     }
 }

@@ -270,11 +270,11 @@ mod tests {
     fn every_promise_is_broken_by_the_first_process_that_does_not_keep_it() {
         type Change = fn(&mut Process);
         let cases: [(Change, &str, &str, &str); 5] = [
-            (|it| it.users[2] = 0, "user of db", "999", "0"),
-            (|it| it.groups[1] = 0, "group of db", "998", "0"),
-            (|it| it.capabilities = 1 << 13, "capabilities of db", "none", "NET_RAW"),
-            (|it| it.capabilities = (1 << 50) | 1, "capabilities of db", "none", "CHOWN, 50"),
-            (|it| it.no_new_privileges = false, "privilege escalation of db", "not allowed", "allowed"),
+            (|process| process.users[2] = 0, "user of db", "999", "0"),
+            (|process| process.groups[1] = 0, "group of db", "998", "0"),
+            (|process| process.capabilities = 1 << 13, "capabilities of db", "none", "NET_RAW"),
+            (|process| process.capabilities = (1 << 50) | 1, "capabilities of db", "none", "CHOWN, 50"),
+            (|process| process.no_new_privileges = false, "privilege escalation of db", "not allowed", "allowed"),
         ];
         for (change, property, expected, instead) in cases {
             let mut found = confined();

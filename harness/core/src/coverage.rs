@@ -86,7 +86,7 @@ pub enum Gap {
 pub fn merged<'a>(entries: impl IntoIterator<Item = &'a Coverage>) -> Vec<Coverage> {
     let mut all: Vec<Coverage> = Vec::new();
     for entry in entries {
-        let Some(known) = all.iter_mut().find(|it| it.namespace == entry.namespace && it.workload == entry.workload)
+        let Some(known) = all.iter_mut().find(|other| other.namespace == entry.namespace && other.workload == entry.workload)
         else {
             all.push(entry.clone());
             continue;

@@ -45,7 +45,7 @@ impl FromStr for Shard {
             let (number, of) = text.split_once('/')?;
             Some(Self { number: number.parse().ok()?, of: of.parse().ok()? })
         };
-        let shard = parse().filter(|it| (1..=it.of).contains(&it.number) && it.of <= MOST);
+        let shard = parse().filter(|shard| (1..=shard.of).contains(&shard.number) && shard.of <= MOST);
         shard.ok_or_else(|| format!("expected I/N, such as 2/4, with I from 1 to N and N at most {MOST}"))
     }
 }
@@ -113,7 +113,7 @@ mod tests {
     #[test]
     fn every_item_is_in_one_shard_and_the_times_are_balanced() {
         let part =
-            |text: &str| text.parse::<Shard>().unwrap().select(vec![1, 9, 2, 0, 3, 4], |it| Duration::from_secs(*it));
+            |text: &str| text.parse::<Shard>().unwrap().select(vec![1, 9, 2, 0, 3, 4], |seconds| Duration::from_secs(*seconds));
         assert_eq!([part("1/2"), part("2/2")], [vec![1, 9], vec![2, 0, 3, 4]]);
         assert_eq!((part("1/1").len(), part("9/9").len()), (6, 0));
     }
@@ -132,7 +132,7 @@ mod tests {
                 (
                     directory.to_string(),
                     shard.parse().unwrap(),
-                    image.map(|it| ("the image".into(), it.into())).into_iter().collect(),
+                    image.map(|image| ("the image".into(), image.into())).into_iter().collect(),
                 )
             };
             check_complete(&shards.iter().zip('a'..).map(shard).collect::<Vec<_>>()).err().unwrap_or_default()

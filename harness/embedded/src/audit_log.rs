@@ -61,7 +61,7 @@ fn denied(log: &str) -> BTreeSet<(IpAddr, String)> {
 }
 
 fn request(event: &Value) -> Option<(IpAddr, String)> {
-    let part = |before: &str, key: &str| event["objectRef"][key].as_str().map(|it| format!("{before}{it}"));
+    let part = |before: &str, key: &str| event["objectRef"][key].as_str().map(|value| format!("{before}{value}"));
     let what = match part("", "resource") {
         Some(resource) => {
             let scope = part(" in namespace ", "namespace").unwrap_or_else(|| " at the cluster scope".to_owned());

@@ -138,7 +138,7 @@ impl Capacity {
 
     /// Whether a worker should leave. The first leaves only if there are more than are allowed.
     pub fn is_too_many(&self, is_first: bool) -> bool {
-        let is_saturated = self.adapts && mean(&self.samples.lock(), LASTING, |it| it.busy) >= SATURATED;
+        let is_saturated = self.adapts && mean(&self.samples.lock(), LASTING, |sample| sample.busy) >= SATURATED;
         self.workers.load(Ordering::Relaxed) > self.most_workers.load(Ordering::Relaxed) || (is_saturated && !is_first)
     }
 
@@ -161,7 +161,7 @@ impl Capacity {
 
 /// The mean of a value over the last `count` samples without a launch.
 fn mean(samples: &[Sample], count: usize, value: impl Fn(&Sample) -> f64) -> f64 {
-    let values: Vec<f64> = samples.iter().rev().filter(|it| !it.has_launch).take(count).map(value).collect();
+    let values: Vec<f64> = samples.iter().rev().filter(|sample| !sample.has_launch).take(count).map(value).collect();
     values.iter().sum::<f64>() / values.len().max(1) as f64
 }
 
@@ -169,8 +169,8 @@ fn mean(samples: &[Sample], count: usize, value: impl Fn(&Sample) -> f64) -> f64
 fn has_room(samples: &[Sample], workers: usize) -> bool {
     let is_seen = samples
         .last_chunk::<PRESENT>()
-        .is_some_and(|last| last.iter().all(|it| it.workers == workers && !it.has_launch));
-    let of_one = |count| mean(samples, count, |it| it.busy / it.workers.max(1) as f64);
+        .is_some_and(|last| last.iter().all(|sample| sample.workers == workers && !sample.has_launch));
+    let of_one = |count| mean(samples, count, |sample| sample.busy / sample.workers.max(1) as f64);
     let then = (workers + 1) as f64;
     is_seen && of_one(PRESENT).max(of_one(USUAL)) * then <= TARGET && peak_of_one(samples) * then <= AT_PEAKS
 }
@@ -178,12 +178,12 @@ fn has_room(samples: &[Sample], workers: usize) -> bool {
 /// The highest lasting load of one worker in the whole run. A deployment that has needed it once will need it again.
 fn peak_of_one(samples: &[Sample]) -> f64 {
     let of_one: Vec<f64> =
-        samples.iter().filter(|it| !it.has_launch).map(|it| it.busy / it.workers.max(1) as f64).collect();
+        samples.iter().filter(|sample| !sample.has_launch).map(|sample| sample.busy / sample.workers.max(1) as f64).collect();
     of_one.windows(PEAK).map(|window| window.iter().sum::<f64>() / PEAK as f64).fold(0.0, f64::max)
 }
 
 fn is_crowded(samples: &[Sample]) -> bool {
-    samples.windows(PRESENT).any(|window| window.iter().all(|it| it.workers > 1 && it.busy >= SATURATED))
+    samples.windows(PRESENT).any(|window| window.iter().all(|sample| sample.workers > 1 && sample.busy >= SATURATED))
 }
 
 /// The kernel's count of the time of all processors.
@@ -200,7 +200,7 @@ impl Ticks {
         let mut lines = stat.lines().filter(|line| line.starts_with("cpu"));
         // User, nice, system, idle, iowait, irq, softirq, steal.
         let times: Vec<u64> =
-            lines.next()?.split_whitespace().skip(1).take(8).map_while(|it| it.parse().ok()).collect();
+            lines.next()?.split_whitespace().skip(1).take(8).map_while(|field| field.parse().ok()).collect();
         Some(Self { all: times.iter().sum(), idle: times.get(3..5)?.iter().sum(), processors: lines.count() })
     }
 

@@ -105,9 +105,9 @@ impl Connections {
                 .map(|obstacle| FailedCall { caller: edge.from.to_string(), obstacle: obstacle.clone() })
         });
         calls.take(NAMED).for_each(|call| self.emitter.emit(Event::Remark { remark: call.into() }));
-        let unresolved = edges.iter().filter(|it| it.obstacles.iter().any(Finding::is::<connections::NotResolved>));
+        let unresolved = edges.iter().filter(|edge| edge.obstacles.iter().any(Finding::is::<connections::NotResolved>));
         // A name of two labels is more often a Service with a wrong namespace.
-        let mut hosts = unresolved.map(|it| it.to.name.clone()).filter(|host| host.matches('.').count() > 1);
+        let mut hosts = unresolved.map(|edge| edge.to.name.clone()).filter(|host| host.matches('.').count() > 1);
         if let Some(host) = hosts.find(|host| replacement::is_outside(host)) {
             self.emitter.emit(Event::Remark { remark: Replaceable { host }.into() });
         }

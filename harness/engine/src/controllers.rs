@@ -56,7 +56,7 @@ const STEPS: usize = 50;
 pub(crate) fn are_expected(release: &Release) -> bool {
     let system = &release.system;
     let all = Manifest::rendered(system.known_objects());
-    let is_real = |it: &Workload<'_>| !images::is_substitute(&it.spec()["containers"][0], &system.contract.images);
+    let is_real = |workload: &Workload<'_>| !images::is_substitute(&workload.spec()["containers"][0], &system.contract.images);
     !resources(release).is_empty() || controllers::find(&Manifests::new(&all)).iter().any(is_real)
 }
 
@@ -108,7 +108,7 @@ impl Controllers<'_> {
     pub fn remarks(&self, created: &Created) -> Vec<Finding> {
         let snapshot = self.start.view.snapshot();
         let (running, ended): (Vec<_>, Vec<_>) =
-            ending(&created.objects).into_iter().partition(|it| it.is_pending(&snapshot));
+            ending(&created.objects).into_iter().partition(|workload| workload.is_pending(&snapshot));
         let remark = |names: Vec<String>, new: fn(Vec<String>) -> Finding| (!names.is_empty()).then(|| new(names));
         let unserved = created.unserved.iter().map(|(resource, _)| resource.clone()).collect();
         let remarks = [
@@ -139,14 +139,14 @@ impl Controllers<'_> {
             let snapshot = self.start.view.snapshot();
             let ending = ending(&created.objects);
             let present: Vec<String> = created.objects.iter().map(name_of).collect();
-            let runs = self.awaits_ends && ending.iter().any(|it| it.is_pending(&snapshot));
+            let runs = self.awaits_ends && ending.iter().any(|workload| workload.is_pending(&snapshot));
             if (self.awaits_ends && present != known) || runs || !created.unfinished.is_empty() {
                 last_work = Instant::now();
                 known = present;
             }
             was_unfinished |= !created.unfinished.is_empty();
             let is_at_rest = last_work.elapsed() >= QUIET_FOR && (!is_silent || begun.elapsed() >= BEGINS_WITHIN);
-            let has_news = lasting(&created.objects) != *awaited || ending.iter().any(|it| it.has_failed(&snapshot));
+            let has_news = lasting(&created.objects) != *awaited || ending.iter().any(|workload| workload.has_failed(&snapshot));
             let within = if was_unfinished { DONE_WITHIN } else { ENDS_WITHIN };
             if is_at_rest || has_news || started.elapsed() >= within {
                 return Ok(created);
@@ -160,17 +160,17 @@ impl Controllers<'_> {
         let mut created = Created { objects: self.objects().await?, ..Created::default() };
         let resources = self.live_resources().await?;
         let mut objects = Manifest::rendered(&created.objects);
-        objects.extend(resources.iter().filter(|it| custom::is_created(it, &self.applied)).cloned());
+        objects.extend(resources.iter().filter(|resource| custom::is_created(resource, &self.applied)).cloned());
         let manifests = Manifests::new(&self.applied);
         let mut is_silent = false;
         for resource in &resources {
             let name = name_of(&resource.object);
             match controllers::is_done(resource) {
                 Some(false) => created.unfinished.push(name),
-                _ if objects.iter().any(|it| it.object != resource.object && custom::is_for(it, resource)) => {}
+                _ if objects.iter().any(|other| other.object != resource.object && custom::is_for(other, resource)) => {}
                 _ if controllers::is_settings(&manifests, resource) => created.settings.push(name),
                 is_done => {
-                    let has_status = resource.object["status"].as_object().is_some_and(|it| !it.is_empty());
+                    let has_status = resource.object["status"].as_object().is_some_and(|status| !status.is_empty());
                     is_silent |= is_done.is_none();
                     created.unserved.push((name, has_status));
                 }
@@ -191,16 +191,16 @@ impl Controllers<'_> {
             {
                 let listed = api.list(&ListParams::default()).await;
                 let listed = listed.with_context(|| format!("cannot list the objects of kind {}", resource.kind()))?;
-                live.extend(listed.iter().map(|it| Manifest { object: json!(it), file: String::new() }));
+                live.extend(listed.iter().map(|object| Manifest { object: json!(object), file: String::new() }));
             }
         }
-        live.retain(|it| !access.is_shared || !custom::is_created(it, &self.applied));
+        live.retain(|manifest| !access.is_shared || !custom::is_created(manifest, &self.applied));
         Ok(live)
     }
 
     async fn await_up(&self, objects: &[Value], progress: &dyn Progress) -> Result<(), StartupFailure> {
         let workloads: Vec<WorkloadRef> = lasting(objects).into_iter().chain(ending(objects)).collect();
-        let namespaces = workloads.iter().map(|it| it.namespace.clone()).collect();
+        let namespaces = workloads.iter().map(|workload| workload.namespace.clone()).collect();
         learn_secrets(self.start.cluster.access(), self.start.redactor, &namespaces).await.map_err(Error::harness)?;
         Start { workloads: &workloads, namespaces: &namespaces, ..self.start }.finish(progress).await
     }
@@ -213,7 +213,7 @@ impl Controllers<'_> {
         progress: &dyn Progress,
     ) -> Result<(), StartupFailure> {
         let before = self.start.view.snapshot();
-        for job in ending(objects).into_iter().filter(|it| failures(it, &before) > 0) {
+        for job in ending(objects).into_iter().filter(|workload| failures(workload, &before) > 0) {
             let allowed = failures(&job, &before).max(CHANCE_FAILURES);
             let fails = |now: &Snapshot| match job.is_pending(now) {
                 true if !job.has_failed(now) && failures(&job, now) <= allowed => Err("it is retried".to_owned()),
@@ -248,7 +248,7 @@ fn failures(workload: &WorkloadRef, snapshot: &Snapshot) -> i32 {
     let counts = statuses.map(|status| {
         let is_down = status.state.as_ref().is_some_and(|state| match &state.terminated {
             Some(end) => end.exit_code != 0,
-            None => state.waiting.as_ref().is_some_and(|it| it.reason.as_deref() == Some("CrashLoopBackOff")),
+            None => state.waiting.as_ref().is_some_and(|waiting| waiting.reason.as_deref() == Some("CrashLoopBackOff")),
         });
         status.restart_count + i32::from(is_down)
     });
@@ -257,16 +257,16 @@ fn failures(workload: &WorkloadRef, snapshot: &Snapshot) -> i32 {
 
 /// The workloads among created objects that are meant to stay.
 pub(crate) fn lasting(objects: &[Value]) -> BTreeSet<WorkloadRef> {
-    workloads(&Vec::from_iter(objects.iter().filter(|it| !custom::is_transient(it)).cloned())).into_iter().collect()
+    workloads(&Vec::from_iter(objects.iter().filter(|manifest| !custom::is_transient(manifest)).cloned())).into_iter().collect()
 }
 
 /// Those that run to completion. They are up while they run, and their controller may delete them.
 fn ending(objects: &[Value]) -> Vec<WorkloadRef> {
-    let found = workloads(&Vec::from_iter(objects.iter().filter(|it| custom::is_transient(it)).cloned()));
-    found.into_iter().map(|it| WorkloadRef { is_deleted_at_end: true, may_run_on: true, ..it }).collect()
+    let found = workloads(&Vec::from_iter(objects.iter().filter(|manifest| custom::is_transient(manifest)).cloned()));
+    found.into_iter().map(|workload| WorkloadRef { is_deleted_at_end: true, may_run_on: true, ..workload }).collect()
 }
 
 /// Each as `Kind namespace/name`.
 pub(crate) fn names(workloads: impl IntoIterator<Item = WorkloadRef>) -> Vec<String> {
-    workloads.into_iter().map(|it| format!("{} {}/{}", it.kind, it.namespace, it.name)).collect()
+    workloads.into_iter().map(|workload| format!("{} {}/{}", workload.kind, workload.namespace, workload.name)).collect()
 }

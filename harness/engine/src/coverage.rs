@@ -56,15 +56,15 @@ pub(crate) fn of_scenario(ctx: &ResultContext, seen: &Observations) -> Vec<Cover
         requested: &ctx.requested.lock(),
         seen,
     };
-    let has_run = |it: &&Workload<'_>| it.kind != "CronJob" && it.initial_replicas() > 0;
-    let programs = |workload: &Workload<'_>| workload.all_containers().map(|it| program(ctx, it)).collect();
-    let unlabelled_pods = manifests.unusable.iter().map(|(it, _)| it).filter(|it| it.kind == "Pod");
+    let has_run = |workload: &&Workload<'_>| workload.kind != "CronJob" && workload.initial_replicas() > 0;
+    let programs = |workload: &Workload<'_>| workload.all_containers().map(|container| program(ctx, container)).collect();
+    let unlabelled_pods = manifests.unusable.iter().map(|(workload, _)| workload).filter(|workload| workload.kind == "Pod");
     manifests
         .workloads
         .iter()
         .chain(unlabelled_pods)
         .filter(has_run)
-        .map(|it| scene.coverage(it, programs(it)))
+        .map(|workload| scene.coverage(workload, programs(workload)))
         .collect()
 }
 
@@ -80,7 +80,7 @@ fn program(ctx: &DeploymentContext, container: &Value) -> Program {
 pub(crate) fn faults_on(seen: &Observations, namespace: &str, workload: &str) -> BTreeSet<String> {
     let proven = seen.faults.iter().filter(|fault| fault.effect.is_shown()).filter_map(|fault| fault.interval.as_ref());
     let met =
-        proven.filter(|fault| fault.targets.iter().any(|it| it.namespace == namespace && it.workload == workload));
+        proven.filter(|fault| fault.targets.iter().any(|target| target.namespace == namespace && target.workload == workload));
     met.map(|fault| fault.kind.clone()).collect()
 }
 
@@ -136,17 +136,17 @@ impl<'a> Scene<'a> {
         let deployment = self.deployment;
         let is_it = |name: &str| {
             name == workload.name
-                && deployment.workload(name).is_some_and(|it| it.namespace.value == workload.namespace)
+                && deployment.workload(name).is_some_and(|entry| entry.namespace.value == workload.namespace)
         };
-        let stores = deployment.stores().filter(|it| it.workloads().any(is_it));
-        let pipelines = deployment.pipelines().filter(|it| is_it(&it.workload.value));
+        let stores = deployment.stores().filter(|store| store.workloads().any(is_it));
+        let pipelines = deployment.pipelines().filter(|pipeline| is_it(&pipeline.workload.value));
         let records =
-            deployment.records().filter(|it| it.requests().any(|request| self.serves(workload, request.host())));
+            deployment.records().filter(|records| records.requests().any(|request| self.serves(workload, request.host())));
         let own = deployment.entries::<OwnClient>().filter(|client| is_it(&client.workload.value));
         stores
-            .map(|it| (it.name.as_str(), Requests::Writes))
-            .chain(pipelines.map(|it| (it.name.as_str(), Requests::Jobs)))
-            .chain(records.map(|it| (it.name.as_str(), Requests::Records)))
+            .map(|store| (store.name.as_str(), Requests::Writes))
+            .chain(pipelines.map(|pipeline| (pipeline.name.as_str(), Requests::Jobs)))
+            .chain(records.map(|records| (records.name.as_str(), Requests::Records)))
             .chain(own.map(|client| (client.name.as_str(), Requests::Records)))
             .collect()
     }
@@ -157,7 +157,7 @@ impl<'a> Scene<'a> {
                 || format!(".{host}.").contains(&format!(".{}.{}.", service.name(), service.namespace()))
         };
         self.manifests.services(workload).any(is_named)
-            || self.endpoints.iter().any(|it| it.host() == host && is_behind(workload, it))
+            || self.endpoints.iter().any(|endpoint| endpoint.host() == host && is_behind(workload, endpoint))
     }
 
     /// The groups of a client that writes may be named like an endpoint too.
@@ -185,7 +185,7 @@ impl<'a> Scene<'a> {
 
     /// What is known of its data without any check; `None` if nothing suggests that it has any.
     fn held_data(&self, workload: &'a Workload<'a>, writers: &BTreeMap<&str, Requests>) -> Option<Data> {
-        let has_pvc = workload.is_serving() && Container::all(self.manifests, workload).any(|it| it.has_pvc());
+        let has_pvc = workload.is_serving() && Container::all(self.manifests, workload).any(|container| container.has_pvc());
         let is_known =
             workload.is_serving() && stores::main_container(self.manifests, workload).is_some_and(stores::is_store);
         let is_store = is_known || writers.values().any(|kind| *kind == Requests::Writes);

@@ -24,7 +24,7 @@ impl System {
         let mut generated = self.contract.prerequisites.clone();
         if !self.generates_prerequisites() {
             generated.secrets.clear();
-            generated.certificates.retain(|it| !it.aliases.is_empty());
+            generated.certificates.retain(|certificate| !certificate.aliases.is_empty());
         }
         let mut values = used(&generated, json!(pod), problem.container.as_deref());
         values.extend(self.encrypted_settings(&problem.workload, json!(pod)));
@@ -36,13 +36,13 @@ impl System {
         let pod = Manifest { object: pod, file: String::new() };
         let needs = Workload::from_pod(&pod).map(|pod| pod.needs()).unwrap_or_default();
         let mut own = vec![(workload.kind.as_str(), workload.name.as_str())];
-        own.extend(needs.iter().filter(|it| it.kind == "ConfigMap").map(|it| (it.kind, it.name)));
+        own.extend(needs.iter().filter(|need| need.kind == "ConfigMap").map(|need| (need.kind, need.name)));
         let encrypted: Vec<Value> =
-            self.given.iter().flatten().filter(|it| sops::has_ciphertext(it)).cloned().collect();
+            self.given.iter().flatten().filter(|object| sops::has_ciphertext(object)).cloned().collect();
         let encrypted = Manifest::rendered(&encrypted);
         let used =
-            encrypted.iter().filter(|it| it.namespace() == workload.namespace && own.contains(&(it.kind(), it.name())));
-        used.map(|it| format!("{} {}", it.kind(), it.name())).collect()
+            encrypted.iter().filter(|manifest| manifest.namespace() == workload.namespace && own.contains(&(manifest.kind(), manifest.name())));
+        used.map(|manifest| format!("{} {}", manifest.kind(), manifest.name())).collect()
     }
 }
 
@@ -60,7 +60,7 @@ pub fn unless_generated(result: CheckResult, generated: Vec<String>) -> CheckRes
 /// That explains no crash of the `isolated` ones, which call nothing.
 pub(crate) fn mark_dependents_inconclusive(results: &mut [CheckResult], isolated: &BTreeSet<String>) {
     let not_started = |result: &CheckResult| result.finding.read::<NotStarted>();
-    if results.iter().filter_map(not_started).all(|it| it.generated.is_empty()) {
+    if results.iter().filter_map(not_started).all(|failure| failure.generated.is_empty()) {
         return;
     }
     for result in results {
@@ -85,16 +85,16 @@ pub(crate) fn may_depend_on_values(cause: &StartupCause) -> bool {
 fn used(prerequisites: &Prerequisites, pod: Value, failed: Option<&str>) -> Vec<String> {
     let manifest = Manifest { object: pod, file: String::new() };
     let Some(pod) = Workload::from_pod(&manifest) else { return vec![] };
-    if pod.all_containers().any(|it| it["name"].as_str() == failed && it["command"][0] == PROGRAM) {
+    if pod.all_containers().any(|container| container["name"].as_str() == failed && container["command"][0] == PROGRAM) {
         return vec![];
     }
-    let secrets = prerequisites.secrets.iter().map(|it| (it.namespace.as_str(), it.name.as_str()));
-    let certificates = prerequisites.certificates.iter().map(|it| (it.namespace.as_str(), it.secret.as_str()));
+    let secrets = prerequisites.secrets.iter().map(|secret| (secret.namespace.as_str(), secret.name.as_str()));
+    let certificates = prerequisites.certificates.iter().map(|certificate| (certificate.namespace.as_str(), certificate.secret.as_str()));
     let generated: Vec<(&str, &str)> = secrets.chain(certificates).collect();
-    let name = |it: RequiredObject<'_>| it.key.map_or_else(|| it.name.to_owned(), |key| format!("{}/{key}", it.name));
+    let name = |required: RequiredObject<'_>| required.key.map_or_else(|| required.name.to_owned(), |key| format!("{}/{key}", required.name));
     let is_hidden = |needed: &RequiredObject<'_>| {
-        let sourced = prerequisites.sourced.iter().filter(|it| it.namespace == pod.namespace && it.name == needed.name);
-        let values = sourced.flat_map(|it| &it.values).filter(|(key, _)| needed.key.is_none_or(|it| it == *key));
+        let sourced = prerequisites.sourced.iter().filter(|source| source.namespace == pod.namespace && source.name == needed.name);
+        let values = sourced.flat_map(|source| &source.values).filter(|(key, _)| needed.key.is_none_or(|wanted| wanted == *key));
         values.flat_map(|(_, pieces)| pieces).any(|piece| piece.generated().is_some())
     };
     let used = pod.secrets().filter(|needed| generated.contains(&(pod.namespace, needed.name)) || is_hidden(needed));
@@ -114,7 +114,7 @@ mod tests {
         };
         let mut results = [unless_generated(crash("db"), vec!["db/user".to_owned()]), crash("web"), crash("mailer")];
         mark_dependents_inconclusive(&mut results, &["db".to_owned(), "mailer".to_owned()].into());
-        assert_eq!(results.map(|it| it.is_broken()), [false, false, true]);
+        assert_eq!(results.map(|result| result.is_broken()), [false, false, true]);
     }
 
     #[test]
@@ -141,7 +141,7 @@ mod tests {
             let missing = broken(StartupCause::MissingObject { object: "ConfigMap a".into() });
             let mut results = [unless_generated(crash(1), values), crash(1), crash(127), missing];
             mark_dependents_inconclusive(&mut results, &BTreeSet::new());
-            assert_eq!(results.map(|it| it.outcome == Outcome::Unknown), [is_inconclusive, is_inconclusive, false, false]);
+            assert_eq!(results.map(|result| result.outcome == Outcome::Unknown), [is_inconclusive, is_inconclusive, false, false]);
         }
     }
 }

@@ -24,7 +24,7 @@ use std::path::Path;
 
 /// The header of the run's first event.
 pub(crate) fn header(options: &Options) -> RunHeader {
-    let expected_ms = |it: &Planned| Some((it.name(), micros(it.expected(&options.system)?) / 1000));
+    let expected_ms = |planned: &Planned| Some((planned.name(), micros(planned.expected(&options.system)?) / 1000));
     RunHeader {
         run: options.run.clone(),
         seed: options.seed,

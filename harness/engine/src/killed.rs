@@ -36,22 +36,22 @@ pub(crate) async fn why(access: &Access, pod: &Pod, container: Option<&str>) -> 
 pub(crate) fn cause(pod: &Pod, container: Option<&str>, events: &[Event]) -> Option<Finding> {
     let spec = pod.spec.as_ref()?;
     let all = spec.containers.iter().chain(spec.init_containers.iter().flatten());
-    all.filter(|it| container.is_none_or(|name| it.name == name)).find_map(|it| {
-        if !ready::was_oom_killed(pod, &it.name) {
-            return by_probe(pod, it, events);
+    all.filter(|status| container.is_none_or(|name| status.name == name)).find_map(|status| {
+        if !ready::was_oom_killed(pod, &status.name) {
+            return by_probe(pod, status, events);
         }
-        let limit = it.resources.as_ref().and_then(|own| Some(own.limits.as_ref()?.get("memory")?.0.clone()));
-        Some(OutOfMemory { container: it.name.clone(), limit }.into())
+        let limit = status.resources.as_ref().and_then(|own| Some(own.limits.as_ref()?.get("memory")?.0.clone()));
+        Some(OutOfMemory { container: status.name.clone(), limit }.into())
     })
 }
 
 fn by_probe(pod: &Pod, container: &Container, events: &[Event]) -> Option<Finding> {
     let started = ready::terminations(pod, &container.name).next()?.started_at.as_ref()?;
     let latest = |start: String| {
-        let since = events.iter().filter(|it| it.last_timestamp.as_ref().is_some_and(|at| at > started));
+        let since = events.iter().filter(|event| event.last_timestamp.as_ref().is_some_and(|at| at > started));
         let fitting =
-            since.filter(|it| it.message.as_ref().is_some_and(|text| text.to_lowercase().starts_with(&start)));
-        fitting.max_by_key(|it| it.last_timestamp.clone())?.message.clone()
+            since.filter(|event| event.message.as_ref().is_some_and(|text| text.to_lowercase().starts_with(&start)));
+        fitting.max_by_key(|event| event.last_timestamp.clone())?.message.clone()
     };
     let probes = [("liveness", &container.liveness_probe), ("startup", &container.startup_probe)];
     probes.into_iter().find_map(|(probe, specified)| {

@@ -99,7 +99,7 @@ impl ScenarioContext {
     async fn entrances(&self) -> Result<Entrances, Error> {
         let ingresses: Api<Ingress> = Api::all(self.access().client.clone());
         let ingresses = ingresses.list(&ListParams::default()).await.with_context(|| "cannot list ingresses")?;
-        let ingresses = ingresses.items.iter().map(|it| serde_json::to_value(it).unwrap_or_default()).collect();
+        let ingresses = ingresses.items.iter().map(|ingress| serde_json::to_value(ingress).unwrap_or_default()).collect();
         let gateways = self.list_gateway_objects("Gateway").await?;
         let mut routes = Vec::new();
         if !gateways.is_empty() {
@@ -114,7 +114,7 @@ impl ScenarioContext {
         let resource = ApiResource::from_gvk(&GroupVersionKind::gvk("gateway.networking.k8s.io", "v1", kind));
         let api: Api<DynamicObject> = Api::all_with(self.access().client.clone(), &resource);
         match api.list(&ListParams::default()).await {
-            Ok(found) => Ok(found.items.iter().map(|it| with_kind(it, kind)).collect()),
+            Ok(found) => Ok(found.items.iter().map(|object| with_kind(object, kind)).collect()),
             Err(kube::Error::Api(status)) if status.code == 404 => Ok(vec![]),
             Err(kube::Error::Api(status)) if status.code == 403 => {
                 self.remark(GatewaysNotListed { resource: resource.plural.clone() });
@@ -174,7 +174,7 @@ async fn shown(access: &Access, secrets: &BTreeSet<Secret>) -> Result<ServerCert
 }
 
 fn address<'a>(mut candidates: impl Iterator<Item = &'a Value>) -> Option<String> {
-    candidates.find_map(|it| it.as_str().filter(|text| text.parse::<IpAddr>().is_ok())).map(str::to_owned)
+    candidates.find_map(|candidate| candidate.as_str().filter(|text| text.parse::<IpAddr>().is_ok())).map(str::to_owned)
 }
 
 #[cfg(test)]

@@ -47,7 +47,7 @@ impl<'a> PhaseRun<'a> {
     ) -> Vec<Self> {
         let mut left = release.charts();
         let new = |phase: &'a Phase| {
-            let charts = left.extract_if(.., |chart| phase.objects.iter().any(|it| release.is_of_chart(it, chart)));
+            let charts = left.extract_if(.., |chart| phase.objects.iter().any(|object| release.is_of_chart(object, chart)));
             Self { phase, charts: charts.collect(), start, run, progress }
         };
         phases.iter().map(new).collect()
@@ -56,9 +56,9 @@ impl<'a> PhaseRun<'a> {
     /// Deletes the hooks that are created anew, and returns the objects to apply.
     pub async fn begin(&self) -> Result<Vec<Value>, Error> {
         let Phase { objects, hooks, .. } = self.phase;
-        self.delete(hooks.iter().filter(|it| sync::is_created_anew(it)).collect()).await?;
+        self.delete(hooks.iter().filter(|hook| sync::is_created_anew(hook)).collect()).await?;
         let mut objects = objects.clone();
-        for hook in objects.iter_mut().filter(|it| hooks.contains(it)) {
+        for hook in objects.iter_mut().filter(|object| hooks.contains(object)) {
             self.progress.note(&format!("creating the hook {}", name_of(hook)));
             if let Some(Value::Object(spec)) = hook.get_mut("spec") {
                 spec.remove(TIME_TO_LIVE);
@@ -70,12 +70,12 @@ impl<'a> PhaseRun<'a> {
     /// Deletes those of these objects that cannot be updated, where their application says so.
     pub async fn make_way(&self, objects: &[Value]) -> Result<(), Error> {
         let forced =
-            Vec::from_iter(objects.iter().filter(|it| updates::is_forced(it, &self.start.system.inputs)).cloned());
+            Vec::from_iter(objects.iter().filter(|object| updates::is_forced(object, &self.start.system.inputs)).cloned());
         if forced.is_empty() {
             return Ok(());
         }
         let refusals = apply::refusals(self.start.cluster.access(), self.run, forced.clone()).await?;
-        self.delete(forced.iter().filter(|it| refusals.iter().any(|refusal| refusal.object == name_of(it))).collect())
+        self.delete(forced.iter().filter(|object| refusals.iter().any(|refusal| refusal.object == name_of(object))).collect())
             .await
     }
 
@@ -85,11 +85,11 @@ impl<'a> PhaseRun<'a> {
         if !awaited.is_empty() {
             self.await_view().await?;
             let mut beside = workloads(&release.objects);
-            beside.retain(|it| !is_among(it, &awaited));
+            beside.retain(|workload| !is_among(workload, &awaited));
             let part = Part { ending: workloads(&self.phase.ending), beside };
             Start { workloads: &awaited, ..self.start }.finish_part(&part, self.progress).await?;
         }
-        for hook in self.phase.hooks.iter().filter(|it| !it["spec"][TIME_TO_LIVE].is_null()) {
+        for hook in self.phase.hooks.iter().filter(|hook| !hook["spec"][TIME_TO_LIVE].is_null()) {
             apply::apply(self.start.cluster.access(), self.run, vec![hook.clone()]).await?;
         }
         Ok(self.delete(self.phase.deleted.iter().collect()).await?)
@@ -98,20 +98,20 @@ impl<'a> PhaseRun<'a> {
     /// The workloads that the next phase needs. Those of a chart are the ones that Helm has rendered on the cluster.
     pub fn awaited(&self, release: &Release) -> Vec<WorkloadRef> {
         let Phase { is_awaited: true, objects: awaited, ending, hooks, .. } = self.phase else { return vec![] };
-        let charts: BTreeSet<&str> = awaited.iter().filter_map(|it| release.chart_of(it)).collect();
-        let rendered = release.objects.iter().filter(|it| release.chart_of(it).is_some_and(|it| charts.contains(it)));
+        let charts: BTreeSet<&str> = awaited.iter().filter_map(|object| release.chart_of(object)).collect();
+        let rendered = release.objects.iter().filter(|object| release.chart_of(object).is_some_and(|chart| charts.contains(chart)));
         let named = workloads(&Vec::from_iter(awaited.iter().chain(rendered).cloned()));
         let ending = workloads(ending);
-        let lasting = release.workloads.iter().filter(|it| is_among(it, &named));
+        let lasting = release.workloads.iter().filter(|workload| is_among(workload, &named));
         let lasting =
-            lasting.map(|it| WorkloadRef { may_run_on: it.may_run_on && !is_among(it, &ending), ..it.clone() });
+            lasting.map(|workload| WorkloadRef { may_run_on: workload.may_run_on && !is_among(workload, &ending), ..workload.clone() });
         Vec::from_iter(BTreeSet::from_iter(lasting.chain(workloads(hooks))))
     }
 
     /// Waits until the view no longer shows the awaited workloads as they were before they were applied.
     async fn await_view(&self) -> Result<(), Error> {
         let is_shown =
-            |it: &&Value| ["Deployment", "StatefulSet", "DaemonSet", "Job"].iter().any(|kind| it["kind"] == *kind);
+            |object: &&Value| ["Deployment", "StatefulSet", "DaemonSet", "Job"].iter().any(|kind| object["kind"] == *kind);
         let objects: Vec<&Value> = self.phase.objects.iter().filter(is_shown).collect();
         let look = || async {
             let live = self.live(&objects).await?;
@@ -129,7 +129,7 @@ impl<'a> PhaseRun<'a> {
             return Ok(());
         }
         let mut live = self.live(&objects).await?;
-        live.retain(|(_, it)| it.labels.as_ref().and_then(|it| it.get(RUN_LABEL)).is_some_and(|run| run == self.run));
+        live.retain(|(_, metadata)| metadata.labels.as_ref().and_then(|labels| labels.get(RUN_LABEL)).is_some_and(|run| run == self.run));
         let own: Vec<Value> = live.into_iter().map(|(object, _)| object).collect();
         removal::delete(self.start, &own, self.progress).await
     }
@@ -150,13 +150,13 @@ impl<'a> PhaseRun<'a> {
 }
 
 fn is_among(workload: &WorkloadRef, others: &[WorkloadRef]) -> bool {
-    others.iter().any(|it| it.without_end() == workload.without_end())
+    others.iter().any(|other| other.without_end() == workload.without_end())
 }
 
 fn shows(snapshot: &Snapshot, live: &ObjectMeta) -> bool {
     let is_it = |seen: &ObjectMeta| seen.uid == live.uid && seen.generation >= live.generation;
-    snapshot.deployments.iter().any(|it| is_it(&it.metadata))
-        || snapshot.stateful_sets.iter().any(|it| is_it(&it.metadata))
-        || snapshot.daemon_sets.iter().any(|it| is_it(&it.metadata))
-        || snapshot.jobs.iter().any(|it| is_it(&it.metadata))
+    snapshot.deployments.iter().any(|deployment| is_it(&deployment.metadata))
+        || snapshot.stateful_sets.iter().any(|stateful_set| is_it(&stateful_set.metadata))
+        || snapshot.daemon_sets.iter().any(|daemon_set| is_it(&daemon_set.metadata))
+        || snapshot.jobs.iter().any(|job| is_it(&job.metadata))
 }

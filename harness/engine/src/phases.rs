@@ -27,7 +27,7 @@ pub enum Rules {
 impl Rules {
     /// For objects that no Flux or Argo CD object declares, by their annotations.
     pub fn from_manifests(manifests: &[Manifest], is_chart: bool) -> Self {
-        if !is_chart && manifests.iter().any(|it| sync::is_annotated(&it.object)) { Self::ArgoCd } else { Self::Plain }
+        if !is_chart && manifests.iter().any(|manifest| sync::is_annotated(&manifest.object)) { Self::ArgoCd } else { Self::Plain }
     }
 }
 
@@ -42,7 +42,7 @@ pub struct Input {
 impl Input {
     /// `after` has the indices of the earlier inputs that are up before this one begins.
     pub fn new(manifests: &[Manifest], rules: Rules, after: Vec<usize>) -> Self {
-        Self { objects: manifests.iter().map(|it| id(&it.object)).collect(), rules, after, declaration: None }
+        Self { objects: manifests.iter().map(|manifest| id(&manifest.object)).collect(), rules, after, declaration: None }
     }
 
     /// With the object of Flux or Argo CD that declares it.
@@ -54,7 +54,7 @@ impl Input {
 
 fn id(object: &Value) -> [String; 3] {
     let metadata = &object["metadata"];
-    [&object["kind"], &metadata["namespace"], &metadata["name"]].map(|it| it.as_str().unwrap_or("default").to_owned())
+    [&object["kind"], &metadata["namespace"], &metadata["name"]].map(|field| field.as_str().unwrap_or("default").to_owned())
 }
 
 /// The first input that has an object. None has what Gauntlet adds.
@@ -86,15 +86,15 @@ pub(crate) struct Phase {
 
 impl Phase {
     fn new(objects: Vec<Value>, rules: Rules, after: Vec<usize>) -> Self {
-        let ends = |it: &&Value| match it["kind"].as_str() {
+        let ends = |object: &&Value| match object["kind"].as_str() {
             Some("Job") => rules != Rules::Plain,
             Some("Pod") => {
-                rules == Rules::ArgoCd && it["spec"]["restartPolicy"].as_str().is_some_and(|it| it != "Always")
+                rules == Rules::ArgoCd && object["spec"]["restartPolicy"].as_str().is_some_and(|policy| policy != "Always")
             }
             _ => false,
         };
         let ending = objects.iter().filter(ends).cloned().collect();
-        let hooks = objects.iter().filter(|it| rules == Rules::ArgoCd && sync::is_hook(it)).cloned().collect();
+        let hooks = objects.iter().filter(|object| rules == Rules::ArgoCd && sync::is_hook(object)).cloned().collect();
         Self { after, objects, hooks, is_awaited: true, ending, deleted: vec![] }
     }
 }
@@ -114,14 +114,14 @@ pub(crate) fn split(objects: &[Value], inputs: &[Input]) -> Vec<Phase> {
     let mut last_phases: Vec<usize> = Vec::new();
     for (at, input) in inputs.iter().enumerate() {
         let first = phases.len();
-        let mut after: Vec<usize> = [0].into_iter().chain(input.after.iter().map(|it| last_phases[*it])).collect();
+        let mut after: Vec<usize> = [0].into_iter().chain(input.after.iter().map(|earlier| last_phases[*earlier])).collect();
         for group in groups(&of_inputs[at], input.rules, &resources) {
             phases.push(Phase::new(group, input.rules, after));
             after = vec![phases.len() - 1];
         }
-        let hooks: Vec<Value> = phases[first..].iter().flat_map(|it| it.hooks.clone()).collect();
+        let hooks: Vec<Value> = phases[first..].iter().flat_map(|phase| phase.hooks.clone()).collect();
         let last = phases.len() - 1;
-        phases[last].is_awaited = !hooks.is_empty() || inputs.iter().any(|it| it.after.contains(&at));
+        phases[last].is_awaited = !hooks.is_empty() || inputs.iter().any(|input| input.after.contains(&at));
         phases[last].deleted = hooks.into_iter().filter(sync::is_deleted_afterwards).collect();
         last_phases.push(last);
     }
@@ -160,10 +160,10 @@ pub(crate) async fn advance<'a, E>(
 fn groups(own: &[&Manifest], rules: Rules, resources: &[&Manifest]) -> Vec<Vec<Value>> {
     let has_webhook = own
         .iter()
-        .any(|it| INTERCEPTING.contains(&it.kind()) || it.object["spec"]["conversion"]["strategy"] == "Webhook");
+        .any(|manifest| INTERCEPTING.contains(&manifest.kind()) || manifest.object["spec"]["conversion"]["strategy"] == "Webhook");
     let mut groups: BTreeMap<(Step, bool), Vec<Value>> = BTreeMap::new();
     for manifest in own {
-        let is_later = has_webhook && resources.iter().any(|it| std::ptr::eq(*it, *manifest));
+        let is_later = has_webhook && resources.iter().any(|resource| std::ptr::eq(*resource, *manifest));
         let steps = if rules == Rules::ArgoCd { steps(manifest, own) } else { [Step::default()].into() };
         for step in steps {
             groups.entry((step, is_later)).or_default().push(manifest.object.clone());
@@ -179,8 +179,8 @@ fn steps(manifest: &Manifest, all: &[&Manifest]) -> BTreeSet<Step> {
         return own;
     }
     let spec = &manifest.object["spec"];
-    let resources = all.iter().filter(|it| spec["group"] == it.group() && spec["names"]["kind"] == it.kind());
-    resources.flat_map(|it| sync::steps(&it.object)).chain(own).min().into_iter().collect()
+    let resources = all.iter().filter(|manifest| spec["group"] == manifest.group() && spec["names"]["kind"] == manifest.kind());
+    resources.flat_map(|resource| sync::steps(&resource.object)).chain(own).min().into_iter().collect()
 }
 
 #[cfg(test)]
@@ -205,10 +205,10 @@ mod tests {
         let inputs =
             given.iter().map(|(objects, after)| Input::new(&Manifest::rendered(objects), rules, after.to_vec()));
         let objects: Vec<Value> = given.iter().flat_map(|(objects, _)| objects.to_vec()).collect();
-        let names = |all: Vec<Value>| all.iter().filter_map(|it| it["metadata"]["name"].as_str()).collect::<String>();
+        let names = |all: Vec<Value>| all.iter().filter_map(|object| object["metadata"]["name"].as_str()).collect::<String>();
         let phases = split(&objects, &Vec::from_iter(inputs));
-        let line = |it: Phase| {
-            format!("{:?}{}{}{}", it.after, names(it.objects), "!".repeat(it.is_awaited.into()), names(it.deleted))
+        let line = |phase: Phase| {
+            format!("{:?}{}{}{}", phase.after, names(phase.objects), "!".repeat(phase.is_awaited.into()), names(phase.deleted))
         };
         phases.into_iter().map(line).collect()
     }

@@ -72,7 +72,7 @@ impl Planned {
     /// The cluster that it needs for the system.
     pub fn cluster(&self, system: &System) -> ClusterNeed {
         let has_previous = system.previous.is_some();
-        system.deployment().map_or(self.scenario.info().cluster, |it| self.scenario.cluster(it, has_previous))
+        system.deployment().map_or(self.scenario.info().cluster, |deployment| self.scenario.cluster(deployment, has_previous))
     }
 
     /// Whether it always deploys the release that `--from` names first.
@@ -100,7 +100,7 @@ pub(crate) fn name_of(scenario: &str, kubernetes: Option<Kubernetes>, repetition
 /// The whole plan for each of several versions in turn. Unchanged for one version.
 pub fn on_each(planned: Vec<Planned>, versions: &[Kubernetes]) -> Vec<Planned> {
     let on = |version: &Kubernetes| {
-        planned.iter().map(|it| Planned { kubernetes: Some(*version), ..*it }).collect::<Vec<_>>()
+        planned.iter().map(|planned| Planned { kubernetes: Some(*version), ..*planned }).collect::<Vec<_>>()
     };
     if versions.len() > 1 { versions.iter().flat_map(on).collect() } else { planned }
 }
@@ -160,12 +160,12 @@ pub fn on_cluster(planned: &[Planned], system: &System, objects: &[Value]) -> Ve
         let lacks_previous = scenario.info().cluster == ClusterNeed::PreviousRelease && system.previous.is_none();
         let mut deployments = [system, &with_programs].into_iter().filter_map(System::deployment);
         !lacks_previous
-            && deployments.any(|it| {
-                applies(*scenario, it).is_ok()
-                    && (awaits_helm(*scenario, system) || scenario.check_manifests(it, &objects, &Ok(vec![])).is_none())
+            && deployments.any(|deployment| {
+                applies(*scenario, deployment).is_ok()
+                    && (awaits_helm(*scenario, system) || scenario.check_manifests(deployment, &objects, &Ok(vec![])).is_none())
             })
     };
-    without_repeats(planned).into_iter().map(|it| it.scenario).filter(needs_cluster).collect()
+    without_repeats(planned).into_iter().map(|planned| planned.scenario).filter(needs_cluster).collect()
 }
 
 /// Whether the system is deployed before the scenario checks its manifests.
@@ -176,13 +176,13 @@ pub(crate) fn awaits_helm(scenario: &dyn Scenario, system: &System) -> bool {
 /// Each scenario once for each version of Kubernetes. A shard may have only later repetitions.
 pub fn without_repeats(planned: &[Planned]) -> Vec<Planned> {
     let mut names = BTreeSet::new();
-    planned.iter().copied().filter(|it| names.insert(Planned { repetition: 1, ..*it }.name())).collect()
+    planned.iter().copied().filter(|planned| names.insert(Planned { repetition: 1, ..*planned }.name())).collect()
 }
 
 /// The capabilities needed by the scenarios that apply to the deployment.
 pub fn needs(planned: &[Planned], deployment: Deployment<'_>) -> BTreeSet<Capability> {
     let applying = planned.iter().filter(|planned| applies(planned.scenario, deployment).is_ok());
-    applying.flat_map(|it| [it.scenario.info().needs, &it.scenario.further_needs(deployment)].concat()).collect()
+    applying.flat_map(|planned| [planned.scenario.info().needs, &planned.scenario.further_needs(deployment)].concat()).collect()
 }
 
 /// Why a scenario cannot run on this many worker nodes; `None` if it can.

@@ -23,10 +23,10 @@ pub(crate) struct Queued {
 /// Removes the next scenario for a worker whose cluster was last disturbed by the one at `position`. If the rest can be
 /// spread over this many `workers`, one that would otherwise end after all others goes first.
 pub(crate) fn take(queue: &mut Vec<Queued>, position: Option<usize>, workers: u32) -> Option<Queued> {
-    let all: Duration = queue.iter().map(|it| it.expected).sum();
+    let all: Duration = queue.iter().map(|queued| queued.expected).sum();
     let longest = (0..queue.len()).rev().max_by_key(|at| queue[*at].expected);
     let critical = longest.filter(|at| workers > 1 && queue[*at].expected * workers >= all);
-    let order = |it: Queued| (it.repetition, it.rank, it.is_last, Some(it.position) < position, it.position);
+    let order = |queued: Queued| (queued.repetition, queued.rank, queued.is_last, Some(queued.position) < position, queued.position);
     let next = critical.or_else(|| (0..queue.len()).min_by_key(|at| order(queue[*at])))?;
     Some(queue.remove(next))
 }

@@ -67,14 +67,14 @@ pub struct Release {
 impl Release {
     pub fn new(system: System, objects: Vec<Value>) -> Self {
         let deployment = system.deployment();
-        let mut workloads = deployment.map(|it| expected_workloads(it, &objects)).unwrap_or_default();
+        let mut workloads = deployment.map(|deployment| expected_workloads(deployment, &objects)).unwrap_or_default();
         let mut of_charts = BTreeMap::new();
         for chart in system.charts() {
             of_charts.extend(chart.objects.iter().map(|object| (name_of(object), release_id(chart))));
             // Helm waits for these itself.
-            workloads.retain(|workload| !chart.objects.iter().any(|it| hooks::is_transient(it) && is(it, workload)));
+            workloads.retain(|workload| !chart.objects.iter().any(|object| hooks::is_transient(object) && is(object, workload)));
         }
-        for hook in objects.iter().filter(|it| sync::is_transient(it) && phases::is_synced(it, &system.inputs)) {
+        for hook in objects.iter().filter(|object| sync::is_transient(object) && phases::is_synced(object, &system.inputs)) {
             // Its phase waits for it.
             workloads.retain(|workload| !is(hook, workload));
         }
@@ -100,7 +100,7 @@ impl Release {
     /// workload.
     pub(crate) fn with_created(&self, mut created: Created) -> Self {
         created.objects.retain(|object| !custom::is_transient(object));
-        let further = workloads(&created.objects).into_iter().filter(|it| !self.workloads.contains(it));
+        let further = workloads(&created.objects).into_iter().filter(|workload| !self.workloads.contains(workload));
         let deployed: Arc<[Value]> = self.objects.iter().cloned().chain(created.objects.clone()).collect();
         let workloads = self.workloads.iter().cloned().chain(further).collect();
         let endpoints = endpoints(&self.system, &deployed);
@@ -109,14 +109,14 @@ impl Release {
 
     /// The namespaces of its system, and those in which controllers have created workloads.
     pub(crate) fn namespaces(&self) -> BTreeSet<String> {
-        let of_workloads = self.workloads.iter().map(|it| it.namespace.clone());
+        let of_workloads = self.workloads.iter().map(|workload| workload.namespace.clone());
         diagnostics::namespaces(&self.system).into_iter().chain(of_workloads).collect()
     }
 
     /// The release after its rollout over the `previous` one. What operators have created for that stays.
     pub(crate) fn over(&self, previous: &Self) -> Self {
         let applied: Vec<String> = self.objects.iter().chain(&previous.objects).map(name_of).collect();
-        let objects = previous.deployed.iter().filter(|it| !applied.contains(&name_of(it))).cloned().collect();
+        let objects = previous.deployed.iter().filter(|object| !applied.contains(&name_of(object))).cloned().collect();
         self.with_created(Created { objects, ..Created::clone(&previous.created) })
     }
 
@@ -167,8 +167,8 @@ impl Release {
             self.objects.iter().cloned().partition(|object| self.is_of_chart(object, chart));
         let lasting: Vec<Value> = rendered.iter().filter(|object| !hooks::is_transient(object)).cloned().collect();
         let has = |objects: &[Value], workload: &WorkloadRef| objects.iter().any(|object| is(object, workload));
-        let kept = self.workloads.iter().filter(|it| !has(&before, it) || has(&lasting, it)).cloned();
-        let workloads = kept.chain(workloads(&lasting).into_iter().filter(|it| !has(&before, it))).collect();
+        let kept = self.workloads.iter().filter(|workload| !has(&before, workload) || has(&lasting, workload)).cloned();
+        let workloads = kept.chain(workloads(&lasting).into_iter().filter(|workload| !has(&before, workload))).collect();
         let mut of_charts = self.of_charts.clone();
         of_charts.extend(rendered.iter().map(|object| (name_of(object), release_id(chart))));
         Self { given, workloads, of_charts, ..Self::new(self.system.clone(), [others, rendered].concat()) }
@@ -228,16 +228,16 @@ pub(crate) fn post_rendered(
     system: &System,
 ) -> Vec<Value> {
     // Objects of Flux and Argo CD were taken out when they were followed.
-    let has = |all: &[Value], object: &Value| all.iter().any(|it| name_of(it) == name_of(object));
-    objects.retain(|it| !has(&chart.objects, it) || system.given.as_ref().is_none_or(|given| has(given, it)));
+    let has = |all: &[Value], object: &Value| all.iter().any(|other| name_of(other) == name_of(object));
+    objects.retain(|object| !has(&chart.objects, object) || system.given.as_ref().is_none_or(|given| has(given, object)));
     let is_left_out = |object: &Value| {
-        let is_alike = |it: &Value| ["apiVersion", "kind"].iter().all(|key| it[key] == object[key]);
+        let is_alike = |other: &Value| ["apiVersion", "kind"].iter().all(|key| other[key] == object[key]);
         let is_whole_kind = object["kind"] != "Secret" && !system.known_objects().iter().any(is_alike);
-        system.left_out.iter().any(|it| is_alike(it) && (is_whole_kind || name_of(it) == name_of(object)))
+        system.left_out.iter().any(|other| is_alike(other) && (is_whole_kind || name_of(other) == name_of(object)))
     };
-    let others: Vec<&Value> = system.known_objects().iter().filter(|it| !chart.objects.contains(it)).collect();
+    let others: Vec<&Value> = system.known_objects().iter().filter(|known| !chart.objects.contains(known)).collect();
     let replaced = |object: Value| {
-        let is_it = |it: &&Value| it["apiVersion"] == object["apiVersion"] && name_of(it) == name_of(&object);
+        let is_it = |other: &&Value| other["apiVersion"] == object["apiVersion"] && name_of(other) == name_of(&object);
         others.iter().copied().find(is_it).filter(|_| hooks::is_installed(&object)).cloned().unwrap_or(object)
     };
     adapted(provider, objects.into_iter().filter(|object| !is_left_out(object)).map(replaced).collect(), system)
@@ -275,7 +275,7 @@ pub(crate) fn with_pods(endpoints: &[Endpoint], snapshot: &Snapshot) -> Arc<[End
 
 /// These workloads, of which all Jobs but the `awaited` ones count as up while they run.
 fn awaiting_only(awaited: &[&str], workloads: &[WorkloadRef]) -> Arc<[WorkloadRef]> {
-    let changed = |it: &WorkloadRef| if awaited.contains(&it.name.as_str()) { it.clone() } else { it.without_end() };
+    let changed = |workload: &WorkloadRef| if awaited.contains(&workload.name.as_str()) { workload.clone() } else { workload.without_end() };
     workloads.iter().map(changed).collect()
 }
 
@@ -348,7 +348,7 @@ mod tests {
     fn only_the_named_jobs_are_awaited() {
         let workloads = [("Job", "init"), ("Job", "report"), ("Deployment", "web")];
         let workloads = workloads.map(|(kind, name)| WorkloadRef::new(kind, "shop", name));
-        let may_run_on: Vec<bool> = awaiting_only(&["init"], &workloads).iter().map(|it| it.may_run_on).collect();
+        let may_run_on: Vec<bool> = awaiting_only(&["init"], &workloads).iter().map(|workload| workload.may_run_on).collect();
         assert_eq!(may_run_on, [false, true, false]);
     }
 

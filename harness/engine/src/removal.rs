@@ -30,7 +30,7 @@ pub fn workload(object: &Value) -> WorkloadRef {
 pub async fn delete(start: Start<'_>, objects: &[Value], progress: &dyn Progress) -> Result<(), Error> {
     let access = start.cluster.access();
     let kinds = access.kinds().await.with_context(|| "cannot discover the API's kinds")?;
-    let found = Vec::from_iter(objects.iter().filter_map(|it| Some((it, api_among(access, &kinds, it)?))));
+    let found = Vec::from_iter(objects.iter().filter_map(|object| Some((object, api_among(access, &kinds, object)?))));
     for (object, api) in &found {
         let deleted = api.delete(&workload(object).name, &DeleteParams::foreground()).await;
         unless_gone(deleted).with_context(|| format!("cannot delete {}", name_of(object)))?;
@@ -65,7 +65,7 @@ pub async fn restart(start: Start<'_>, workloads: &[Value], progress: &dyn Progr
 }
 
 fn pods(workloads: &[Value], snapshot: &Snapshot) -> Vec<Arc<Pod>> {
-    workloads.iter().flat_map(|it| Vec::from_iter(workload(it).pods(snapshot).cloned())).collect()
+    workloads.iter().flat_map(|object| Vec::from_iter(workload(object).pods(snapshot).cloned())).collect()
 }
 
 /// No client uses them, so only pods with PVCs get their whole grace period.
@@ -73,7 +73,7 @@ async fn delete_pods(access: &Access, pods: &[Arc<Pod>]) -> Result<(), Error> {
     for pod in pods {
         let volumes = pod.spec.as_ref().and_then(|spec| spec.volumes.as_deref()).unwrap_or_default();
         let parameters = DeleteParams {
-            grace_period_seconds: volumes.iter().all(|it| it.persistent_volume_claim.is_none()).then_some(1),
+            grace_period_seconds: volumes.iter().all(|volume| volume.persistent_volume_claim.is_none()).then_some(1),
             preconditions: Some(Preconditions { uid: pod.uid(), resource_version: None }),
             ..DeleteParams::default()
         };

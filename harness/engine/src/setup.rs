@@ -354,13 +354,13 @@ impl Deployer<'_> {
         let PhaseRun { start, run, progress, .. } = *phase;
         let access = start.cluster.access();
         let (of_charts, others): (Vec<Value>, Vec<Value>) =
-            phase.begin().await?.into_iter().partition(|it| release.chart_of(it).is_some());
+            phase.begin().await?.into_iter().partition(|object| release.chart_of(object).is_some());
         if !others.is_empty() {
             self.apply(stages, access, others).await?;
         }
         for &chart in &phase.charts {
             let helm = HelmRun { start, step: Step::Install, chart, provider: self.provider, run, progress };
-            let own = of_charts.iter().filter(|it| release.is_of_chart(it, chart)).cloned().collect();
+            let own = of_charts.iter().filter(|object| release.is_of_chart(object, chart)).cloned().collect();
             let install = async {
                 self.report(apply::dry_run_until_admitted(access, run, own).await?);
                 helm.finish().await
@@ -369,7 +369,7 @@ impl Deployer<'_> {
             installed.add_rendered(chart, rendered);
         }
         let release = installed.current();
-        let names: Vec<String> = phase.awaited(&release).into_iter().map(|it| it.name).collect();
+        let names: Vec<String> = phase.awaited(&release).into_iter().map(|workload| workload.name).collect();
         if names.is_empty() {
             return phase.finish(&release).await;
         }
@@ -420,7 +420,7 @@ impl Deployer<'_> {
         // An invalid object is a check result, not an error of this stage.
         let apply = async {
             match apply::apply_or_refusals(access, self.run, objects).await {
-                Err(NotApplied::Refused { refusals, .. }) if refusals.iter().any(|it| it.is_invalid) => Ok(refusals),
+                Err(NotApplied::Refused { refusals, .. }) if refusals.iter().any(|refusal| refusal.is_invalid) => Ok(refusals),
                 Err(error) => Err(Error::from(error)),
                 Ok(warned) => {
                     self.report(warned);

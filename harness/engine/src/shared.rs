@@ -67,7 +67,7 @@ impl Shared {
         let queue = &self.state.lock().queue;
         match is_first || !self.options.schedule.adapts {
             true => !queue.is_empty(),
-            false => queue.iter().map(|it| it.expected).sum::<Duration>() >= plan::USUAL_START,
+            false => queue.iter().map(|queued| queued.expected).sum::<Duration>() >= plan::USUAL_START,
         }
     }
 

@@ -85,8 +85,8 @@ pub(crate) async fn run(
 fn record_namesakes(ctx: &ResultContext) {
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
-    for (own, _) in manifests.unusable.iter().filter(|(it, _)| it.is_serving()) {
-        let first = manifests.workloads.iter().find(|it| it.name == own.name && it.namespace != own.namespace);
+    for (own, _) in manifests.unusable.iter().filter(|(workload, _)| workload.is_serving()) {
+        let first = manifests.workloads.iter().find(|workload| workload.name == own.name && workload.namespace != own.namespace);
         let Some(first) = first else { continue };
         let subject = Subject::object(format!("{} {}/{}", own.kind, own.namespace, own.name));
         let why = SameName { namespace: first.namespace.to_owned() };
@@ -112,8 +112,8 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, 
         let had_plan = plans.iter().any(|plan| is_for_it(plan) && (plan.obstacle().is_none() || plan.is_untestable))
             || might_be_subject(scenario, ctx, store);
         let was_met =
-            ctx.deployment().workloads_of(store).into_iter().any(|it| {
-                ctx.observe(|seen| !coverage::faults_on(seen, &it.namespace.value, &it.name.value).is_empty())
+            ctx.deployment().workloads_of(store).into_iter().any(|entry| {
+                ctx.observe(|seen| !coverage::faults_on(seen, &entry.namespace.value, &entry.name.value).is_empty())
             });
         let (Unusable::Absent(why) | Unusable::Replica(why) | Unusable::Untestable(why) | Unusable::Split(why)) =
             unusable;

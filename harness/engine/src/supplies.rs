@@ -67,7 +67,7 @@ pub(crate) fn missing(release: &Release) -> Vec<Problem> {
     release
         .objects
         .iter()
-        .flat_map(|object| images::containers(object).filter_map(move |it| pull_problem(object, it)))
+        .flat_map(|object| images::containers(object).filter_map(move |container| pull_problem(object, container)))
         .collect()
 }
 
@@ -77,7 +77,7 @@ pub(crate) fn unavailable(release: &Release) -> Option<Error> {
     let is_left_out = |object: &Value| object["kind"] == "CronJob" && release.system.contract.packaged_programs;
     let started = release.objects.iter().filter(|object| object["spec"]["replicas"] != 0);
     let is_unusable = |name: &str| matches!(release.system.supplies.get(name), Some(Supply::Unusable { .. }));
-    let needed = started.flat_map(|it| images::names(it).filter(|name| !is_left_out(it) || is_unusable(name)));
+    let needed = started.flat_map(|object| images::names(object).filter(|name| !is_left_out(object) || is_unusable(name)));
     let line = |name: &str| {
         let (Supply::Unavailable { message } | Supply::Unusable { message }) = release.system.supplies.get(name)?
         else {
@@ -146,7 +146,7 @@ impl Failing<'_> {
     fn outside_host(&self, objects: &[Value]) -> Option<String> {
         // `db.shpo` is a Service with a wrong namespace.
         let is_service =
-            |name: &str| objects.iter().any(|it| it["kind"] == "Service" && it["metadata"]["name"] == name);
+            |name: &str| objects.iter().any(|object| object["kind"] == "Service" && object["metadata"]["name"] == name);
         let is_outside =
             |host: &&String| host.split_once('.').is_none_or(|(first, rest)| rest.contains('.') || !is_service(first));
         let named = self
@@ -268,9 +268,9 @@ mod tests {
             let missed_hosts = &Vec::from_iter(host.map(str::to_owned));
             let found = Failing { container: &container, supply, lines, missed_hosts, exits: false }
                 .why_inconclusive(&objects)
-                .map(|it| it.message);
+                .map(|excuse| excuse.message);
             assert_eq!(
-                found.as_ref().map(|it| expected.is_some_and(|words| it.contains(words))),
+                found.as_ref().map(|message| expected.is_some_and(|words| message.contains(words))),
                 expected.map(|_| true),
                 "{found:?}"
             );

@@ -154,8 +154,8 @@ impl System {
             let manifests = Manifest::rendered(&given);
             self.inputs = [Input::new(&manifests, Rules::from_manifests(&manifests, is_chart), vec![])].into();
         }
-        let skipped = given.extract_if(.., |it| sync::steps(it).is_empty() && phases::is_synced(it, &self.inputs));
-        let objects: Vec<String> = skipped.map(|it| apply::name_of(&it)).collect();
+        let skipped = given.extract_if(.., |object| sync::steps(object).is_empty() && phases::is_synced(object, &self.inputs));
+        let objects: Vec<String> = skipped.map(|object| apply::name_of(&object)).collect();
         self.remarks.extend((!objects.is_empty()).then(|| HooksNotApplied { objects }.into()));
         given
     }
@@ -169,7 +169,7 @@ impl System {
         for workload in contract.workloads.iter_mut().filter(|workload| workload.container.is_none()) {
             let place = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
             let found = manifests.workloads.iter().find(|found| (found.kind, found.namespace, found.name) == place);
-            let names = || found.into_iter().flat_map(|found| found.containers()).filter_map(|it| it["name"].as_str());
+            let names = || found.into_iter().flat_map(|found| found.containers()).filter_map(|container| container["name"].as_str());
             workload.container = names().find(|name| *name == place.2).or_else(|| names().next()).map(str::to_owned);
         }
         Self { contract: Arc::new(contract), ..self }
@@ -179,7 +179,7 @@ impl System {
     #[must_use]
     pub(crate) fn with_namespaces(self, objects: &[Value]) -> Self {
         let mut contract = Contract::clone(&self.contract);
-        let of_releases = self.charts().into_iter().filter_map(|it| it.namespace.as_deref()).map(namespaces::object);
+        let of_releases = self.charts().into_iter().filter_map(|chart| chart.namespace.as_deref()).map(namespaces::object);
         contract.add_namespaces_of(&[objects.to_vec(), self.later_hooks(), of_releases.collect()].concat());
         Self { contract: Arc::new(contract), ..self }
     }
@@ -304,7 +304,7 @@ impl System {
                 Ok(chart::render(mutant, &self.chart_settings, namespace).await?.into())
             }
             Some(mutant) => {
-                render::mutant(mutant, self.restrictor_of_overlay()).await.map(|it| overlay::in_namespace(it, overlay))
+                render::mutant(mutant, self.restrictor_of_overlay()).await.map(|objects| overlay::in_namespace(objects, overlay))
             }
             None => overlay::render(&self.directory, overlay, self.restrictor, &self.chart_settings).await,
         };

@@ -12,36 +12,36 @@ fn declaration<'a>(object: &Value, inputs: &'a [Input]) -> Option<&'a Value> {
 fn has_flux_policy(object: &Value, key: &str, value: &str) -> bool {
     let key = format!("kustomize.toolkit.fluxcd.io/{key}");
     let mut found = ["annotations", "labels"].into_iter().filter_map(|part| object["metadata"][part][&key].as_str());
-    found.any(|it| it.eq_ignore_ascii_case(value))
+    found.any(|stated| stated.eq_ignore_ascii_case(value))
 }
 
 fn has_sync_option(object: &Value, declaration: &Value, option: &str) -> bool {
     let own = object["metadata"]["annotations"]["argocd.argoproj.io/sync-options"].as_str().unwrap_or_default();
-    own.split(',').any(|it| it.trim() == option)
-        || list(&declaration["spec"]["syncPolicy"], "syncOptions").any(|it| it == option)
+    own.split(',').any(|stated| stated.trim() == option)
+        || list(&declaration["spec"]["syncPolicy"], "syncOptions").any(|stated| stated == option)
 }
 
 /// Whether an object is created again if the API refuses to update it.
 pub(crate) fn is_forced(object: &Value, inputs: &[Input]) -> bool {
-    declaration(object, inputs).is_some_and(|it| {
-        it["spec"]["force"] == true
+    declaration(object, inputs).is_some_and(|declaration| {
+        declaration["spec"]["force"] == true
             || has_flux_policy(object, "force", "enabled")
-            || has_sync_option(object, it, "Force=true")
+            || has_sync_option(object, declaration, "Force=true")
     })
 }
 
 /// Whether an object of the inputs `before` is deleted: none has it `now`, and its application prunes.
 pub(crate) fn is_pruned(object: &Value, before: &[Input], now: &[Input]) -> bool {
     let Some(application) = declaration(object, before).map(name_of) else { return false };
-    let prunes = |it: &Value| {
-        (it["spec"]["prune"] == true || it["spec"]["syncPolicy"]["automated"]["prune"] == true)
+    let prunes = |declaration: &Value| {
+        (declaration["spec"]["prune"] == true || declaration["spec"]["syncPolicy"]["automated"]["prune"] == true)
             && !has_flux_policy(object, "prune", "disabled")
-            && !["Prune=false", "Prune=confirm"].iter().any(|option| has_sync_option(object, it, option))
+            && !["Prune=false", "Prune=confirm"].iter().any(|option| has_sync_option(object, declaration, option))
     };
-    let mut declarations = now.iter().filter_map(|it| it.declaration.as_ref());
+    let mut declarations = now.iter().filter_map(|input| input.declaration.as_ref());
     object["kind"] != "Namespace"
         && input_of(object, now).is_none()
-        && declarations.any(|it| name_of(it) == application && prunes(it))
+        && declarations.any(|declaration| name_of(declaration) == application && prunes(declaration))
 }
 
 #[cfg(test)]

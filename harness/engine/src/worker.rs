@@ -59,7 +59,7 @@ findings! {
 pub(crate) async fn work(shared: &Shared, is_first: bool) {
     let mut worker = Worker { shared, number: shared.new_worker(), clusters: 0, current: None };
     while let Some(_admission) = shared.capacity.admit(is_first, || shared.has_work(is_first)).await {
-        while let Some(queued) = shared.next(is_first, worker.current.as_ref().and_then(|it| it.disturbed_by)) {
+        while let Some(queued) = shared.next(is_first, worker.current.as_ref().and_then(|deployed| deployed.disturbed_by)) {
             match shared.planned(queued).scenario.trials() {
                 Some(trials) => Box::pin(worker.take_trials(queued, trials)).await,
                 None => worker.take(queued).await,
@@ -100,7 +100,7 @@ impl Worker<'_> {
                 &Facts::default(),
             );
         }
-        if let Some(reason) = self.current.as_ref().and_then(|it| why_skipped(shared, planned, it)) {
+        if let Some(reason) = self.current.as_ref().and_then(|deployed| why_skipped(shared, planned, deployed)) {
             return finish_without_running(shared, planned, Verdict::Skipped { reason });
         }
         let Some(deployed) = self.cluster_for(queued).await else { return };
@@ -283,7 +283,7 @@ async fn leftover(shared: &Shared, queued: Queued, deployed: &Deployed) -> Optio
     if let Some(workload) = deployed.spread.gathered(&snapshot).filter(|_| takes_nodes && !info.suspends_availability) {
         return Some(format!("earlier faults have gathered the pods of {workload} on one node"));
     }
-    let contract = deployed.confirmed.get().map_or(&shared.options.system.contract, |it| &it.contract).clone();
+    let contract = deployed.confirmed.get().map_or(&shared.options.system.contract, |confirmed| &confirmed.contract).clone();
     let mut ctx = context(shared, planned, deployed).muted();
     ctx.deployed_mut().contract = contract;
     planned.scenario.leftover(&ctx).await
@@ -574,7 +574,7 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     let (diagnostics, facts) = diagnose(shared, &ctx, clean, before).await;
     observations.explanations = shared.explain(&observations, &facts);
     let took_ms = elapsed_ms(started);
-    if !observations.faults.is_empty() && observations.checks.iter().any(|it| it.outcome == Outcome::Accepted) {
+    if !observations.faults.is_empty() && observations.checks.iter().any(|check| check.outcome == Outcome::Accepted) {
         deployed.damaged_by = Some(name.clone());
     }
     let word = verdict.word();
@@ -648,7 +648,7 @@ async fn diagnose(
 fn why_skipped(shared: &Shared, planned: &Planned, deployed: &Deployed) -> Option<SkipReason> {
     let deployment = shared.options.system.deployment()?;
     // A scenario names the stores that it cannot test only if it runs.
-    if let Some(confirmed) = deployed.confirmed.get().filter(|it| it.unusable.is_empty())
+    if let Some(confirmed) = deployed.confirmed.get().filter(|confirmed| confirmed.unusable.is_empty())
         && let Err(cause) = planned.scenario.plan(Deployment { contract: &confirmed.contract, ..deployment })
     {
         return Some(SkipReason::NotApplicable { cause });
@@ -712,7 +712,7 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         controls: shared.controls(planned),
         has_given_nodes: options.workers.is_some(),
         is_selected: !options.system.selection.is_empty(),
-        is_named: options.system.selection.iter().any(|it| it == planned.scenario.info().name),
+        is_named: options.system.selection.iter().any(|name| name == planned.scenario.info().name),
     }
 }
 

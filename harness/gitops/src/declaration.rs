@@ -28,9 +28,9 @@ pub fn resolve(declaration: &Manifest, context: &Context<'_>) -> (Resolution, Re
     }
     let sources = match declaration.group() {
         "kustomize.toolkit.fluxcd.io" => {
-            flux::kustomization::source(declaration, context, &mut resolution).map(|it| vec![it])
+            flux::kustomization::source(declaration, context, &mut resolution).map(|source| vec![source])
         }
-        "helm.toolkit.fluxcd.io" => flux::release::source(declaration, context, &mut resolution).map(|it| vec![it]),
+        "helm.toolkit.fluxcd.io" => flux::release::source(declaration, context, &mut resolution).map(|source| vec![source]),
         "argoproj.io" => argo::application::sources(declaration, context, &mut resolution),
         group => Err(NotRead::unavailable(format!("the kind {} of {group} is not understood", declaration.kind()))),
     };
@@ -41,14 +41,14 @@ pub fn resolve(declaration: &Manifest, context: &Context<'_>) -> (Resolution, Re
 pub fn references(declaration: &Manifest) -> Vec<Reference> {
     let spec = &declaration.object["spec"];
     let sources = [&spec["sourceRef"], &spec["chartRef"], &spec["chart"]["spec"]["sourceRef"]];
-    let sources = sources.into_iter().filter(|it| it.is_object() && it["name"] != flux::source::BOOTSTRAP);
+    let sources = sources.into_iter().filter(|source| source.is_object() && source["name"] != flux::source::BOOTSTRAP);
     let all = sources.chain(list(spec, "valuesFrom")).chain(list(&spec["postBuild"], "substituteFrom"));
-    all.map(|it| Reference::written(it, declaration)).collect()
+    all.map(|reference| Reference::written(reference, declaration)).collect()
 }
 
 /// The declarations that Flux waits for.
 pub fn dependencies(declaration: &Manifest) -> Vec<Reference> {
-    list(&declaration.object["spec"], "dependsOn").map(|it| Reference::written(it, declaration)).collect()
+    list(&declaration.object["spec"], "dependsOn").map(|reference| Reference::written(reference, declaration)).collect()
 }
 
 /// The wave of an Application among those of its parent.
@@ -61,7 +61,7 @@ pub fn destination(declaration: &Manifest) -> Option<String> {
     let spec = &declaration.object["spec"];
     let named = [&spec["destination"], &spec["kubeConfig"]["secretRef"], &spec["kubeConfig"]["configMapRef"]];
     let server = stated(&spec["destination"]["server"]).and_then(|url| url.rsplit("://").next()?.rsplit('@').next());
-    let name = named.into_iter().find_map(|it| stated(&it["name"])).or(server)?;
+    let name = named.into_iter().find_map(|source| stated(&source["name"])).or(server)?;
     (name != "in-cluster" && !name.starts_with("kubernetes.default")).then(|| name.trim_end_matches('/').to_owned())
 }
 

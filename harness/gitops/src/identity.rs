@@ -40,8 +40,8 @@ impl Identity {
     /// As long as no mention is of a known address, assumes the one with the most paths in the checkout. With remotes
     /// it must have the name of one of them, as the origin of a fork has.
     pub fn learn(&mut self, mentions: &[Mention], checkout: &dyn Checkout) {
-        let addressed = || mentions.iter().filter_map(|it| Some((address(it.url.as_ref()?), it)));
-        self.certain.extend(addressed().filter(|(_, it)| it.is_bootstrap).map(|(address, _)| address));
+        let addressed = || mentions.iter().filter_map(|mention| Some((address(mention.url.as_ref()?), mention)));
+        self.certain.extend(addressed().filter(|(_, mention)| mention.is_bootstrap).map(|(address, _)| address));
         if addressed().any(|(address, _)| self.certain.contains(&address)) {
             self.assumed.clone_from(&self.certain);
         }
@@ -49,16 +49,16 @@ impl Identity {
             return;
         }
         let may_be_own = |address: &str| {
-            self.certain.is_empty() || self.certain.iter().any(|it| it.rsplit('/').next() == address.rsplit('/').next())
+            self.certain.is_empty() || self.certain.iter().any(|known| known.rsplit('/').next() == address.rsplit('/').next())
         };
         let mut paths: BTreeMap<String, BTreeSet<&Path>> = BTreeMap::new();
-        for (address, mention) in addressed().filter(|(address, it)| may_be_own(address) && it.fits(checkout)) {
+        for (address, mention) in addressed().filter(|(address, mention)| may_be_own(address) && mention.fits(checkout)) {
             paths.entry(address).or_default().insert(&mention.path);
         }
         let most = paths.values().map(BTreeSet::len).max();
         paths.retain(|_, own| Some(own.len()) == most);
-        let is_undisputed = |own: &BTreeSet<&Path>| paths.values().filter(|it| !it.is_disjoint(own)).count() == 1;
-        self.assumed = paths.iter().filter(|(_, own)| is_undisputed(own)).map(|(it, _)| it.clone()).collect();
+        let is_undisputed = |own: &BTreeSet<&Path>| paths.values().filter(|other| !other.is_disjoint(own)).count() == 1;
+        self.assumed = paths.iter().filter(|(_, own)| is_undisputed(own)).map(|(address, _)| address.clone()).collect();
     }
 
     pub(crate) fn is_certain(&self, url: &str) -> bool {

@@ -86,8 +86,8 @@ impl Objects {
     /// For an ExternalArtifact, this is its generator.
     pub(crate) fn source(&self, reference: &Reference) -> Option<&Manifest> {
         self.sources.get(reference).or_else(|| {
-            let named = self.elsewhere.iter().filter(|it| it.kind() == reference.kind && it.name() == reference.name);
-            let mut found = named.filter(|it| it.stated_namespace().is_none_or(|own| own == reference.namespace));
+            let named = self.elsewhere.iter().filter(|manifest| manifest.kind() == reference.kind && manifest.name() == reference.name);
+            let mut found = named.filter(|manifest| manifest.stated_namespace().is_none_or(|own| own == reference.namespace));
             let first = found.next()?;
             found.all(|other| other.object["spec"] == first.object["spec"]).then_some(first)
         })
@@ -115,6 +115,6 @@ fn data(manifest: &Manifest) -> Data {
 
 /// What a definition adds to Helm's `.Capabilities.APIVersions`.
 fn api_versions(spec: &Value) -> impl Iterator<Item = String> {
-    let versions = list(spec, "versions").map(|it| format!("{}/{}", text(&spec["group"]), text(&it["name"])));
+    let versions = list(spec, "versions").map(|version| format!("{}/{}", text(&spec["group"]), text(&version["name"])));
     versions.flat_map(|version| [format!("{version}/{}", text(&spec["names"]["kind"])), version])
 }

@@ -169,7 +169,7 @@ impl Resolution {
 
     /// The Namespace that the controller creates unless it exists.
     pub fn created_namespace(&self) -> Option<&Manifest> {
-        self.created.as_ref().filter(|it| !it.name().is_empty())
+        self.created.as_ref().filter(|manifest| !manifest.name().is_empty())
     }
 
     /// A failure is no mistake if an unknown setting may be its cause.
@@ -221,7 +221,7 @@ impl Resolution {
             let error = Error::harness(format!("the path {} exists only above the assumed top", path.display()));
             return Err(error.hint("without .git, run Gauntlet at the top of the repository").into());
         }
-        let nearest = path.ancestors().find(|it| checkout.exists(it)).unwrap_or(&path);
+        let nearest = path.ancestors().find(|ancestor| checkout.exists(ancestor)).unwrap_or(&path);
         if checkout.files(nearest).is_ok_and(|files| files.is_empty()) {
             let error = Error::harness(format!("the directory {} is empty", nearest.display()));
             return Err(error.hint("if it is a submodule, check it out").into());

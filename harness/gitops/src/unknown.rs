@@ -65,7 +65,7 @@ impl Unknown {
     pub(crate) fn narrow(&mut self, all: &[Manifest]) {
         let Some(placeholder) = &self.placeholder else { return };
         let encoded = BASE64_STANDARD.encode(placeholder);
-        let shows = |it: &&Manifest| has_text(&it.object, &|text| text.contains(placeholder) || text == encoded);
+        let shows = |manifest: &&Manifest| has_text(&manifest.object, &|text| text.contains(placeholder) || text == encoded);
         let showing: Vec<&Manifest> = all.iter().filter(shows).collect();
         if !showing.is_empty() {
             self.limit(&showing, all);
@@ -75,17 +75,17 @@ impl Unknown {
     /// Limits it to the objects that have the value, and to the readers of ConfigMaps among them.
     pub(crate) fn limit(&mut self, having: &[&Manifest], all: &[Manifest]) {
         let Some(placeholder) = &self.placeholder else { return };
-        if having.iter().any(|it| it.name().contains(placeholder) || is_in_link(&it.object, placeholder)) {
+        if having.iter().any(|manifest| manifest.name().contains(placeholder) || is_in_link(&manifest.object, placeholder)) {
             return;
         }
-        self.is_only_text = having.iter().all(|it| {
-            has_text(&it.object, &|text| text.contains(placeholder))
-                && (it.kind() == "ConfigMap" || !is_outside_of_texts(&it.object, placeholder))
+        self.is_only_text = having.iter().all(|manifest| {
+            has_text(&manifest.object, &|text| text.contains(placeholder))
+                && (manifest.kind() == "ConfigMap" || !is_outside_of_texts(&manifest.object, placeholder))
         });
-        let is_map = |name: &str| having.iter().any(|it| it.kind() == "ConfigMap" && it.name() == name);
-        let readers = all.iter().filter(|it| has_text(&it.object["spec"], &is_map));
+        let is_map = |name: &str| having.iter().any(|manifest| manifest.kind() == "ConfigMap" && manifest.name() == name);
+        let readers = all.iter().filter(|manifest| has_text(&manifest.object["spec"], &is_map));
         let affected = having.iter().copied().chain(readers);
-        self.objects = Some(affected.map(|it| [it.kind(), it.name()].map(str::to_owned)).collect());
+        self.objects = Some(affected.map(|manifest| [manifest.kind(), manifest.name()].map(str::to_owned)).collect());
     }
 }
 
@@ -107,7 +107,7 @@ fn is_outside_of_texts(value: &Value, placeholder: &str) -> bool {
     match value {
         Value::String(text) => text.contains(placeholder),
         Value::Array(items) => items.iter().any(|item| is_outside_of_texts(item, placeholder)),
-        _ => entries(value).any(|(key, it)| !TEXTS.contains(&key.as_str()) && is_outside_of_texts(it, placeholder)),
+        _ => entries(value).any(|(key, child)| !TEXTS.contains(&key.as_str()) && is_outside_of_texts(child, placeholder)),
     }
 }
 
@@ -116,7 +116,7 @@ fn is_in_link(value: &Value, placeholder: &str) -> bool {
         true => has_text(value, &|text| text.contains(placeholder)),
         false => is_in_link(value, placeholder),
     };
-    entries(value).any(is_below) || value.as_array().into_iter().flatten().any(|it| is_in_link(it, placeholder))
+    entries(value).any(is_below) || value.as_array().into_iter().flatten().any(|element| is_in_link(element, placeholder))
 }
 
 #[cfg(test)]
@@ -129,7 +129,7 @@ mod tests {
         for (key, expected) in [("value", [true, false]), ("replicas", [true, true])] {
             let mut unknown = Unknown::of_value(String::new(), "A");
             unknown.narrow(&Manifest::rendered(&[json!({"spec": {key: "unknown-a"}})]));
-            assert_eq!(["it calls unknown-a", "it is refused"].map(|it| unknown.may_cause(it)), expected);
+            assert_eq!(["it calls unknown-a", "it is refused"].map(|message| unknown.may_cause(message)), expected);
         }
     }
 

@@ -26,7 +26,7 @@ pub fn qualified(result: CheckResult, controller: &str, settings: impl IntoItera
         _ => false,
     };
     let names: BTreeSet<String> =
-        settings.into_iter().filter(could_change).map(|it| format!("`{}`", it.name)).collect();
+        settings.into_iter().filter(could_change).map(|setting| format!("`{}`", setting.name)).collect();
     if names.is_empty() {
         return result;
     }

@@ -56,7 +56,7 @@ fn closed_by<'a>(lint: &Lint<'a, '_>, rule: &Value, pods: &Pods<'a>) -> Option<P
     others.retain(|other| !is_void(lint, pods.namespace, other));
     let ports = served_ports(lint, pods);
     let is_closed =
-        |port: &u64| admits(rule, pods, *port, "TCP") && !others.iter().any(|it| admits(it, pods, *port, "TCP"));
+        |port: &u64| admits(rule, pods, *port, "TCP") && !others.iter().any(|other| admits(other, pods, *port, "TCP"));
     let port = ports.iter().copied().find(is_closed);
     let is_typo = list(rule, "from").any(|peer| has_typing_error(lint, peer));
     let matters = port.is_some_and(|port| is_typo || ports.first() == Some(&port));
@@ -89,7 +89,7 @@ fn is_absent(lint: &Lint<'_, '_>, own: &str, peer: &Value) -> bool {
         return lint.pods.iter().any(|pods| is_misspelt(namespace, pods.namespace));
     }
     // A label such as `db-client: "true"` is for clients that come later.
-    let is_offer = selector["matchLabels"].as_object().is_some_and(|it| it.values().any(|value| value == "true"));
+    let is_offer = selector["matchLabels"].as_object().is_some_and(|labels| labels.values().any(|value| value == "true"));
     let may_come = || {
         is_offer
             || lint.is_of_operators(selector)

@@ -41,9 +41,9 @@ impl Acceptance {
     pub fn parse(text: &str) -> Result<Self, Error> {
         let (id, reason) = text.split_once('=').unwrap_or((text, ""));
         let parts: Vec<&str> = id.split(':').collect();
-        let Some(expectation) = ALL.into_iter().find(|it| it.id == parts[0] && [1, 3].contains(&parts.len())) else {
+        let Some(expectation) = ALL.into_iter().find(|check| check.id == parts[0] && [1, 3].contains(&parts.len())) else {
             let error = Error::input(format!("--accept: `{id}` is not the id of a finding or of an expectation"));
-            let meant = suggest::closest(id, ALL.map(|it| it.id)).map(|meant| format!("did you mean `{meant}`?"));
+            let meant = suggest::closest(id, ALL.map(|check| check.id)).map(|meant| format!("did you mean `{meant}`?"));
             return Err(error.hint(meant.unwrap_or_else(|| "copy it from the hint below the finding".to_owned())));
         };
         if reason.trim().is_empty() {

@@ -41,7 +41,7 @@ impl<'a> Lint<'a, '_> {
             return vec![(REFERS, Problem::new(kind, mistake))];
         }
         let mut workloads = self.manifests.workloads.iter();
-        let workload = workloads.find(|it| (it.kind, it.namespace, it.name) == (kind, namespace, name));
+        let workload = workloads.find(|workload| (workload.kind, workload.namespace, workload.name) == (kind, namespace, name));
         let Some(workload) = workload else {
             let is_missing = !self.manifests.has(kind, namespace, name);
             let missing =
@@ -67,15 +67,15 @@ impl<'a> Lint<'a, '_> {
     /// Whether a workload goes without an autoscaler whose target is missing: one with a similar name, or one that
     /// leaves its replicas to an autoscaler.
     fn is_unscaled(&self, scaler: &Manifest, target: &str) -> bool {
-        let is_meant = |it: &Workload<'a>| {
-            it.name == scaler.name()
-                || it.name.contains(target)
-                || is_misspelt(target, it.name)
-                || it.manifest.object["spec"]["replicas"].is_null()
+        let is_meant = |workload: &Workload<'a>| {
+            workload.name == scaler.name()
+                || workload.name.contains(target)
+                || is_misspelt(target, workload.name)
+                || workload.manifest.object["spec"]["replicas"].is_null()
         };
-        let scalable = self.running().filter(|it| ["Deployment", "StatefulSet"].contains(&it.kind));
-        let mut unscaled = scalable.filter(|it| it.scaled_from.is_none());
-        unscaled.any(|it| it.name == target || (it.namespace == scaler.namespace() && is_meant(it)))
+        let scalable = self.running().filter(|workload| ["Deployment", "StatefulSet"].contains(&workload.kind));
+        let mut unscaled = scalable.filter(|workload| workload.scaled_from.is_none());
+        unscaled.any(|workload| workload.name == target || (workload.namespace == scaler.namespace() && is_meant(workload)))
     }
 
     /// An earlier autoscaler of the same workload. Given a ScaledObject and another autoscaler, KEDA rejects the later

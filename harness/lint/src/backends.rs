@@ -33,7 +33,7 @@ impl<'a> Lint<'a, '_> {
         }
         let selector = json!({"matchLabels": spec["selector"]});
         let selected = self.manifests.selected(service.namespace(), &selector);
-        let selected: Vec<&Workload<'a>> = selected.filter(|it| it.initial_replicas() > 0).collect();
+        let selected: Vec<&Workload<'a>> = selected.filter(|workload| workload.initial_replicas() > 0).collect();
         // A port by name leads only to the pods that have it.
         let numbers = list(spec, "ports").filter(|port| is_tcp(port)).filter_map(|port| target_port(port).as_u64());
         let ports: Vec<u16> = numbers.filter_map(|port| u16::try_from(port).ok()).collect();
@@ -48,18 +48,18 @@ impl<'a> Lint<'a, '_> {
         let knows_it = |workload: &&Workload<'a>| {
             let needs = workload.needs();
             let mut maps =
-                self.manifests.by_kind("ConfigMap").filter(|map| needs.iter().any(|it| it.name == map.name()));
+                self.manifests.by_kind("ConfigMap").filter(|map| needs.iter().any(|need| need.name == map.name()));
             mentions(workload.spec(), port) || maps.any(|map| mentions(&map.object["data"], port))
         };
         let workload = selected.first().filter(|_| !selected.iter().any(knows_it))?;
         let sent = self.manifests.sent_ports(workload);
-        let own = list(spec, "ports").find(|it| *target_port(it) == port)?;
+        let own = list(spec, "ports").find(|service_port| *target_port(service_port) == port)?;
         let listed = workload.listed_ports();
         let is_only = listed.len() == 1 && list(spec, "ports").count() == 1;
-        let is_for_clients = |name: &str| !["health", "metric", "probe", "prom"].iter().any(|it| name.contains(it));
+        let is_for_clients = |name: &str| !["health", "metric", "probe", "prom"].iter().any(|word| name.contains(word));
         let is_meant =
             |name: &str, number: u16| own["name"] == name || own["port"] == number || (is_only && is_for_clients(name));
-        let (_, declared) = listed.into_iter().find(|(name, it)| is_meant(name, *it) && !sent.contains(it))?;
+        let (_, declared) = listed.into_iter().find(|(name, number)| is_meant(name, *number) && !sent.contains(number))?;
         Some(Problem::warning(port.to_string(), SendsToOtherPort { port, declared }))
     }
 }
@@ -76,15 +76,15 @@ fn mentions(value: &Value, port: u16) -> bool {
 /// the workload of its name.
 fn other_release(service: &Manifest, selected: &[&Workload<'_>]) -> Option<Problem> {
     RELEASE_LABELS.into_iter().find_map(|label| {
-        let labelled = |it: &Manifest| it.object["metadata"]["labels"][label].as_str().map(str::to_owned);
+        let labelled = |manifest: &Manifest| manifest.object["metadata"]["labels"][label].as_str().map(str::to_owned);
         let release_of =
-            |it: &Workload<'_>| labelled(it.manifest).or_else(|| it.labels().get(label).map(|it| (*it).to_owned()));
+            |workload: &Workload<'_>| labelled(workload.manifest).or_else(|| workload.labels().get(label).map(|value| (*value).to_owned()));
         // On pods alone, `release` often tells a canary from the stable version.
-        let namesake = selected.iter().find(|it| it.name == service.name() && label == RELEASE_LABELS[0]);
+        let namesake = selected.iter().find(|workload| workload.name == service.name() && label == RELEASE_LABELS[0]);
         let own = labelled(service).or_else(|| release_of(namesake?))?;
-        let releases = || selected.iter().filter_map(|it| Some((named(it), release_of(it)?)));
+        let releases = || selected.iter().filter_map(|workload| Some((named(workload), release_of(workload)?)));
         let (workload, release) =
-            releases().find(|(_, it)| *it != own).filter(|_| releases().any(|(_, it)| it == own))?;
+            releases().find(|(_, release)| *release != own).filter(|_| releases().any(|(_, release)| release == own))?;
         Some(Problem::warning(label, SelectsOtherRelease { workload, release, label: label.to_owned() }))
     })
 }
@@ -97,12 +97,12 @@ fn bystander(selected: &[&Workload<'_>], ports: &[u16]) -> Option<Problem> {
             .into_iter()
             .map(|(_, port)| port)
             .chain(workload.probed_ports())
-            .any(|it| ports.contains(&it))
+            .any(|port| ports.contains(&port))
     };
-    let server = selected.iter().find(|it| it.is_serving() && declares(it))?;
+    let server = selected.iter().find(|workload| workload.is_serving() && declares(workload))?;
     let is_other =
-        |it: &Workload<'_>| !it.is_serving() || !it.listed_ports().is_empty() || it.commands() != server.commands();
-    let workload = named(selected.iter().find(|it| !declares(it) && is_other(it))?);
+        |workload: &Workload<'_>| !workload.is_serving() || !workload.listed_ports().is_empty() || workload.commands() != server.commands();
+    let workload = named(selected.iter().find(|workload| !declares(workload) && is_other(workload))?);
     Some(Problem::warning(workload.clone(), SelectsBystander { workload }))
 }
 

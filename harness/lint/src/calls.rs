@@ -25,9 +25,9 @@ impl<'a> Lint<'a, '_> {
             let peer = Peer::from_manifest(caller.manifest);
             let edges: Vec<&Edge> = graph.edges().iter().filter(|edge| edge.from == peer).collect();
             let needed = self.failing_at_start(caller);
-            let is_further = |edge: &&&Edge| !needed.iter().any(|it| (&it.to, it.port) == (&edge.to, edge.port));
+            let is_further = |edge: &&&Edge| !needed.iter().any(|other| (&other.to, other.port) == (&edge.to, edge.port));
             for edge in &needed {
-                let mistakes = edge.obstacles.iter().filter_map(|it| self.failed_call(caller, edge, it, true));
+                let mistakes = edge.obstacles.iter().filter_map(|obstacle| self.failed_call(caller, edge, obstacle, true));
                 found.extend(mistakes.map(|mut mistake| {
                     mistake.problem.kind.message += "; its pods need that to start";
                     mistake
@@ -36,7 +36,7 @@ impl<'a> Lint<'a, '_> {
             for edge in edges.iter().filter(is_further) {
                 found.extend(edge.obstacles.iter().filter_map(|obstacle| {
                     let is_needed = match edge.to == Peer::dns() {
-                        true => edges.iter().any(|it| it.setting.is_some()) || self.is_meant_as_client(caller),
+                        true => edges.iter().any(|edge| edge.setting.is_some()) || self.is_meant_as_client(caller),
                         false => self.is_among_members(caller, edge, obstacle),
                     };
                     self.failed_call(caller, edge, obstacle, is_needed)
@@ -51,7 +51,7 @@ impl<'a> Lint<'a, '_> {
         let mut found = Vec::new();
         let mut resolves = false;
         let is_reported = !self.waits(caller).is_empty();
-        let counts = |it: &Finding| it.is::<CallBlocked>() || (it.is::<NoServicePort>() && !is_reported);
+        let counts = |finding: &Finding| finding.is::<CallBlocked>() || (finding.is::<NoServicePort>() && !is_reported);
         for call in self.calls_at_start(caller) {
             let edges = declared::edges(self.manifests, caller, &call);
             resolves |= !edges.is_empty();
@@ -88,7 +88,7 @@ impl<'a> Lint<'a, '_> {
             let is_certain = is_needed && self.is_denial_certain(caller, &edge.to);
             problem = problem.mistake_if(is_certain).caused_by(self.denied(caller, &edge.to, edge.port, by));
         } else if obstacle.is::<NoPodName>() {
-            let set = self.workloads.iter().find(|it| obstacle.values.get("set").is_some_and(|set| set == it.name))?;
+            let set = self.workloads.iter().find(|workload| obstacle.values.get("set").is_some_and(|set| set == workload.name))?;
             let service = set.manifest.object["spec"]["serviceName"].as_str().unwrap_or(set.name);
             problem = problem.caused_by(Cause::Missing(format!("Service {service}")));
         } else if let Some(port) = edge.port {
@@ -99,13 +99,13 @@ impl<'a> Lint<'a, '_> {
 
     /// Policies without any egress rule are the one cause of all that they block.
     pub(super) fn denied(&self, caller: &Workload<'a>, to: &Peer, port: Option<u16>, rules: String) -> Cause {
-        let policies = Policies::from_objects(self.manifests.all.iter().map(|it| &it.object));
+        let policies = Policies::from_objects(self.manifests.all.iter().map(|manifest| &manifest.object));
         let refuses = |callee: &Workload<'a>| {
             let ends = [caller, callee].map(End::from_workload);
             let effects = policies.explain(&ends[0], &ends[1], port.unwrap_or_default(), Protocol::Tcp);
-            effects.iter().any(|it| it.end == ConnectionEnd::Destination && it.effect == Effect::Denied)
+            effects.iter().any(|effect| effect.end == ConnectionEnd::Destination && effect.effect == Effect::Denied)
         };
-        if self.workloads.iter().filter(|it| Peer::from_manifest(it.manifest) == *to).any(refuses) {
+        if self.workloads.iter().filter(|workload| Peer::from_manifest(workload.manifest) == *to).any(refuses) {
             return Cause::Ingress { workload: to.name.clone(), port: port.map(u64::from) };
         }
         let has_rules = !self.egress_rules(caller).is_empty();
@@ -118,36 +118,36 @@ impl<'a> Lint<'a, '_> {
         let is_of_chart = labels["app.kubernetes.io/managed-by"] == "Helm" || labels["heritage"] == "Helm";
         let is_alike = |own: &Manifest| own.name().split('-').next() == service.split('-').next();
         is_of_chart
-            && self.workloads.iter().filter(|it| it.is_serving() && it.kind != "Pod").count() == 1
+            && self.workloads.iter().filter(|workload| workload.is_serving() && workload.kind != "Pod").count() == 1
             && !self.manifests.by_kind("Service").chain([caller.manifest]).any(is_alike)
     }
 
     /// Whether a server of a store is kept from another member, which it knows by the name of its pod.
     fn is_among_members(&self, caller: &Workload<'a>, edge: &Edge, obstacle: &Finding) -> bool {
-        let callee = self.workloads.iter().filter(|it| Peer::from_manifest(it.manifest) == edge.to);
-        let mut servers = callee.flat_map(Workload::containers).filter(|it| is_store(it));
-        obstacle.read().is_some_and(|it: CallBlocked| it.call.starts_with(&format!("{}-0.", edge.to.name)))
+        let callee = self.workloads.iter().filter(|workload| Peer::from_manifest(workload.manifest) == edge.to);
+        let mut servers = callee.flat_map(Workload::containers).filter(|container| is_store(container));
+        obstacle.read().is_some_and(|blocked: CallBlocked| blocked.call.starts_with(&format!("{}-0.", edge.to.name)))
             && servers.any(|server| caller.containers().any(|own| program(own) == program(server)))
     }
 
     fn egress_rules(&self, caller: &Workload<'a>) -> Vec<&'a Value> {
-        let policies = self.manifests.by_kind("NetworkPolicy").filter(|it| it.namespace() == caller.namespace);
-        let own = policies.map(|it| &it.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));
+        let policies = self.manifests.by_kind("NetworkPolicy").filter(|policy| policy.namespace() == caller.namespace);
+        let own = policies.map(|policy| &policy.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));
         own.flat_map(|spec| list(spec, "egress")).collect()
     }
 
     /// Whether an egress rule names the pods of another workload, which it finds by the name of their Service.
     fn is_meant_as_client(&self, caller: &Workload<'a>) -> bool {
         let peers = self.egress_rules(caller).into_iter().flat_map(|rule| list(rule, "to"));
-        let selectors = peers.map(|peer| &peer["podSelector"]).filter(|it| it.is_object() && !caller.is_selected(it));
-        let mut callees = selectors.flat_map(|it| self.manifests.selected(caller.namespace, it));
+        let selectors = peers.map(|peer| &peer["podSelector"]).filter(|selector| selector.is_object() && !caller.is_selected(selector));
+        let mut callees = selectors.flat_map(|selector| self.manifests.selected(caller.namespace, selector));
         callees.any(|callee| self.manifests.services(callee).next().is_some())
     }
 
     /// Whether a denial holds on every cluster, in every namespace and for every pod of the workload.
     pub(super) fn is_denial_certain(&self, caller: &Workload<'a>, to: &Peer) -> bool {
         let namespaces = [caller.namespace, to.namespace.as_str()];
-        let policies = || self.manifests.by_kind("NetworkPolicy").filter(|it| namespaces.contains(&it.namespace()));
+        let policies = || self.manifests.by_kind("NetworkPolicy").filter(|policy| namespaces.contains(&policy.namespace()));
         let creator = self.creator(Wanted::named("NetworkPolicy", caller.namespace, caller.name));
         // A mere right to create policies, as every deployment tool has it, says nothing of this one.
         if policies().any(tells_pods_apart) || !matches!(creator, None | Some(Creator::Role { .. })) {
@@ -156,15 +156,15 @@ impl<'a> Lint<'a, '_> {
         if *to == Peer::dns() {
             return !self.egress_rules(caller).into_iter().any(may_be_for_dns);
         }
-        let specs = policies().map(|it| &it.object["spec"]);
+        let specs = policies().map(|policy| &policy.object["spec"]);
         let rules = specs.flat_map(|spec| list(spec, "ingress").chain(list(spec, "egress")));
-        let mut peers = rules.filter(|it| !may_be_for_dns(it)).flat_map(|it| list(it, "from").chain(list(it, "to")));
+        let mut peers = rules.filter(|rule| !may_be_for_dns(rule)).flat_map(|rule| list(rule, "from").chain(list(rule, "to")));
         caller.manifest.stated_namespace().is_some() || peers.all(|peer| peer["namespaceSelector"].is_null())
     }
 
     /// Whether there are policies of a network plugin, which may allow more.
     pub(super) fn has_other_policies(&self) -> bool {
-        self.manifests.all.iter().any(|it| it.kind().ends_with("NetworkPolicy") && it.group() != "networking.k8s.io")
+        self.manifests.all.iter().any(|manifest| manifest.kind().ends_with("NetworkPolicy") && manifest.group() != "networking.k8s.io")
     }
 }
 
@@ -178,7 +178,7 @@ pub(super) fn tells_pods_apart(policy: &Manifest) -> bool {
 fn may_be_for_dns(rule: &Value) -> bool {
     let mut elsewhere = list(rule, "to").filter(|peer| !peer["namespaceSelector"].is_null());
     if list(rule, "ports").next().is_none() {
-        return elsewhere.any(|peer| ["kube-system", "dns"].iter().any(|it| peer.to_string().contains(it)));
+        return elsewhere.any(|peer| ["kube-system", "dns"].iter().any(|word| peer.to_string().contains(word)));
     }
     let is_of_dns = |port: &Value| port["protocol"] == "UDP" && (port["port"] == 53 || port["port"] == 5353);
     elsewhere.next().is_some() && list(rule, "ports").any(is_of_dns)
@@ -215,8 +215,8 @@ mod tests {
         let text = [workload("web", web), workload("db", ""), db, peers].concat() + more;
         let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", &text).unwrap());
         let found = check(&manifests, &[], |_| None).mistakes.into_iter();
-        let own = found.filter(|it| matches!((it.manifest.kind(), it.manifest.name()), (_, "web") | ("Service", "db")));
-        own.map(|it| it.problem.kind.code).collect::<Vec<String>>().join(" ")
+        let own = found.filter(|finding| matches!((finding.manifest.kind(), finding.manifest.name()), (_, "web") | ("Service", "db")));
+        own.map(|finding| finding.problem.kind.code).collect::<Vec<String>>().join(" ")
     }
 
     #[test]
@@ -248,7 +248,7 @@ mod tests {
             ("A=db:7 USER=app:1000 CORS=http://front A_HOST=auto MAIL_ADDRESS=me@my-host", ""),
             ("TRACING_URL=http://traces TRACING_ENABLED=false MQ_URL=amqp://mq MQ=FALSE", ""),
         ] {
-            let pairs = variables.split(' ').filter_map(|it| it.split_once('='));
+            let pairs = variables.split(' ').filter_map(|variable| variable.split_once('='));
             let env: Vec<String> = pairs.map(|(name, value)| format!("{{name: {name}, value: '{value}'}}")).collect();
             assert_eq!(codes(&format!("env: [{}]", env.join(", ")), ""), expected, "{variables}");
         }

@@ -21,7 +21,7 @@ pub(crate) enum Cause {
 /// different expectations stay apart, since a whole expectation can be accepted.
 pub fn one_per_cause(mistakes: Vec<Mistake<'_>>) -> Vec<Mistake<'_>> {
     let mut numbered: Vec<(usize, Mistake<'_>)> = mistakes.into_iter().enumerate().collect();
-    numbered.sort_by_key(|(_, it)| it.problem.is_warning);
+    numbered.sort_by_key(|(_, finding)| finding.problem.is_warning);
     let mut kept: Vec<(usize, Mistake<'_>, Vec<String>)> = Vec::new();
     for (at, mistake) in numbered {
         let Some((_, first, others)) = kept.iter_mut().find(|(_, first, _)| explains(first, &mistake)) else {

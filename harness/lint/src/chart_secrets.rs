@@ -30,7 +30,7 @@ pub fn unrendered_secrets<'a>(manifests: &'a [Manifest], release: &str, values: 
                 || manifests.all.iter().any(|manifest| requests(manifest, name))
                 || lint.creator(Wanted::named("Secret", workload.namespace, name)).is_some()
         };
-        let needed = workload.needs().into_iter().filter(|it| it.kind == "Secret").map(|it| it.name);
+        let needed = workload.needs().into_iter().filter(|need| need.kind == "Secret").map(|need| need.name);
         for name in needed.filter(|name| name.starts_with(release) && !is_supplied(name)).collect::<BTreeSet<_>>() {
             let problem = Problem::warning(name, SecretNotRendered { name: name.to_owned() })
                 .caused_by(Cause::Missing(format!("Secret {name}")));
@@ -52,7 +52,7 @@ fn requests(manifest: &Manifest, name: &str) -> bool {
 fn names_secret(value: &Value, name: &str, is_below: bool) -> bool {
     let is_about = |key: &str| ["secret", "exist"].iter().any(|word| key.to_lowercase().contains(word));
     match value {
-        Value::Object(fields) => fields.iter().any(|(key, it)| names_secret(it, name, is_below || is_about(key))),
+        Value::Object(fields) => fields.iter().any(|(key, child)| names_secret(child, name, is_below || is_about(key))),
         Value::Array(items) => items.iter().any(|item| names_secret(item, name, is_below)),
         Value::String(text) if is_below => {
             text == name || text.rsplit_once("}}").is_some_and(|(_, end)| !end.is_empty() && name.ends_with(end))

@@ -20,22 +20,22 @@ impl<'a> Lint<'a, '_> {
             };
             self.calls_at_start(workload).iter().chain(&mentions::in_workload(self.manifests, workload)).any(is_it)
         };
-        let caller = || self.running().find(calls).map(|it| format!("{} {}", it.kind, it.name));
+        let caller = || self.running().find(calls).map(|workload| format!("{} {}", workload.kind, workload.name));
         self.forwarder(service, port).or_else(caller)
     }
 
     /// A route or a webhook that leads to the Service, or to this one of its ports.
     pub(super) fn forwarder(&self, service: &Manifest, port: Option<&Value>) -> Option<String> {
-        let mut all = self.manifests.all.iter().filter(|it| FORWARDERS.iter().any(|kind| it.kind().contains(kind)));
+        let mut all = self.manifests.all.iter().filter(|manifest| FORWARDERS.iter().any(|kind| manifest.kind().contains(kind)));
         let keys = ["spec", "webhooks"];
-        let found = all.find(|it| keys.iter().any(|key| refers(&it.object[*key], it.namespace(), service, port)))?;
+        let found = all.find(|manifest| keys.iter().any(|key| refers(&manifest.object[*key], manifest.namespace(), service, port)))?;
         Some(format!("{} {}", found.kind(), found.name()))
     }
 }
 
 fn is_name_of(service: &Manifest, host: &str, namespace: &str) -> bool {
     let names = address::service_names(host, namespace);
-    names.iter().any(|it| (it.service, it.namespace) == (service.name(), service.namespace()))
+    names.iter().any(|name| (name.service, name.namespace) == (service.name(), service.namespace()))
 }
 
 /// Whether a reference to the Service stands anywhere in the value. Webhooks without a port use 443.
@@ -51,7 +51,7 @@ fn refers(value: &Value, namespace: &str, service: &Manifest, port: Option<&Valu
         Value::Null => port["port"] == 443,
         stated => [stated, &stated["number"], &stated["name"]]
             .iter()
-            .any(|it| !it.is_null() && [&port["port"], &port["name"]].contains(it)),
+            .any(|value| !value.is_null() && [&port["port"], &port["name"]].contains(value)),
     };
     (is_it && port.is_none_or(has_port)) || fields.values().any(|field| refers(field, namespace, service, port))
 }

@@ -97,7 +97,7 @@ impl<'a> Lint<'a, '_> {
 /// Unqualified host names that a container waits for indefinitely.
 fn awaited(container: &Value) -> Vec<Awaited> {
     let Some(script) = script(&arguments(container).collect::<Vec<&str>>()) else { return vec![] };
-    let literal = |it: &Value| Some((it["name"].as_str()?.to_owned(), it["value"].as_str()?.to_owned()));
+    let literal = |variable: &Value| Some((variable["name"].as_str()?.to_owned(), variable["value"].as_str()?.to_owned()));
     let variables = list(container, "env").filter_map(literal).collect();
     let script = with_variables(&script.replace(OWN_NAMESPACE, ""), &variables);
     // Options of this name limit a single attempt.
@@ -146,7 +146,7 @@ fn target_of(command: &[&str]) -> Option<Awaited> {
 /// The host and the port of the only URL.
 fn address<'a>(operands: &[&'a str]) -> Option<(&'a str, Option<u64>)> {
     let [url] = operands else { return None };
-    let address = Address::parse(url).filter(|it| matches!(it.scheme, None | Some("http" | "https")))?;
+    let address = Address::parse(url).filter(|address| matches!(address.scheme, None | Some("http" | "https")))?;
     Some((address.host, Some(address.port_or_default().unwrap_or(80).into())))
 }
 
@@ -224,7 +224,7 @@ mod tests {
         ] {
             let container = json!({"command": ["sh", "-c"], "args": [script], "env": env});
             let awaited = awaited(&container);
-            let awaited: Vec<(&str, Option<u64>)> = awaited.iter().map(|it| (it.name.as_str(), it.port)).collect();
+            let awaited: Vec<(&str, Option<u64>)> = awaited.iter().map(|target| (target.name.as_str(), target.port)).collect();
             assert_eq!(awaited, expected, "{script}");
         }
     }

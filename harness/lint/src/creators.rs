@@ -49,7 +49,7 @@ impl<'w> Wanted<'w> {
     /// Pods that match a selector.
     pub(super) fn selected(namespace: &'w str, selector: &'w Value) -> Self {
         let equal = selector["matchLabels"].as_object().into_iter().flat_map(|labels| labels.values());
-        let among = list(selector, "matchExpressions").filter(|it| it["operator"] == "In");
+        let among = list(selector, "matchExpressions").filter(|expression| expression["operator"] == "In");
         let values = equal.chain(among.flat_map(|expression| list(expression, "values")));
         Self { kind: "Pod", namespace, names: values.filter_map(Value::as_str).collect() }
     }
@@ -115,11 +115,11 @@ impl<'a> Lint<'a, '_> {
         if SYSTEM_NAMESPACES.contains(&wanted.namespace) {
             return Some(Creator::Cluster { namespace: wanted.namespace.to_owned() });
         }
-        let named = |it: &Manifest| format!("{} {}", it.kind(), it.name());
+        let named = |manifest: &Manifest| format!("{} {}", manifest.kind(), manifest.name());
         if let Some(application) = self.unread_supplier(wanted.namespace, &wanted.names) {
             return Some(Creator::Unread { application: application.to_owned() });
         }
-        let is_operated = |it: &&Manifest| !is_of_kubernetes(it.group()) && !siblings::is_followed(it);
+        let is_operated = |manifest: &&Manifest| !is_of_kubernetes(manifest.group()) && !siblings::is_followed(manifest);
         let operated = match self.unread {
             Some(_) => self.manifests.all.iter().copied().filter(is_operated).collect(),
             None => self.without_operator.clone(),
@@ -147,7 +147,7 @@ impl<'a> Lint<'a, '_> {
     pub(super) fn is_unused(&self, account: &Value) -> bool {
         let name = account["name"].as_str().unwrap_or_default();
         name != "default"
-            && self.manifests.by_kind("ServiceAccount").any(|it| it.name() == name)
+            && self.manifests.by_kind("ServiceAccount").any(|account| account.name() == name)
             && !self.pods.iter().any(|pods| service_account(pods.spec) == name)
             && !self.manifests.undefined().any(|custom| custom.name() == name || has(&custom.object["spec"], name))
     }
@@ -207,7 +207,7 @@ spec: {template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web
         let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", text).unwrap());
         let found = check(&manifests, &[], |_| None);
         assert_eq!(found.mistakes.len() + found.unchecked.len(), 2, "{found:?}");
-        found.unchecked.iter().map(|it: &Mistake<'_>| it.manifest.kind().to_owned()).collect()
+        found.unchecked.iter().map(|finding: &Mistake<'_>| finding.manifest.kind().to_owned()).collect()
     }
 
     fn role(namespace: &str, group: &str, resource: &str, verb: &str, subject: &str) -> String {

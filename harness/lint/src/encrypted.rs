@@ -11,7 +11,7 @@ findings! {
 }
 
 pub(super) fn set_aside<'a>(manifests: &'a [Manifest], mut found: Findings<'a>) -> Findings<'a> {
-    for manifest in manifests.iter().filter(|it| sops::has_ciphertext(&it.object)) {
+    for manifest in manifests.iter().filter(|manifest| sops::has_ciphertext(&manifest.object)) {
         let problem = if sops::is_unreadable(&manifest.object) {
             found.mistakes.retain(|mistake| !std::ptr::eq(mistake.manifest, manifest));
             Problem::new("sops", EncryptedFields)

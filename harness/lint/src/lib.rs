@@ -289,9 +289,9 @@ fn by_rules<'a>(manifests: &Manifests<'a>, needs_of: NeedsOf, unread: Option<&[U
         all.extend(manifests.by_kind(kind).flat_map(|manifest| located(manifest, rule(&lint, manifest))));
     }
     all.extend(lint.calls());
-    for mistake in all.iter_mut().filter(|it| it.breaks != ACCEPTED) {
-        let mut idle = lint.workloads.iter().filter(|it| is_idle(it));
-        mistake.problem.is_warning |= idle.any(|it| std::ptr::eq(it.manifest, mistake.manifest));
+    for mistake in all.iter_mut().filter(|finding| finding.breaks != ACCEPTED) {
+        let mut idle = lint.workloads.iter().filter(|workload| is_idle(workload));
+        mistake.problem.is_warning |= idle.any(|workload| std::ptr::eq(workload.manifest, mistake.manifest));
     }
     all
 }
@@ -338,7 +338,7 @@ fn is_named_after(name: &str, other: &str) -> bool {
 }
 
 fn has_any(rule: &Value, key: &str, any: &[&str]) -> bool {
-    list(rule, key).any(|it| any.iter().any(|known| *it == **known))
+    list(rule, key).any(|listed| any.iter().any(|known| *listed == **known))
 }
 
 /// A lint rule: returns the problems of one object, each with the expectation that it breaks.
@@ -388,7 +388,7 @@ impl<'a, 'm> Lint<'a, 'm> {
             pods: pods(manifests),
             workloads: declared::workloads(manifests)
                 .into_iter()
-                .map(|it| it.scaled_by(manifests.all.iter().copied()))
+                .map(|workload| workload.scaled_by(manifests.all.iter().copied()))
                 .collect(),
             servers: vec![],
             unread: None,
@@ -399,13 +399,13 @@ impl<'a, 'm> Lint<'a, 'm> {
 
     /// The workloads that are not switched off.
     fn running(&self) -> impl Iterator<Item = &Workload<'a>> {
-        self.workloads.iter().filter(|it| !is_idle(it))
+        self.workloads.iter().filter(|workload| !is_idle(workload))
     }
 
     /// A reference to a missing object. `from` looks it up in its own namespace; if `from` specifies none, the object
     /// may exist in the intended one.
     fn missing(&self, from: &Manifest, reference: Reference, kind: &str, name: &str) -> Problem {
-        let mut of_that_name = self.manifests.by_kind(kind).filter(|it| it.name() == name);
+        let mut of_that_name = self.manifests.by_kind(kind).filter(|manifest| manifest.name() == name);
         let namespace = of_that_name.find_map(Manifest::stated_namespace).filter(|_| from.stated_namespace().is_none());
         let problem = missing_object(reference, format!("{kind} {name}"), namespace);
         problem.unless(self.creator(Wanted::named(kind, from.namespace(), name)))

@@ -73,7 +73,7 @@ pub fn duplicate_paths(ingress: &Manifest, earlier: &Manifest) -> Vec<Problem> {
         |ingress: &Manifest| ingress.object["metadata"]["annotations"][format!("{ANNOTATIONS}canary")] == "true";
     let class = |ingress: &Manifest| ingress.object["spec"]["ingressClassName"].clone();
     let both = [ingress, earlier];
-    if both.iter().any(|it| is_canary(it) || !is_for_nginx(it)) || class(ingress) != class(earlier) {
+    if both.iter().any(|ingress| is_canary(ingress) || !is_for_nginx(ingress)) || class(ingress) != class(earlier) {
         return vec![];
     }
     let own = routes(ingress);

@@ -29,9 +29,9 @@ pub(super) fn unwritable<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Ve
     };
     let problem = |volume: &str| {
         let is_written = |mount: &Value| mount["name"] == volume && mount["readOnly"] != true;
-        let writers = workload.all_containers().filter(|it| list(it, "volumeMounts").any(is_written));
+        let writers = workload.all_containers().filter(|container| list(container, "volumeMounts").any(is_written));
         // One that may be root can hand the volume over.
-        let users: Vec<(&Value, u64)> = writers.map(|it| Some((it, user_of(it)?))).collect::<Option<_>>()?;
+        let users: Vec<(&Value, u64)> = writers.map(|writer| Some((writer, user_of(writer)?))).collect::<Option<_>>()?;
         let (container, user) = *users.first()?;
         let container = container["name"].as_str()?.to_owned();
         Some((STARTS, Problem::warning(volume, VolumeOfRoot { container, user, volume: volume.to_owned() })))
@@ -42,9 +42,9 @@ pub(super) fn unwritable<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Ve
 /// The names of the volumes that may be disks which are provisioned for this workload.
 fn new_disks<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<&'a str> {
     let templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates");
-    let templates = templates.filter_map(|it| Some((it["metadata"]["name"].as_str()?, &it["spec"])));
+    let templates = templates.filter_map(|template| Some((template["metadata"]["name"].as_str()?, &template["spec"])));
     let named = list(workload.spec(), "volumes").filter_map(|volume| {
-        let source = Some(&volume["persistentVolumeClaim"]).filter(|it| it["readOnly"] != true)?;
+        let source = Some(&volume["persistentVolumeClaim"]).filter(|source| source["readOnly"] != true)?;
         let pvc = lint.manifests.find("PersistentVolumeClaim", workload.namespace, source["claimName"].as_str()?)?;
         Some((volume["name"].as_str()?, &pvc.object["spec"]))
     });
@@ -53,7 +53,7 @@ fn new_disks<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<&'a str> {
 
 fn is_new_disk(pvc: &Value) -> bool {
     let class = pvc["storageClassName"].as_str();
-    let is_directory = class.is_some_and(|class| class.is_empty() || DIRECTORIES.iter().any(|it| class.contains(it)));
+    let is_directory = class.is_some_and(|class| class.is_empty() || DIRECTORIES.iter().any(|word| class.contains(word)));
     let exists = ["volumeName", "selector", "dataSource", "dataSourceRef"].iter().any(|key| !pvc[*key].is_null());
     !is_directory && !exists && list(pvc, "accessModes").all(|mode| mode != "ReadWriteMany")
 }

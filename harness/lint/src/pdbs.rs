@@ -35,11 +35,11 @@ impl<'a> Lint<'a, '_> {
         }
         let workloads: Vec<&Workload<'a>> = self.manifests.selected(namespace, &spec["selector"]).collect();
         // If an autoscaler scales to zero, drains complete by then.
-        let is_steady = workloads.iter().all(|it| it.scaled_from != Some(0));
+        let is_steady = workloads.iter().all(|workload| workload.scaled_from != Some(0));
         // An autoscaler scales up to its minimum immediately, and drains do not evict DaemonSet pods.
-        let evicted = workloads.iter().filter(|it| is_evicted(it) && is_steady);
-        let (replicas, least) = evicted.fold((0, 0), |(all, least), it| {
-            (all + it.replicas(), least + it.scaled_from.unwrap_or_else(|| it.stated_replicas()))
+        let evicted = workloads.iter().filter(|workload| is_evicted(workload) && is_steady);
+        let (replicas, least) = evicted.fold((0, 0), |(all, least), workload| {
+            (all + workload.replicas(), least + workload.scaled_from.unwrap_or_else(|| workload.stated_replicas()))
         });
         let mut found = Vec::new();
         for workload in workloads.iter().filter(|workload| workload.is_serving()) {
@@ -56,7 +56,7 @@ impl<'a> Lint<'a, '_> {
         let others = others.filter(|other| other.namespace() == namespace);
         for other in others {
             let shares = |workload: &&Workload<'a>| workload.is_selected(&other.object["spec"]["selector"]);
-            if let Some(shared) = workloads.iter().copied().filter(shares).min_by_key(|it| !is_evicted(it)) {
+            if let Some(shared) = workloads.iter().copied().filter(shares).min_by_key(|workload| !is_evicted(workload)) {
                 let workload = shared.name.to_owned();
                 let other = other.name().to_owned();
                 let problem = Problem::new(other.clone(), TwoPdbs { workload, other });
@@ -77,14 +77,14 @@ fn is_evicted(workload: &Workload<'_>) -> bool {
 /// or Helm limits that.
 fn uncounted(spec: &Value, workloads: &[&Workload<'_>]) -> Option<Problem> {
     const LIMITS: [&str; 2] = ["/spec/ttlSecondsAfterFinished", "/spec/jobTemplate/spec/ttlSecondsAfterFinished"];
-    let has_none = |it: &&&Workload<'_>| {
-        ["DaemonSet", "Job", "CronJob"].contains(&it.kind)
-            && LIMITS.iter().all(|limit| it.manifest.object.pointer(limit).is_none())
-            && it.manifest.object["metadata"]["annotations"]["helm.sh/hook"].is_null()
+    let has_none = |workload: &&&Workload<'_>| {
+        ["DaemonSet", "Job", "CronJob"].contains(&workload.kind)
+            && LIMITS.iter().all(|limit| workload.manifest.object.pointer(limit).is_none())
+            && workload.manifest.object["metadata"]["annotations"]["helm.sh/hook"].is_null()
     };
     let other = workloads.iter().find(has_none)?;
     let is_share = spec["minAvailable"].as_str().is_some_and(|least| least.ends_with('%'));
-    ((is_share || !spec["maxUnavailable"].is_null()) && workloads.iter().any(|it| is_evicted(it))).then(|| {
+    ((is_share || !spec["maxUnavailable"].is_null()) && workloads.iter().any(|workload| is_evicted(workload))).then(|| {
         let workload = format!("{} {}", other.kind, other.name);
         Problem::new(workload.clone(), UncountedPods { workload })
     })
@@ -101,19 +101,19 @@ fn allows_no_eviction(spec: &Value, replicas: u64) -> bool {
 /// large enough to be a cluster.
 fn without_quorum<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>, selected: &[&Workload<'a>]) -> Option<Finding> {
     let manifests = lint.manifests;
-    let voter = lint.servers.iter().find(|it| it.runs_in(workload) && it.needs.siblings == Siblings::Voting);
+    let voter = lint.servers.iter().find(|server| server.runs_in(workload) && server.needs.siblings == Siblings::Voting);
     let (known, name) = match recognise(manifests, workload) {
         Some(found) if matches!(found.known, Known::Unclear(_)) => return None,
         Some(found) if found.known != Known::Redis || voter.is_none() => (found.known, program(found.container)),
         _ => (Known::Voting, voter?.needs.program),
     };
-    let is_alike = |it: &Workload<'a>| {
-        recognise(manifests, it).is_some_and(|it| it.known == known && program(it.container) == name)
+    let is_alike = |other: &Workload<'a>| {
+        recognise(manifests, other).is_some_and(|server| server.known == known && program(server.container) == name)
     };
     let further = selected
         .iter()
-        .filter(|it| it.name != workload.name && is_alike(it) && it.replicas().min(workload.replicas()) < 3);
-    let further = further.map(|it| it.replicas()).fold(0, u64::saturating_add);
+        .filter(|other| other.name != workload.name && is_alike(other) && other.replicas().min(workload.replicas()) < 3);
+    let further = further.map(|other| other.replicas()).fold(0, u64::saturating_add);
     let replicas = workload.replicas();
     let members = replicas.saturating_add(further);
     let (enough, least, because) = quorum(&known, members, name);

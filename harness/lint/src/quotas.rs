@@ -78,8 +78,8 @@ impl<'a> Lint<'a, '_> {
     /// The largest Deployment whose rolling update needs a surge pod for which the quota has no room. Room for one pod
     /// is enough, since concurrent updates then take turns.
     fn blocked_rollout(&self, namespace: &str, counted: &str, most: &Value) -> Option<(Expectation, Problem)> {
-        let surging = self.manifests.workloads.iter().filter(|it| it.namespace == namespace && needs_surge(it));
-        let amounts = surging.filter_map(|it| Some((it.name, self.wanted_by_pod(it, counted)?)));
+        let surging = self.manifests.workloads.iter().filter(|workload| workload.namespace == namespace && needs_surge(workload));
+        let amounts = surging.filter_map(|workload| Some((workload.name, self.wanted_by_pod(workload, counted)?)));
         let (deployment, surge) = amounts.max_by(|one, other| one.1.total_cmp(&other.1))?;
         let wanted = self.wanted(namespace, counted)? + surge;
         let mistake = Finding::from(NoRoomForSurge {
@@ -98,7 +98,7 @@ impl<'a> Lint<'a, '_> {
 
     /// As [`Self::wanted`], with so many `replicas` of each workload.
     fn wanted_with(&self, namespace: &str, counted: &str, replicas: impl Fn(&Workload<'a>) -> u64) -> Option<f64> {
-        let workloads = self.manifests.workloads.iter().filter(|it| it.namespace == namespace && it.is_serving());
+        let workloads = self.manifests.workloads.iter().filter(|workload| workload.namespace == namespace && workload.is_serving());
         // A DaemonSet's pod count depends on the number of nodes.
         let workloads = workloads.filter(|workload| workload.kind != "DaemonSet");
         workloads.map(|workload| Some(self.wanted_by_pod(workload, counted)? * replicas(workload) as f64)).sum()
@@ -108,7 +108,7 @@ impl<'a> Lint<'a, '_> {
     /// since pods that a quota rejects are created once others have finished.
     fn largest_job(&self, namespace: &str, counted: &str) -> Option<(&'a str, f64)> {
         let workloads = self.manifests.all.iter().copied().filter_map(Workload::from_manifest);
-        let jobs = workloads.filter(|it| it.namespace == namespace && !it.is_serving() && runs_beside_services(it));
+        let jobs = workloads.filter(|workload| workload.namespace == namespace && !workload.is_serving() && runs_beside_services(workload));
         let amounts = jobs.filter_map(|job| Some((job.name, self.wanted_by_pod(&job, counted)?)));
         amounts.max_by(|one, other| one.1.total_cmp(&other.1))
     }
@@ -117,7 +117,7 @@ impl<'a> Lint<'a, '_> {
     fn wanted_by_pod(&self, workload: &Workload<'a>, counted: &str) -> Option<f64> {
         let (of, resource) = counted.split_once('.').unwrap_or(("requests", counted));
         let default = || {
-            let ranges = self.manifests.by_kind("LimitRange").filter(|it| it.namespace() == workload.namespace);
+            let ranges = self.manifests.by_kind("LimitRange").filter(|range| range.namespace() == workload.namespace);
             let items = ranges.flat_map(|range| list(&range.object["spec"], "limits"));
             // Which of several defaults applies is not defined.
             items.filter_map(|item| amount(default_of(item, of, resource)?)).min_by(f64::total_cmp)
@@ -126,7 +126,7 @@ impl<'a> Lint<'a, '_> {
             (_, "pods" | "count/pods") => Some(1.0),
             ("requests" | "limits", "cpu" | "memory") => {
                 let default: Option<f64> = default();
-                workload.containers_and_sidecars().map(|it| stated(it, of, resource).or(default)).sum()
+                workload.containers_and_sidecars().map(|container| stated(container, of, resource).or(default)).sum()
             }
             _ => None,
         }
@@ -178,7 +178,7 @@ pub fn room_at_maximum<'a>(manifests: &Manifests<'_>, quota: &'a Manifest) -> Ve
         let most = scaler.and_then(|scaler| scaling(scaler)?["maxReplicas"].as_u64());
         most.unwrap_or_else(|| workload.initial_replicas())
     };
-    let has_daemon_set = manifests.workloads.iter().any(|it| it.namespace == namespace && it.kind == "DaemonSet");
+    let has_daemon_set = manifests.workloads.iter().any(|workload| workload.namespace == namespace && workload.kind == "DaemonSet");
     let room = |counted: &str, allowed: &Value| {
         let wanted = lint.wanted_with(namespace, counted, replicas).filter(|_| !has_scopes(spec))?;
         let fits = wanted <= amount(allowed)? * ROUNDING;
@@ -286,7 +286,7 @@ mod tests {
                 json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}),
             ]);
             let manifests = Manifests::new(&all);
-            let broken: Vec<&str> = Lint::new(&manifests).quota(&all[0]).iter().map(|(it, _)| it.id).collect();
+            let broken: Vec<&str> = Lint::new(&manifests).quota(&all[0]).iter().map(|(check, _)| check.id).collect();
             assert_eq!(broken, Vec::from_iter(is_blocked.then_some(RESTARTS.id)), "{replicas} {pods} {strategy}");
         }
     }
@@ -301,7 +301,7 @@ mod tests {
                 json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}),
             ]);
             let manifests = Manifests::new(&all);
-            let broken: Vec<&str> = Lint::new(&manifests).quota(&all[0]).iter().map(|(it, _)| it.id).collect();
+            let broken: Vec<&str> = Lint::new(&manifests).quota(&all[0]).iter().map(|(check, _)| check.id).collect();
             assert_eq!(broken, Vec::from_iter(is_exceeded.then_some(STARTS.id)), "{counted} {most}");
         }
     }

@@ -38,11 +38,11 @@ impl<'a> Lint<'a, '_> {
         let is_made = |name: &str| templates().any(|template| template["metadata"]["name"] == name);
         let source = |needed: &RequiredObject<'_>| {
             let mut sources = self.secret_sources.iter().filter(|_| needed.kind == "Secret");
-            sources.find(|it| (it.namespace, it.name) == (workload.namespace, needed.name))
+            sources.find(|source| (source.namespace, source.name) == (workload.namespace, needed.name))
         };
         let used = workload.needs().into_iter().chain(sub_path_keys(workload));
         let of_sources = used.filter_map(|needed| source(&needed).zip(needed.key));
-        problems.extend(of_sources.filter(|(it, key)| it.lacks(key)).map(|(it, key)| not_in_source(it, key)));
+        problems.extend(of_sources.filter(|(source, key)| source.lacks(key)).map(|(source, key)| not_in_source(source, key)));
         for needed in workload.needs().into_iter().filter(|needed| !is_made(needed.name) && source(needed).is_none()) {
             match (self.manifests.find(needed.kind, workload.namespace, needed.name), needed.key) {
                 (Some(found), Some(key)) if !has_key(&found.object, key) => {
@@ -74,8 +74,8 @@ impl<'a> Lint<'a, '_> {
 
     /// The warning for a missing Secret whose name is that of a source, or in the template of one, that writes another.
     fn misnamed(&self, namespace: &str, needed: &str) -> Option<Problem> {
-        let mut here = self.secret_sources.iter().filter(|it| it.namespace == namespace);
-        let meant = here.find(|it| it.manifest.name() == needed || it.template["metadata"]["name"] == needed)?;
+        let mut here = self.secret_sources.iter().filter(|source| source.namespace == namespace);
+        let meant = here.find(|source| source.manifest.name() == needed || source.template["metadata"]["name"] == needed)?;
         let source = format!("{} {}", meant.manifest.kind(), meant.manifest.name());
         let finding = OtherSecretName { needed: needed.to_owned(), source, written: meant.name.to_owned() };
         Some(Problem::warning(format!("Secret {needed}"), finding))
@@ -85,7 +85,7 @@ impl<'a> Lint<'a, '_> {
     fn is_claimed(&self, namespace: &str, pvc: &str) -> bool {
         let is_ordinal = |rest: &str| !rest.is_empty() && rest.bytes().all(|byte| byte.is_ascii_digit());
         let mut sets =
-            self.manifests.workloads.iter().filter(|it| (it.kind, it.namespace) == ("StatefulSet", namespace));
+            self.manifests.workloads.iter().filter(|workload| (workload.kind, workload.namespace) == ("StatefulSet", namespace));
         sets.any(|set| {
             list(&set.manifest.object["spec"], "volumeClaimTemplates").any(|template| {
                 let template = template["metadata"]["name"].as_str().unwrap_or_default();
@@ -105,7 +105,7 @@ impl<'a> Lint<'a, '_> {
         });
         let problem = account.map(|name| self.missing(secret, Reference::Token, "ServiceAccount", name));
         let needs_it =
-            |it: &Workload<'a>| it.namespace == secret.namespace() && it.secrets().any(|it| it.name == secret.name());
+            |workload: &Workload<'a>| workload.namespace == secret.namespace() && workload.secrets().any(|need| need.name == secret.name());
         Vec::from_iter(problem.map(|problem| (REFERS, problem.mistake_if(self.running().any(needs_it)))))
     }
 
@@ -117,16 +117,16 @@ impl<'a> Lint<'a, '_> {
         let Some(name) = missing else { return vec![] };
         // Rights are lost if they are defined, under another name or in another place, and nothing grants them.
         let roles =
-            self.manifests.by_kind("Role").filter(|it| it.namespace() == binding.namespace() || it.name() == name);
-        let mut meant = roles.chain(self.manifests.by_kind("ClusterRole").filter(|it| it.name() == name));
+            self.manifests.by_kind("Role").filter(|role| role.namespace() == binding.namespace() || role.name() == name);
+        let mut meant = roles.chain(self.manifests.by_kind("ClusterRole").filter(|role| role.name() == name));
         let has_effect =
-            meant.any(|role| !self.is_bound(role)) && list(&binding.object, "subjects").any(|it| !self.is_unused(it));
+            meant.any(|role| !self.is_bound(role)) && list(&binding.object, "subjects").any(|subject| !self.is_unused(subject));
         vec![(REFERS, self.missing(binding, Reference::Binding, "Role", name).mistake_if(has_effect))]
     }
 
     fn is_bound(&self, role: &Manifest) -> bool {
-        let mut bound = self.manifests.all.iter().filter_map(|it| rights::role(self.manifests, it));
-        bound.any(|it| std::ptr::eq(it, &role.object))
+        let mut bound = self.manifests.all.iter().filter_map(|binding| rights::role(self.manifests, binding));
+        bound.any(|object| std::ptr::eq(object, &role.object))
     }
 }
 
@@ -134,8 +134,8 @@ impl<'a> Lint<'a, '_> {
 /// directory.
 pub fn sub_path_keys<'a>(workload: &Workload<'a>) -> Vec<RequiredObject<'a>> {
     let key = |mount: &'a Value| {
-        let key = mount["subPath"].as_str().filter(|it| !["", "."].contains(it) && !it.contains('/'))?;
-        let secret = &list(workload.spec(), "volumes").find(|it| it["name"] == mount["name"])?["secret"];
+        let key = mount["subPath"].as_str().filter(|path| !["", "."].contains(path) && !path.contains('/'))?;
+        let secret = &list(workload.spec(), "volumes").find(|volume| volume["name"] == mount["name"])?["secret"];
         let name =
             secret["secretName"].as_str().filter(|_| secret["optional"] != true && secret["items"][0].is_null())?;
         Some(RequiredObject { kind: "Secret", name, key: Some(key) })
@@ -160,11 +160,11 @@ fn not_in_source(source: &SecretSource<'_>, key: &str) -> Problem {
 /// The warning for a missing ConfigMap that only volumes without a mount name. A kubelet does not set those up.
 fn spare_volume(workload: &Workload<'_>, needed: &RequiredObject<'_>) -> Option<Problem> {
     let mounts = || workload.all_containers().flat_map(|container| list(container, "volumeMounts"));
-    let mounted = list(workload.spec(), "volumes").filter(|volume| mounts().any(|it| it["name"] == volume["name"]));
-    let files = mounted.flat_map(|it| list(&it["projected"], "sources").chain([it])).map(|it| &it["configMap"]);
+    let mounted = list(workload.spec(), "volumes").filter(|volume| mounts().any(|mount| mount["name"] == volume["name"]));
+    let files = mounted.flat_map(|volume| list(&volume["projected"], "sources").chain([volume])).map(|source| &source["configMap"]);
     let variables = workload.all_containers().flat_map(|container| {
-        let single = list(container, "env").map(|it| &it["valueFrom"]["configMapKeyRef"]);
-        single.chain(list(container, "envFrom").map(|it| &it["configMapRef"]))
+        let single = list(container, "env").map(|variable| &variable["valueFrom"]["configMapKeyRef"]);
+        single.chain(list(container, "envFrom").map(|source| &source["configMapRef"]))
     });
     let is_spare = needed.kind == "ConfigMap" && files.chain(variables).all(|source| source["name"] != needed.name);
     let problem = Problem::warning(needed.name, SpareVolume { config_map: needed.name.to_owned() });

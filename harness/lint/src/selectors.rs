@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 findings! {
     SelectsNone { effect: Option<String> } = "selects-none"
-        => format!("it selects no pods{}", effect.as_ref().map(|it| format!(", while {it}")).unwrap_or_default());
+        => format!("it selects no pods{}", effect.as_ref().map(|effect| format!(", while {effect}")).unwrap_or_default());
 }
 
 impl<'a> Lint<'a, '_> {
@@ -37,24 +37,24 @@ impl<'a> Lint<'a, '_> {
 
     /// The workloads in the namespace of an object. If there are none, those that it would select in another.
     fn beside(&self, from: &Manifest, selector: &Value) -> Vec<&Workload<'a>> {
-        let own: Vec<_> = self.running().filter(|it| it.namespace == from.namespace()).collect();
-        if own.is_empty() { self.running().filter(|it| it.is_selected(selector)).collect() } else { own }
+        let own: Vec<_> = self.running().filter(|workload| workload.namespace == from.namespace()).collect();
+        if own.is_empty() { self.running().filter(|workload| workload.is_selected(selector)).collect() } else { own }
     }
 
     /// The objects of a kind that select a workload by this key of their `spec`.
     fn selecting(&self, kind: &str, key: &str, workload: &Workload<'a>) -> Vec<&'a Value> {
-        let here = self.manifests.by_kind(kind).filter(|it| it.namespace() == workload.namespace);
-        let specs = here.map(|it| &it.object["spec"]);
+        let here = self.manifests.by_kind(kind).filter(|manifest| manifest.namespace() == workload.namespace);
+        let specs = here.map(|manifest| &manifest.object["spec"]);
         specs.filter(|spec| spec[key].is_object() && workload.is_selected(&spec[key])).collect()
     }
 
     fn without_pdb(&self, pdb: &Manifest, selector: &Value) -> Option<String> {
-        let lacks = |it: &&Workload<'a>| {
-            (it.replicas() > 1 || it.scaled_from.is_some())
-                && self.selecting("PodDisruptionBudget", "selector", it).is_empty()
+        let lacks = |workload: &&Workload<'a>| {
+            (workload.replicas() > 1 || workload.scaled_from.is_some())
+                && self.selecting("PodDisruptionBudget", "selector", workload).is_empty()
         };
         let lacking = self.beside(pdb, selector).into_iter().filter(lacks);
-        let workload = lacking.min_by_key(|it| !is_meant(pdb, selector, it))?;
+        let workload = lacking.min_by_key(|workload| !is_meant(pdb, selector, workload))?;
         Some(format!("the replicas of {} {} have no PDB", workload.kind, workload.name))
     }
 
@@ -63,10 +63,10 @@ impl<'a> Lint<'a, '_> {
         if let Some(client) = self.client(service, None) {
             return Some(format!("{client} uses it"));
         }
-        let lacks = |it: &&Workload<'a>| {
-            let has_port = list(spec, "ports").any(|port| declares(it, target_port(port)));
-            it.is_serving()
-                && (is_meant(service, selector, it) || (has_port && self.manifests.services(it).next().is_none()))
+        let lacks = |workload: &&Workload<'a>| {
+            let has_port = list(spec, "ports").any(|port| declares(workload, target_port(port)));
+            workload.is_serving()
+                && (is_meant(service, selector, workload) || (has_port && self.manifests.services(workload).next().is_none()))
         };
         if let Some(workload) = self.beside(service, selector).into_iter().find(lacks) {
             return Some(format!("{} {} goes without it", workload.kind, workload.name));
@@ -77,10 +77,10 @@ impl<'a> Lint<'a, '_> {
 
     fn without_policy(&self, policy: &Manifest, selector: &Value) -> Option<String> {
         let ports = || list(&policy.object["spec"], "ingress").flat_map(|rule| list(rule, "ports"));
-        let lacks = |it: &&Workload<'a>| {
-            let fits = ports().next().is_none() || ports().any(|port| declares(it, &port["port"]));
-            let is_open = self.selecting("NetworkPolicy", "podSelector", it).is_empty();
-            is_meant(policy, selector, it) || (it.is_serving() && fits && is_open)
+        let lacks = |workload: &&Workload<'a>| {
+            let fits = ports().next().is_none() || ports().any(|port| declares(workload, &port["port"]));
+            let is_open = self.selecting("NetworkPolicy", "podSelector", workload).is_empty();
+            is_meant(policy, selector, workload) || (workload.is_serving() && fits && is_open)
         };
         let workload = self.beside(policy, selector).into_iter().find(lacks)?;
         Some(format!("{} {} goes without its rules", workload.kind, workload.name))

@@ -29,7 +29,7 @@ impl<'a> Lint<'a, '_> {
         }
         let problem = |port: &Value| {
             let name =
-                port["targetPort"].as_str().filter(|_| pods.iter().all(|it| it.port(target_port(port)).is_none()))?;
+                port["targetPort"].as_str().filter(|_| pods.iter().all(|workload| workload.port(target_port(port)).is_none()))?;
             let problem = Problem::new(name, MissingTargetPort { port: name.to_owned() })
                 .mistake_if(self.is_missed(service, port, pods[0]))
                 .caused_by(Cause::Missing(format!("port {name} of {}", pods[0].manifest.name())));
@@ -41,10 +41,10 @@ impl<'a> Lint<'a, '_> {
     /// Whether a port that leads nowhere has a client, or is meant for a port of the pods that goes without it.
     fn is_missed(&self, service: &Manifest, port: &Value, pods: &Pods<'a>) -> bool {
         let spec = &service.object["spec"];
-        let sent: Vec<u64> = self.service_ports(pods).iter().filter_map(|it| pods.port(target_port(it))).collect();
+        let sent: Vec<u64> = self.service_ports(pods).iter().filter_map(|service_port| pods.port(target_port(service_port))).collect();
         // Other clients of a headless Service call the pods' own ports.
         if spec["clusterIP"] == "None" {
-            let is_declared = pods.declared_ports().any(|it| it["containerPort"] == port["port"]);
+            let is_declared = pods.declared_ports().any(|container_port| container_port["containerPort"] == port["port"]);
             let client =
                 if is_declared { self.forwarder(service, Some(port)) } else { self.client(service, Some(port)) };
             return client.is_some();
@@ -55,7 +55,7 @@ impl<'a> Lint<'a, '_> {
             declared["containerPort"] == port["port"]
                 || names.is_some_and(|(own, target)| port["name"] == own || is_misspelt(target, own))
         };
-        let is_unsent = |declared: &&Value| !sent.iter().any(|it| declared["containerPort"] == *it);
+        let is_unsent = |declared: &&Value| !sent.iter().any(|number| declared["containerPort"] == *number);
         sent.is_empty()
             || (is_first && service.name() == pods.manifest.name())
             || pods.declared_ports().filter(is_unsent).any(is_meant)
@@ -73,7 +73,7 @@ impl<'a> Lint<'a, '_> {
                 return Some(self.missing_service(Reference::Webhook, namespace, name, &service_name));
             };
             let port = asked["port"].as_u64().unwrap_or(443);
-            let has_port = list(&service.object["spec"], "ports").any(|it| it["port"] == port);
+            let has_port = list(&service.object["spec"], "ports").any(|service_port| service_port["port"] == port);
             (!has_port).then(|| missing_port(Reference::Webhook, service_name, port.to_string()))
         };
         let mut problems: Vec<Problem> = list(&configuration.object, "webhooks").filter_map(asked).collect();

@@ -28,9 +28,9 @@ const CHARTS: [&str; 4] = ["chart", "chartRef", "helm", "helmCharts"];
 impl Unread {
     /// An application of which only these documents are known: its declaration, and the files that could be read.
     pub fn from_documents(application: &str, namespace: Option<&str>, documents: &[Value]) -> Self {
-        let addresses = documents.iter().flat_map(|it| list(it, "resources")).filter_map(Value::as_str);
-        let of_bases = addresses.filter(|it| it.contains([':', '?'])).flat_map(|it| it.split(['/', '?', '.']));
-        let declared = documents.first().and_then(|it| it["metadata"]["name"].as_str());
+        let addresses = documents.iter().flat_map(|document| list(document, "resources")).filter_map(Value::as_str);
+        let of_bases = addresses.filter(|address| address.contains([':', '?'])).flat_map(|address| address.split(['/', '?', '.']));
+        let declared = documents.first().and_then(|document| document["metadata"]["name"].as_str());
         let stems = application.rsplit('/').take(1).chain(declared).chain(of_bases);
         let mut unread = Self {
             application: application.to_owned(),
@@ -54,10 +54,10 @@ impl Unread {
 
     /// An object that a setting may change in a way that is not known.
     pub fn from_object(application: &str, manifest: &Manifest) -> Self {
-        let namespace = Some(manifest.namespace()).filter(|it| !it.contains('$'));
+        let namespace = Some(manifest.namespace()).filter(|namespace| !namespace.contains('$'));
         let known = Self::from_documents(manifest.name(), namespace, &[]);
         let labels = manifest.object["spec"]["template"]["metadata"]["labels"].as_object();
-        let mentioned = labels.into_iter().flatten().filter_map(|(_, it)| it.as_str()).map(str::to_owned).collect();
+        let mentioned = labels.into_iter().flatten().filter_map(|(_, value)| value.as_str()).map(str::to_owned).collect();
         Self { application: application.to_owned(), mentioned, has_any_name: manifest.name().contains('$'), ..known }
     }
 
@@ -94,8 +94,8 @@ impl Lint<'_, '_> {
         // Without known pods, whatever routes and PDBs there are for is among the unread.
         let required = if self.pods.iter().any(|pods| pods.namespace == namespace) { names } else { &[] };
         let possible =
-            self.unread?.iter().filter(|it| it.may_have(namespace, names) || it.may_have(namespace, required));
-        Some(&possible.min_by_key(|it| !names.iter().any(|name| it.has_stem(name)))?.application)
+            self.unread?.iter().filter(|unread| unread.may_have(namespace, names) || unread.may_have(namespace, required));
+        Some(&possible.min_by_key(|unread| !names.iter().any(|name| unread.has_stem(name)))?.application)
     }
 }
 
@@ -110,7 +110,7 @@ pub(super) fn with_namesakes<'a>(manifests: &Manifests<'a>) -> Manifests<'a> {
     let mut workloads = manifests.workloads.clone();
     let mut unusable = Vec::new();
     for (workload, why) in manifests.unusable.iter().cloned() {
-        let taken: Vec<&str> = workloads.iter().filter(|it| it.name == workload.name).map(|it| it.namespace).collect();
+        let taken: Vec<&str> = workloads.iter().filter(|other| other.name == workload.name).map(|other| other.namespace).collect();
         match taken.is_empty() || taken.contains(&workload.namespace) || workload.labels().is_empty() {
             true => unusable.push((workload, why)),
             false => workloads.push(workload),

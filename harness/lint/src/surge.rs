@@ -21,7 +21,7 @@ pub(super) fn without_place<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) ->
     if pods == 0 || workload.rollout_limits(pods).is_none_or(|limits| limits.unavailable > 0) {
         return vec![];
     }
-    let mut rules = exclusions(lint.manifests, workload).into_iter().filter(|it| it.excludes_next_revision);
+    let mut rules = exclusions(lint.manifests, workload).into_iter().filter(|exclusion| exclusion.excludes_next_revision);
     Vec::from_iter(rules.find_map(|rule| {
         let (key, place) = if rule.is_by_zone { (ZONE, "zone") } else { (HOSTNAME, "node") };
         let named = named_places(workload.spec(), key);
@@ -38,7 +38,7 @@ fn named_places(spec: &Value, key: &str) -> Option<u64> {
     }
     let required = &spec["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"];
     let named = |term: &Value| {
-        let choice = list(term, "matchExpressions").find(|it| it["key"] == key && it["operator"] == "In")?;
+        let choice = list(term, "matchExpressions").find(|expression| expression["key"] == key && expression["operator"] == "In")?;
         Some(list(choice, "values").count() as u64)
     };
     required["nodeSelectorTerms"].as_array()?.iter().map(named).sum()

@@ -56,7 +56,7 @@ pub(super) fn found(text: &str) -> Vec<String> {
     let manifest = |object| Manifest { object, file: "shop.yaml".to_owned() };
     let manifests: Vec<Manifest> = yaml::parse_all("shop.yaml", text).unwrap().into_iter().map(manifest).collect();
     let known = Manifests::new(&manifests);
-    mistakes(&known).iter().map(|it| format!("{} {}: {}", it.breaks.id, it.manifest.kind(), it.problem.kind)).collect()
+    mistakes(&known).iter().map(|finding| format!("{} {}: {}", finding.breaks.id, finding.manifest.kind(), finding.problem.kind)).collect()
 }
 
 /// The messages of the warnings about these YAML documents.

@@ -23,7 +23,7 @@ const NOT_EXCLUSIVE: [&str; 3] = ["helm.sh/hook", "argocd.argoproj.io/hook", "ku
 /// What the definitions of one object have in common. `None` for one that replaces no other.
 pub fn identity(manifest: &Manifest) -> Option<[&str; 4]> {
     let annotation = |name: &str| manifest.object["metadata"]["annotations"][name].as_str();
-    let is_exclusive = NOT_EXCLUSIVE.into_iter().filter_map(annotation).all(|it| it.eq_ignore_ascii_case("override"));
+    let is_exclusive = NOT_EXCLUSIVE.into_iter().filter_map(annotation).all(|value| value.eq_ignore_ascii_case("override"));
     let is_of_cluster = is_of_kubernetes(manifest.group()) && CLUSTER_SCOPED.contains(&manifest.kind());
     let id =
         [manifest.group(), manifest.kind(), if is_of_cluster { "" } else { manifest.namespace() }, manifest.name()];
@@ -34,7 +34,7 @@ pub fn identity(manifest: &Manifest) -> Option<[&str; 4]> {
 pub fn split(manifests: Vec<Manifest>) -> (Vec<Manifest>, Vec<Manifest>) {
     let mut seen = BTreeSet::new();
     let mut is_last: Vec<bool> =
-        manifests.iter().rev().map(|it| identity(it).is_none_or(|id| seen.insert(id))).collect();
+        manifests.iter().rev().map(|manifest| identity(manifest).is_none_or(|id| seen.insert(id))).collect();
     manifests.into_iter().partition(|_| is_last.pop() == Some(true))
 }
 
@@ -45,12 +45,12 @@ pub fn mistakes(manifests: &[Manifest]) -> Vec<Mistake<'_>> {
 
 /// Those of the objects that [`mistakes`] needs for the same result.
 pub fn definitions(manifests: &[Manifest]) -> Vec<Value> {
-    by_object(manifests).filter(|all| mistake(all).is_some()).flatten().map(|it| it.object.clone()).collect()
+    by_object(manifests).filter(|all| mistake(all).is_some()).flatten().map(|manifest| manifest.object.clone()).collect()
 }
 
 fn by_object(manifests: &[Manifest]) -> impl Iterator<Item = Vec<&Manifest>> {
     let mut objects: BTreeMap<[&str; 4], Vec<&Manifest>> = BTreeMap::new();
-    for (id, manifest) in manifests.iter().filter_map(|it| Some((identity(it)?, it))) {
+    for (id, manifest) in manifests.iter().filter_map(|manifest| Some((identity(manifest)?, manifest))) {
         objects.entry(id).or_default().push(manifest);
     }
     objects.into_values()
@@ -58,11 +58,11 @@ fn by_object(manifests: &[Manifest]) -> impl Iterator<Item = Vec<&Manifest>> {
 
 fn mistake<'a>(definitions: &[&'a Manifest]) -> Option<Mistake<'a>> {
     // Each application of a namespace may make sure that it exists.
-    let is_bare = |it: &Manifest| ["labels", "annotations"].iter().all(|key| it.object["metadata"][key].is_null());
-    let mut definitions = definitions.iter().copied().filter(|it| it.kind() != "Namespace" || !is_bare(it));
+    let is_bare = |manifest: &Manifest| ["labels", "annotations"].iter().all(|key| manifest.object["metadata"][key].is_null());
+    let mut definitions = definitions.iter().copied().filter(|definition| definition.kind() != "Namespace" || !is_bare(definition));
     let manifest = definitions.next_back()?;
     let fields =
-        |other: &'a Manifest| differences("", &stored(other), &stored(manifest)).into_iter().map(move |it| (it, other));
+        |other: &'a Manifest| differences("", &stored(other), &stored(manifest)).into_iter().map(move |difference| (difference, other));
     let (field, other) = definitions.flat_map(fields).min_by_key(|(field, _)| field.starts_with("metadata."))?;
     // Helm leaves a definition in `crds/` alone if the cluster has one.
     let is_warning = field.starts_with("metadata.") || manifest.kind() == "CustomResourceDefinition";
@@ -100,7 +100,7 @@ fn differences(path: &str, one: &Value, other: &Value) -> Vec<String> {
         return vec![path.to_owned()];
     }
     let keys: BTreeSet<&String> =
-        [one, other].into_iter().filter_map(Value::as_object).flat_map(|it| it.keys()).collect();
+        [one, other].into_iter().filter_map(Value::as_object).flat_map(|fields| fields.keys()).collect();
     let below = |key: &String| differences(format!("{path}.{key}").trim_start_matches('.'), &one[key], &other[key]);
     keys.into_iter().flat_map(below).collect()
 }
@@ -128,7 +128,7 @@ mod tests {
             let text = [object("", "same"), object(metadata, value)].join("\n---\n");
             let manifests = Manifest::rendered(&yaml::parse_all("all.yaml", &text).unwrap());
             let found = mistakes(&manifests);
-            assert_eq!(found.first().map(|it| (it.problem.about.as_str(), it.problem.is_warning)), expected, "{text}");
+            assert_eq!(found.first().map(|finding| (finding.problem.about.as_str(), finding.problem.is_warning)), expected, "{text}");
             assert_eq!(definitions(&manifests).len(), 2 * found.len());
         }
     }

@@ -21,16 +21,16 @@ pub(super) fn pvcs(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(Expectatio
     if !workload.is_serving() {
         return vec![];
     }
-    let mounts = workload.all_containers().flat_map(|it| list(it, "volumeMounts").chain(list(it, "volumeDevices")));
+    let mounts = workload.all_containers().flat_map(|container| list(container, "volumeMounts").chain(list(container, "volumeDevices")));
     let used: Vec<&str> = mounts.filter_map(|mount| mount["name"].as_str()).collect();
-    let templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates").map(|it| &it["metadata"]);
-    let named = list(workload.spec(), "volumes").filter(|it| it["persistentVolumeClaim"].is_object());
-    let pvcs = templates.chain(named).filter_map(|it| it["name"].as_str());
+    let templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates").map(|template| &template["metadata"]);
+    let named = list(workload.spec(), "volumes").filter(|volume| volume["persistentVolumeClaim"].is_object());
+    let pvcs = templates.chain(named).filter_map(|volume| volume["name"].as_str());
     let pvcs: Vec<&str> = pvcs.collect();
     let has_other_disk =
-        list(workload.spec(), "volumes").any(|it| ["hostPath", "nfs", "csi"].iter().any(|kind| it[*kind].is_object()));
+        list(workload.spec(), "volumes").any(|volume| ["hostPath", "nfs", "csi"].iter().any(|kind| volume[*kind].is_object()));
     let loses_data =
-        workload.containers().any(is_store) && !has_other_disk && !pvcs.iter().any(|it| used.contains(it));
+        workload.containers().any(is_store) && !has_other_disk && !pvcs.iter().any(|pvc| used.contains(pvc));
     let problem =
         |pvc: &str| (KEEPS_DATA, Problem::new(pvc, Unmounted { pvc: pvc.to_owned() }).mistake_if(loses_data));
     pvcs.into_iter().filter(|pvc| !used.contains(pvc)).map(problem).collect()
@@ -38,12 +38,12 @@ pub(super) fn pvcs(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(Expectatio
 
 /// A PVC that nothing names, and whose name begins with that of a workload without any.
 pub(super) fn unused(lint: &Lint<'_, '_>, pvc: &Manifest) -> Vec<(Expectation, Problem)> {
-    if lint.manifests.all.iter().any(|it| names_pvc(&it.object["spec"], pvc.name())) {
+    if lint.manifests.all.iter().any(|manifest| names_pvc(&manifest.object["spec"], pvc.name())) {
         return vec![];
     }
     let is_meant = |workload: &&Workload<'_>| {
         let has_pvcs = list(&workload.manifest.object["spec"], "volumeClaimTemplates").next().is_some()
-            || list(workload.spec(), "volumes").any(|it| it["persistentVolumeClaim"].is_object());
+            || list(workload.spec(), "volumes").any(|volume| volume["persistentVolumeClaim"].is_object());
         let is_namesake = workload.namespace == pvc.namespace() && is_named_after(pvc.name(), workload.name);
         is_namesake && workload.is_serving() && !has_pvcs
     };

@@ -72,7 +72,7 @@ impl<'a> Lint<'a, '_> {
     /// The name and the spec of each PVC of the manifests that all pods of a workload use.
     fn pvcs_of(&self, workload: &Workload<'a>) -> Vec<(&'a str, &'a Value)> {
         let is_used =
-            |name: &str| list(workload.spec(), "volumes").any(|it| it["persistentVolumeClaim"]["claimName"] == name);
+            |name: &str| list(workload.spec(), "volumes").any(|volume| volume["persistentVolumeClaim"]["claimName"] == name);
         let pvcs = self.manifests.by_kind("PersistentVolumeClaim");
         let used = pvcs.filter(|pvc| pvc.namespace() == workload.namespace && is_used(pvc.name()));
         used.map(|pvc| (pvc.name(), &pvc.object["spec"])).collect()
@@ -110,7 +110,7 @@ pub(super) fn stays_on_a_node(workload: &Workload<'_>) -> bool {
         list(required("nodeAffinity"), "nodeSelectorTerms").flat_map(|term| list(term, "matchExpressions"));
     spec["nodeName"].is_string()
         || spec["nodeSelector"][HOST].is_string()
-        || of_nodes.any(|it| it["key"] == HOST && it["operator"] == "In" && list(it, "values").count() == 1)
+        || of_nodes.any(|expression| expression["key"] == HOST && expression["operator"] == "In" && list(expression, "values").count() == 1)
         || required("podAffinity").as_array().into_iter().flatten().any(|term| term["topologyKey"] == HOST)
 }
 

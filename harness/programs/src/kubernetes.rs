@@ -40,7 +40,7 @@ impl FromStr for Kubernetes {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let numbers: Option<Vec<u32>> =
-            text.strip_prefix('v').unwrap_or(text).split('.').map(|it| it.parse().ok()).collect();
+            text.strip_prefix('v').unwrap_or(text).split('.').map(|number| number.parse().ok()).collect();
         let (minor, patch) = match numbers.as_deref() {
             Some(&[1, minor]) => (minor, PINNED.iter().find(|pinned| pinned.0 == minor).map_or(0, |pinned| pinned.1)),
             Some(&[1, minor, patch]) => (minor, patch),
@@ -68,7 +68,7 @@ mod tests {
             ("1.32.", None),
             ("latest", None),
         ] {
-            assert_eq!(text.parse::<Kubernetes>().ok().map(|it| it.to_string()).as_deref(), expected, "{text}");
+            assert_eq!(text.parse::<Kubernetes>().ok().map(|version| version.to_string()).as_deref(), expected, "{text}");
         }
     }
 }

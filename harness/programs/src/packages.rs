@@ -95,7 +95,7 @@ mod tests {
             (&[], None),
         ] {
             let manager = Manager::detect(|program| programs.contains(&program));
-            assert_eq!(manager.map(|it| it.command(&["runc", "uidmap"])).as_deref(), expected);
+            assert_eq!(manager.map(|manager| manager.command(&["runc", "uidmap"])).as_deref(), expected);
         }
     }
 

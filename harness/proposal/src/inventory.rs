@@ -15,7 +15,7 @@ const SCALED: &str = "The autoscaler's minimum replica count.";
 
 /// An entry with enough for scenarios to find the pods and, if it `is_reached` or a store, to connect to them.
 pub fn row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>, is_reached: bool, sections: &[Section]) -> Row {
-    let server = candidate(manifests, workload, sections).map(|it| Value::from(it.inferred.container));
+    let server = candidate(manifests, workload, sections).map(|store| Value::from(store.inferred.container));
     let store =
         server.as_ref().or_else(|| stores::recognise(manifests, workload).map(|found| &found.container["name"]));
     let row = named(workload, store);

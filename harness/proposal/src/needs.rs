@@ -90,7 +90,7 @@ pub fn secrets(manifests: &Manifests<'_>) -> Vec<Row> {
     let mut missing = used_secrets(manifests);
     missing.retain(|&(namespace, name), _| {
         !manifests.has("Secret", namespace, name)
-            && sources.iter().all(|it| (it.namespace, it.name) != (namespace, name))
+            && sources.iter().all(|source| (source.namespace, source.name) != (namespace, name))
     });
     missing.into_iter().map(|missing| secret(manifests, missing)).collect()
 }
@@ -143,8 +143,8 @@ fn missing<'a>(manifests: &Manifests<'a>, kind: &str) -> Uses<'a> {
 /// The objects of a kind that pods need, also the pods of workloads that a contract cannot name.
 fn used<'a>(manifests: &Manifests<'a>, kind: &str) -> Uses<'a> {
     let mut used = Uses::new();
-    let all = manifests.all.iter().filter_map(|it| Workload::from_manifest(it).or_else(|| Workload::started_by(it)));
-    for workload in all.filter(|it| gauntlet_core::dns::is_label(it.namespace)) {
+    let all = manifests.all.iter().filter_map(|manifest| Workload::from_manifest(manifest).or_else(|| Workload::started_by(manifest)));
+    for workload in all.filter(|workload| gauntlet_core::dns::is_label(workload.namespace)) {
         for needed in workload.needs().into_iter().chain(sub_path_keys(&workload)).filter(|needed| needed.kind == kind)
         {
             let entry = used.entry((workload.namespace, needed.name));

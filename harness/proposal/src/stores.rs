@@ -54,15 +54,15 @@ fn servers(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &[Secti
     let candidates = containers.flat_map(|(place, container)| {
         let found = sections.iter().flat_map(move |section| (section.recognise)(&container));
         found
-            .filter(move |it| place == 0 || it.inferred.is_manager || !it.inferred.is_cache || !it.endpoints.is_empty())
+            .filter(move |store| place == 0 || store.inferred.is_manager || !store.inferred.is_cache || !store.endpoints.is_empty())
     });
     candidates.collect()
 }
 
 /// The store that a workload most likely is.
 pub fn candidate(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &[Section]) -> Option<Candidate> {
-    let with_data = servers(manifests, workload, sections).into_iter().filter(|it| !it.inferred.is_manager);
-    with_data.min_by_key(|it| (!it.inferred.is_named, it.inferred.is_cache))
+    let with_data = servers(manifests, workload, sections).into_iter().filter(|store| !store.inferred.is_manager);
+    with_data.min_by_key(|store| (!store.inferred.is_named, store.inferred.is_cache))
 }
 
 /// Replaces the stores of a contract by the candidates and the managers, with the usual objectives for the expectation
@@ -76,7 +76,7 @@ pub fn infer_stores(contract: &mut Contract, manifests: &Manifests<'_>, sections
     contract.objectives.failover.clear();
     contract.objectives.consensus.clear();
     for workload in &manifests.workloads {
-        let manager = servers(manifests, workload, sections).into_iter().find(|it| it.inferred.is_manager);
+        let manager = servers(manifests, workload, sections).into_iter().find(|store| store.inferred.is_manager);
         for candidate in candidate(manifests, workload, sections).into_iter().chain(manager) {
             let mut row = entry(workload, &candidate).into_value();
             if candidate.inferred.is_manager {
@@ -89,11 +89,11 @@ pub fn infer_stores(contract: &mut Contract, manifests: &Manifests<'_>, sections
         }
     }
     let text = json!({"stores": rows}).to_string();
-    let document = yaml::Document::parse(INFERRED, &text).map_err(|it| Problems(vec![*it]))?;
-    contract.stores = document.read_list("stores").map_err(|it| Problems(vec![*it]))?;
+    let document = yaml::Document::parse(INFERRED, &text).map_err(|problem| Problems(vec![*problem]))?;
+    contract.stores = document.read_list("stores").map_err(|problem| Problems(vec![*problem]))?;
     contract.stores.iter_mut().zip(signs).for_each(|(store, inferred)| store.inferred = Some(inferred));
     for section in sections.iter().filter(|section| section.key == "stores") {
-        (section.read)(&document, contract).map_err(|it| Problems(vec![*it]))?;
+        (section.read)(&document, contract).map_err(|problem| Problems(vec![*problem]))?;
     }
     Ok(())
 }
@@ -127,8 +127,8 @@ pub fn endpoints(manifests: &Manifests<'_>) -> Vec<Value> {
             let Some((scheme, port)) = stores::protocol(container).filter(|_| !uses_tls) else { continue };
             let service_endpoints = |service: &Manifest| {
                 let mut ports = list(&service.object["spec"], "ports");
-                let outside = ports.find(|it| workload.port(target_port(it)) == Some(port))?["port"].as_u64()?;
-                let is_unique = manifests.by_kind("Service").filter(|it| it.name() == service.name()).count() == 1;
+                let outside = ports.find(|service_port| workload.port(target_port(service_port)) == Some(port))?["port"].as_u64()?;
+                let is_unique = manifests.by_kind("Service").filter(|other| other.name() == service.name()).count() == 1;
                 let url = format!("{scheme}://{}.{}.svc:{outside}", service.name(), service.namespace());
                 is_unique.then(|| json!({"url": url}))
             };
@@ -161,7 +161,7 @@ pub fn remove_replaced(contract: &mut Contract, manifests: &Manifests<'_>) {
     };
     for workload in &manifests.workloads {
         let store = recognise(manifests, workload).map(|found| found.container);
-        if workload.containers().filter(|it| stores::protocol(it).is_some()).chain(store).any(&is_replaced) {
+        if workload.containers().filter(|container| stores::protocol(container).is_some()).chain(store).any(&is_replaced) {
             let is_its = |name: &str| manifests.services(workload).any(|service| service.name() == name);
             contract.endpoints.retain(|endpoint| !(endpoint.is_inferred && endpoint.service().is_some_and(is_its)));
         }
@@ -246,7 +246,7 @@ fn entry(workload: &Workload<'_>, candidate: &Candidate) -> Row {
 /// Why the candidate is proposed only as a comment.
 fn omission(candidate: &Candidate) -> Option<String> {
     let Candidate { inferred, port, .. } = candidate;
-    let is_on_port = candidate.is_indirect || candidate.endpoints.iter().all(|it| it.ends_with(&format!(":{port}")));
+    let is_on_port = candidate.is_indirect || candidate.endpoints.iter().all(|endpoint| endpoint.ends_with(&format!(":{port}")));
     let reasons = [
         (inferred.is_cache && !inferred.is_named, "only its port suggests a store, so it may be a proxy"),
         (
@@ -268,14 +268,14 @@ fn password(
     let sources = secret_source::sources(manifests);
     let is_given = |name: &str| {
         manifests.has("Secret", workload.namespace, name)
-            || sources.iter().any(|it| (it.namespace, it.name) == (workload.namespace, name))
+            || sources.iter().any(|source| (source.namespace, source.name) == (workload.namespace, name))
     };
     match (&given.source, &given.text) {
         (Source::Secret { name, key }, _) if is_given(name) => {
             Ok((json!({"secret": name, "key": key, "inManifests": true}), None))
         }
         (Source::Secret { name, key }, _)
-            if workload.needs().iter().any(|it| it.name == name && it.key == Some(key)) =>
+            if workload.needs().iter().any(|need| need.name == name && need.key == Some(key)) =>
         {
             Ok((json!({"secret": name, "key": key}), None))
         }

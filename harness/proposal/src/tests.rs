@@ -339,7 +339,7 @@ fn with_stubs(text: &str) -> (Contract, Option<Finding>) {
     let manifests = manifests(text);
     let known = gauntlet_core::manifests::Manifests::new(&manifests);
     let names =
-        known.workloads.iter().flat_map(|it| it.all_containers()).filter_map(|it| it["image"].as_str()).collect();
+        known.workloads.iter().flat_map(|workload| workload.all_containers()).filter_map(|container| container["image"].as_str()).collect();
     let mut run = model(&manifests, true);
     let remark = add_stubs(&mut run.contract, &run.objects, &names);
     (run.contract, remark)
@@ -347,7 +347,7 @@ fn with_stubs(text: &str) -> (Contract, Option<Finding>) {
 
 #[test]
 fn a_stub_listens_on_every_port_of_an_image_that_has_no_packaged_program() {
-    let images: Vec<_> = with_stubs(SHOP).0.images.into_iter().map(|it| (it.name.value, it.runs)).collect();
+    let images: Vec<_> = with_stubs(SHOP).0.images.into_iter().map(|image| (image.name.value, image.runs)).collect();
     let listener =
         |name, ports: &[u16]| (format!("example.com:5000/shop/{name}"), ImageSource::Listener(ports.to_vec()));
     assert_eq!(images, [listener("migrate", &[]), listener("web", &[3000, 3001, 3002])]);
@@ -523,7 +523,7 @@ fn hooks_dropped_by_stubs_are_reported() {
         );
         let remarks = with_stubs(&text).1;
         let is_it =
-            |it: &Finding| matches!(it.read(), Some(HiddenByStubs { with_hooks, .. }) if *with_hooks == ["web"]);
+            |finding: &Finding| matches!(finding.read(), Some(HiddenByStubs { with_hooks, .. }) if *with_hooks == ["web"]);
         assert_eq!(remarks.iter().any(is_it), is_reported, "{hooks}: {remarks:?}");
     }
 }
@@ -546,7 +546,7 @@ fn server_sidecar_in_a_job_is_reported() {
         let output = remarks(beside);
         let proxy = JobSidecar { job: "report".into(), container: "proxy".into() };
         let is_it =
-            |it: &Finding| matches!(it.read(), Some(HiddenByStubs { sidecars, .. }) if sidecars.contains(&proxy));
+            |finding: &Finding| matches!(finding.read(), Some(HiddenByStubs { sidecars, .. }) if sidecars.contains(&proxy));
         assert_eq!(output.iter().any(is_it), is_reported, "{beside}: {output:?}");
     }
 }

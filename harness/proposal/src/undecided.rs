@@ -44,10 +44,10 @@ const SERVERS: [&str; 12] = [
 pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
     let is_replaced = |container: &Value| {
         let name = image::without_tag(container["image"].as_str().unwrap_or_default());
-        images.iter().find(|image| pattern::matches(&image.name.value, name)).is_some_and(|it| it.stub().is_some())
+        images.iter().find(|image| pattern::matches(&image.name.value, name)).is_some_and(|image| image.stub().is_some())
     };
     let workloads_where = |is_it: &dyn Fn(&Workload<'_>, &Value) -> bool| {
-        let has_it = |workload: &&Workload<'_>| workload.containers().any(|it| is_replaced(it) && is_it(workload, it));
+        let has_it = |workload: &&Workload<'_>| workload.containers().any(|container| is_replaced(container) && is_it(workload, container));
         known.workloads.iter().filter(has_it).map(|workload| workload.name.to_owned()).collect::<Vec<String>>()
     };
     let by_command =
@@ -109,6 +109,6 @@ fn hidden([jobs, with_exec_probes, with_hooks, without_pre_stop]: [&[String]; 4]
         ("lifecycle hooks", with_hooks),
         ("that programs without a preStop hook keep serving after SIGTERM until traffic stops", without_pre_stop),
     ]);
-    parts.extend(sidecars.iter().map(|it| format!("Job {} ends only if its container {} does", it.job, it.container)));
+    parts.extend(sidecars.iter().map(|sidecar| format!("Job {} ends only if its container {} does", sidecar.job, sidecar.container)));
     format!("not judged, since stubs run: {}", parts.join("; "))
 }

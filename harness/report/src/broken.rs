@@ -36,7 +36,7 @@ pub fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> V
         let mut of = results.iter().copied().filter(|result| result.check.promise == id);
         let says = run.promise(id).map(|promised| promised.says.as_str()).filter(|says| !says.is_empty());
         let explained =
-            |result: &CheckResult| outcome.observations.explanations.iter().find(|it| it.check == result.check);
+            |result: &CheckResult| outcome.observations.explanations.iter().find(|explanation| explanation.check == result.check);
         let explanations = of.clone().filter_map(explained).collect();
         Some(Broken { says, reference: run.reference(id), lead: of.next()?, others: of.collect(), explanations })
     };
@@ -64,7 +64,7 @@ impl<'a> Broken<'a> {
         let causes = self.causes();
         let logs = self.logs();
         let findings: Vec<String> =
-            causes.iter().filter_map(|cause| cause.finding.as_ref()).map(|it| it.message.replace('\n', "; ")).collect();
+            causes.iter().filter_map(|cause| cause.finding.as_ref()).map(|finding| finding.message.replace('\n', "; ")).collect();
         let mut places: Vec<String> = causes.iter().filter_map(|cause| place(cause)).collect();
         if places.is_empty() {
             places.extend(logs.first().map(|log| format!("log: {log}")));

@@ -16,7 +16,7 @@ pub fn line(run: &RunModel) -> String {
     let counted = |count: usize, noun: &str| (count, plural(count, noun));
     let others = [
         (unjudged, format!("{unjudged} without a verdict")),
-        counted(checks.filter(|it| it.outcome == Outcome::Accepted).count(), "accepted failure"),
+        counted(checks.filter(|check| check.outcome == Outcome::Accepted).count(), "accepted failure"),
         counted(run.warnings().len(), "warning"),
         counted(coverage::gaps(run).len(), "gap"),
     ];
@@ -26,7 +26,7 @@ pub fn line(run: &RunModel) -> String {
 }
 
 fn word(run: &RunModel) -> &'static str {
-    match run.finished.map(|it| it.exit) {
+    match run.finished.map(|finished| finished.exit) {
         _ if run.interrupted => "INTERRUPTED",
         _ if run.count("failed") > 0 => "FAILED",
         Some(ExitCode::Passed) if run.count("passed") == 0 => "SKIPPED",

@@ -9,13 +9,13 @@ pub const COLUMNS: [&str; 5] = ["workload", "program", "requests", "data", "faul
 
 /// A row for each workload; none if no scenario has run on a cluster.
 pub fn rows(run: &RunModel) -> Vec<[String; 5]> {
-    let row = |(name, it): (String, Coverage)| {
+    let row = |(name, coverage): (String, Coverage)| {
         [
             name,
-            listed(it.programs.iter().copied().map(program)),
-            listed(it.requests.iter().copied().map(requests)),
-            data(&it.data).to_owned(),
-            listed(it.faults.iter().map(String::as_str)),
+            listed(coverage.programs.iter().copied().map(program)),
+            listed(coverage.requests.iter().copied().map(requests)),
+            data(&coverage.data).to_owned(),
+            listed(coverage.faults.iter().map(String::as_str)),
         ]
     };
     workloads(run).into_iter().map(row).collect()
@@ -29,23 +29,23 @@ pub fn gaps(run: &RunModel) -> Vec<String> {
     }
     let checks = run.outcomes.iter().flat_map(|outcome| open_checks(&outcome.observations.checks));
     let reasons: BTreeSet<String> = checks.map(not_judged).collect();
-    names.into_iter().map(|(it, names)| gap(it, &names.join(", "))).chain(reasons).collect()
+    names.into_iter().map(|(kind, names)| gap(kind, &names.join(", "))).chain(reasons).collect()
 }
 
 /// A failure outweighs the subjects that its scenario could not test, which would otherwise not be shown.
 fn open_checks(checks: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
     let has_failed = checks.iter().any(CheckResult::is_broken);
-    checks.iter().filter(move |it| it.outcome == Outcome::NotJudged || (has_failed && coverage::is_untested(&it.check)))
+    checks.iter().filter(move |check| check.outcome == Outcome::NotJudged || (has_failed && coverage::is_untested(&check.check)))
 }
 
 /// By name, which has the namespace where two are equal.
 fn workloads(run: &RunModel) -> BTreeMap<String, Coverage> {
     let all = coverage::merged(run.outcomes.iter().flat_map(|outcome| &outcome.observations.coverage));
-    let name = |one: &Coverage| match all.iter().filter(|it| it.workload == one.workload).count() {
+    let name = |one: &Coverage| match all.iter().filter(|coverage| coverage.workload == one.workload).count() {
         1 => one.workload.clone(),
         _ => format!("{}/{}", one.namespace, one.workload),
     };
-    all.iter().map(|it| (name(it), it.clone())).collect()
+    all.iter().map(|coverage| (name(coverage), coverage.clone())).collect()
 }
 
 fn listed<'a>(words: impl Iterator<Item = &'a str>) -> String {

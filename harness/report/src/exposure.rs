@@ -35,12 +35,12 @@ fn summed(run: &RunModel) -> BTreeMap<&str, Exposure> {
 pub fn total(run: &RunModel) -> Option<String> {
     let sum = |count: fn(&Searched) -> usize| run.searches().map(count).sum();
     // A merge keeps one of several equal findings.
-    let findings = run.searches().flat_map(|it| &it.findings).filter(|name| run.outcome(name).is_some());
+    let findings = run.searches().flat_map(|search| &search.findings).filter(|name| run.outcome(name).is_some());
     let total = Searched {
-        rounds: sum(|it| it.rounds),
-        undecided_rounds: sum(|it| it.undecided_rounds),
-        faults: sum(|it| it.faults),
-        skipped_faults: sum(|it| it.skipped_faults),
+        rounds: sum(|exposure| exposure.rounds),
+        undecided_rounds: sum(|exposure| exposure.undecided_rounds),
+        faults: sum(|exposure| exposure.faults),
+        skipped_faults: sum(|exposure| exposure.skipped_faults),
         findings: findings.cloned().collect(),
         exposure: BTreeMap::new(),
     };
@@ -50,7 +50,7 @@ pub fn total(run: &RunModel) -> Option<String> {
 /// The [`total`] of several shards, and for each workload `db met hold (2), kill (1) and 3 of 40 pairs; not pause`.
 pub fn lines(run: &RunModel) -> Vec<String> {
     let of_shards = total(run).filter(|_| run.searches().count() > 1).map(|total| format!("all shards: {total}"));
-    let of_workloads = summed(run).into_iter().map(|(workload, it)| format!("{workload} {}", summary(&it)));
+    let of_workloads = summed(run).into_iter().map(|(workload, exposure)| format!("{workload} {}", summary(&exposure)));
     of_shards.into_iter().chain(of_workloads).collect()
 }
 

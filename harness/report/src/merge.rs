@@ -44,21 +44,21 @@ pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
     separate_start_failures(&mut parts, &models);
     let mut records: Vec<Record> = parts.into_iter().flat_map(|part| part.records).collect();
     records.sort_by_key(|record| record.at_ms);
-    let from_ms = records.first().map_or(0, |it| it.at_ms);
-    let to_ms = records.last().map_or(0, |it| it.at_ms);
+    let from_ms = records.first().map_or(0, |record| record.at_ms);
+    let to_ms = records.last().map_or(0, |record| record.at_ms);
     let mut files = BTreeSet::new();
-    let has_images = models.iter().any(|it| it.deployed.iter().any(|(digest, _)| digest.images.is_some()));
+    let has_images = models.iter().any(|model| model.deployed.iter().any(|(digest, _)| digest.images.is_some()));
     records.retain(|record| match &record.event {
         Event::RunStarted(_) | Event::RunFinished { .. } => false,
         Event::DiagnosticsCollected { file, .. } => files.insert(file.path.clone()),
         // A shard without a cluster has fetched no images.
         Event::DeploymentDigest { digest, .. } => digest.images.is_some() == has_images,
         Event::Contents(contents) => {
-            models.iter().flat_map(|it| &it.contents).all(|it| it.real_containers <= contents.real_containers)
+            models.iter().flat_map(|model| &model.contents).all(|other| other.real_containers <= contents.real_containers)
         }
         _ => true,
     });
-    let took_ms = models.iter().map(|it| it.last_ms - it.started_ms).max().unwrap_or(0);
+    let took_ms = models.iter().map(|model| model.last_ms - model.started_ms).max().unwrap_or(0);
     records.insert(0, Record::new(from_ms, Event::RunStarted(header)));
     records.push(Record::new(to_ms, Event::RunFinished { exit: exit(&models, allow_empty), took_ms }));
     Ok(records)
@@ -85,15 +85,15 @@ fn inputs(run: &RunModel, header: &RunHeader, whole: &Whole) -> Inputs {
     let objects = run.contents.as_ref().map(|contents| &contents.objects);
     let named = [
         ("their command", Some(format!("`{}`", whole.command))),
-        ("their commit", header.commit.as_ref().map(|it| abbreviated(&it.id).to_owned())),
+        ("their commit", header.commit.as_ref().map(|commit| abbreviated(&commit.id).to_owned())),
         ("their scenarios", Some(short(&whole.scenarios.join(" ")))),
         ("the version of Gauntlet", header.versions.get("gauntlet").cloned()),
         (
             "the version of Kubernetes",
             run.kubernetes.clone().filter(|_| whole.scenarios.iter().all(|name| !name.contains('@'))),
         ),
-        ("the system's directory", digest.map(|it| abbreviated(&it.system).to_owned())),
-        ("the rendered overlay", digest.filter(|_| !whole.has_chart).map(|it| abbreviated(&it.overlay).to_owned())),
+        ("the system's directory", digest.map(|digest| abbreviated(&digest.system).to_owned())),
+        ("the rendered overlay", digest.filter(|_| !whole.has_chart).map(|digest| abbreviated(&digest.overlay).to_owned())),
         ("their objects", objects.map(|all| short(&format!("{all:?}")))),
     ];
     let of_images = run.supplies.iter().filter_map(|(name, supply)| match supply {
@@ -132,12 +132,12 @@ fn header(shards: &[RunModel], run: RunId) -> Option<(RunHeader, bool)> {
 fn separate_start_failures(parts: &mut [Part], models: &[RunModel]) {
     let is_planned = |run: &RunModel, name: &String| run.header.iter().any(|header| header.scenarios.contains(name));
     let outcomes = || models.iter().flat_map(|run| run.outcomes.iter().map(move |outcome| (run, outcome)));
-    let planned = || outcomes().filter(|(run, it)| is_planned(run, &it.scenario)).map(|(_, outcome)| outcome);
+    let planned = || outcomes().filter(|(run, outcome)| is_planned(run, &outcome.scenario)).map(|(_, outcome)| outcome);
     let mut failed: BTreeSet<String> =
-        planned().filter(|it| it.verdict == Verdict::Failed).map(|it| it.scenario.clone()).collect();
-    let mut taken: BTreeSet<String> = planned().map(|it| it.scenario.clone()).collect();
+        planned().filter(|outcome| outcome.verdict == Verdict::Failed).map(|outcome| outcome.scenario.clone()).collect();
+    let mut taken: BTreeSet<String> = planned().map(|outcome| outcome.scenario.clone()).collect();
     for (part, run) in parts.iter_mut().zip(models) {
-        for outcome in run.outcomes.iter().filter(|it| !is_planned(run, &it.scenario)) {
+        for outcome in run.outcomes.iter().filter(|outcome| !is_planned(run, &outcome.scenario)) {
             let old = &outcome.scenario;
             let is_failed = outcome.verdict == Verdict::Failed;
             let is_known = is_failed && !failed.insert(old.clone());
@@ -159,7 +159,7 @@ fn separate_start_failures(parts: &mut [Part], models: &[RunModel]) {
 /// The exit code that the whole run would have had. A shard that has not ended by itself makes it inconclusive.
 fn exit(shards: &[RunModel], allow_empty: bool) -> ExitCode {
     let verdicts = || shards.iter().flat_map(|run| &run.outcomes).map(|outcome| &outcome.verdict);
-    let has_ended = |run: &RunModel, exit| run.finished.is_some_and(|it| it.exit == exit);
+    let has_ended = |run: &RunModel, exit| run.finished.is_some_and(|finished| finished.exit == exit);
     let is_open =
         !shards.iter().all(|run| has_ended(run, ExitCode::Passed)) || (judged_nothing(verdicts()) && !allow_empty);
     match ExitCode::from_verdicts(verdicts(), is_open, false) {
@@ -195,7 +195,7 @@ mod tests {
     fn merged(parts: Vec<Part>) -> (Vec<String>, ExitCode) {
         let run = RunModel::from_records(&merge(parts, RunId::new(0, 1)).unwrap());
         (
-            run.outcomes.iter().map(|it| format!("{} {}", it.scenario, it.verdict.word())).collect(),
+            run.outcomes.iter().map(|outcome| format!("{} {}", outcome.scenario, outcome.verdict.word())).collect(),
             run.finished.unwrap().exit,
         )
     }

@@ -237,7 +237,7 @@ impl RunModel {
         }
         caveats.extend(header.remarks.iter().chain(&self.remarks).map(ToString::to_string));
         // Once a scenario has run, the table of workloads says what ran in them.
-        if self.has_cluster() && self.outcomes.iter().all(|it| it.observations.coverage.is_empty()) {
+        if self.has_cluster() && self.outcomes.iter().all(|outcome| outcome.observations.coverage.is_empty()) {
             caveats.extend(self.substitutes(header));
         }
         caveats
@@ -334,7 +334,7 @@ impl RunModel {
     /// The number of outcomes with this verdict. A search that has the verdict of its findings is not one more.
     pub fn count(&self, word: &str) -> usize {
         let all = || self.outcomes.iter().filter(|outcome| outcome.verdict.word() == word);
-        let has_findings = |it: &ScenarioOutcome| it.observations.searched.iter().any(|it| !it.findings.is_empty());
+        let has_findings = |outcome: &ScenarioOutcome| outcome.observations.searched.iter().any(|search| !search.findings.is_empty());
         match all().filter(|outcome| !has_findings(outcome)).count() {
             0 => all().count(),
             count => count,

@@ -57,7 +57,7 @@ fn a_promise_is_held_broken_or_not_judged_with_a_reason() {
         (run(&["a"], same, empty.clone()), ("not judged", "the run ended before a")),
         (run(&["b"], same, empty.clone()), ("not judged", "not selected: a")),
         (
-            run(&["b"], |it| it.judged_by = BTreeSet::new(), empty),
+            run(&["b"], |promised| promised.judged_by = BTreeSet::new(), empty),
             ("not judged", "no entry of the contract refers to it"),
         ),
     ] {
@@ -95,7 +95,7 @@ fn a_promise_of_which_something_was_not_judged_has_held_in_part() {
 
 #[test]
 fn a_promise_is_partly_judged_until_all_of_its_scenarios_have_a_result() {
-    let both = |it: &mut Promised| it.judged_by = ["a", "b"].map(str::to_owned).into();
+    let both = |promised: &mut Promised| promised.judged_by = ["a", "b"].map(str::to_owned).into();
     let held = observations(Outcome::Held);
     let nothing = Observations::default;
     let partly = ("partly judged", "what was judged held; no result from b");
@@ -116,7 +116,7 @@ fn a_promise_is_partly_judged_until_all_of_its_scenarios_have_a_result() {
 
 #[test]
 fn a_promise_of_an_absent_program_is_configured_or_broken() {
-    let absent = |it: &mut Promised| it.absent_program = Some("shop/web".into());
+    let absent = |promised: &mut Promised| promised.absent_program = Some("shop/web".into());
     let held = run(&["a"], absent, with(Outcome::Held));
     let directory = std::path::Path::new("r");
     assert_eq!(word_and_reason(&held), ("configured, not proven", "shop/web enforces it, but did not run".to_owned()));
@@ -151,7 +151,7 @@ fn observed_behaviour_proves_a_promise_of_an_external_program() {
 
 #[test]
 fn promises_of_another_system_are_listed_but_not_counted() {
-    let elsewhere = |it: &mut Promised| it.judged_in = Some("depot".into());
+    let elsewhere = |promised: &mut Promised| promised.judged_in = Some("depot".into());
     let run = run(&["b"], elsewhere, vec![]);
     assert_eq!(word_and_reason(&run), ("not judged", "the system depot judges it".to_owned()));
     assert_eq!(

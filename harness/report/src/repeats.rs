@@ -73,7 +73,7 @@ pub fn wilson(passed: u32, of: u32) -> (f64, f64) {
 /// repetitions: each has other faults.
 pub fn from_run(run: &RunModel) -> Vec<Repeated> {
     let mut by_name: Vec<(&str, Vec<&ScenarioOutcome>)> = Vec::new();
-    for outcome in run.outcomes.iter().filter(|it| it.observations.searched.is_none()) {
+    for outcome in run.outcomes.iter().filter(|outcome| outcome.observations.searched.is_none()) {
         let name = outcome.scenario.split('#').next().unwrap_or_default();
         match by_name.iter_mut().find(|(known, _)| *known == name) {
             Some((_, repetitions)) => repetitions.push(outcome),

@@ -16,7 +16,7 @@ pub fn tested(run: &RunModel) -> Vec<(&'static str, String)> {
     let real = run
         .contents
         .as_ref()
-        .and_then(|it| on_cluster(format!("{} of {} containers", it.real_containers, it.containers)));
+        .and_then(|contents| on_cluster(format!("{} of {} containers", contents.real_containers, contents.containers)));
     let all = [
         ("system", Some(header.system.clone())),
         ("overlay", Some(header.overlay.clone())),
@@ -42,7 +42,7 @@ pub fn applicable_count(run: &RunModel) -> usize {
 }
 
 fn skipped(run: &RunModel, is_meant: impl Fn(&SkipReason) -> bool) -> usize {
-    run.outcomes.iter().filter(|it| matches!(&it.verdict, Verdict::Skipped { reason } if is_meant(reason))).count()
+    run.outcomes.iter().filter(|outcome| matches!(&outcome.verdict, Verdict::Skipped { reason } if is_meant(reason))).count()
 }
 
 /// The limit that takes most from the verdict: first what was not run, then what ran in place of the deployment's
@@ -56,18 +56,18 @@ fn not_run(run: &RunModel) -> Option<String> {
         |count: usize, why: &str| (count > 0).then(|| format!("{} did not run: {why}", plural(count, "scenario")));
     let shard = run.header.as_ref()?.part_of.as_ref().map(|whole| whole.shard);
     let lacks_capability =
-        |it: &SkipReason| matches!(it, SkipReason::MissingCapabilities { .. } | SkipReason::Unsuited { .. });
+        |reason: &SkipReason| matches!(reason, SkipReason::MissingCapabilities { .. } | SkipReason::Unsuited { .. });
     run.interrupted
         .then(|| "the run was interrupted".to_owned())
         .or_else(|| of_all(run.unjudged().len(), "the run ended early"))
-        .or_else(|| of_all(skipped(run, |it| *it == SkipReason::NotStarted), "the deployment does not come up"))
+        .or_else(|| of_all(skipped(run, |reason| *reason == SkipReason::NotStarted), "the deployment does not come up"))
         .or_else(|| {
-            of_all(skipped(run, |it| *it == SkipReason::Stopped), "the run stopped at the first that did not pass")
+            of_all(skipped(run, |reason| *reason == SkipReason::Stopped), "the run stopped at the first that did not pass")
         })
         .or_else(|| {
             shard
-                .filter(|it| it.of > 1)
-                .map(|it| format!("this is only shard {it}; `gauntlet merge` gives the verdict of all"))
+                .filter(|shard| shard.of > 1)
+                .map(|shard| format!("this is only shard {shard}; `gauntlet merge` gives the verdict of all"))
         })
         .or_else(|| {
             (!run.has_cluster()).then(|| "no cluster was started, so none of the deployment's programs ran".to_owned())
@@ -91,7 +91,7 @@ fn substituted(run: &RunModel) -> Option<String> {
 fn not_judged(run: &RunModel) -> Option<String> {
     let checks = run.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
     let accepted: BTreeSet<&str> =
-        checks.filter(|it| it.outcome == Outcome::Accepted).map(|it| it.check.promise.as_str()).collect();
+        checks.filter(|check| check.outcome == Outcome::Accepted).map(|check| check.check.promise.as_str()).collect();
     let promises = promises::judge_all(run);
     let open = promises.iter().filter(|promise| promise.is_of_overlay() && !promise.is_judged()).count();
     let some = |count: usize, noun: &str, what: &str| (count > 0).then(|| format!("{} {what}", plural(count, noun)));

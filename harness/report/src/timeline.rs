@@ -79,8 +79,8 @@ impl ScenarioTimeline {
                 // A trial is reported long after it has ended.
                 self.to_ms.get_or_insert(at);
                 for window in &mut self.faults {
-                    let record = observations.faults.iter().find(|it| it.id == window.id && it.healed.is_shown());
-                    window.to_ms = record.and_then(|it| it.healing_ms);
+                    let record = observations.faults.iter().find(|fault| fault.id == window.id && fault.healed.is_shown());
+                    window.to_ms = record.and_then(|record| record.healing_ms);
                 }
             }
             _ => {}

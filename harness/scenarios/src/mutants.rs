@@ -32,13 +32,13 @@ fn scenarios(contract: &Contract) -> Vec<&'static dyn Scenario> {
 /// accepted.
 fn cannot_fail(contract: &Contract, promise: &Promise) -> bool {
     let id = promise.id.value.as_str();
-    let mut accepted = contract.accepted.iter().filter(|it| it.overlays.is_empty());
+    let mut accepted = contract.accepted.iter().filter(|entry| entry.overlays.is_empty());
     let mut deployments = contract.overlays.keys().filter_map(|overlay| contract.deployment(Some(overlay)));
     let mut has_judge =
         || deployments.any(|deployment| plan::judges(&scenarios(contract), deployment).contains_key(id));
     promise.judged_in.is_some()
         || (contract.absent_program(promise).is_some() && !has_judge())
-        || accepted.any(|it| it.promise.value == id && it.subject.is_none() && it.check.is_none())
+        || accepted.any(|entry| entry.promise.value == id && entry.subject.is_none() && entry.check.is_none())
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn declared_checks(path: &Path) -> Vec<String> {
         Ok(entries) => entries.flat_map(|entry| declared_checks(&entry.unwrap().path())).collect(),
         Err(_) if path.extension().is_none_or(|extension| extension != "rs") => vec![],
         Err(_) => {
-            DECLARATION.captures_iter(&std::fs::read_to_string(path).unwrap()).map(|it| it[1].to_owned()).collect()
+            DECLARATION.captures_iter(&std::fs::read_to_string(path).unwrap()).map(|captures| captures[1].to_owned()).collect()
         }
     }
 }
@@ -174,7 +174,7 @@ fn recorded_runs_break_the_checks_that_they_list_and_no_others() {
         let results: Vec<_> = judged.flat_map(|checked| checked.results).collect();
         let others = results.iter().filter(|result| result.outcome != gauntlet_core::Outcome::Held);
         let found: BTreeSet<String> =
-            others.map(|it| format!("{:?} {} {}", it.outcome, it.check.id, it.check.subject_name())).collect();
+            others.map(|result| format!("{:?} {} {}", result.outcome, result.check.id, result.check.subject_name())).collect();
         let file = directory.join("not-held.txt");
         if std::env::var_os("GAUNTLET_BLESS").is_some() {
             std::fs::write(&file, found.iter().map(|line| format!("{line}\n")).collect::<String>()).unwrap();

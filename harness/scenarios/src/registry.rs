@@ -184,7 +184,7 @@ stores:
             let scenario = all().into_iter().find(|scenario| scenario.info().name == name).unwrap();
             let plans = scenario.plan(contract.deployment(None).unwrap()).unwrap();
             let subjects =
-                plans.iter().map(|it| (it.subject.as_ref().unwrap().name().unwrap(), it.obstacle().is_none()));
+                plans.iter().map(|plan| (plan.subject.as_ref().unwrap().name().unwrap(), plan.obstacle().is_none()));
             assert_eq!(subjects.collect::<Vec<_>>(), expected, "{name}");
         }
     }
@@ -216,7 +216,7 @@ stores:
         let deployment = contract.deployment(Some("staging")).unwrap();
         assert_eq!(deployment.overlay.nodes.map(std::num::NonZeroU8::get), Some(1));
         let skipped = |workers: usize| -> BTreeSet<&str> {
-            let skipped = all().into_iter().filter(|it| plan::too_few_nodes(*it, deployment, workers).is_some());
+            let skipped = all().into_iter().filter(|scenario| plan::too_few_nodes(*scenario, deployment, workers).is_some());
             skipped.map(|scenario| scenario.info().name).collect()
         };
         let on_one = skipped(1);

@@ -108,7 +108,7 @@ mod tests {
     fn a_mirror_of_docker_is_reached_by_plain_http_only_if_its_url_says_so() {
         let mut settings = Settings::default();
         add_mirrors_of_docker(&mut settings, r#"{"registry-mirrors": ["https://a.example/", "http://b.example:80"]}"#);
-        assert_eq!(Vec::from_iter(settings.mirrors.iter().map(|it| &it.host)), ["a.example", "b.example:80"]);
+        assert_eq!(Vec::from_iter(settings.mirrors.iter().map(|mirror| &mirror.host)), ["a.example", "b.example:80"]);
         assert_eq!(settings.insecure, ["b.example:80"]);
     }
 }

@@ -143,7 +143,7 @@ fn effort(scenario: &dyn Scenario, deployment: Option<Deployment<'_>>) -> Option
         None
     } else if info.disturbs_nothing {
         Some(Effort::Cluster)
-    } else if deployment.is_some_and(|it| scenario.check_manifests(it, &[], &Ok(vec![])).is_some()) {
+    } else if deployment.is_some_and(|deployment| scenario.check_manifests(deployment, &[], &Ok(vec![])).is_some()) {
         Some(Effort::Manifests)
     } else {
         Some(Effort::Faults)

@@ -87,7 +87,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
 
 /// The overlay of a contract is not followed to other applications.
 fn check_deployed_directly(read: &manifests::Read, path: &Path) -> Result<(), Error> {
-    let Some(found) = read.manifests.iter().find(|it| is_declaration(it)) else { return Ok(()) };
+    let Some(found) = read.manifests.iter().find(|manifest| is_declaration(manifest)) else { return Ok(()) };
     let path = path.display();
     Err(Error::input(format!("{path} has {} {}, which a contract cannot follow", found.kind(), found.name()))
         .hint(format!("name the overlay or the chart that it deploys; `gauntlet run {path}` needs no contract")))
@@ -100,7 +100,7 @@ async fn values(given: &ChartArgs, read: &mut manifests::Read, into: &Path) -> R
     let Some(chart) = read.by.chart() else { return Ok(vec![]) };
     let ups = |path: &str| path.split('/').take_while(|part| *part == "..").count();
     let named = |file: &PathBuf| {
-        Some(manifests::relative(&file.canonicalize().ok()?, into)).filter(|it| ups(it) <= ups(&read.path))
+        Some(manifests::relative(&file.canonicalize().ok()?, into)).filter(|relative| ups(relative) <= ups(&read.path))
     };
     if let Some(files) =
         given.values.iter().map(named).collect::<Option<Vec<String>>>().filter(|_| given.set.is_empty())

@@ -96,7 +96,7 @@ fn notes(entries: &[Entry]) -> Vec<String> {
 fn accept(acceptances: &[Acceptance], report: &mut Report) {
     for acceptance in acceptances {
         let mut matching =
-            report.found.iter_mut().filter(|it| it.ids.iter().any(|id| acceptance.accepts(id))).peekable();
+            report.found.iter_mut().filter(|located| located.ids.iter().any(|id| acceptance.accepts(id))).peekable();
         if matching.peek().is_none() {
             report
                 .remarks

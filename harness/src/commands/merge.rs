@@ -134,7 +134,7 @@ fn merge_audit(directories: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCo
     let described = directories
         .iter()
         .zip(&shards)
-        .map(|(directory, it)| (directory.display().to_string(), it.shard, it.inputs.clone()));
+        .map(|(directory, shard)| (directory.display().to_string(), shard.shard, shard.inputs.clone()));
     shard::check_complete(&described.collect::<Vec<_>>()).map_err(refused)?;
     let system = shards.first().map(|shard| shard.system.clone()).unwrap_or_default();
     let all: Vec<Audited> = shards.into_iter().flat_map(|shard| shard.results).collect();

@@ -93,7 +93,7 @@ impl RunPlan {
 /// The input is invalid.
 pub async fn list(arguments: &RunArgs) -> Result<Vec<String>, Error> {
     let plan = RunPlan::new(arguments, None, false).await?;
-    plan.system.remarks.iter().filter(|it| it.is::<ApplicationsDeployed>()).for_each(|it| notice(it.message.clone()));
+    plan.system.remarks.iter().filter(|remark| remark.is::<ApplicationsDeployed>()).for_each(|remark| notice(remark.message.clone()));
     Ok(plan.applying().map(Planned::name).collect())
 }
 
@@ -131,7 +131,7 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
     if arguments.schedule.is_some() && planned.is_empty() {
         return Err(Error::input("--schedule runs only the experiments in its file").hint("leave out --only"));
     }
-    if arguments.from.is_some() && !planned.iter().any(|it| it.scenario.may_upgrade()) {
+    if arguments.from.is_some() && !planned.iter().any(|planned| planned.scenario.may_upgrade()) {
         return Err(Error::input("--from has no effect: no selected scenario starts from a previous release")
             .hint("leave it out, or select release.upgrade"));
     }
@@ -141,16 +141,16 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
 /// Without `--only`, leaves out the scenarios that must be asked for, and notes that in the reports:
 /// long ones that the contract does not ask for, and on an existing cluster those that may reach outside of the run.
 fn without_unasked(mut system: System, mut planned: Vec<Planned>, arguments: &RunArgs) -> (System, Vec<Planned>) {
-    let plans = |it: &Planned| system.deployment().and_then(|deployment| it.scenario.plan(deployment).ok());
+    let plans = |planned: &Planned| system.deployment().and_then(|deployment| planned.scenario.plan(deployment).ok());
     let mut leave_out = |is_meant: &dyn Fn(&Planned, Info) -> bool| {
-        let left_out = planned.extract_if(.., |it| arguments.only.is_empty() && is_meant(it, it.scenario.info()));
+        let left_out = planned.extract_if(.., |planned| arguments.only.is_empty() && is_meant(planned, planned.scenario.info()));
         let names: BTreeSet<&str> =
-            left_out.filter(|it| plans(it).is_some()).map(|it| it.scenario.info().name).collect();
+            left_out.filter(|planned| plans(planned).is_some()).map(|planned| planned.scenario.info().name).collect();
         (!names.is_empty()).then(|| names.into_iter().map(str::to_owned).collect::<Vec<String>>())
     };
-    let long = leave_out(&|it, info| {
+    let long = leave_out(&|planned, info| {
         let is_promised = match info.is_optional {
-            true => plans(it).iter().flatten().any(|plan| !plan.promises.is_empty()),
+            true => plans(planned).iter().flatten().any(|plan| !plan.promises.is_empty()),
             false => !system.contract.promises.is_empty(),
         };
         info.takes_long && !is_promised

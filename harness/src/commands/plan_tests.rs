@@ -26,7 +26,7 @@ fn children(directory: &Path) -> BTreeSet<PathBuf> {
 }
 
 fn directories(collection: &str) -> impl Iterator<Item = PathBuf> {
-    children(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(collection)).into_iter().filter(|it| it.is_dir())
+    children(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(collection)).into_iter().filter(|directory| directory.is_dir())
 }
 
 /// The files of manifests, the charts and the kustomizations.
@@ -76,7 +76,7 @@ fn planned_checks(plan: &RunPlan) -> BTreeSet<String> {
     all.extend(deployment.stores().map(|store| format!("data of {}", store.workload.value)));
     all.extend(deployment.workloads().map(|workload| format!("pods of {}", workload.name.value)));
     all.extend(deployment.ingresses().map(|ingress| format!("routes of {}", ingress.name.value)));
-    all.extend(deployment.endpoints().filter_map(|it| Some(format!("requests to {}", it.service()?))));
+    all.extend(deployment.endpoints().filter_map(|endpoint| Some(format!("requests to {}", endpoint.service()?))));
     all
 }
 
@@ -127,11 +127,11 @@ impl Sample {
         let mut without_objectives = proposed.clone();
         without_objectives["objectives"] = json!({});
         let mut all = vec![proposed, without_objectives, json!({"promises": [{"id": "up", "says": "It is up"}]})];
-        if let Some(it) = Manifests::new(&manifests).workloads.iter().find(|it| it.initial_replicas() > 0) {
-            let entry = json!({"name": it.name, "kind": it.kind, "namespace": it.namespace, "labels": it.labels()});
+        if let Some(workload) = Manifests::new(&manifests).workloads.iter().find(|workload| workload.initial_replicas() > 0) {
+            let entry = json!({"name": workload.name, "kind": workload.kind, "namespace": workload.namespace, "labels": workload.labels()});
             all.push(json!({"workloads": [entry]}));
         }
-        if let Some(endpoint) = endpoints(&self.objects).iter().find(|it| !it.is_outside()) {
+        if let Some(endpoint) = endpoints(&self.objects).iter().find(|endpoint| !endpoint.is_outside()) {
             let url = format!("http://{}/{{value}}", endpoint.url.split('/').nth(2).unwrap());
             all.push(json!({"records": [{"name": endpoint.service, "write": {"put": url}, "read": {"get": url}}]}));
         }
@@ -171,7 +171,7 @@ impl Sample {
             for shard in ["1/2", "2/2"] {
                 let RunPlan { system, scenarios, .. } =
                     plan(&format!("{command} --cluster kind --shard {shard}")).await;
-                runs.extend(scenarios.iter().filter(|it| it.expected(&system).is_some()).map(Planned::name));
+                runs.extend(scenarios.iter().filter(|scenario| scenario.expected(&system).is_some()).map(Planned::name));
             }
             let listed = Box::pin(super::plan::list(&arguments(&command))).await.unwrap();
             assert_eq!(BTreeSet::from_iter(listed), runs, "{}: {command}", self.origin.display());

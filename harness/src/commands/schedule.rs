@@ -17,7 +17,7 @@ const SEARCHED: usize = 5;
 /// The scenarios of this shard, or all.
 pub fn select_shard(shard: Option<Shard>, planned: Vec<Planned>, system: &System) -> Vec<Planned> {
     match shard {
-        Some(shard) => shard.select(planned, |it| it.expected(system).unwrap_or_default()),
+        Some(shard) => shard.select(planned, |planned| planned.expected(system).unwrap_or_default()),
         None => planned,
     }
 }
@@ -38,7 +38,7 @@ pub fn schedule(
     let named = |is_meant: fn(gauntlet_core::Info) -> bool| {
         planned
             .iter()
-            .map(|it| it.scenario.info())
+            .map(|planned| planned.scenario.info())
             .filter(|info| is_meant(*info))
             .map(|info| info.name.to_owned())
             .collect()
@@ -60,7 +60,7 @@ fn failed_last_time(reports: &Path, system: &System) -> BTreeSet<String> {
         .take(SEARCHED)
         .filter_map(|file| Some(RunModel::from_records(&bus::read_outline(file).ok()?)));
     let latest = runs.find(|run| {
-        run.header.iter().any(|it| it.system == system.contract.name.value && it.overlay == system.overlay)
+        run.header.iter().any(|header| header.system == system.contract.name.value && header.overlay == system.overlay)
     });
     let failed = latest.into_iter().flat_map(|run| run.outcomes).filter(|outcome| outcome.verdict == Verdict::Failed);
     failed.filter_map(|outcome| outcome.scenario.split(['@', '#']).next().map(str::to_owned)).collect()

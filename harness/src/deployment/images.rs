@@ -38,7 +38,7 @@ pub async fn replaced(mut system: System, replacements: &[(String, String)]) -> 
 
 /// The system and its previous release with a listener for each image that cannot be had.
 pub async fn with_stubs(mut system: System, supplies: &Supplies) -> System {
-    let lacking = supplies.iter().filter(|(_, it)| matches!(it, Supply::Unavailable { .. } | Supply::Missing { .. }));
+    let lacking = supplies.iter().filter(|(_, supply)| matches!(supply, Supply::Unavailable { .. } | Supply::Missing { .. }));
     let lacking: BTreeSet<&str> = lacking.map(|(name, _)| name.as_str()).collect();
     if let Some(previous) = &mut system.previous {
         add(Arc::make_mut(previous), &lacking).await;

@@ -59,7 +59,7 @@ impl Found {
             return Err(Error::input(format!("{path} has no Kubernetes objects")));
         }
         let followed = repository::follow(input, &read, &options).await?;
-        found(Some(read), followed.map(|it| it.applications).unwrap_or_default())
+        found(Some(read), followed.map(|repository| repository.applications).unwrap_or_default())
     }
 
     fn selection(&self) -> Result<Selection, Error> {
@@ -75,14 +75,14 @@ impl Found {
     /// Such an input comes first, unless it needs the operator of another one.
     fn replaces_outside_host(&self) -> bool {
         self.read.as_ref().is_some_and(|Read { manifests, .. }| {
-            manifests.iter().any(|it| !replacement::hosts(&it.object).is_empty())
+            manifests.iter().any(|manifest| !replacement::hosts(&manifest.object).is_empty())
                 && custom::active(manifests, false).is_empty()
         })
     }
 
     /// Whether it is built upon another input, and their pods would answer for each other.
     fn replaces_base(&self, base: &Self) -> bool {
-        let [own, other] = [self, base].map(|it| Some((it.read.as_ref()?, Path::new(&it.path).canonicalize().ok()?)));
+        let [own, other] = [self, base].map(|input| Some((input.read.as_ref()?, Path::new(&input.path).canonicalize().ok()?)));
         own.zip(other).is_some_and(|((own, directory), (other, base))| {
             directory != base
                 && shared_service(&own.manifests, &other.manifests).is_some()
@@ -104,10 +104,10 @@ impl Found {
 
     /// The files and directories that it is rendered from.
     fn sources(&self, deployed: &[Manifest]) -> Vec<PathBuf> {
-        let is_deployed = |own: &Manifest| deployed.iter().any(|it| it.object == own.object);
+        let is_deployed = |own: &Manifest| deployed.iter().any(|manifest| manifest.object == own.object);
         let used =
-            self.applications.iter().filter(|it| it.content.iter().flat_map(|it| &it.manifests).any(is_deployed));
-        used.filter_map(|it| it.path.clone()).chain(self.read.iter().map(|_| PathBuf::from(&self.path))).collect()
+            self.applications.iter().filter(|application| application.content.iter().flat_map(|content| &content.manifests).any(is_deployed));
+        used.filter_map(|application| application.path.clone()).chain(self.read.iter().map(|_| PathBuf::from(&self.path))).collect()
     }
 }
 
@@ -122,15 +122,15 @@ pub async fn load(paths: &[String], settings: &Settings, arguments: &RunArgs) ->
     let mut ordered = Vec::from_iter(&inputs);
     ordered.sort_by_cached_key(|input| !input.replaces_outside_host());
     for input in ordered {
-        match inputs.iter().find(|it| it.replaces_base(input)) {
-            Some(it) => all.remarks.push(BaseReplaced { base: input.path.clone(), overlay: it.path.clone() }.into()),
+        match inputs.iter().find(|overlay| overlay.replaces_base(input)) {
+            Some(overlay) => all.remarks.push(BaseReplaced { base: input.path.clone(), overlay: overlay.path.clone() }.into()),
             None => append(&mut all, input.selection()?, &input.path),
         }
     }
-    if inputs.iter().any(|it| !it.applications.is_empty()) {
+    if inputs.iter().any(|input| !input.applications.is_empty()) {
         all.leave_to_controllers();
     }
-    all.remarks.extend(unread::remarks(all.unread.into_iter().map(|it| it.error).collect(), &arguments.accept)?);
+    all.remarks.extend(unread::remarks(all.unread.into_iter().map(|unread| unread.error).collect(), &arguments.accept)?);
     let mut system = system(&inputs, all.units)?;
     system.remarks.extend(all.remarks);
     Ok(system)
@@ -146,10 +146,10 @@ fn choose(inputs: &mut [Found], names: &[String]) -> Result<(), Error> {
             input.named.extend(found);
         }
         if !is_known {
-            return Err(choice::unknown(inputs.iter().flat_map(|it| &it.applications), name));
+            return Err(choice::unknown(inputs.iter().flat_map(|input| &input.applications), name));
         }
     }
-    for input in inputs.iter_mut().filter(|it| it.named.is_empty()) {
+    for input in inputs.iter_mut().filter(|input| input.named.is_empty()) {
         input.named =
             if input.read.is_some() { input.roots() } else { vec![choice::obvious(&input.applications, &input.path)?] };
     }
@@ -158,11 +158,11 @@ fn choose(inputs: &mut [Found], names: &[String]) -> Result<(), Error> {
 
 /// Adds an input, which waits for all earlier ones.
 fn append(all: &mut Selection, next: Selection, input: &str) {
-    let earlier = all.units.iter().flat_map(|it| &it.manifests).map(|it| (name_of(&it.object), &it.object));
+    let earlier = all.units.iter().flat_map(|unit| &unit.manifests).map(|manifest| (name_of(&manifest.object), &manifest.object));
     let earlier = BTreeMap::from_iter(earlier);
-    let own = next.units.iter().flat_map(|it| &it.manifests).map(|it| &it.object);
+    let own = next.units.iter().flat_map(|unit| &unit.manifests).map(|manifest| &manifest.object);
     let replacing =
-        own.filter(|own| own["kind"] != "Namespace" && earlier.get(&name_of(own)).is_some_and(|it| it != own));
+        own.filter(|own| own["kind"] != "Namespace" && earlier.get(&name_of(own)).is_some_and(|other| other != own));
     let objects: Vec<String> = replacing.map(name_of).collect();
     all.remarks.extend((!objects.is_empty()).then(|| ObjectsReplaced { input: input.to_owned(), objects }.into()));
     let count = all.units.len();
@@ -175,14 +175,14 @@ fn append(all: &mut Selection, next: Selection, input: &str) {
 
 /// The last definition of each object. A namespace without labels never replaces one that has some.
 fn merged(units: &[Unit]) -> Vec<Manifest> {
-    let numbered = || units.iter().enumerate().flat_map(|(at, unit)| unit.manifests.iter().map(move |it| (at, it)));
-    let last = BTreeMap::from_iter(numbered().map(|(at, it)| (name_of(&it.object), at)));
+    let numbered = || units.iter().enumerate().flat_map(|(at, unit)| unit.manifests.iter().map(move |manifest| (at, manifest)));
+    let last = BTreeMap::from_iter(numbered().map(|(at, manifest)| (name_of(&manifest.object), at)));
     // Only within a unit may hooks share a name.
-    let stays = |(at, it): &(usize, &Manifest)| !sync::is_hook(&it.object) || last[&name_of(&it.object)] == *at;
-    let all = || numbered().filter(stays).map(|(_, it)| it);
-    let has_labels = |it: &Manifest| it.object["metadata"]["labels"].is_object();
-    let labelled = Vec::from_iter(all().filter(|it| it.kind() == "Namespace" && has_labels(it)).map(Manifest::name));
-    let kept = all().filter(|it| it.kind() != "Namespace" || has_labels(it) || !labelled.contains(&it.name()));
+    let stays = |(at, manifest): &(usize, &Manifest)| !sync::is_hook(&manifest.object) || last[&name_of(&manifest.object)] == *at;
+    let all = || numbered().filter(stays).map(|(_, manifest)| manifest);
+    let has_labels = |manifest: &Manifest| manifest.object["metadata"]["labels"].is_object();
+    let labelled = Vec::from_iter(all().filter(|manifest| manifest.kind() == "Namespace" && has_labels(manifest)).map(Manifest::name));
+    let kept = all().filter(|manifest| manifest.kind() != "Namespace" || has_labels(manifest) || !labelled.contains(&manifest.name()));
     manifests::last_of_each(kept.cloned().collect())
 }
 
@@ -195,21 +195,21 @@ fn system(inputs: &[Found], mut units: Vec<Unit>) -> Result<System, Error> {
     }
     let mut contract = Contract::empty(&manifests::system_name(&manifests, &overlay), &overlay, &last.path)
         .map_err(|problems| Error::input(format!("these manifests cannot be used:\n{problems}")))?;
-    let mut renderers: Vec<Renderer> = units.iter_mut().filter_map(|it| it.by.take()).collect();
+    let mut renderers: Vec<Renderer> = units.iter_mut().filter_map(|unit| unit.by.take()).collect();
     let has_chart = renderers.iter().filter_map(Renderer::chart).any(|chart| !chart.objects.is_empty());
     contract.overlays.values_mut().for_each(|overlay| overlay.has_chart = has_chart);
-    contract.origin.twins = units.iter().flat_map(|it| gauntlet_lint::twins::definitions(&it.manifests)).collect();
+    contract.origin.twins = units.iter().flat_map(|unit| gauntlet_lint::twins::definitions(&unit.manifests)).collect();
     let mut system = System::new(contract, PathBuf::new(), overlay, None);
     let mistakes = gauntlet_lint::mistakes(&Manifests::new(&manifests));
     let suggested = namespace::suggested(mistakes.iter().map(|mistake| &mistake.problem));
     system.remarks.extend(suggested.map(|namespace| OtherNamespace { namespace: namespace.to_owned() }.into()));
     let input =
-        |it: Unit| Input::new(&it.manifests, it.rules, it.after).declared_by(it.declaration.map(|it| it.object));
+        |unit: Unit| Input::new(&unit.manifests, unit.rules, unit.after).declared_by(unit.declaration.map(|declaration| declaration.object));
     system.inputs = units.into_iter().map(input).collect();
     let by = renderers.pop().unwrap_or_else(|| Renderer::File(PathBuf::from(&last.path)));
     system.earlier_charts = renderers.iter().filter_map(Renderer::chart).cloned().collect();
     system.commit = revision::head(Path::new(&last.path));
-    let sources = Vec::from_iter(inputs.iter().flat_map(|it| it.sources(&manifests)));
+    let sources = Vec::from_iter(inputs.iter().flat_map(|input| input.sources(&manifests)));
     system.sources = sources::from_inputs(&sources, &manifests).into();
     Ok(system.with_objects(manifests.into_iter().map(|manifest| manifest.object).collect(), by))
 }

@@ -190,7 +190,7 @@ fn manifests_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
 
 /// Whether a file is a contract. A manifest may have the same name.
 pub fn is_contract(file: &Path) -> bool {
-    let has_overlays = |text: String| yaml::parse::<Value>("", &text).is_ok_and(|it| it.get("overlays").is_some());
+    let has_overlays = |text: String| yaml::parse::<Value>("", &text).is_ok_and(|document| document.get("overlays").is_some());
     file.ends_with(gauntlet_systems::CONTRACT) && gauntlet_confinement::text_of(file).is_ok_and(has_overlays)
 }
 
@@ -374,7 +374,7 @@ mod tests {
             manifest("Service", "", "web.yaml"),
         ];
         let kept: Vec<(String, String)> =
-            last_of_each(all).into_iter().map(|it| (it.kind().to_owned(), it.file)).collect();
+            last_of_each(all).into_iter().map(|manifest| (manifest.kind().to_owned(), manifest.file)).collect();
         let expected =
             [("ConfigMap", "all.yaml"), ("Service", "web.yaml"), ("Service", "web.yaml"), ("Service", "web.yaml")];
         assert_eq!(kept, expected.map(|(kind, file)| (kind.to_owned(), file.to_owned())));

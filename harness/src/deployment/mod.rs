@@ -61,7 +61,7 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     check_names(&system).await?;
     system.remarks.extend(unread::remarks(unread::of_overlay(&system.left_out), &arguments.accept)?);
     let nodes = apart::nodes_needed(&system.render().await?.objects);
-    let has_size = arguments.nodes.is_some() || system.deployment().is_some_and(|it| it.overlay.nodes.is_some());
+    let has_size = arguments.nodes.is_some() || system.deployment().is_some_and(|deployment| deployment.overlay.nodes.is_some());
     if !has_size && u64::from(nodes) > apart::MIN_NODES {
         system.remarks.push(NodesNeeded { nodes }.into());
     }
@@ -74,10 +74,10 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     requests::check(&system, &arguments.get).await?;
     let system = requests::with_urls(system, &arguments.get)?;
     let overlays = [Some(&system), system.previous.as_deref()].into_iter().flatten();
-    let overlays = overlays.filter_map(|it| Some(it.directory.join(&it.deployment()?.overlay.path.value)));
+    let overlays = overlays.filter_map(|overlay| Some(overlay.directory.join(&overlay.deployment()?.overlay.path.value)));
     // The overlays of a repository are among its sources.
     let overlays = overlays.chain(
-        system.sources.iter().filter_map(|it| Some(Path::new(&it.file).parent()?.into()).filter(|_| it.has_patches)),
+        system.sources.iter().filter_map(|source| Some(Path::new(&source.file).parent()?.into()).filter(|_| source.has_patches)),
     );
     arguments.render.check(overlays.chain(system.mutant.clone()).chain(arguments.from.iter().map(Into::into)))?;
     Ok(system)
@@ -123,7 +123,7 @@ async fn named(arguments: &RunArgs) -> Result<System, Error> {
         }
         return overlays::load(named, arguments).await;
     }
-    if let Some(named) = arguments.deployments.iter().find(|it| *it != STANDARD_INPUT && !is_found(it)) {
+    if let Some(named) = arguments.deployments.iter().find(|path| *path != STANDARD_INPUT && !is_found(path)) {
         let hint = Path::new(&arguments.deployments[0]).is_dir().then(|| format!("for an application: --app {named}"));
         return Err(hint.into_iter().fold(unknown(named), Error::hint));
     }

@@ -61,7 +61,7 @@ pub async fn renderable(mut system: System, no_install: bool) -> Result<System, 
 pub(super) async fn read(system: &System, path: &Path, settings: &Settings) -> Result<Read, Error> {
     let overlay = overlay(&system.contract, Some(&system.overlay))?.overlay;
     let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
-    let namespace = overlay.namespace.as_ref().map(|it| it.as_str());
+    let namespace = overlay.namespace.as_ref().map(|namespace| namespace.as_str());
     let read = manifests::read(path, &here, settings, namespace, system.restrictor_of_overlay()).await?;
     if read.manifests.is_empty() {
         return Err(Error::input(format!("{} has no Kubernetes objects", path.display())));

@@ -23,7 +23,7 @@ pub async fn load(from: &str, system: &System, arguments: &RunArgs) -> Result<Sy
         by_contract(Path::new(from), None, system, arguments.no_install).await
     } else if is_found(from) {
         inputs::load(&[from.to_owned()], &settings(None), arguments).await
-    } else if arguments.deployments.iter().filter(|it| is_remote(Path::new(it))).count() == 1 {
+    } else if arguments.deployments.iter().filter(|path| is_remote(Path::new(path))).count() == 1 {
         inputs::load(&arguments.deployments, &settings(Some(from)), arguments).await
     } else {
         at_revision(from, system, arguments).await
@@ -78,8 +78,8 @@ fn contract_before(contract: &Contract, old: &[Value], new: &[Value]) -> Contrac
     let old = workloads(old);
     let new = workloads(new);
     let mut before = contract.clone();
-    before.workloads.retain(|it| {
-        let place = (it.kind.as_str(), it.namespace.as_str(), it.name.as_str());
+    before.workloads.retain(|workload| {
+        let place = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
         let is_it = |found: &WorkloadRef| (found.kind.as_str(), found.namespace.as_str(), found.name.as_str()) == place;
         old.iter().any(is_it) || !new.iter().any(is_it)
     });

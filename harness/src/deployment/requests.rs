@@ -33,7 +33,7 @@ pub async fn check(system: &System, urls: &[String]) -> Result<(), Error> {
         let service = entry.service().unwrap_or_default();
         if !known.iter().any(|endpoint| endpoint.service == service) {
             let error = Error::input(format!("--get {url}: the manifests have no Service {service} with pods"));
-            return Err(suggest::sentence(service, known.iter().map(|it| it.service.as_str()))
+            return Err(suggest::sentence(service, known.iter().map(|endpoint| endpoint.service.as_str()))
                 .into_iter()
                 .fold(error, Error::hint));
         }

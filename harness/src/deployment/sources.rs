@@ -18,7 +18,7 @@ pub fn from_inputs(inputs: &[PathBuf], known: &[Manifest]) -> Vec<Source> {
     let source = |(path, has_patches): (PathBuf, bool)| {
         let file = relative(&path, &here);
         let objects =
-            known.iter().filter(|it| it.file == file).map(|it| [it.kind(), it.name()].map(str::to_owned)).collect();
+            known.iter().filter(|manifest| manifest.file == file).map(|manifest| [manifest.kind(), manifest.name()].map(str::to_owned)).collect();
         // A path that climbs far is longer than the absolute one.
         let file = if file.len() <= path.as_os_str().len() { file } else { path.display().to_string() };
         Some(Source { file, text: gauntlet_confinement::text_of(&path).ok()?, objects, has_patches })
@@ -38,7 +38,7 @@ fn collect(input: &Path, files: &mut Vec<(PathBuf, bool)>, seen: &mut BTreeSet<P
         own.components.iter().rev().chain(&own.resources).for_each(|part| collect(part, files, seen));
     } else {
         let is_manifest = |file: &PathBuf| {
-            file.extension().is_some_and(|it| ["yaml", "yml", "json", "tpl"].iter().any(|known| it == *known))
+            file.extension().is_some_and(|extension| ["yaml", "yml", "json", "tpl"].iter().any(|known| extension == *known))
         };
         files.extend(files_in(&path).into_iter().flatten().filter(is_manifest).map(|file| (file, false)));
     }

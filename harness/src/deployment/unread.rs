@@ -17,9 +17,9 @@ findings! {
 /// # Errors
 /// The input is invalid, or the gap is not accepted. The error names all that is unread.
 pub fn remarks(unread: Vec<Error>, accepted: &[String]) -> Result<Vec<Finding>, Error> {
-    let lines: Vec<String> = unread.iter().map(|it| it.message.clone()).collect();
-    let reason = accepted.iter().find_map(|it| it.strip_prefix(COMPLETE.id)?.strip_prefix('='));
-    let Some(worst) = unread.into_iter().min_by_key(|it| it.exit_code() != ExitCode::BadInput) else {
+    let lines: Vec<String> = unread.iter().map(|error| error.message.clone()).collect();
+    let reason = accepted.iter().find_map(|acceptance| acceptance.strip_prefix(COMPLETE.id)?.strip_prefix('='));
+    let Some(worst) = unread.into_iter().min_by_key(|error| error.exit_code() != ExitCode::BadInput) else {
         return Ok(vec![]);
     };
     let error = Error { message: lines.join("\n  "), ..worst };
@@ -36,8 +36,8 @@ pub fn remarks(unread: Vec<Error>, accepted: &[String]) -> Result<Vec<Finding>, 
 
 /// The objects of Flux and Argo CD among those that are left out of a contract's overlay.
 pub fn of_overlay(left_out: &[Value]) -> Vec<Error> {
-    let error = |it: Manifest| {
-        Error::harness(format!("{} was not read: the overlay of a contract is not followed", name_of(&it.object)))
+    let error = |manifest: Manifest| {
+        Error::harness(format!("{} was not read: the overlay of a contract is not followed", name_of(&manifest.object)))
             .hint("set the overlay's `path` to what it deploys, or run these manifests without the contract")
     };
     Manifest::rendered(left_out).into_iter().filter(is_declaration).map(error).collect()
@@ -56,7 +56,7 @@ mod tests {
             (vec![gap()], "coverage.complete=why", Ok(1)),
             (vec![gap(), Error::input("no such path")], "coverage.complete=why", Err(ExitCode::BadInput)),
         ] {
-            assert_eq!(remarks(unread, &[accepted.into()]).map(|it| it.len()).map_err(|it| it.exit_code()), expected);
+            assert_eq!(remarks(unread, &[accepted.into()]).map(|remarks| remarks.len()).map_err(|error| error.exit_code()), expected);
         }
     }
 }

@@ -30,7 +30,7 @@ fn action_step(place: &Place, step: &str, inputs: &[(&str, &str)]) -> Ended {
     let mut command = Command::new("bash");
     command.arg(root().join(".github/actions/run/steps.sh")).arg(step).current_dir(place.directory.path());
     for (name, input) in parsed(ACTION)["inputs"].as_object().expect("the action has inputs") {
-        let value = inputs.iter().find(|it| it.0 == name.as_str()).map(|it| it.1);
+        let value = inputs.iter().find(|input| input.0 == name.as_str()).map(|input| input.1);
         command.env(format!("INPUT_{}", name.to_uppercase()), value.or(input["default"].as_str()).unwrap_or_default());
     }
     command.env("PATH", format!("{}:/usr/bin:/bin", place.path("gauntlet/bin").display()));

@@ -188,7 +188,7 @@ impl Api {
     /// The start of a text from the server on one line, with placeholders in place of secrets.
     pub fn quoted(&self, text: &str) -> String {
         let session = self.session.lock();
-        let secrets = session.values.iter().chain(&session.cookies).filter(|(_, it)| it.len() >= SHORTEST_SECRET);
+        let secrets = session.values.iter().chain(&session.cookies).filter(|(_, value)| value.len() >= SHORTEST_SECRET);
         let text = secrets.fold(text.to_owned(), |text, (name, secret)| text.replace(secret, &format!("{{{name}}}")));
         excerpt(&text)
     }
@@ -230,7 +230,7 @@ impl Api {
             session.cookies.iter().map(|(name, value)| format!("{name}={value}")).collect()
         };
         let request = request.filled(&values);
-        let has_values = |text: &&String| placeholders(text).all(|it| values.contains_key(&it));
+        let has_values = |text: &&String| placeholders(text).all(|placeholder| values.contains_key(&placeholder));
         let body = body(&request);
         let implied = body.iter().map(|(kind, _)| (CONTENT_TYPE.to_string(), (*kind).to_owned()));
         let implied = implied.chain((!cookies.is_empty()).then(|| (COOKIE.to_string(), cookies.join("; "))));

@@ -102,14 +102,14 @@ impl PipelineClient {
         let status = &self.pipeline.status;
         let values = values(job, job);
         let response =
-            self.api.send(status, &values, ConnectionMode::Kept).await.map_err(|it| anyhow!(it.message()))?;
+            self.api.send(status, &values, ConnectionMode::Kept).await.map_err(|error| anyhow!(error.message()))?;
         if status.is_missing(response.status) {
             return Ok(None);
         }
         let state = status.value.as_ref().and_then(|part| part.extract(&response));
         let state =
             state.with_context(|| self.api.failure(status, &values, &response, ", which has no state").message())?;
-        let has_ended = self.pipeline.final_states.iter().any(|it| it.eq_ignore_ascii_case(&state));
+        let has_ended = self.pipeline.final_states.iter().any(|final_state| final_state.eq_ignore_ascii_case(&state));
         Ok(Some(JobView { state, has_ended, details: serde_json::from_str(&response.body).unwrap_or_default() }))
     }
 }

@@ -480,7 +480,7 @@ mod tests {
             let services: Vec<ServiceConfig> = schemes.iter().map(service).collect();
             let found = outcomes(&services, within_ms).await;
             assert_eq!(found.len(), services.len() * 3);
-            for (service, (_, outcome, error)) in services.iter().flat_map(|it| [it; 3]).zip(found) {
+            for (service, (_, outcome, error)) in services.iter().flat_map(|service| [service; 3]).zip(found) {
                 assert_eq!(outcome, expected, "{}: {error:?}", service.url);
             }
         }

@@ -37,7 +37,7 @@ fn flipped(root: &Path, named: &str, seed: Seed) -> Result<Vec<BitFlip>> {
     let options = MatchOptions { require_literal_separator: true, ..MatchOptions::new() };
     let mut paths: Vec<String> = files::entries(root)?.into_iter().map(|entry| entry.path).collect();
     paths.retain(|path| pattern.matches_with(path, options));
-    paths.sort_by_cached_key(|path| Reverse(fs::metadata(root.join(path)).and_then(|it| it.modified()).ok()));
+    paths.sort_by_cached_key(|path| Reverse(fs::metadata(root.join(path)).and_then(|metadata| metadata.modified()).ok()));
     let mut flips = Vec::new();
     for path in paths {
         if flips.len() < MOST_FILES {
@@ -80,7 +80,7 @@ fn restore_in(root: &Path, flip: &BitFlip) -> io::Result<bool> {
 /// `None` unless it is a regular file.
 fn open(path: &Path) -> io::Result<Option<File>> {
     let opened = fs::symlink_metadata(path)
-        .and_then(|it| it.is_file().then(|| File::options().read(true).write(true).open(path)).transpose());
+        .and_then(|metadata| metadata.is_file().then(|| File::options().read(true).write(true).open(path)).transpose());
     match opened {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         other => other,

@@ -38,8 +38,8 @@ fn unpack_line(line: &str, directory: &Path) -> Result<()> {
 fn packed(directory: &Path, since: SystemTime) -> Result<String> {
     let mut files = files_below(directory)?;
     // The time of the last change of status says nothing: `fsGroup` renews it at each mount.
-    files.retain(|(_, it)| [it.modified(), it.created()].into_iter().flatten().any(|time| time >= since));
-    let size: u64 = files.iter().map(|(_, it)| it.len()).sum();
+    files.retain(|(_, metadata)| [metadata.modified(), metadata.created()].into_iter().flatten().any(|time| time >= since));
+    let size: u64 = files.iter().map(|(_, metadata)| metadata.len()).sum();
     ensure!(size <= MAX_BYTES, "the new files have more than {} MiB", MAX_BYTES >> 20);
     let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
     for (path, metadata) in files {

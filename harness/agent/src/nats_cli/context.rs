@@ -57,7 +57,7 @@ impl Connection {
 
     /// Fills unset fields from `other`. Context files use empty strings for unset fields.
     pub fn or(self, other: Self) -> Self {
-        let first = |one: Option<String>, other| [one, other].into_iter().flatten().find(|it| !it.is_empty());
+        let first = |one: Option<String>, other| [one, other].into_iter().flatten().find(|value| !value.is_empty());
         Self {
             url: first(self.url, other.url),
             ca: first(self.ca, other.ca),
@@ -82,7 +82,7 @@ impl Connection {
         }
         let tls = self.ca.as_ref().map(|ca| TlsFiles { ca: ca.into(), identity });
         let servers = self.url.as_deref().unwrap_or("nats://127.0.0.1:4222").split(',');
-        let settings = NatsSettings { servers: servers.map(|it| it.trim().to_owned()).collect(), tls, replicas: 1 };
+        let settings = NatsSettings { servers: servers.map(|server| server.trim().to_owned()).collect(), tls, replicas: 1 };
         settings.connect_with("nats", self.login()?).await
     }
 
@@ -108,7 +108,7 @@ fn credentials_in(url: &str) -> Connection {
     let Some((login, _)) = first.split_once("://").map_or(first, |(_, rest)| rest).rsplit_once('@') else {
         return Connection::default();
     };
-    let (user, password) = login.split_once(':').map_or((login, None), |(user, it)| (user, Some(it.to_owned())));
+    let (user, password) = login.split_once(':').map_or((login, None), |(user, password)| (user, Some(password.to_owned())));
     Connection { user: Some(user.to_owned()), password, ..Connection::default() }
 }
 

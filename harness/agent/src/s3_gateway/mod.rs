@@ -71,7 +71,7 @@ struct Gateway {
 /// Serves until SIGTERM. `/_authority` has the certificate to trust, and `/_refusal` the error code of the last
 /// request that was refused since the previous question.
 pub async fn run(args: GatewayArgs) -> Result<()> {
-    let authority = Authority::new(args.hosts.iter().filter(|it| it.parse::<Ipv4Addr>().is_ok()).cloned().collect())?;
+    let authority = Authority::new(args.hosts.iter().filter(|host| host.parse::<Ipv4Addr>().is_ok()).cloned().collect())?;
     let pem = authority.pem();
     let tls = ServerConfig::builder().with_no_client_auth().with_cert_resolver(Arc::new(authority));
     let listener = http_server::bind((Ipv4Addr::UNSPECIFIED, args.port).into()).await?;
@@ -108,7 +108,7 @@ fn refusal(status: StatusCode, code: &str) -> Response {
 impl Gateway {
     async fn answer(&self, request: Request) -> Result<Response> {
         let (head, body) = request.into_parts();
-        let header = |name: &str| head.headers.get(name).and_then(|it| it.to_str().ok()).unwrap_or_default();
+        let header = |name: &str| head.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
         let query = head.uri.query().unwrap_or_default();
         let sent = to_bytes(body, LARGEST_BODY).await.context("cannot read a request")?;
         let body = if header("x-amz-content-sha256").starts_with("STREAMING-") {

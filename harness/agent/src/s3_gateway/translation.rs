@@ -23,7 +23,7 @@ pub fn bucket_and_key<'a>(host: &'a str, path: &'a str, body: &[u8], domains: &[
     match domains.iter().filter_map(|domain| subdomain(host, domain)).max_by_key(|bucket| bucket.len()) {
         Some(bucket) if !bucket.is_empty() => (bucket, path),
         // Only XML is sent to a bucket, so this endpoint has the bucket in its name.
-        _ if !path.contains('/') && body.first().is_some_and(|it| *it != b'<') => (host, path),
+        _ if !path.contains('/') && body.first().is_some_and(|byte| *byte != b'<') => (host, path),
         _ => path.split_once('/').unwrap_or((path, "")),
     }
 }
@@ -36,7 +36,7 @@ pub fn is_about_setting(query: &str) -> bool {
 pub fn unchunked(mut body: &[u8]) -> Option<Vec<u8>> {
     let mut content = Vec::new();
     loop {
-        let (head, rest) = body.split_at(body.iter().position(|it| *it == b'\n')? + 1);
+        let (head, rest) = body.split_at(body.iter().position(|byte| *byte == b'\n')? + 1);
         let size = usize::from_str_radix(std::str::from_utf8(head).ok()?.split([';', '\r']).next()?, 16).ok()?;
         if size == 0 {
             return Some(content);

@@ -96,7 +96,7 @@ async fn search(trial: &dyn Trial, server: SocketAddr, candidates: &Candidates) 
                 }
             }
         }
-        if accepted.iter().any(|it| it.writes.is_ok()) {
+        if accepted.iter().any(|trial| trial.writes.is_ok()) {
             break;
         }
     }
@@ -116,8 +116,8 @@ fn transports(trial: &dyn Trial, candidates: &Candidates) -> Vec<Option<Tls>> {
 
 /// The first of those that may write the most, and the first of those that may ask the most.
 fn best(accepted: &[Rights]) -> Option<Result<Granted>> {
-    let client = accepted.iter().rev().max_by_key(|it| it.writes.as_ref().ok().copied())?;
-    let observer = accepted.iter().rev().max_by_key(|it| it.asks.as_ref().ok().copied())?;
+    let client = accepted.iter().rev().max_by_key(|trial| trial.writes.as_ref().ok().copied())?;
+    let observer = accepted.iter().rev().max_by_key(|trial| trial.asks.as_ref().ok().copied())?;
     if let Err(why) = &observer.asks {
         return Some(Err(anyhow!("{why:#}")));
     }
@@ -127,7 +127,7 @@ fn best(accepted: &[Rights]) -> Option<Result<Granted>> {
 
 /// The first and the last.
 fn reasons(errors: &[anyhow::Error]) -> String {
-    let mut texts: Vec<String> = errors.first().into_iter().chain(errors.last()).map(|it| format!("{it:#}")).collect();
+    let mut texts: Vec<String> = errors.first().into_iter().chain(errors.last()).map(|error| format!("{error:#}")).collect();
     texts.dedup();
     texts.join("; ")
 }
@@ -165,7 +165,7 @@ mod tests {
             let logins = origins.split(' ').map(|origin| Login { origin: origin.to_owned(), ..Login::default() });
             let candidates = Candidates { logins: logins.collect(), ..Candidates::default() };
             let found = match search(&Server, ([127, 0, 0, 1], 1).into(), &candidates).await {
-                Ok(it) => format!("{} {} {:?}", it.client.origin, it.observer.origin, it.refusal),
+                Ok(chosen) => format!("{} {} {:?}", chosen.client.origin, chosen.observer.origin, chosen.refusal),
                 Err(why) => why.to_string(),
             };
             assert_eq!(found, expected, "{origins}");

@@ -100,7 +100,7 @@ fn inside(path: &str, bytes: &[u8], room: &mut u64) -> io::Result<Option<Files>>
         Some(Format::Tar) => return members(bytes, &format!("{path}/"), room).map(Some),
         None => return Ok(None),
     };
-    let name = [".gz", ".zst", ".xz", ".bz2"].iter().find_map(|it| path.strip_suffix(it)).unwrap_or(path);
+    let name = [".gz", ".zst", ".xz", ".bz2"].iter().find_map(|extension| path.strip_suffix(extension)).unwrap_or(path);
     Ok(Some([(name.to_owned(), content?)].into()))
 }
 

@@ -28,8 +28,8 @@ pub async fn find(
     if !ctx.cluster().capabilities().contains(&Capability::DivertHosts) && !is_minio(&spec) {
         return Err(lacks("MinIO, and another server may pass requests on to a real bucket"));
     }
-    let port = list(&service.object["spec"], "ports").find(|it| port.is_none_or(|port| it["port"] == port));
-    let port = port.and_then(|it| u16::try_from(ready::port_of(pod, target_port(it))?).ok());
+    let port = list(&service.object["spec"], "ports").find(|service_port| port.is_none_or(|port| service_port["port"] == port));
+    let port = port.and_then(|port| u16::try_from(ready::port_of(pod, target_port(port))?).ok());
     let port = port.ok_or_else(|| lacks("port that the job calls"))?;
     let own = Settings::read(ctx, service.namespace(), &spec).await?;
     let mut refusal = lacks("access key in the variables of its pods or of the job");
@@ -45,18 +45,18 @@ pub async fn find(
 
 fn serves(pod: &Pod, service: &Manifest) -> bool {
     let labels = json!(pod.labels());
-    let selector = service.object["spec"]["selector"].as_object().filter(|it| !it.is_empty());
-    let is_selected = selector.is_some_and(|it| it.iter().all(|(key, value)| labels[key] == *value));
+    let selector = service.object["spec"]["selector"].as_object().filter(|selector| !selector.is_empty());
+    let is_selected = selector.is_some_and(|selector| selector.iter().all(|(key, value)| labels[key] == *value));
     is_selected && pod.namespace().as_deref() == Some(service.namespace()) && ready::is_ready(pod)
 }
 
 fn is_minio(spec: &Value) -> bool {
-    let has = |field: &str, word: &str| containers(spec).iter().any(|it| it[field].to_string().contains(word));
+    let has = |field: &str, word: &str| containers(spec).iter().any(|container| container[field].to_string().contains(word));
     has("image", "minio") && !has("command", "gateway") && !has("args", "gateway")
 }
 
 fn logins(Settings { variables, .. }: &Settings) -> Vec<Login> {
-    let region = variables.iter().find(|(name, _)| name.contains("_REGION")).map_or("us-east-1", |(_, it)| it.as_str());
+    let region = variables.iter().find(|(name, _)| name.contains("_REGION")).map_or("us-east-1", |(_, region)| region.as_str());
     let login = |(name, key): (&String, &String)| {
         let secret = |(own, other): &(&str, &str)| variables.get(&format!("{}{other}", name.strip_suffix(*own)?));
         Some(Login { key: key.clone(), secret: PAIRS.iter().find_map(secret)?.clone(), region: region.to_owned() })

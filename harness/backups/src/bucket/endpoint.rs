@@ -39,7 +39,7 @@ impl Endpoint {
         let authority = rest.rsplit('@').next()?.split(['/', '?']).next()?;
         let (host, port) = authority.split_once(':').unwrap_or((authority, ""));
         let host = host.trim_start_matches("%(bucket)s.").trim_end_matches('.').to_lowercase();
-        let implied = [("http", 80), ("https", 443)].into_iter().find(|(name, _)| *name == scheme).map(|it| it.1);
+        let implied = [("http", 80), ("https", 443)].into_iter().find(|(name, _)| *name == scheme).map(|default| default.1);
         let is_known = host.rsplit('.').take(2).all(|label| !label.contains('*'));
         let port = port.parse().ok().or(implied);
         (is_known && dns::is_subdomain(&host.replace('*', "x"))).then_some(Self { host, port })
@@ -49,7 +49,7 @@ impl Endpoint {
     pub fn place<'a>(&self, manifests: &Manifests<'a>, namespace: &str) -> Place<'a> {
         let names = service_names(&self.host, namespace);
         let is_named =
-            |it: &&Manifest| names.iter().any(|of| (of.service, of.namespace) == (it.name(), it.namespace()));
+            |manifest: &&Manifest| names.iter().any(|of| (of.service, of.namespace) == (manifest.name(), manifest.namespace()));
         if let Some(service) = manifests.by_kind("Service").find(is_named) {
             return match service.object["spec"]["externalName"].as_str() {
                 Some(host) => Self { host: host.trim_end_matches('.').to_owned(), port: self.port }.outside(manifests),
@@ -57,7 +57,7 @@ impl Endpoint {
             };
         }
         let is_own = |name: &str| name == namespace || manifests.namespaces().contains(name);
-        if self.host.starts_with("127.") || names.last().is_some_and(|it| is_own(it.namespace)) {
+        if self.host.starts_with("127.") || names.last().is_some_and(|name| is_own(name.namespace)) {
             return Place::Nowhere;
         }
         self.clone().outside(manifests)
@@ -69,11 +69,11 @@ impl Endpoint {
 }
 
 pub fn words(statement: &str) -> Vec<&str> {
-    statement.split(|it: char| it.is_whitespace() || "=,\"'`".contains(it)).filter(|it| !it.is_empty()).collect()
+    statement.split(|character: char| character.is_whitespace() || "=,\"'`".contains(character)).filter(|word| !word.is_empty()).collect()
 }
 
 pub fn named(statements: &[String]) -> BTreeSet<Endpoint> {
-    statements.iter().flat_map(|it| in_statement(it)).collect()
+    statements.iter().flat_map(|statement| in_statement(statement)).collect()
 }
 
 fn in_statement(statement: &str) -> Vec<Endpoint> {
@@ -84,7 +84,7 @@ fn in_statement(statement: &str) -> Vec<Endpoint> {
         if words.contains(&"curl") || words.contains(&"wget") { is_signed } else { s3::is_mentioned(statement) };
     let endpoint = |(before, word): (&str, &str)| {
         // As restic names a repository.
-        let repository = word.strip_prefix("s3:").filter(|it| it.contains("://") || has_domain(it));
+        let repository = word.strip_prefix("s3:").filter(|repository| repository.contains("://") || has_domain(repository));
         let is_url = word.starts_with("http://") || word.starts_with("https://");
         let is_named = is_key(before) || (before == "--host" && is_for_s3);
         let is_endpoint = if is_url { is_named || is_for_s3 } else { is_named && !word.contains("://") };

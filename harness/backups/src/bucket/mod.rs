@@ -155,7 +155,7 @@ impl<'a> Bucket<'a> {
     }
 
     fn servers(&self) -> Vec<&Server> {
-        self.deployed.iter().chain(self.stub.as_ref().map(|it| &it.server)).collect()
+        self.deployed.iter().chain(self.stub.as_ref().map(|stub| &stub.server)).collect()
     }
 
     /// Adapts a Job that is about to be created, and returns the objects that exist.
@@ -238,7 +238,7 @@ impl<'a> Bucket<'a> {
         let mut logs = Vec::new();
         for pod in pods {
             let name = pod.name_any();
-            let containers: Vec<String> = ready::statuses(&pod).map(|it| it.name.clone()).collect();
+            let containers: Vec<String> = ready::statuses(&pod).map(|status| status.name.clone()).collect();
             for container in &containers {
                 let place = ContainerRef { namespace: &self.namespace, pod: &name, container };
                 for previous in [true, false] {

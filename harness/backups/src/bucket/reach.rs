@@ -24,30 +24,30 @@ const LOCAL_VOLUMES: [&str; 7] =
 
 /// Why a pod may write outside of the cluster, as the end of a sentence about it.
 pub fn way_out(manifests: &Manifests<'_>, namespace: &str, spec: &Value, statements: &[String]) -> Option<String> {
-    let mut images = containers(spec).into_iter().filter_map(|it| it["image"].as_str());
-    if let Some(image) = images.find(|it| !is_official(it) || s3::is_mentioned(it) || it.contains("aws-cli")) {
+    let mut images = containers(spec).into_iter().filter_map(|container| container["image"].as_str());
+    if let Some(image) = images.find(|image| !is_official(image) || s3::is_mentioned(image) || image.contains("aws-cli")) {
         return Some(format!("runs the image {image}"));
     }
-    let mut words = statements.iter().flat_map(|it| it.split(|it: char| !it.is_alphanumeric() && it != '-'));
-    if let Some(word) = words.find(|word| SENDERS.split(' ').any(|it| it == *word) || s3::is_mentioned(word)) {
+    let mut words = statements.iter().flat_map(|statement| statement.split(|character: char| !character.is_alphanumeric() && character != '-'));
+    if let Some(word) = words.find(|word| SENDERS.split(' ').any(|sender| sender == *word) || s3::is_mentioned(word)) {
         return Some(format!("names {word}"));
     }
-    let is_outside = |it: Endpoint| matches!(it.place(manifests, namespace), Place::Outside(_));
-    if statements.iter().flat_map(|it| hosts(it)).any(is_outside) {
+    let is_outside = |endpoint: Endpoint| matches!(endpoint.place(manifests, namespace), Place::Outside(_));
+    if statements.iter().flat_map(|statement| hosts(statement)).any(is_outside) {
         return Some("names a host that is not part of the deployment".to_owned());
     }
     let is_remote = |spec: &Value| spec["hostPath"].is_null() && spec["local"].is_null();
-    let has_remote = manifests.by_kind("PersistentVolume").any(|it| is_remote(&it.object["spec"]));
-    let may_be_remote = |it: &&Value| {
-        LOCAL_VOLUMES.iter().all(|kind| it[*kind].is_null()) || (has_remote && it["persistentVolumeClaim"].is_object())
+    let has_remote = manifests.by_kind("PersistentVolume").any(|volume| is_remote(&volume.object["spec"]));
+    let may_be_remote = |volume: &&Value| {
+        LOCAL_VOLUMES.iter().all(|kind| volume[*kind].is_null()) || (has_remote && volume["persistentVolumeClaim"].is_object())
     };
-    list(spec, "volumes").find(may_be_remote).map(|it| format!("mounts the volume {}", it["name"]))
+    list(spec, "volumes").find(may_be_remote).map(|volume| format!("mounts the volume {}", volume["name"]))
 }
 
 /// The hosts of URLs, and the values of settings for a host.
 fn hosts(statement: &str) -> Vec<Endpoint> {
     let words = endpoint::words(statement);
-    let names_host = |word: &str| word == "-h" || HOST_SETTINGS.iter().any(|it| word.to_lowercase().ends_with(it));
+    let names_host = |word: &str| word == "-h" || HOST_SETTINGS.iter().any(|setting| word.to_lowercase().ends_with(setting));
     let values = words.windows(2).filter(|pair| names_host(pair[0])).map(|pair| pair[1]);
     let urls = words.iter().copied().filter(|word| word.contains("://"));
     let attached = words.iter().filter_map(|word| word.strip_prefix("-h")).filter(|host| host.contains('.'));
@@ -64,12 +64,12 @@ pub fn undecided_rules(objects: &[Value], job: &End, endpoint: &Endpoint) -> Opt
         policies.denial(job, &End { pod: None, address: Some(address) }, endpoint.port.unwrap_or(443), Protocol::Tcp)
     };
     let rules = denial(diversion::ADDRESS.into())?;
-    let peers = objects.iter().flat_map(|it| list(&it["spec"], "egress")).flat_map(|rule| list(rule, "to"));
-    let blocks = peers.filter_map(|it| it["ipBlock"]["cidr"].as_str()?.split('/').next()?.parse::<IpAddr>().ok());
+    let peers = objects.iter().flat_map(|object| list(&object["spec"], "egress")).flat_map(|rule| list(rule, "to"));
+    let blocks = peers.filter_map(|peer| peer["ipBlock"]["cidr"].as_str()?.split('/').next()?.parse::<IpAddr>().ok());
     // A block for the internet may leave out all reserved ranges.
     let mut addresses = blocks.chain([IpAddr::from(Ipv4Addr::new(1, 0, 0, 0))]);
     let may_be_pod = is_qualified(&endpoint.host) || endpoint.host.split('.').count() == 2;
-    (may_be_pod || addresses.any(|it| denial(it).is_none())).then_some(rules)
+    (may_be_pod || addresses.any(|address| denial(address).is_none())).then_some(rules)
 }
 
 #[cfg(test)]

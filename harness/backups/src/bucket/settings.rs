@@ -48,7 +48,7 @@ impl Settings {
     /// values, and unknown ones by `*`.
     pub fn statements(&self) -> Vec<String> {
         let mut known = self.variables.clone();
-        let mut all: Vec<String> = known.iter().map(|(name, it)| format!("{name}={}", expanded(it, &known))).collect();
+        let mut all: Vec<String> = known.iter().map(|(name, value)| format!("{name}={}", expanded(value, &known))).collect();
         let text = self.texts.join("\n").replace("\\\n", " ");
         let lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));
         for statement in lines.flat_map(|line| line.split([';', '|', '&'])) {
@@ -69,7 +69,7 @@ pub fn containers(spec: &Value) -> Vec<&Value> {
 fn expanded(text: &str, known: &Entries) -> String {
     let value = |found: &Captures<'_>| {
         let value = (1..=3).find_map(|group| known.get(found.get(group)?.as_str()));
-        value.map(String::as_str).or(found.get(4).map(|it| it.as_str())).unwrap_or("*").to_owned()
+        value.map(String::as_str).or(found.get(4).map(|capture| capture.as_str())).unwrap_or("*").to_owned()
     };
     REFERENCE.replace_all(text, value).into_owned()
 }
@@ -98,14 +98,14 @@ async fn entries(ctx: &ScenarioContext, namespace: &str, source: &Value, suffix:
     if let Some(name) = source[format!("configMap{suffix}")]["name"].as_str() {
         let map = Api::<ConfigMap>::namespaced(client, namespace).get_opt(name).await;
         let map = map.with_context(|| format!("cannot read ConfigMap {name}"))?;
-        return Ok(map.and_then(|it| it.data).unwrap_or_default());
+        return Ok(map.and_then(|config_map| config_map.data).unwrap_or_default());
     }
     let secret = &source[format!("secret{suffix}")];
     let Some(name) = secret["name"].as_str().or(secret["secretName"].as_str()) else { return Ok(Entries::new()) };
     let secret = Api::<Secret>::namespaced(client, namespace).get_opt(name).await;
     let secret = secret.with_context(|| format!("cannot read Secret {name}"))?;
     ctx.redactor.learn([&json!(secret)]);
-    let data = secret.and_then(|it| it.data).unwrap_or_default();
+    let data = secret.and_then(|secret| secret.data).unwrap_or_default();
     Ok(data.into_iter().filter_map(|(key, bytes)| Some((key, String::from_utf8(bytes.0).ok()?))).collect())
 }
 

@@ -57,8 +57,8 @@ impl Stub {
         let login = Login { key: name.clone(), secret: name.clone(), region: "any".to_owned() };
         keys.insert(name.clone());
         let server = Server { namespace: ownership::name(&ctx.run, "buckets"), pod: name, port: GATEWAY_PORT, login };
-        let hosts = endpoints.iter().map(|it| it.host.clone()).chain(OF_AWS.map(str::to_owned)).collect();
-        let ports = endpoints.iter().filter_map(|it| it.port).chain([80, 443]).collect();
+        let hosts = endpoints.iter().map(|endpoint| endpoint.host.clone()).chain(OF_AWS.map(str::to_owned)).collect();
+        let ports = endpoints.iter().filter_map(|endpoint| endpoint.port).chain([80, 443]).collect();
         let keys = json!({"apiVersion": "v1", "kind": "Secret",
             "metadata": {"name": server.pod, "namespace": server.namespace},
             "data": {"keys": STANDARD.encode(Vec::from_iter(keys).join("\n"))}});
@@ -79,7 +79,7 @@ impl Stub {
         let objects = vec![namespaces::object(&self.server.namespace), self.keys.clone(), self.pod.clone()];
         own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, READY_WITHIN, ctx.progress()).await?;
         let address =
-            ctx.view().until("the S3 server to run", READY_WITHIN, ctx.progress(), |it| self.address(it)).await??;
+            ctx.view().until("the S3 server to run", READY_WITHIN, ctx.progress(), |snapshot| self.address(snapshot)).await??;
         self.authority = self.ask(ctx, "/_authority").await?;
         self.diversion = Some(Diversion { hosts, ports, to: SocketAddr::new(address, GATEWAY_PORT) });
         Ok(())
@@ -97,7 +97,7 @@ impl Stub {
             Some(problem) if problem.contains("BackOff") => Ok(Err(Error::harness(problem))),
             Some(problem) => Err(problem),
             None => {
-                let address = pod.status.as_ref().and_then(|it| it.pod_ip.as_ref()?.parse().ok());
+                let address = pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()?.parse().ok());
                 address.map(Ok).ok_or_else(|| "it has no address".to_owned())
             }
         }
@@ -145,7 +145,7 @@ impl Stub {
 
 /// Adds an entry to a list, in place of one with the same name.
 fn put(object: &mut Value, field: &str, entry: Value) {
-    let mut entries: Vec<Value> = list(object, field).filter(|it| it["name"] != entry["name"]).cloned().collect();
+    let mut entries: Vec<Value> = list(object, field).filter(|existing| existing["name"] != entry["name"]).cloned().collect();
     entries.push(entry);
     object[field] = entries.into();
 }

@@ -31,12 +31,12 @@ pub struct Names {
 }
 
 pub fn named(manifests: &Manifests<'_>, store: &Store) -> Names {
-    let serving = manifests.workloads.iter().filter(|it| it.is_serving());
-    let (members, others): (Vec<_>, Vec<_>) = serving.partition(|it| store.runs_in(it.name));
-    let hosts: Vec<&str> = members.iter().copied().flat_map(|it| manifests.services(it)).map(|it| it.name()).collect();
+    let serving = manifests.workloads.iter().filter(|workload| workload.is_serving());
+    let (members, others): (Vec<_>, Vec<_>) = serving.partition(|workload| store.runs_in(workload.name));
+    let hosts: Vec<&str> = members.iter().copied().flat_map(|member| manifests.services(member)).map(|service| service.name()).collect();
     let [servers, others] = [members, others].map(|workloads| {
-        let containers = workloads.into_iter().flat_map(|it| Container::all(manifests, it));
-        containers.map(|it| Given::new(String::new(), &it)).collect::<Vec<_>>()
+        let containers = workloads.into_iter().flat_map(|workload| Container::all(manifests, workload));
+        containers.map(|container| Given::new(String::new(), &container)).collect::<Vec<_>>()
     });
     names_for(&hosts, &servers, &others)
 }
@@ -46,12 +46,12 @@ fn names_for(hosts: &[&str], servers: &[Given], others: &[Given]) -> Names {
     let mut of_all = BTreeSet::new();
     for given in others {
         let texts: Vec<_> =
-            given.texts().into_iter().map(|(name, it)| (name.to_owned(), given.expanded(&it))).collect();
+            given.texts().into_iter().map(|(name, text)| (name.to_owned(), given.expanded(&text))).collect();
         let addresses: Vec<_> = texts.iter().flat_map(|(_, text)| in_addresses(text)).collect();
-        let own = addresses.iter().filter(|(host, _)| words(host).any(|it| hosts.contains(&it)));
+        let own = addresses.iter().filter(|(host, _)| words(host).any(|word| hosts.contains(&word)));
         let own: Vec<String> = own.map(|(_, name)| name.clone()).collect();
         // A caller with an address may import the server's variables for the sake of a password.
-        let is_meant = |it: &&(String, String)| own.is_empty() || servers.iter().all(|of| !of.variables.contains(it));
+        let is_meant = |address: &&(String, String)| own.is_empty() || servers.iter().all(|of| !of.variables.contains(address));
         let set: Vec<String> = texts.iter().filter(is_meant).flat_map(|(name, text)| in_settings(name, text)).collect();
         of_all.extend(addresses.into_iter().map(|(_, name)| name).chain(set.clone()));
         if given.mentions(hosts) {
@@ -66,21 +66,21 @@ fn names_for(hosts: &[&str], servers: &[Given], others: &[Given]) -> Names {
 }
 
 fn words(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|it: char| !it.is_alphanumeric() && it != '-' && it != '_')
+    text.split(|character: char| !character.is_alphanumeric() && character != '-' && character != '_')
 }
 
 /// The hosts of each address, with its database.
 fn in_addresses(text: &str) -> Vec<(String, String)> {
-    let all = ADDRESS.captures_iter(text).filter(|it| !it.get(1).is_some_and(|it| it.as_str().starts_with("http")));
-    all.map(|it| (it[2].to_owned(), it[3].to_owned())).collect()
+    let all = ADDRESS.captures_iter(text).filter(|captures| !captures.get(1).is_some_and(|scheme| scheme.as_str().starts_with("http")));
+    all.map(|captures| (captures[2].to_owned(), captures[3].to_owned())).collect()
 }
 
 /// The databases in a variable or a file of this name.
 fn in_settings(name: &str, text: &str) -> Vec<String> {
     let whole = format!("{name}={text}");
     let lines = whole.lines().filter(|line| !line.trim_start().starts_with('#'));
-    let values = lines.flat_map(|line| SETTING.captures_iter(line)).map(|it| it[1].to_owned());
-    values.filter(|it| !it.contains(':') && it.parse::<u16>().is_err()).collect()
+    let values = lines.flat_map(|line| SETTING.captures_iter(line)).map(|captures| captures[1].to_owned());
+    values.filter(|value| !value.contains(':') && value.parse::<u16>().is_err()).collect()
 }
 
 /// Those of the `databases` with the best evidence. Exporters name the built-in one too, so that one comes last.

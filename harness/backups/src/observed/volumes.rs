@@ -38,9 +38,9 @@ pub async fn of_sidecars(members: &Members<'_>, since: i64) -> Result<Files, Err
     for pod in members.pods() {
         let spec = json!(pod.spec);
         let name = pod.name_any();
-        let of_server = writable(&spec, |it| it["name"] == members.container(&name));
+        let of_server = writable(&spec, |container| container["name"] == members.container(&name));
         let mut volumes = writable(&spec, |_| true);
-        volumes.retain(|it| !of_server.contains(it) && it["persistentVolumeClaim"].is_object());
+        volumes.retain(|volume| !of_server.contains(volume) && volume["persistentVolumeClaim"].is_object());
         let found = fetch(members.ctx, &pod, &volumes, since).await?;
         files.extend(found.into_iter().map(|(path, bytes)| (format!("{name}/{path}"), bytes)));
     }
@@ -71,10 +71,10 @@ pub async fn rename(ctx: &InspectionContext, writer: &Pod, names: &BTreeMap<Stri
 
 /// The lasting volumes to which some of a pod's containers can write.
 fn writable(spec: &Value, is_meant: impl Fn(&Value) -> bool) -> Vec<Value> {
-    let containers = list(spec, "initContainers").chain(list(spec, "containers")).filter(|it| is_meant(it));
-    let mounts: Vec<&Value> = containers.flat_map(|it| list(it, "volumeMounts")).collect();
-    let lasting = list(spec, "volumes").filter(|it| TRANSIENT.iter().all(|kind| it[*kind].is_null()));
-    let is_written = |volume: &&Value| mounts.iter().any(|it| it["name"] == volume["name"] && it["readOnly"] != true);
+    let containers = list(spec, "initContainers").chain(list(spec, "containers")).filter(|container| is_meant(container));
+    let mounts: Vec<&Value> = containers.flat_map(|container| list(container, "volumeMounts")).collect();
+    let lasting = list(spec, "volumes").filter(|volume| TRANSIENT.iter().all(|kind| volume[*kind].is_null()));
+    let is_written = |volume: &&Value| mounts.iter().any(|mount| mount["name"] == volume["name"] && mount["readOnly"] != true);
     lasting.filter(is_written).cloned().collect()
 }
 
@@ -98,12 +98,12 @@ async fn fetch(ctx: &InspectionContext, writer: &Pod, volumes: &[Value], since: 
 /// A pod on the node of the one with this `spec`, and with its user and groups: another `fsGroup` would change who may
 /// write to the volumes.
 fn beside(ctx: &InspectionContext, spec: &Value, volumes: &[Value]) -> Value {
-    let names = volumes.iter().filter_map(|it| it["name"].as_str());
+    let names = volumes.iter().filter_map(|volume| volume["name"].as_str());
     let mounts = names.map(|name| json!({"name": name, "mountPath": format!("/volumes/{name}")}));
     let mut agent = pod::idle_agent(ctx, &mounts.collect());
     let stated = |key: &str| {
-        let mut values = list(spec, "containers").chain([spec]).map(|it| &it["securityContext"][key]);
-        values.find(|it| !it.is_null()).cloned()
+        let mut values = list(spec, "containers").chain([spec]).map(|owner| &owner["securityContext"][key]);
+        values.find(|value| !value.is_null()).cloned()
     };
     // Where the image chooses the user, only root is sure to read its files.
     let unstated = if stated("runAsNonRoot") == Some(json!(true)) { Value::Null } else { json!(0) };

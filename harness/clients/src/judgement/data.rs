@@ -99,7 +99,7 @@ fn live_tolerance(fleet: &Fleet<'_>, store: &Store, faults: &[FaultInterval]) ->
     if let Some((replicas, status)) = tolerance.replicas.as_mut().zip(fleet.surveyed(&store.name)) {
         replicas.acknowledges_alone_for = replicas.acknowledges_alone_for.or(status.settings.acknowledges_alone_for);
     }
-    let is_asynchronous = tolerance.replicas.is_some_and(|it| it.acknowledges_alone_for != Some(Duration::ZERO));
+    let is_asynchronous = tolerance.replicas.is_some_and(|replicas| replicas.acknowledges_alone_for != Some(Duration::ZERO));
     let may_lose = is_asynchronous
         && !store.is_cache()
         && tolerance.share.as_ref().is_none_or(|share| share.allowance != Allowance::NONE);
@@ -115,7 +115,7 @@ fn promise_to_keep<'a>(deployment: Deployment<'a>, client: Client<'a>) -> &'a st
         Client::Store(store) | Client::Pinned(store, _) | Client::Proxied(store, _) => driver::durability(store),
         Client::Jobs(pipeline) => {
             let of_objective = deployment.contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
-            of_objective.or(pipeline.promise.as_ref()).map_or(expectation::REPLACES.id, |it| it.as_str())
+            of_objective.or(pipeline.promise.as_ref()).map_or(expectation::REPLACES.id, |promise| promise.as_str())
         }
         Client::Records(records) => records.promise(),
         Client::Own(_) => expectation::KEEPS_DATA.id,

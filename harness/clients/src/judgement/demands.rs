@@ -96,7 +96,7 @@ impl Part<'_> {
 
     /// Only the default limit of unavailability, for a client of this name.
     fn usual(&self, ctx: &InspectionContext, name: &str, promise: &str, tolerable: Tolerable) -> Demand {
-        let is_silent = self.impacts().into_iter().any(|it| it.is_of_node() || it == Impact::Paused);
+        let is_silent = self.impacts().into_iter().any(|impact| impact.is_of_node() || impact == Impact::Paused);
         let limit = if is_silent { LIMIT_WITH_SILENT_PODS } else { SHORTEST_LIMIT };
         Demand {
             check: ctx.check(UNAVAILABILITY, promise).when(self.situation()).about(Subject::client(name)),
@@ -129,17 +129,17 @@ impl Part<'_> {
         let tolerable = if matches!(client, Client::Own(_)) { Tolerable::Failover } else { Tolerable::Downtime };
         let situation = self.situation();
         let endpoint = servers::hosts(client).first().and_then(|host| servers::endpoint_of(ctx, host));
-        let promise = endpoint.map_or(expectation::SERVES.id, |it| allowance::promise(ctx, it, &situation));
+        let promise = endpoint.map_or(expectation::SERVES.id, |endpoint| allowance::promise(ctx, endpoint, &situation));
         let mut demand = self.usual(ctx, client.name(), promise, tolerable);
         demand.servers = servers::behind_client(ctx, client);
-        let stated = endpoint.and_then(|it| self.stated(&it.name));
-        let promised = endpoint.and_then(|it| allowance::promised_errors(ctx, it, &situation, self.is_planned()));
+        let stated = endpoint.and_then(|endpoint| self.stated(&endpoint.name));
+        let promised = endpoint.and_then(|endpoint| allowance::promised_errors(ctx, endpoint, &situation, self.is_planned()));
         let has_default = self.has_default_share(client.name()) && stated.is_none();
-        let share = stated.and_then(|it| it.errors_at_most).or(promised);
+        let share = stated.and_then(|objective| objective.errors_at_most).or(promised);
         let share = share.or_else(|| has_default.then(|| allowance::default_errors(ctx, endpoint)));
         demand.failed_percent = share.map(|share| Limit { at_most: share.0, tolerable });
-        let promised = endpoint.and_then(|it| Some(ctx.deployment().serving(it)?.unavailable_at_most?.0));
-        if let Some(limit) = stated.and_then(|it| it.unavailable_at_most).or(promised) {
+        let promised = endpoint.and_then(|endpoint| Some(ctx.deployment().serving(endpoint)?.unavailable_at_most?.0));
+        if let Some(limit) = stated.and_then(|objective| objective.unavailable_at_most).or(promised) {
             demand.unavailable_us.at_most = micros(limit);
         }
         demand
@@ -177,7 +177,7 @@ impl Part<'_> {
         }
         let objective = ctx.deployment().serving(endpoint);
         let stated = |time: Duration| Limit { at_most: micros(time), tolerable: Tolerable::Impairment };
-        match objective.and_then(|it| it.unavailable_at_most) {
+        match objective.and_then(|objective| objective.unavailable_at_most) {
             Some(limit) => demand.unavailable_us = stated(limit.0),
             None if is_replicated && self.situation().is_planned() => {
                 let gap = ctx.longest_without_pods(endpoint, self.window);

@@ -26,7 +26,7 @@ pub(super) fn workload_of(deployment: Deployment<'_>, store: &Store) -> String {
 }
 
 fn key_of(deployment: Deployment<'_>, workload: &str) -> String {
-    workload_key(deployment.workload(workload).map_or("default", |it| it.namespace.as_str()), workload)
+    workload_key(deployment.workload(workload).map_or("default", |workload| workload.namespace.as_str()), workload)
 }
 
 /// All workloads of a store, if it has several.
@@ -70,8 +70,8 @@ pub(super) async fn roles(ctx: &ResultContext) -> BTreeMap<String, Role> {
     let deployment = ctx.deployment();
     // Without a driver it is unknown which member of a StatefulSet the others can do without.
     let role =
-        |it: &WorkloadRef| Role { failover: (it.kind == "StatefulSet").then(Failover::default), ..Role::default() };
-    let mut roles: BTreeMap<String, Role> = ctx.workloads.iter().map(|it| (key(it), role(it))).collect();
+        |workload: &WorkloadRef| Role { failover: (workload.kind == "StatefulSet").then(Failover::default), ..Role::default() };
+    let mut roles: BTreeMap<String, Role> = ctx.workloads.iter().map(|workload| (key(workload), role(workload))).collect();
     deployment.stores().for_each(|store| add_store(&mut roles, deployment, store));
     let mut graph = ctx.connections();
     match ctx.recent_calls().await {
@@ -90,7 +90,7 @@ fn behind_peer(ctx: &ResultContext, peer: &Peer) -> BTreeSet<String> {
     if peer.kind == "Service" {
         return behind_service(ctx, &peer.name, Some(&peer.namespace));
     }
-    ctx.workloads.iter().filter(|it| it.namespace == peer.namespace && it.name == peer.name).map(key).collect()
+    ctx.workloads.iter().filter(|workload| workload.namespace == peer.namespace && workload.name == peer.name).map(key).collect()
 }
 
 /// The workloads whose pods a Service selects. One without a selector may lead to any store of its namespace, as that
@@ -106,7 +106,7 @@ fn behind_service(ctx: &ResultContext, name: &str, namespace: Option<&str>) -> B
             Some(labels) => workload.pods(&snapshot).any(|pod| selector::carries(pod.labels(), labels)),
             None => ctx.deployment().stores().any(|store| store.runs_in(&workload.name)),
         };
-        let near = ctx.workloads.iter().filter(|it| it.namespace == own && namespace.is_none_or(|asked| asked == own));
+        let near = ctx.workloads.iter().filter(|workload| workload.namespace == own && namespace.is_none_or(|asked| asked == own));
         servers.extend(near.filter(is_behind).map(key));
     }
     servers
@@ -125,7 +125,7 @@ pub(super) fn behind_endpoint(ctx: &ResultContext, endpoint: &Endpoint) -> BTree
 pub(super) fn endpoint_of<'a>(ctx: &'a ResultContext, host: &str) -> Option<&'a Endpoint> {
     ctx.endpoints.iter().find(|endpoint| endpoint.is_outside() && endpoint.host() == host).or_else(|| {
         let (name, namespace) = dns::service_of(host)?;
-        ctx.endpoints.iter().find(|it| it.service == name && namespace.is_none_or(|own| own == it.namespace))
+        ctx.endpoints.iter().find(|endpoint| endpoint.service == name && namespace.is_none_or(|own| own == endpoint.namespace))
     })
 }
 

@@ -23,8 +23,8 @@ pub fn choose(file: &Kubeconfig, context: Option<&str>, server: &Uri) -> Result<
 
 fn stated(file: &Kubeconfig, context: Option<&str>) -> Option<Uri> {
     let name = context.or(file.current_context.as_deref())?;
-    let context = file.contexts.iter().find(|it| it.name == name)?.context.as_ref()?;
-    let cluster = file.clusters.iter().find(|it| it.name == context.cluster)?.cluster.as_ref()?;
+    let context = file.contexts.iter().find(|context| context.name == name)?.context.as_ref()?;
+    let cluster = file.clusters.iter().find(|cluster| cluster.name == context.cluster)?.cluster.as_ref()?;
     cluster.proxy_url.as_ref()?.parse().ok()
 }
 

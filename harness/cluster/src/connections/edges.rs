@@ -43,10 +43,10 @@ impl<'a> Live<'a> {
         pods.sort_by_key(|pod| pod.manifest.object["status"]["phase"] == "Running");
         let pods = pods.into_iter().filter_map(|pod| {
             let address = pod.manifest.object["status"]["podIP"].as_str()?.parse().ok()?;
-            let owner = workloads.iter().filter(|it| owns(it, &pod)).max_by_key(|it| it.name.len())?;
+            let owner = workloads.iter().filter(|workload| owns(workload, &pod)).max_by_key(|workload| workload.name.len())?;
             Some((address, (pod, Peer::from_manifest(owner.manifest))))
         });
-        Self { objects, pods: pods.collect(), policies: Policies::from_objects(objects.iter().map(|it| &it.object)) }
+        Self { objects, pods: pods.collect(), policies: Policies::from_objects(objects.iter().map(|manifest| &manifest.object)) }
     }
 
     pub fn one_pod_of_each(&self) -> Vec<&'a Manifest> {
@@ -81,10 +81,10 @@ impl<'a> Live<'a> {
             let obstacle = self.dropped(attempt, owner, &self.end(address), port);
             return self.edge(attempt.from, owner.clone(), Some(port), obstacle).filter(|_| address != attempt.from);
         }
-        if let Some(service) = self.objects.iter().find(|it| it.object["spec"]["clusterIP"] == text) {
+        if let Some(service) = self.objects.iter().find(|manifest| manifest.object["spec"]["clusterIP"] == text) {
             return self.through(service, attempt);
         }
-        if self.objects.iter().flat_map(|it| list(&it.object, "endpoints")).any(|it| it["addresses"][0] == text) {
+        if self.objects.iter().flat_map(|manifest| list(&manifest.object, "endpoints")).any(|endpoint| endpoint["addresses"][0] == text) {
             let obstacle = self.dropped(attempt, &Peer::api_server(), &self.end(address), port);
             return self.edge(attempt.from, Peer::api_server(), None, obstacle);
         }
@@ -98,7 +98,7 @@ impl<'a> Live<'a> {
         let spec = &service.object["spec"];
         let port = attempt.to.port();
         let peer = Peer::from_manifest(service);
-        let Some(entry) = list(spec, "ports").find(|it| it["port"] == port) else {
+        let Some(entry) = list(spec, "ports").find(|service_port| service_port["port"] == port) else {
             let obstacle = NoSuchPort { service: service.name().to_owned(), port };
             return self.edge(attempt.from, peer, Some(port), Some(obstacle.into()));
         };
@@ -164,7 +164,7 @@ mod tests {
         ] {
             let attempt = Attempt { from: [10, 0, 0, 1].into(), to: to.parse().unwrap(), is_udp: false, has_passed };
             let edge = live.attempt_edge(&attempt).unwrap();
-            let codes: String = edge.obstacles.iter().map(|it| it.code.as_str()).collect();
+            let codes: String = edge.obstacles.iter().map(|obstacle| obstacle.code.as_str()).collect();
             assert_eq!(format!("{} {} {codes}", edge.to, edge.port.unwrap()).trim(), expected);
         }
     }

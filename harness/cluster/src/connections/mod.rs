@@ -53,13 +53,13 @@ async fn objects(access: &Access, namespaces: BTreeSet<&str>) -> Result<Vec<Valu
     // Without the permission to read these, calls to the API server are left out.
     let service = Api::<Service>::namespaced(client(), "default");
     let slice = Api::<EndpointSlice>::namespaced(client(), "default");
-    objects.extend(service.get("kubernetes").await.ok().map(|it| json!(it)));
-    objects.extend(slice.get("kubernetes").await.ok().map(|it| json!(it)));
+    objects.extend(service.get("kubernetes").await.ok().map(|service| json!(service)));
+    objects.extend(slice.get("kubernetes").await.ok().map(|slice| json!(slice)));
     Ok(objects)
 }
 
 /// All but Gauntlet's own.
 async fn list<K: Clone + Debug + DeserializeOwned + Serialize>(api: Api<K>) -> Result<Vec<Value>, Error> {
     let listed = api.list(&ListParams::default().labels(&format!("!{AGENT_LABEL}"))).await;
-    Ok(listed.with_context(|| "cannot list the peers of connections")?.items.iter().map(|it| json!(it)).collect())
+    Ok(listed.with_context(|| "cannot list the peers of connections")?.items.iter().map(|object| json!(object)).collect())
 }

@@ -137,14 +137,14 @@ impl<'a> Sink<'a> {
     pub fn finish(self) -> Collected {
         let bytes = self.all - self.left.into_inner().min(self.all);
         let missing = self.missing.into_inner();
-        let redacted = |it: &Missing| Missing::new(self.redactor.text(&it.what), self.redactor.text(&it.why));
+        let redacted = |missing: &Missing| Missing::new(self.redactor.text(&missing.what), self.redactor.text(&missing.why));
         let missing: Vec<Missing> = missing.iter().map(redacted).collect();
         for part in ["objects", "logs", "stores", "network"] {
             // Fails if the directory is not empty.
             let _ = std::fs::remove_dir(self.directory.join(part));
         }
         if !missing.is_empty() {
-            let lines: String = missing.iter().map(|it| format!("{it}\n")).collect();
+            let lines: String = missing.iter().map(|missing| format!("{missing}\n")).collect();
             let _ = std::fs::write(self.directory.join("missing.txt"), lines);
         }
         Collected { missing, bytes }
@@ -218,8 +218,8 @@ mod tests {
         };
         assert!(size("logs") + size("objects") < 10_100, "{} {}", size("logs"), size("objects"));
         assert_eq!(bytes as u64, size("logs") + size("objects"));
-        assert!(missing.iter().any(|it| it.what.contains("bytes of logs/4.log")), "{missing:?}");
-        assert!(missing.iter().any(|it| it.what.contains("in objects/a.json")), "{missing:?}");
+        assert!(missing.iter().any(|missing| missing.what.contains("bytes of logs/4.log")), "{missing:?}");
+        assert!(missing.iter().any(|missing| missing.what.contains("in objects/a.json")), "{missing:?}");
         assert!(!directory.path().join("stores").exists(), "nothing is in it");
         assert_eq!(
             std::fs::read_to_string(directory.path().join("missing.txt")).unwrap().lines().count(),

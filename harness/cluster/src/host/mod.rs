@@ -52,7 +52,7 @@ pub fn unobtainable(contract: &Contract, objects: &[Value], tools: &[Tool]) -> V
     let mut needed = programs::needed(contract, objects, tools, &[]);
     // The commands of Debian do for most scripts.
     needed.extend((!has_apt() && programs::use_busybox(objects, &[])).then_some(Program::new("busybox", BUSYBOX)));
-    programs::missing(&needed).iter().filter(|it| it.newer().is_none()).map(|it| it.name).collect()
+    programs::missing(&needed).iter().filter(|program| program.newer().is_none()).map(|program| program.name).collect()
 }
 
 fn has_apt() -> bool {

@@ -118,7 +118,7 @@ pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool], real: &[St
     let ingress = INGRESS.into_iter().filter(|_| has_ingress && Tool::IngressProxy.is_used(tools, objects));
     let monitored = contract.monitoring.as_ref().filter(|_| Tool::Prometheus.is_used(tools, objects));
     let monitoring = MONITORING.into_iter().filter(|_| monitored.is_some());
-    let alerting = ALERTING.into_iter().filter(|_| monitored.is_some_and(|it| !it.alerts.is_empty()));
+    let alerting = ALERTING.into_iter().filter(|_| monitored.is_some_and(|monitoring| !monitoring.alerts.is_empty()));
     let has_redis = contract.images.iter().any(|image| image.nearest == Some(NearestProgram::RedisForDragonfly));
     let nearest = REDIS.into_iter().filter(|_| has_redis);
     let of_cluster = cluster_programs().into_iter().chain(ingress).chain(monitoring).chain(alerting).chain(nearest);
@@ -197,7 +197,7 @@ fn own_release(image: &Image) -> Option<Release> {
 #[must_use]
 pub fn with_own(mut contract: Contract) -> Contract {
     for image in &mut contract.images {
-        if own_release(image).is_some_and(|release| release.programs.iter().all(|it| find(it).is_some())) {
+        if own_release(image).is_some_and(|release| release.programs.iter().all(|program| find(program).is_some())) {
             image.runs = ImageSource::Program;
         }
         if let Some(nearest) = image.nearest.filter(|_| find(REDIS[0].name).is_some()) {
@@ -337,7 +337,7 @@ mod tests {
             let objects =
                 [json!({"kind": "Ingress"}), json!({"kind": "Pod", "spec": {"containers": [{"image": image}]}})];
             let needed = needed(&contract, &objects, tools, &[]);
-            assert_eq!([MONITORING[0], INGRESS[0]].map(|it| needed.contains(&it)), expected, "{tools:?} {image}");
+            assert_eq!([MONITORING[0], INGRESS[0]].map(|program| needed.contains(&program)), expected, "{tools:?} {image}");
         }
     }
 }

@@ -118,7 +118,7 @@ impl References {
             Ok(path) => self.configurations_in(&path),
             Err(_) => yaml::parse_all("plugin", entry).unwrap_or_default(),
         };
-        let is_built_in = |it: &&Value| it["apiVersion"].as_str().is_some_and(|version| version.ends_with("builtin"));
+        let is_built_in = |plugin: &&Value| plugin["apiVersion"].as_str().is_some_and(|version| version.ends_with("builtin"));
         for configuration in configurations.iter().filter(is_built_in) {
             self.add_files(root, configuration, false);
             if configuration["kind"] == "HelmChartInflationGenerator" {
@@ -160,7 +160,7 @@ impl References {
         let of_version =
             version.as_ref().map_or_else(|| home.clone(), |version| home.join(format!("{name}-{version}")));
         let mut paths: Vec<PathBuf> =
-            [of_version.join(name), home.join(name)].into_iter().filter(|it| it.is_dir()).collect();
+            [of_version.join(name), home.join(name)].into_iter().filter(|directory| directory.is_dir()).collect();
         let fetched_from = chart["repo"].as_str().filter(|_| paths.is_empty()).map(str::to_owned);
         let values = entries(chart, &["additionalValuesFiles"]).chain(chart["valuesFile"].as_str());
         paths.extend(values.map(|file| joined(root, file)).filter(|file| file.exists()));

@@ -25,10 +25,10 @@ impl Tool {
         }
         let entries = entries(path);
         // Jsonnet beside manifests is often the source of those, or of a dashboard.
-        let has_manifests = entries.iter().any(|it| is_yaml(name(it))) && !path.join("jsonnetfile.json").exists();
+        let has_manifests = entries.iter().any(|entry| is_yaml(name(entry))) && !path.join("jsonnetfile.json").exists();
         let mut tools = entries.iter().filter_map(|entry| Self::from_name(name(entry)));
         match tools.find(|tool| *tool != Self::Jsonnet || !has_manifests)? {
-            Self::Jsonnet if ["spec.json", "environments"].iter().any(|it| path.join(it).exists()) => Some(Self::Tanka),
+            Self::Jsonnet if ["spec.json", "environments"].iter().any(|marker| path.join(marker).exists()) => Some(Self::Tanka),
             tool => Some(tool),
         }
     }
@@ -43,7 +43,7 @@ impl Tool {
 
     /// The error for the input at `path`. Its hint has the command that pipes the tool's output in.
     pub fn refusal(&self, path: &Path) -> NotRendered {
-        let is_own = |it: &PathBuf| Self::from_name(name(it)).as_ref() == Some(self) && name(it) != "jsonnetfile.json";
+        let is_own = |file: &PathBuf| Self::from_name(name(file)).as_ref() == Some(self) && name(file) != "jsonnetfile.json";
         let own = entries(path).into_iter().find(is_own);
         let file =
             |usual: &str| quoted(&own.unwrap_or_else(|| if path.is_dir() { path.join(usual) } else { path.into() }));
@@ -54,7 +54,7 @@ impl Tool {
             }
             Self::Jsonnet => ("Jsonnet", format!("jsonnet --yaml-stream {}", file("main.jsonnet"))),
             Self::Tanka => {
-                let first = entries(&path.join("environments")).into_iter().skip(1).find(|it| it.is_dir());
+                let first = entries(&path.join("environments")).into_iter().skip(1).find(|entry| entry.is_dir());
                 let environment = quoted(first.as_deref().unwrap_or(path));
                 ("Tanka (Jsonnet)", format!("tk show --dangerous-allow-redirect {environment}"))
             }
@@ -74,7 +74,7 @@ impl Tool {
 /// The path itself, and then the entries of a directory that are not hidden.
 fn entries(path: &Path) -> Vec<PathBuf> {
     let listed = gauntlet_confinement::entries(path).into_iter().flatten();
-    let mut entries: Vec<PathBuf> = listed.filter(|it| !name(it).starts_with('.')).chain([path.to_owned()]).collect();
+    let mut entries: Vec<PathBuf> = listed.filter(|entry| !name(entry).starts_with('.')).chain([path.to_owned()]).collect();
     entries.sort();
     entries
 }

@@ -54,8 +54,8 @@ pub(super) fn gave_up_early<'a>(problem: &Problem, snapshot: &'a Snapshot) -> Op
 fn failed_early(pod: &Pod, container: &str) -> bool {
     let Some(first_start) = first_start(pod) else { return false };
     // Before the second restart the node waits for longer than policies take.
-    let Some(status) = statuses(pod).find(|it| it.name == container && it.restart_count <= 1) else { return false };
-    let mut ends = [&status.state, &status.last_state].into_iter().flatten().filter_map(|it| it.terminated.as_ref());
+    let Some(status) = statuses(pod).find(|status| status.name == container && status.restart_count <= 1) else { return false };
+    let mut ends = [&status.state, &status.last_state].into_iter().flatten().filter_map(|state| state.terminated.as_ref());
     ends.next().is_some_and(|end| {
         let after = end.finished_at.as_ref().and_then(|at| Duration::try_from(at.0.duration_since(first_start)).ok());
         end.exit_code != 0 && !NOT_BY_ITSELF.contains(&end.exit_code) && after.is_some_and(|after| after <= EARLY)
@@ -64,12 +64,12 @@ fn failed_early(pod: &Pod, container: &str) -> bool {
 
 /// The earliest known start of one of the pod's containers.
 pub(super) fn first_start(pod: &Pod) -> Option<Timestamp> {
-    let states = statuses(pod).flat_map(|it| [&it.state, &it.last_state].into_iter().flatten());
+    let states = statuses(pod).flat_map(|status| [&status.state, &status.last_state].into_iter().flatten());
     states.filter_map(started_at).min()
 }
 
 fn started_at(state: &ContainerState) -> Option<Timestamp> {
-    let running = state.running.as_ref().and_then(|it| it.started_at.as_ref());
+    let running = state.running.as_ref().and_then(|running| running.started_at.as_ref());
     running.or_else(|| state.terminated.as_ref()?.started_at.as_ref()).map(|at| at.0)
 }
 
@@ -77,7 +77,7 @@ fn started_at(state: &ContainerState) -> Option<Timestamp> {
 fn concerns(policy: &NetworkPolicy, pod: &Pod) -> bool {
     let Some(spec) = &policy.spec else { return false };
     let is_in_same = policy.namespace() == pod.namespace();
-    let is_selected = is_in_same && spec.pod_selector.as_ref().is_none_or(|it| matches(it, pod.labels()));
+    let is_selected = is_in_same && spec.pod_selector.as_ref().is_none_or(|selector| matches(selector, pod.labels()));
     let mut peers = spec.ingress.iter().flatten().flat_map(|rule| rule.from.iter().flatten());
     is_selected || peers.any(|peer| is_peer(peer, pod, is_in_same))
 }
@@ -88,8 +88,8 @@ fn is_peer(peer: &NetworkPolicyPeer, pod: &Pod, is_in_same: bool) -> bool {
         return false;
     }
     let name = BTreeMap::from([(NAMESPACE_NAME.to_owned(), pod.namespace().unwrap_or_default())]);
-    peer.namespace_selector.as_ref().map_or(is_in_same, |it| matches(it, &name))
-        && peer.pod_selector.as_ref().is_none_or(|it| matches(it, pod.labels()))
+    peer.namespace_selector.as_ref().map_or(is_in_same, |selector| matches(selector, &name))
+        && peer.pod_selector.as_ref().is_none_or(|selector| matches(selector, pod.labels()))
 }
 
 #[cfg(test)]

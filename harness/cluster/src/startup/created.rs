@@ -43,8 +43,8 @@ impl Search {
     pub async fn new(access: &Access, run: &str, is_reused: bool) -> Result<Self, Error> {
         let search = Self { run: run.to_owned(), earlier: BTreeSet::new() };
         let mut live = search.live(access).await?;
-        live.retain(|it| !is_reused || Workload::started_by(it).is_none());
-        let uids = live.iter().filter_map(|it| it.object["metadata"]["uid"].as_str());
+        live.retain(|manifest| !is_reused || Workload::started_by(manifest).is_none());
+        let uids = live.iter().filter_map(|manifest| manifest.object["metadata"]["uid"].as_str());
         Ok(Self { earlier: uids.map(str::to_owned).collect(), ..search })
     }
 
@@ -56,12 +56,12 @@ impl Search {
     /// An API request failed.
     pub async fn created(&self, access: &Access, applied: &[Manifest]) -> Result<Vec<Value>, Error> {
         let mut created = self.live(access).await?;
-        created.retain(|it| custom::is_created(it, applied));
-        let used = created.iter().filter_map(Workload::started_by).map(|it| it.namespace.to_owned()).collect();
+        created.retain(|manifest| custom::is_created(manifest, applied));
+        let used = created.iter().filter_map(Workload::started_by).map(|manifest| manifest.namespace.to_owned()).collect();
         if !access.is_shared {
             self.label(access, used).await?;
         }
-        Ok(bare_pods::as_workloads(created.into_iter().map(|it| it.object).collect()))
+        Ok(bare_pods::as_workloads(created.into_iter().map(|manifest| manifest.object).collect()))
     }
 
     async fn label(&self, access: &Access, namespaces: BTreeSet<String>) -> Result<(), Error> {
@@ -93,7 +93,7 @@ impl Search {
                 };
                 let listed = api.list(&ListParams::default().labels(&format!("!{AGENT_LABEL}"))).await;
                 let listed = listed.with_context(|| format!("cannot list {}", resource.plural))?;
-                live.extend(listed.iter().filter(|it| self.is_candidate(it)).map(|it| manifest(&resource, it)));
+                live.extend(listed.iter().filter(|object| self.is_candidate(object)).map(|object| manifest(&resource, object)));
             }
         }
         Ok(live)
@@ -101,8 +101,8 @@ impl Search {
 
     /// Controllers may copy the run's label, so Gauntlet's own objects are recognised by their field manager.
     fn is_candidate(&self, live: &DynamicObject) -> bool {
-        let mut managers = live.managed_fields().iter().filter(|it| it.subresource.is_none());
-        let is_own = managers.any(|it| it.manager.as_ref().is_some_and(|name| name.starts_with(MANAGER)));
+        let mut managers = live.managed_fields().iter().filter(|managed| managed.subresource.is_none());
+        let is_own = managers.any(|managed| managed.manager.as_ref().is_some_and(|name| name.starts_with(MANAGER)));
         !is_own && live.metadata.deletion_timestamp.is_none() && !self.earlier.contains(&live.uid().unwrap_or_default())
     }
 }

@@ -54,7 +54,7 @@ impl From<Workload<'_>> for WorkloadRef {
     fn from(workload: Workload<'_>) -> Self {
         let is_deleted_at_end = workload.is_deleted_at_end();
         let replicas = workload.manifest.object["spec"]["replicas"].as_i64().filter(|_| workload.kind == "Pod");
-        let group_size = replicas.and_then(|it| i32::try_from(it).ok());
+        let group_size = replicas.and_then(|count| i32::try_from(count).ok());
         Self { is_deleted_at_end, group_size, ..Self::new(workload.kind, workload.namespace, workload.name) }
     }
 }
@@ -102,7 +102,7 @@ pub fn unready(
         if let Some(probe) = pod.and_then(|pod| existing.event_message("Pod", &workload.namespace, &pod.name_any())) {
             message = format!("{message} ({})", probe.trim());
         }
-        let container = pod.and_then(|pod| statuses(pod).find(|it| !it.ready).map(|it| it.name.clone()));
+        let container = pod.and_then(|pod| statuses(pod).find(|status| !status.ready).map(|status| status.name.clone()));
         let cause = StartupCause::NotReady { after_us, message };
         let (pod, container) = match pod {
             Some(pod) => (Some(pod.name_any()), container),
@@ -157,7 +157,7 @@ impl WorkloadRef {
     /// its pods, so only existing ready pods count.
     pub fn counts(&self, snapshot: &Snapshot) -> Option<(i32, i32)> {
         let of_group = self.group_size.map(|size| {
-            let staying = self.pods(snapshot).filter(|it| it.metadata.deletion_timestamp.is_none() && !is_finished(it));
+            let staying = self.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none() && !is_finished(pod));
             (i32::MAX, size.max(i32::try_from(staying.count()).unwrap_or(i32::MAX)))
         });
         let (ready, wanted) = of_group.or_else(|| counts(&self.kind, self.place(), snapshot))?;
@@ -277,7 +277,7 @@ impl WorkloadRef {
         if self.kind == "Pod" {
             let status = find(&snapshot.pods, self.place())?.status.as_ref()?;
             let containers = status.init_container_statuses.iter().chain(&status.container_statuses).flatten();
-            let mut codes = containers.filter_map(|it| Some(it.state.as_ref()?.terminated.as_ref()?.exit_code));
+            let mut codes = containers.filter_map(|status| Some(status.state.as_ref()?.terminated.as_ref()?.exit_code));
             let exit = codes.find(|code| *code != 0).map(|code| format!("exit code {code}"));
             let message = status.message.clone().or_else(|| status.reason.clone()).or(exit);
             let message = message.unwrap_or_else(|| "it ended".to_owned());
@@ -285,7 +285,7 @@ impl WorkloadRef {
         }
         let deployment = (self.kind == "Deployment").then(|| find(&snapshot.deployments, self.place()))??;
         let conditions = deployment.status.as_ref()?.conditions.as_ref()?;
-        let refused = conditions.iter().find(|it| it.type_ == "ReplicaFailure" && it.status == "True")?;
+        let refused = conditions.iter().find(|condition| condition.type_ == "ReplicaFailure" && condition.status == "True")?;
         Some(StartupCause::PodsRefused { message: refused.message.clone().unwrap_or_default() })
     }
 

@@ -69,7 +69,7 @@ impl Standstill {
             for step in steps {
                 seen.reached.entry(step).or_insert(now);
             }
-            for (pod, status) in workload.pods(snapshot).flat_map(|pod| statuses(pod).map(move |it| (pod, it))) {
+            for (pod, status) in workload.pods(snapshot).flat_map(|pod| statuses(pod).map(move |status| (pod, status))) {
                 let current = (status.restart_count, now);
                 let attempt = seen.attempts.entry((pod.name_any(), status.name.clone())).or_insert(current);
                 if attempt.0 != status.restart_count {
@@ -151,17 +151,17 @@ fn steps(workload: &WorkloadRef, snapshot: &Snapshot) -> HashSet<Step> {
         }
         if !is_finished(pod) {
             let has_completed = |status: &&ContainerStatus| {
-                status.state.as_ref().and_then(|it| it.terminated.as_ref()).is_some_and(|end| end.exit_code == 0)
+                status.state.as_ref().and_then(|state| state.terminated.as_ref()).is_some_and(|end| end.exit_code == 0)
             };
             let initial = pod.status.iter().flat_map(|status| status.init_container_statuses.iter().flatten());
-            steps.extend(initial.filter(has_completed).map(|it| Step::Initialized(pod.name_any(), it.name.clone())));
+            steps.extend(initial.filter(has_completed).map(|status| Step::Initialized(pod.name_any(), status.name.clone())));
         }
     }
     steps
 }
 
 pub(super) fn pod_state(pod: &Pod) -> PodState {
-    (pod.name_any(), is_ready(pod), statuses(pod).map(|it| (is_running(it), it.restart_count)).collect())
+    (pod.name_any(), is_ready(pod), statuses(pod).map(|status| (is_running(status), status.restart_count)).collect())
 }
 
 /// How long an unchanged pod may take to become ready: the time that its probes allow once its containers run.

@@ -17,7 +17,7 @@ impl WorkloadRef {
     pub(super) fn kept_volume(&self, pod: &Pod, snapshot: &Snapshot, existing: &Existing) -> Option<StartupCause> {
         // The Multi-Attach event remains after the pod has got its volume.
         let has_begun = statuses(pod)
-            .any(|it| it.state.as_ref().is_some_and(|state| state.running.is_some() || state.terminated.is_some()));
+            .any(|status| status.state.as_ref().is_some_and(|state| state.running.is_some() || state.terminated.is_some()));
         if has_begun || !existing.was_kept_out(&self.namespace, &pod.name_any()) {
             return None;
         }

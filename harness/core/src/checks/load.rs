@@ -459,7 +459,7 @@ impl Failures {
         let percent = failed as f64 * 100.0 / all as f64;
         let metric = Metric::new(names::FAILED_REQUESTS, percent, Unit::Percent).limit(self.limit_percent);
         let is_broken = percent > self.limit_percent;
-        let lost = history.attempts.iter().filter(|it| requests(it) && !it.is_ok()).map(|it| it.invoked.wall_us);
+        let lost = history.attempts.iter().filter(|attempt| requests(attempt) && !attempt.is_ok()).map(|attempt| attempt.invoked.wall_us);
         let lost = lost.filter(|at_us| (self.window.from_us..=self.window.to_us).contains(at_us));
         let mut lost: Vec<u64> = lost.collect();
         lost.sort_unstable();
@@ -502,7 +502,7 @@ pub(super) fn are_short_bursts(times_us: &[u64]) -> bool {
 impl Interruptions {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
-        let in_time = |it: &&Attempt| (self.window.from_us..=self.window.to_us).contains(&it.invoked.wall_us);
+        let in_time = |attempt: &&Attempt| (self.window.from_us..=self.window.to_us).contains(&attempt.invoked.wall_us);
         let requests = || history.attempts.iter().filter(in_time);
         let of = requests().count() as u64;
         if of < NEEDED {
@@ -518,7 +518,7 @@ impl Interruptions {
 impl Latency {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
-        let seen = latency::sorted_micros(history, self.window, |it| counts(it, self.group.as_ref(), &self.tolerated));
+        let seen = latency::sorted_micros(history, self.window, |attempt| counts(attempt, self.group.as_ref(), &self.tolerated));
         let requests = seen.len() as u64;
         let Some(p99_us) = quantile(&seen, 99).filter(|_| requests >= NEEDED) else {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: requests, needed: NEEDED };

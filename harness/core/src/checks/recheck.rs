@@ -75,7 +75,7 @@ pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Ch
 /// stays accepted, a check that was not judged cannot hold, and a finding blamed on an overloaded machine stays so.
 fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
     let was_overloaded =
-        |old: &&CheckResult| old.finding.read::<ExternalCause>().is_some_and(|it| is_same(&it.seen, &new.finding));
+        |old: &&CheckResult| old.finding.read::<ExternalCause>().is_some_and(|tolerated| is_same(&tolerated.seen, &new.finding));
     if let Some(old) = old.filter(was_overloaded) {
         return old.clone();
     }

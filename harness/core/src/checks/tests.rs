@@ -158,7 +158,7 @@ fn an_idle_client_proves_no_outage_and_erases_none() {
 #[test]
 fn an_outage_and_too_many_failures_show_a_request_with_its_response() {
     let mut history = interrupted();
-    history.attempts.iter_mut().filter(|it| !it.is_ok()).for_each(|it| it.error = Some("READONLY".into()));
+    history.attempts.iter_mut().filter(|attempt| !attempt.is_ok()).for_each(|attempt| attempt.error = Some("READONLY".into()));
     for mut checked in [unavailability(None).judge(&|_| Some(&history)), failures(1.0).judge(&|_| Some(&history))] {
         let finding = checked.results.remove(0).finding;
         assert!(finding.message.ends_with("\n    for example: write k: READONLY"), "{finding}");
@@ -297,11 +297,11 @@ fn requests_may_fail_up_to_the_promised_share() {
     assert_eq!((broken.outcome, broken.metrics[0].value), (Outcome::Broken, 50.0));
     // A request that was interrupted counts as failed, even if it was served.
     let mut unanswered = interrupted();
-    unanswered.attempts.iter_mut().filter(|it| !it.is_ok()).for_each(|it| it.outcome = OperationOutcome::Unknown);
+    unanswered.attempts.iter_mut().filter(|attempt| !attempt.is_ok()).for_each(|attempt| attempt.outcome = OperationOutcome::Unknown);
     assert_eq!(failures(49.0).judge(&|_| Some(&unanswered)).results[0].outcome, Outcome::Broken);
     // One failure in fifty exceeds 0.1%, but fifty requests are too few to judge that limit.
     let mut rarely = interrupted();
-    rarely.attempts.iter_mut().filter(|it| !it.is_ok()).skip(1).for_each(|it| it.outcome = OperationOutcome::Ok);
+    rarely.attempts.iter_mut().filter(|attempt| !attempt.is_ok()).skip(1).for_each(|attempt| attempt.outcome = OperationOutcome::Ok);
     let share = |limit| failures(limit).judge(&|_| Some(&rarely)).results.remove(0).outcome;
     assert_eq!([share(0.1), share(0.0), share(2.0)], [Outcome::Unknown, Outcome::Broken, Outcome::Held]);
 }

@@ -31,7 +31,7 @@ findings! {
 
 /// Everything in the manifests that runs pods.
 pub fn workloads<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
-    manifests.all.iter().filter_map(|it| Workload::from_manifest(it).or_else(|| Workload::from_pod(it))).collect()
+    manifests.all.iter().filter_map(|manifest| Workload::from_manifest(manifest).or_else(|| Workload::from_pod(manifest))).collect()
 }
 
 /// The calls that follow from one address: an edge for each workload that may answer.
@@ -61,8 +61,8 @@ pub fn graph(manifests: &Manifests<'_>) -> Graph {
     // An address in a shared ConfigMap is meant for the workloads that the policies admit, if there are any.
     let is_for_others = |edge: &Edge| {
         let mut same =
-            shared.iter().filter(|it| (&it.setting, &it.to, it.port) == (&edge.setting, &edge.to, edge.port));
-        edge.obstacles.iter().any(Finding::is::<CallBlocked>) && same.any(|it| it.obstacles.is_empty())
+            shared.iter().filter(|other| (&other.setting, &other.to, other.port) == (&edge.setting, &edge.to, edge.port));
+        edge.obstacles.iter().any(Finding::is::<CallBlocked>) && same.any(|other| other.obstacles.is_empty())
     };
     graph.add(shared.iter().filter(|edge| !is_for_others(edge)).cloned());
     graph
@@ -88,7 +88,7 @@ impl<'a, 'm> Calls<'a, 'm> {
             return vec![];
         }
         let named = names.iter().find_map(|name| Some((self.service(name, &mention.host)?, name.pod)));
-        let outside = named.map_or(Some(mention.host.as_str()), |(it, _)| it.object["spec"]["externalName"].as_str());
+        let outside = named.map_or(Some(mention.host.as_str()), |(service, _)| service.object["spec"]["externalName"].as_str());
         let replacing = outside.and_then(|host| replacement::service_for(self.manifests, host));
         let edges = match replacing.map(|service| (service, None)).or(named) {
             Some((service, pod)) => self.through(caller, mention, service, pod),
@@ -107,17 +107,17 @@ impl<'a, 'm> Calls<'a, 'm> {
 
     fn service(&self, name: &ServiceName<'_>, host: &str) -> Option<&'a Manifest> {
         // Manifests without a namespace may be meant for the one in the name.
-        let is_there = |it: &Manifest| {
-            it.namespace() == name.namespace || (it.stated_namespace().is_none() && address::is_qualified(host))
+        let is_there = |manifest: &Manifest| {
+            manifest.namespace() == name.namespace || (manifest.stated_namespace().is_none() && address::is_qualified(host))
         };
         let is_meant = name.pod.is_none_or(|pod| address::is_qualified(host) || self.set_of(pod).is_some());
-        self.manifests.by_kind("Service").find(|it| is_meant && it.name() == name.service && is_there(it))
+        self.manifests.by_kind("Service").find(|service| is_meant && service.name() == name.service && is_there(service))
     }
 
     /// The StatefulSet whose pods have such names.
     fn set_of(&self, pod: &str) -> Option<&Workload<'a>> {
         let (set, _) = pod.rsplit_once('-').filter(|(_, ordinal)| ordinal.parse::<u32>().is_ok())?;
-        self.workloads.iter().find(|it| (it.kind, it.name) == ("StatefulSet", set))
+        self.workloads.iter().find(|workload| (workload.kind, workload.name) == ("StatefulSet", set))
     }
 
     /// Whether a word needs no Service: a pod resolves its own name, and the members of a StatefulSet are listed, and
@@ -128,16 +128,16 @@ impl<'a, 'm> Calls<'a, 'm> {
         let is_list = mention.setting.to_lowercase().ends_with("hosts");
         match mention.port {
             Some(_) => is_own && set.replicas() == 1,
-            None => is_list || caller.containers().any(|own| set.containers().any(|it| it["image"] == own["image"])),
+            None => is_list || caller.containers().any(|own| set.containers().any(|container| container["image"] == own["image"])),
         }
     }
 
     /// Whether the name is meant for a Service of these manifests, not for one of another deployment or
     /// an external host.
     fn is_expected(&self, caller: &Workload<'a>, name: &ServiceName<'_>, host: &str) -> bool {
-        let is_own = self.workloads.iter().any(|it| it.namespace == name.namespace);
+        let is_own = self.workloads.iter().any(|workload| workload.namespace == name.namespace);
         if address::is_qualified(host) {
-            return is_own || self.manifests.by_kind("Service").any(|it| it.name() == name.service);
+            return is_own || self.manifests.by_kind("Service").any(|service| service.name() == name.service);
         }
         is_own
             && caller.spec()["dnsConfig"]["searches"].is_null()
@@ -155,15 +155,15 @@ impl<'a, 'm> Calls<'a, 'm> {
         }
         let is_direct = spec["clusterIP"] == "None" || spec["type"] == "ExternalName" || pod.is_some();
         let ports: Vec<&Value> =
-            list(spec, "ports").filter(|it| mention.port.is_none_or(|port| it["port"] == port)).collect();
+            list(spec, "ports").filter(|service_port| mention.port.is_none_or(|port| service_port["port"] == port)).collect();
         if ports.is_empty() && !is_direct {
-            let ports = list(spec, "ports").map(|it| it["port"].to_string()).collect();
+            let ports = list(spec, "ports").map(|port| port["port"].to_string()).collect();
             return ends_here(Some(
                 NoServicePort { call: call(mention), service: service.name().to_owned(), ports }.into(),
             ));
         }
-        let is_behind = |it: &&Workload<'a>| {
-            it.namespace == service.namespace() && it.is_serving() && service_selects(&spec["selector"], &it.labels())
+        let is_behind = |workload: &&Workload<'a>| {
+            workload.namespace == service.namespace() && workload.is_serving() && service_selects(&spec["selector"], &workload.labels())
         };
         let behind = set.map_or_else(|| self.workloads.iter().filter(is_behind).collect(), |set| vec![set]);
         if behind.is_empty() {
@@ -172,8 +172,8 @@ impl<'a, 'm> Calls<'a, 'm> {
         let to = |callee: &Workload<'a>| {
             let protocol = |port: &Value| if is_tcp(port) { Protocol::Tcp } else { Protocol::Udp };
             let mut targets: Vec<_> =
-                ports.iter().filter_map(|it| Some((callee.port(target_port(it))?, protocol(it)))).collect();
-            if let Some(called) = mention.port.filter(|port| is_direct && targets.iter().all(|(it, _)| it != port)) {
+                ports.iter().filter_map(|port| Some((callee.port(target_port(port))?, protocol(port)))).collect();
+            if let Some(called) = mention.port.filter(|port| is_direct && targets.iter().all(|(target, _)| target != port)) {
                 let is_served = self.manifests.ports(callee).iter().any(|(_, port)| *port == called);
                 if let Some((port, _)) = targets.first()
                     && !is_served
@@ -210,7 +210,7 @@ impl<'a, 'm> Calls<'a, 'm> {
         ports: &[&Value],
     ) -> Option<Finding> {
         let names = address::service_names(&mention.host, caller.namespace);
-        let is_own_name = names.iter().any(|it| (it.service, it.namespace) == (service.name(), service.namespace()));
+        let is_own_name = names.iter().any(|name| (name.service, name.namespace) == (service.name(), service.namespace()));
         let by = replacement::denial(self.manifests, caller, ports).filter(|_| !is_own_name)?;
         Some(CallBlocked { call: call(mention), by }.into())
     }
@@ -227,8 +227,8 @@ impl<'a, 'm> Calls<'a, 'm> {
     /// Whether an egress rule lets the workload call more than fixed addresses.
     /// The names may be in Secrets or in its image.
     fn is_meant_to_call(&self, caller: &Workload<'a>) -> bool {
-        let policies = self.manifests.by_kind("NetworkPolicy").filter(|it| it.namespace() == caller.namespace);
-        let own = policies.map(|it| &it.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));
+        let policies = self.manifests.by_kind("NetworkPolicy").filter(|policy| policy.namespace() == caller.namespace);
+        let own = policies.map(|policy| &policy.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));
         own.flat_map(|spec| list(spec, "egress")).any(|rule| rule["to"][0]["ipBlock"].is_null())
     }
 
@@ -242,9 +242,9 @@ impl<'a, 'm> Calls<'a, 'm> {
     /// A workload that alone has the roles of an account is taken to call the API server.
     fn blocked_api(&self, caller: &Workload<'a>) -> Option<Edge> {
         let account = Some(service_account(caller.spec())).filter(|name| *name != "default")?;
-        let users = self.workloads.iter().filter(|it| service_account(it.spec()) == account);
+        let users = self.workloads.iter().filter(|workload| service_account(workload.spec()) == account);
         let bindings = self.manifests.by_kind("RoleBinding").chain(self.manifests.by_kind("ClusterRoleBinding"));
-        let is_bound = bindings.flat_map(|it| list(&it.object, "subjects")).any(|it| it["name"] == account);
+        let is_bound = bindings.flat_map(|binding| list(&binding.object, "subjects")).any(|subject| subject["name"] == account);
         let calls = is_bound && users.count() == 1 && caller.spec()["automountServiceAccountToken"] != false;
         let ports = [443, 6443, 8443].map(|port| (port, Protocol::Tcp));
         let call = format!("the API server (roles of ServiceAccount {account})");

@@ -75,22 +75,22 @@ pub fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Me
     let ports = SeparatePorts::from_texts(files.iter().map(|(_, text)| *text).chain([spec.as_str()]));
     for container in workload.all_containers() {
         let mut variables = manifests.environment(workload.namespace, container);
-        let is_namespace = |it: &&Value| it["valueFrom"]["fieldRef"]["fieldPath"] == "metadata.namespace";
-        let names = list(container, "env").filter(is_namespace).filter_map(|it| it["name"].as_str());
+        let is_namespace = |variable: &&Value| variable["valueFrom"]["fieldRef"]["fieldPath"] == "metadata.namespace";
+        let names = list(container, "env").filter(is_namespace).filter_map(|variable| variable["name"].as_str());
         variables.extend(names.map(|name| (name.to_owned(), workload.namespace.to_owned())));
-        let own = list(container, "env").filter_map(|it| it["name"].as_str());
-        let beside: Vec<&str> = own.chain(variables.keys().map(String::as_str)).filter(|it| *it != "PORT").collect();
+        let own = list(container, "env").filter_map(|variable| variable["name"].as_str());
+        let beside: Vec<&str> = own.chain(variables.keys().map(String::as_str)).filter(|name| *name != "PORT").collect();
         for (name, value) in variables.iter().filter(|(name, _)| !is_disabled(name, &variables)) {
-            let may_be_shared = !list(container, "env").any(|it| it["name"] == *name);
+            let may_be_shared = !list(container, "env").any(|variable| variable["name"] == *name);
             let setting = format!("variable {name}");
             let value = expanded(value, &variables);
             let mut mentions =
                 in_line(name, &value, port_beside(name, &variables), &setting, &|key| ports.of(key, &beside));
             if let Some((host, port)) = in_connection_string(&value).filter(|_| may_be_called(&name.to_lowercase())) {
-                mentions.retain(|it| it.host != host || it.port.is_some());
+                mentions.retain(|mention| mention.host != host || mention.port.is_some());
                 mentions.extend(mention(host, Some(port), true, true, &setting));
             }
-            found.extend(mentions.into_iter().map(|it| Mention { may_be_shared, ..it }));
+            found.extend(mentions.into_iter().map(|mention| Mention { may_be_shared, ..mention }));
         }
         let command = expanded(&arguments(container).collect::<Vec<&str>>().join(" "), &variables);
         let setting = format!("command of {}", container["name"].as_str().unwrap_or_default());
@@ -98,13 +98,13 @@ pub fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Me
     }
     for (setting, text) in files {
         // A file may define short names of its own, such as nginx's upstreams, which have no port.
-        let is_host = |it: &Mention| {
-            it.host.contains('.') || it.port.is_none_or(|port| text.contains(&format!("{}:{port}", it.host)))
+        let is_host = |mention: &Mention| {
+            mention.host.contains('.') || mention.port.is_none_or(|port| text.contains(&format!("{}:{port}", mention.host)))
         };
-        found.extend(in_text(text, &setting, &ports).into_iter().filter(is_host).map(|it| {
-            let is_certain = it.is_certain
-                && (address::is_qualified(&it.host) || it.port.is_some_and(|it| ![80, 443].contains(&it)));
-            Mention { is_certain, may_be_shared: true, ..it }
+        found.extend(in_text(text, &setting, &ports).into_iter().filter(is_host).map(|mention| {
+            let is_certain = mention.is_certain
+                && (address::is_qualified(&mention.host) || mention.port.is_some_and(|port| ![80, 443].contains(&port)));
+            Mention { is_certain, may_be_shared: true, ..mention }
         }));
     }
     found
@@ -112,7 +112,7 @@ pub fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Me
 
 /// The entries of ConfigMaps that are mounted, each with its name.
 fn files<'a>(manifests: &Manifests<'a>, workload: &Workload<'_>) -> Vec<(String, &'a str)> {
-    let volumes = list(workload.spec(), "volumes").flat_map(|it| list(&it["projected"], "sources").chain([it]));
+    let volumes = list(workload.spec(), "volumes").flat_map(|volume| list(&volume["projected"], "sources").chain([volume]));
     let mut found = Vec::new();
     for source in volumes.map(|volume| &volume["configMap"]) {
         let Some(name) = source["name"].as_str() else { continue };
@@ -147,7 +147,7 @@ fn port_beside(name: &str, variables: &BTreeMap<String, String>) -> Option<u16> 
 /// or `@tcp(db:3306)/` of Go's MySQL driver.
 fn in_connection_string(text: &str) -> Option<(&str, u16)> {
     let pairs = || address::words(text).filter_map(|word| word.split_once('='));
-    let value_of = |keys: &[&str]| Some(pairs().find(|(key, _)| keys.iter().any(|it| key.eq_ignore_ascii_case(it)))?.1);
+    let value_of = |keys: &[&str]| Some(pairs().find(|(key, _)| keys.iter().any(|wanted| key.eq_ignore_ascii_case(wanted)))?.1);
     let of_go = || text.split_once("tcp(")?.1.split_once(')')?.0.split_once(':');
     let (host, port) = value_of(&["host", "server"]).zip(value_of(&["port"])).or_else(of_go)?;
     Some((host, port.parse().ok()?))
@@ -161,13 +161,13 @@ fn may_be_called(name: &str) -> bool {
 /// Whether `TRACING_ENABLED`, `ENABLE_TRACING` or `TRACING` is off, for `TRACING_URL`.
 fn is_disabled(name: &str, variables: &BTreeMap<String, String>) -> bool {
     let off =
-        variables.iter().filter(|(_, value)| ["false", "0", "no"].iter().any(|it| value.eq_ignore_ascii_case(it)));
+        variables.iter().filter(|(_, value)| ["false", "0", "no"].iter().any(|word| value.eq_ignore_ascii_case(word)));
     let mut stems = off.map(|(switch, _)| switch.trim_end_matches("_ENABLED").trim_start_matches("ENABLE_"));
     stems.any(|stem| name.strip_prefix(stem).is_some_and(|rest| rest.starts_with('_')))
 }
 
 fn in_text(text: &str, setting: &str, ports: &SeparatePorts) -> Vec<Mention> {
-    let lines = text.lines().map(str::trim).filter(|line| !["#", "//", ";"].iter().any(|it| line.starts_with(it)));
+    let lines = text.lines().map(str::trim).filter(|line| !["#", "//", ";"].iter().any(|marker| line.starts_with(marker)));
     let lines: Vec<&str> = lines.map(|line| line.split(" # ").next().unwrap_or(line)).collect();
     let mut found = Vec::new();
     // The variable that a `map` block of nginx sets.
@@ -206,12 +206,12 @@ fn in_line(
             before = named;
         }
         if !value.is_empty() && may_be_called(&key) {
-            let has = |endings: &[&str]| endings.iter().any(|it| key.trim_end_matches(['=', ':']).ends_with(it));
+            let has = |endings: &[&str]| endings.iter().any(|ending| key.trim_end_matches(['=', ':']).ends_with(ending));
             let is_host = std::mem::take(&mut is_first) && (has(&OF_HOSTS) || port.is_some());
             let ends_with_host = value.split_once("://").is_some_and(|(_, rest)| !rest.contains([':', '/']));
             let separate = if ends_with_host && port.is_none() { separate_port(before) } else { None };
             let mention = mention(value, port, is_host, has(&OF_HOSTS) || has(&OF_ADDRESSES), setting);
-            found.extend(mention.map(|it| Mention { port: separate.unwrap_or(it.port), ..it }));
+            found.extend(mention.map(|mention| Mention { port: separate.unwrap_or(mention.port), ..mention }));
         }
         before = word;
     }

@@ -90,7 +90,7 @@ impl Graph {
     pub fn add(&mut self, edges: impl IntoIterator<Item = Edge>) {
         for mut edge in edges {
             let key = (&edge.from, &edge.to, edge.port);
-            let known = match self.edges.binary_search_by(|it| (&it.from, &it.to, it.port).cmp(&key)) {
+            let known = match self.edges.binary_search_by(|known| (&known.from, &known.to, known.port).cmp(&key)) {
                 Ok(at) => &mut self.edges[at],
                 Err(at) => {
                     self.edges.insert(at, edge);

@@ -95,7 +95,7 @@ impl Policies {
     /// The effect of the policies on a connection, at each end that is a pod.
     pub fn explain(&self, from: &End, to: &End, port: u16, protocol: Protocol) -> Vec<PolicyEffect> {
         let has_port = |rule: &&Value| {
-            list(rule, "ports").next().is_none() || list(rule, "ports").any(|it| is_port(it, to, port, protocol))
+            list(rule, "ports").next().is_none() || list(rule, "ports").any(|allowed| is_port(allowed, to, port, protocol))
         };
         let ends = [(from, to, ConnectionEnd::Source, "to"), (to, from, ConnectionEnd::Destination, "from")];
         let effects = ends.into_iter().filter_map(|(own, other, end, peers)| {
@@ -107,8 +107,8 @@ impl Policies {
             let says = |policy: &Value| {
                 (name(policy), any(list(&policy["spec"], direction(end)).filter(has_port).map(admits)))
             };
-            let selecting = self.items.iter().filter(|it| {
-                namespace(it) == own.namespace && acts_on(it, end) && matches(&it["spec"]["podSelector"], &own.labels)
+            let selecting = self.items.iter().filter(|policy| {
+                namespace(policy) == own.namespace && acts_on(policy, end) && matches(&policy["spec"]["podSelector"], &own.labels)
             });
             Some(effect(end, &selecting.map(says).collect::<Vec<_>>()))
         });
@@ -117,9 +117,9 @@ impl Policies {
 
     /// The rules that certainly deny a connection, such as `the ingress rules of NetworkPolicy db`.
     pub fn denial(&self, from: &End, to: &End, port: u16, protocol: Protocol) -> Option<String> {
-        let denied = self.explain(from, to, port, protocol).into_iter().filter(|it| it.effect == Effect::Denied);
+        let denied = self.explain(from, to, port, protocol).into_iter().filter(|decision| decision.effect == Effect::Denied);
         let rules =
-            denied.map(|it| format!("the {} rules of NetworkPolicy {}", direction(it.end), it.policies.join(", ")));
+            denied.map(|decision| format!("the {} rules of NetworkPolicy {}", direction(decision.end), decision.policies.join(", ")));
         rules.reduce(|egress, ingress| format!("{egress} and {ingress}"))
     }
 
@@ -128,9 +128,9 @@ impl Policies {
         if let Some(cidr) = peer["ipBlock"]["cidr"].as_str() {
             let mut except = list(&peer["ipBlock"], "except").filter_map(Value::as_str);
             return match end.address {
-                Some(address) => Some(is_within(cidr, address) && !except.any(|it| is_within(it, address))),
+                Some(address) => Some(is_within(cidr, address) && !except.any(|excepted| is_within(excepted, address))),
                 // A block without the private networks is meant for the internet.
-                None => (end.pod.is_some() && except.any(|it| it == "10.0.0.0/8")).then_some(false),
+                None => (end.pod.is_some() && except.any(|excepted| excepted == "10.0.0.0/8")).then_some(false),
             };
         }
         let Some(pod) = &end.pod else { return end.address.map(|_| false) };
@@ -143,7 +143,7 @@ impl Policies {
 
     fn selects_namespace(&self, selector: &Value, namespace: &str) -> Option<bool> {
         let is_by_name = selector["matchLabels"].as_object().into_iter().flatten().all(|(key, _)| key == NAME)
-            && list(selector, "matchExpressions").all(|it| it["key"] == NAME);
+            && list(selector, "matchExpressions").all(|expression| expression["key"] == NAME);
         let mut labels = self.namespaces.get(namespace).cloned().or_else(|| is_by_name.then(Labels::new))?;
         labels.insert(NAME.to_owned(), namespace.to_owned());
         Some(matches(selector, &labels))
@@ -193,7 +193,7 @@ fn labels(object: &Value) -> Labels {
 fn acts_on(policy: &Value, end: ConnectionEnd) -> bool {
     let mut types = list(&policy["spec"], "policyTypes").filter_map(Value::as_str).peekable();
     match types.peek() {
-        Some(_) => types.any(|it| it.eq_ignore_ascii_case(direction(end))),
+        Some(_) => types.any(|policy_type| policy_type.eq_ignore_ascii_case(direction(end))),
         None => end == ConnectionEnd::Destination || list(&policy["spec"], "egress").next().is_some(),
     }
 }

@@ -134,7 +134,7 @@ impl<'a> Deployment<'a> {
     /// Security contexts that also apply to unlisted workloads, if their promise applies to this overlay.
     pub fn security_of_unlisted(self) -> impl Iterator<Item = &'a Security> {
         let is_promised = move |id| self.is_promised(id);
-        self.contract.security.iter().filter(move |it| it.unlisted && it.promise.as_ref().is_none_or(is_promised))
+        self.contract.security.iter().filter(move |security| security.unlisted && security.promise.as_ref().is_none_or(is_promised))
     }
 
     pub fn monitoring(self) -> Option<&'a Monitoring> {
@@ -182,7 +182,7 @@ impl<'a> Deployment<'a> {
 
     /// The failover objective of the named store, if it has one.
     pub fn failover(self, store: &str) -> Option<&'a Failover> {
-        let mut promised = self.contract.objectives.failover.iter().filter(|it| self.is_promised(&it.promise));
+        let mut promised = self.contract.objectives.failover.iter().filter(|objective| self.is_promised(&objective.promise));
         promised.find(|failover| failover.store.value == store)
     }
 
@@ -195,19 +195,19 @@ impl<'a> Deployment<'a> {
 
     /// The consensus objective of the named store, if it has one.
     pub fn consensus(self, store: &str) -> Option<&'a Consensus> {
-        let mut promised = self.contract.objectives.consensus.iter().filter(|it| self.is_promised(&it.promise));
+        let mut promised = self.contract.objectives.consensus.iter().filter(|objective| self.is_promised(&objective.promise));
         promised.find(|consensus| consensus.store.value == store)
     }
 
     /// Whether a promise applies to this overlay: a store of the same name may promise less here than in others.
     pub fn is_promised(self, promise: &Ref) -> bool {
-        self.contract.promise(&promise.value).is_none_or(|it| exists(&it.overlays, self.overlay_name))
+        self.contract.promise(&promise.value).is_none_or(|declared| exists(&declared.overlays, self.overlay_name))
     }
 
     /// The promises of this overlay that list one of these expectations.
     pub fn promises_of(self, expectations: &[Expectation]) -> Vec<&'a str> {
         let lists_one = |promise: &&Promise| {
-            promise.expectations.iter().any(|listed| expectations.iter().any(|it| it.id == listed.value))
+            promise.expectations.iter().any(|listed| expectations.iter().any(|check| check.id == listed.value))
         };
         self.promises().filter(lists_one).map(|promise| promise.id.as_str()).collect()
     }

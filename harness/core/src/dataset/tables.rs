@@ -53,7 +53,7 @@ impl TablesDump {
             differences.extend(change.map(|change| Difference::for_relation(&before.schema, name, change)));
         }
         let added = now.relations.iter().filter(|(name, _)| !self.relations.contains_key(*name));
-        differences.extend(added.map(|(name, it)| Difference::for_relation(&it.schema, name, Change::New)));
+        differences.extend(added.map(|(name, relation)| Difference::for_relation(&relation.schema, name, Change::New)));
         differences
     }
 

@@ -7,16 +7,16 @@ use std::collections::BTreeSet;
 
 /// The custom resources without a definition, and those of which no workload may be the operator.
 pub fn resources<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
-    let kind = |it: &'a Manifest| (it.group(), it.kind());
+    let kind = |manifest: &'a Manifest| (manifest.group(), manifest.kind());
     let undefined: BTreeSet<(&str, &str)> = manifests.undefined().map(kind).collect();
-    let custom = || manifests.all.iter().copied().filter(|it| !is_of_kubernetes(it.group()));
+    let custom = || manifests.all.iter().copied().filter(|manifest| !is_of_kubernetes(manifest.group()));
     let has_operator = |kind: (&str, &str)| {
-        let mut workloads = manifests.all.iter().filter_map(|it| Workload::started_by(it));
-        workloads.any(|it| may_operate(manifests, &it, kind))
+        let mut workloads = manifests.all.iter().filter_map(|manifest| Workload::started_by(manifest));
+        workloads.any(|workload| may_operate(manifests, &workload, kind))
     };
     let mut kinds: BTreeSet<(&str, &str)> = custom().map(kind).collect();
     kinds.retain(|kind| undefined.contains(kind) || !has_operator(*kind));
-    custom().filter(|it| kinds.contains(&kind(it))).collect()
+    custom().filter(|manifest| kinds.contains(&kind(manifest))).collect()
 }
 
 /// Dashboards and backup tools have permissions in all groups, so with those a workload must also look the part.

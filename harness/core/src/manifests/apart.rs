@@ -37,13 +37,13 @@ pub fn nodes_needed(objects: &[Value]) -> u8 {
 /// The workloads whose pods take every node but the spare one, or at least as many zones as a region usually has.
 pub fn cramped<'a>(manifests: &Manifests<'a>) -> Vec<Cramped<'a>> {
     let nodes = nodes_taken(manifests).max(MIN_NODES);
-    let fills = |it: &Cramped<'a>| it.places >= if it.is_by_zone { MIN_NODES } else { nodes };
-    let strictest = |it| exclusions(manifests, it).into_iter().filter(fills).max_by_key(|it| it.excludes_next_revision);
+    let fills = |cramped: &Cramped<'a>| cramped.places >= if cramped.is_by_zone { MIN_NODES } else { nodes };
+    let strictest = |workload| exclusions(manifests, workload).into_iter().filter(fills).max_by_key(|exclusion| exclusion.excludes_next_revision);
     movable(manifests).filter_map(strictest).collect()
 }
 
 fn nodes_taken(manifests: &Manifests<'_>) -> u64 {
-    let apart = movable(manifests).flat_map(|workload| exclusions(manifests, workload)).map(|it| it.places);
+    let apart = movable(manifests).flat_map(|workload| exclusions(manifests, workload)).map(|exclusion| exclusion.places);
     // A deployment that fits on the default nodes is tested there, even if a drain then finds no capacity.
     let filled = Some(room::nodes_filled(movable(manifests))).filter(|filled| *filled > MIN_NODES);
     apart.chain(filled).max().unwrap_or_default()

@@ -13,13 +13,13 @@ pub const MANAGED_BY: [&str; 6] = ["DaemonSet", "Job", "Node", "ReplicaSet", "Re
 pub fn is_lasting(object: &Value) -> bool {
     let spec = &object["spec"];
     object["kind"] == "Pod"
-        && (spec["restartPolicy"] == "Always" || list(spec, "containers").any(|it| it["readinessProbe"].is_object()))
+        && (spec["restartPolicy"] == "Always" || list(spec, "containers").any(|container| container["readinessProbe"].is_object()))
 }
 
 /// The name of the workload of all pods whose names are generated like this one, such as `web-pods` for `web-x7k2p`.
 /// `prefix` is the pod's `generateName`. `None` for a pod that is expected back under its own name.
 pub fn group_name(name: &str, prefix: Option<&str>) -> Option<String> {
-    let is_generated = |part: &str| match part.contains(|it: char| it.is_ascii_digit()) {
+    let is_generated = |part: &str| match part.contains(|character: char| character.is_ascii_digit()) {
         true => part.len() >= 3 && part.parse::<u8>().is_err(),
         // Kubernetes' random names have no vowels.
         false => part.len() >= 5 && !part.contains(['a', 'e', 'i', 'o', 'u', 'y']),
@@ -47,7 +47,7 @@ pub fn as_workloads(created: Vec<Value>) -> Vec<Value> {
             pod["metadata"]["name"] = name.into();
             pod["spec"]["replicas"] = 1.into();
         }
-        let is_same = |it: &Value| ["namespace", "name"].iter().all(|key| it["metadata"][key] == pod["metadata"][key]);
+        let is_same = |other: &Value| ["namespace", "name"].iter().all(|key| other["metadata"][key] == pod["metadata"][key]);
         match workloads.iter().position(is_same) {
             Some(at) => join(&mut workloads[at], &pod),
             None => workloads.push(pod),

@@ -62,9 +62,9 @@ impl<'a> Container<'a> {
     /// Whether its command line, or a script in it, starts one of these programs.
     pub fn starts(&self, programs: &[&str]) -> bool {
         let first = ["command", "args"].into_iter().filter_map(|key| self.spec[key][0].as_str());
-        let scripts = self.arguments().filter(|it| it.contains([' ', '\n']));
+        let scripts = self.arguments().filter(|argument| argument.contains([' ', '\n']));
         let commands = first.chain(scripts).flat_map(|script| script.split(['\n', ';', '&']));
-        let mut started = commands.filter_map(|it| it.split_whitespace().find(|word| *word != "exec"));
+        let mut started = commands.filter_map(|command| command.split_whitespace().find(|word| *word != "exec"));
         started.any(|path| programs.contains(&path.rsplit('/').next().unwrap_or(path)))
     }
 
@@ -87,7 +87,7 @@ impl<'a> Container<'a> {
             }
         }
         let own = list(self.spec, "env");
-        all.extend(own.filter_map(|it| Some((it["name"].as_str()?.to_owned(), self.value_of(it)?.text?))));
+        all.extend(own.filter_map(|variable| Some((variable["name"].as_str()?.to_owned(), self.value_of(variable)?.text?))));
         all
     }
 
@@ -116,16 +116,16 @@ impl<'a> Container<'a> {
 
     /// Whether its command line, a variable or a mounted file has this text.
     pub fn mentions(&self, part: &str) -> bool {
-        self.texts().into_iter().filter_map(|it| it.text).any(|text| text.contains(part))
+        self.texts().into_iter().filter_map(|setting| setting.text).any(|text| text.contains(part))
     }
 
     /// Whether its pods have a PVC that is not only another container's.
     /// An unmounted PVC was meant for this one.
     pub fn has_pvc(&self) -> bool {
         let templates = list(&self.workload.manifest.object["spec"], "volumeClaimTemplates");
-        let pvcs = list(self.workload.spec(), "volumes").filter(|it| it["persistentVolumeClaim"].is_object());
-        templates.map(|it| &it["metadata"]["name"]).chain(pvcs.map(|it| &it["name"])).any(|name| {
-            let mount = |container: &'a Value| list(container, "volumeMounts").find(|it| it["name"] == *name);
+        let pvcs = list(self.workload.spec(), "volumes").filter(|volume| volume["persistentVolumeClaim"].is_object());
+        templates.map(|template| &template["metadata"]["name"]).chain(pvcs.map(|pvc| &pvc["name"])).any(|name| {
+            let mount = |container: &'a Value| list(container, "volumeMounts").find(|mount| mount["name"] == *name);
             let is_unused = || self.workload.containers().all(|other| mount(other).is_none());
             mount(self.spec).map_or_else(is_unused, |own| own["readOnly"] != true)
         })
@@ -139,7 +139,7 @@ impl<'a> Container<'a> {
             line.extend([" ", quote, item, quote]);
             is_value = item.starts_with("--") && item != "--" && !item.contains([' ', '=']);
         }
-        let variables = list(self.spec, "env").filter_map(|it| it["value"].as_str()).map(plain);
+        let variables = list(self.spec, "env").filter_map(|variable| variable["value"].as_str()).map(plain);
         [plain(&line)].into_iter().chain(variables).chain(self.files().into_iter().map(|(_, file)| file)).collect()
     }
 
@@ -184,7 +184,7 @@ impl<'a> Container<'a> {
         let sources = list(self.spec, "envFrom").flat_map(|source| SOURCES.map(|fields| (source, fields)));
         let values = sources.filter_map(|(source, [kind, _, field, _])| {
             let key = name.strip_prefix(source["prefix"].as_str().unwrap_or_default())?;
-            Some(self.entry(kind, source[field]["name"].as_str()?, key)).filter(|it| it.text.is_some())
+            Some(self.entry(kind, source[field]["name"].as_str()?, key)).filter(|setting| setting.text.is_some())
         });
         values.last()
     }
@@ -202,7 +202,7 @@ impl<'a> Container<'a> {
         let mut files = Vec::new();
         for mount in list(self.spec, "volumeMounts") {
             let at = mount["mountPath"].as_str().unwrap_or_default().trim_end_matches('/');
-            let volume = list(self.workload.spec(), "volumes").filter(|it| it["name"] == mount["name"]);
+            let volume = list(self.workload.spec(), "volumes").filter(|volume| volume["name"] == mount["name"]);
             let parts = volume.flat_map(|volume| list(&volume["projected"], "sources").chain([volume]));
             for (name, file) in parts.flat_map(|part| self.files_of(part)) {
                 let path = match mount["subPath"].as_str().unwrap_or_default() {
@@ -222,7 +222,7 @@ impl<'a> Container<'a> {
         for [kind, .., field] in SOURCES {
             let source = &volume[field];
             let Some(name) = source["secretName"].as_str().or(source["name"].as_str()) else { continue };
-            let items = list(source, "items").filter_map(|it| Some((it["path"].as_str()?, it["key"].as_str()?)));
+            let items = list(source, "items").filter_map(|item| Some((item["path"].as_str()?, item["key"].as_str()?)));
             let whole = self.object(kind, name).filter(|_| source["items"][0].is_null());
             let keys = whole.into_iter().flat_map(keys).map(|key| (key, key));
             files.extend(items.chain(keys).map(|(path, key)| (path, self.entry(kind, name, key))));
@@ -294,7 +294,7 @@ mod tests {
             "volumeMounts: [{name: s, mountPath: /etc/db}]",
         ] {
             let given =
-                with_container(fields, |it| it.option("pass").or_else(|| it.variable(&["WORD"]))).expect(fields);
+                with_container(fields, |container| container.option("pass").or_else(|| container.variable(&["WORD"]))).expect(fields);
             assert_eq!(given.text.as_deref(), Some("sesame"), "{fields}");
             assert!(given.source != Source::Plain && !given.shell.contains("sesame"), "{fields}");
         }
@@ -307,7 +307,7 @@ mod tests {
             ("command: [sh, -c, 'cd /; exec postgres -D /data']", true),
             ("command: [psql, -U, postgres]", false),
         ] {
-            assert_eq!(with_container(fields, |it| it.starts(&["postgres"])), expected, "{fields}");
+            assert_eq!(with_container(fields, |container| container.starts(&["postgres"])), expected, "{fields}");
         }
     }
 
@@ -319,7 +319,7 @@ mod tests {
             ("volumeMounts: [{name: data, readOnly: true}]", false),
             ("name: cache}, {volumeMounts: [{name: data}]", false),
         ] {
-            assert_eq!(with_container(containers, |it| it.has_pvc()), expected, "{containers}");
+            assert_eq!(with_container(containers, |container| container.has_pvc()), expected, "{containers}");
         }
     }
 }

@@ -13,10 +13,10 @@ pub fn find<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
 }
 
 fn entitled<'a>(manifests: &Manifests<'a>, verbs: &[&str], resources: &[&str]) -> Vec<Workload<'a>> {
-    let all = manifests.all.iter().filter_map(|it| Workload::started_by(it).or_else(|| Workload::from_manifest(it)));
-    let running = all.filter(|it| it.initial_replicas() > 0);
+    let all = manifests.all.iter().filter_map(|manifest| Workload::started_by(manifest).or_else(|| Workload::from_manifest(manifest)));
+    let running = all.filter(|workload| workload.initial_replicas() > 0);
     running
-        .filter(|it| rights::may_use(manifests, (it.namespace, service_account(it.spec())), verbs, resources))
+        .filter(|workload| rights::may_use(manifests, (workload.namespace, service_account(workload.spec())), verbs, resources))
         .collect()
 }
 
@@ -25,14 +25,14 @@ pub fn is_settings(manifests: &Manifests<'_>, resource: &Manifest) -> bool {
     if (resource.group(), resource.kind()) == (ARGO, "AppProject") {
         return true;
     }
-    let mut definitions = manifests.by_kind("CustomResourceDefinition").map(|it| &it.object["spec"]);
-    let is_its = |it: &&Value| it["group"] == resource.group() && it["names"]["kind"] == resource.kind();
+    let mut definitions = manifests.by_kind("CustomResourceDefinition").map(|definition| &definition.object["spec"]);
+    let is_its = |spec: &&Value| spec["group"] == resource.group() && spec["names"]["kind"] == resource.kind();
     let Some(definition) = definitions.find(is_its) else { return false };
     let plural = definition["names"]["plural"].as_str().unwrap_or_default();
     if entitled(manifests, &["get", "list", "watch"], &[plural]).is_empty() {
         return false;
     }
-    let has = |path: &str| list(definition, "versions").any(|it| it.pointer(path).is_some_and(|it| *it != false));
+    let has = |path: &str| list(definition, "versions").any(|version| version.pointer(path).is_some_and(|value| *value != false));
     let is_written = !entitled(manifests, &["update", "patch"], &[plural, &format!("{plural}/status")]).is_empty();
     if has("/subresources/status") || has("/schema/openAPIV3Schema/properties/status") {
         return !is_written && find(manifests).is_empty();
@@ -46,11 +46,11 @@ pub fn is_settings(manifests: &Manifests<'_>, resource: &Manifest) -> bool {
 pub fn is_done(live: &Manifest) -> Option<bool> {
     let status = &live.object["status"];
     if (live.group(), live.kind()) == (ARGO, "Application") {
-        let mut conditions = list(status, "conditions").filter_map(|it| it["type"].as_str());
+        let mut conditions = list(status, "conditions").filter_map(|condition| condition["type"].as_str());
         let has_ended = status["operationState"]["phase"].as_str().is_none_or(|phase| phase == "Succeeded");
-        return Some(has_ended && status["sync"]["status"] == "Synced" && !conditions.any(|it| it.ends_with("Error")));
+        return Some(has_ended && status["sync"]["status"] == "Synced" && !conditions.any(|condition| condition.ends_with("Error")));
     }
-    let is_true = |name: &str| Some(list(status, "conditions").find(|it| it["type"] == name)?["status"] == "True");
+    let is_true = |name: &str| Some(list(status, "conditions").find(|condition| condition["type"] == name)?["status"] == "True");
     let is_open = ["Reconciling", "Stalled"].iter().any(|name| is_true(name) == Some(true));
     if is_open { Some(false) } else { is_true("Ready") }
 }
@@ -83,7 +83,7 @@ mod tests {
                     "subjects": [{"kind": "ServiceAccount", "name": "default"}]}),
             ];
             let mut all = Manifest::rendered(&objects);
-            all.iter_mut().for_each(|it| it.object["metadata"]["name"] = "a".into());
+            all.iter_mut().for_each(|manifest| manifest.object["metadata"]["name"] = "a".into());
             assert_eq!(is_settings(&Manifests::new(&all), &all[0]), expected, "{version} {verb}");
         }
     }

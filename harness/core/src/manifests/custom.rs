@@ -27,8 +27,8 @@ pub fn is_passive(custom: &Manifest) -> bool {
 /// The custom resources for which an operator may create something. With `only_defined`, only those whose definitions
 /// are among the manifests.
 pub fn active(manifests: &[Manifest], only_defined: bool) -> Vec<&Manifest> {
-    let is_wanted = |custom: &&Manifest| !only_defined || manifests.iter().any(|it| defines(it, custom));
-    manifests.iter().filter(|it| !is_of_kubernetes(it.group()) && !is_passive(it)).filter(is_wanted).collect()
+    let is_wanted = |custom: &&Manifest| !only_defined || manifests.iter().any(|manifest| defines(manifest, custom));
+    manifests.iter().filter(|manifest| !is_of_kubernetes(manifest.group()) && !is_passive(manifest)).filter(is_wanted).collect()
 }
 
 pub(super) fn defines(definition: &Manifest, custom: &Manifest) -> bool {
@@ -63,7 +63,7 @@ pub fn is_transient(object: &Value) -> bool {
 /// Kubernetes creates for others.
 pub fn is_created(live: &Manifest, manifests: &[Manifest]) -> bool {
     let is_applied =
-        |it: &Manifest| (it.kind(), it.namespace(), it.name()) == (live.kind(), live.namespace(), live.name());
+        |manifest: &Manifest| (manifest.kind(), manifest.namespace(), manifest.name()) == (live.kind(), live.namespace(), live.name());
     let managers: &[&str] = match live.kind() {
         "Pod" => &bare_pods::MANAGED_BY,
         "ReplicaSet" => &["Deployment"],
@@ -81,7 +81,7 @@ pub fn is_created(live: &Manifest, manifests: &[Manifest]) -> bool {
 pub fn is_for(created: &Manifest, custom: &Manifest) -> bool {
     let marks = ["labels", "annotations"].into_iter().filter_map(|key| created.object["metadata"][key].as_object());
     // As in `NAME`, `NAMESPACE/NAME`, and Argo CD's `NAME:GROUP/KIND:NAMESPACE/OBJECT`.
-    let mut names = marks.flatten().filter_map(|(_, it)| it.as_str()?.split(':').next()?.rsplit(['/', '_']).next());
+    let mut names = marks.flatten().filter_map(|(_, mark)| mark.as_str()?.split(':').next()?.rsplit(['/', '_']).next());
     let is_marked = names.any(|name| name == custom.name());
     let is_near = custom.stated_namespace().is_none_or(|namespace| namespace == created.namespace());
     let is_named = format!("-{}-", created.name()).contains(&format!("-{}-", custom.name()));

@@ -17,12 +17,12 @@ pub struct Deadlock<'a> {
 pub fn between<'a>(earlier: &'a [Manifest], later: &'a [Manifest]) -> Vec<Deadlock<'a>> {
     let sources = secret_source::sources(&Manifests::new(later));
     let mut found = Vec::new();
-    for workload in earlier.iter().filter_map(Workload::started_by).filter(|it| it.initial_replicas() > 0) {
-        let account = Some(("ServiceAccount", service_account(workload.spec()))).filter(|(_, it)| *it != "default");
-        for (kind, name) in BTreeSet::from_iter(workload.needs().iter().map(|it| (it.kind, it.name)).chain(account)) {
+    for workload in earlier.iter().filter_map(Workload::started_by).filter(|workload| workload.initial_replicas() > 0) {
+        let account = Some(("ServiceAccount", service_account(workload.spec()))).filter(|(_, account)| *account != "default");
+        for (kind, name) in BTreeSet::from_iter(workload.needs().iter().map(|need| (need.kind, need.name)).chain(account)) {
             let wanted = [kind, workload.namespace, name];
-            let plain = later.iter().filter(|it| [it.kind(), it.namespace(), it.name()] == wanted);
-            let hidden = sources.iter().filter(|it| ["Secret", it.namespace, it.name] == wanted).map(|it| it.manifest);
+            let plain = later.iter().filter(|manifest| [manifest.kind(), manifest.namespace(), manifest.name()] == wanted);
+            let hidden = sources.iter().filter(|source| ["Secret", source.namespace, source.name] == wanted).map(|source| source.manifest);
             let definitions: Vec<&Manifest> = plain.chain(hidden).collect();
             if !definitions.is_empty() {
                 found.push(Deadlock { workload, object: format!("{kind} {name}"), definitions });
@@ -34,11 +34,11 @@ pub fn between<'a>(earlier: &'a [Manifest], later: &'a [Manifest]) -> Vec<Deadlo
 
 /// The deadlocks among the objects of one sync of Argo CD. A Secret that it skips is usually created by hand.
 pub fn in_waves(manifests: &[Manifest]) -> Vec<Deadlock<'_>> {
-    let first_step = |it: &Manifest| sync::steps(&it.object).pop_first();
+    let first_step = |manifest: &Manifest| sync::steps(&manifest.object).pop_first();
     let mut found = between(manifests, manifests);
     found.retain(|Deadlock { workload, definitions, .. }| {
         let Some(own) = first_step(workload.manifest) else { return false };
-        definitions.iter().all(|it| first_step(it).map_or(it.kind() != "Secret", |step| step > own))
+        definitions.iter().all(|definition| first_step(definition).map_or(definition.kind() != "Secret", |step| step > own))
     });
     found
 }

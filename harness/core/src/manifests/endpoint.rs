@@ -270,11 +270,11 @@ pub fn further_ports(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Endpoint>
     let to_endpoints = |service: &Value| {
         let metadata = &service["metadata"];
         let namespace = metadata["namespace"].as_str().unwrap_or("default");
-        let is_its = |it: &&Endpoint| metadata["name"] == it.service.as_str() && namespace == it.namespace;
+        let is_its = |endpoint: &&Endpoint| metadata["name"] == endpoint.service.as_str() && namespace == endpoint.namespace;
         let own: Vec<&Endpoint> =
-            endpoints.iter().filter(is_its).filter(|it| !it.is_outside() && !it.is_headless).collect();
+            endpoints.iter().filter(is_its).filter(|endpoint| !endpoint.is_outside() && !endpoint.is_headless).collect();
         let is_asked =
-            |port: u64| own.iter().any(|it| it.url.split(['/', ' ']).any(|part| part.ends_with(&format!(":{port}"))));
+            |port: u64| own.iter().any(|endpoint| endpoint.url.split(['/', ' ']).any(|part| part.ends_with(&format!(":{port}"))));
         let ports =
             list(&service["spec"], "ports").filter(|port| is_tcp(port)).filter_map(|port| port["port"].as_u64());
         let further = |port: u64| {
@@ -438,7 +438,7 @@ spec:
         let found = |port: &str| {
             let text = SHOP.replace("ports: [{port: 5432}]", &format!("ports: [{{port: {port}}}]"));
             let found = headless(&crate::yaml::parse_all("m", &text).unwrap());
-            found.into_iter().map(|it| (it.service, it.port)).collect::<Vec<_>>()
+            found.into_iter().map(|endpoint| (endpoint.service, endpoint.port)).collect::<Vec<_>>()
         };
         assert_eq!(found("5432"), [("db-members".to_owned(), 5432.into())]);
         assert_eq!(found("5433"), []);
@@ -487,7 +487,7 @@ spec:
         endpoints.push(Endpoint { name: "cart".to_owned(), ..endpoints[0].clone() });
         let found = members(&objects, &endpoints);
         let found: Vec<(&str, &str, &Value)> =
-            found.iter().map(|it| (&*it.service, &*it.labels["app"], &it.port)).collect();
+            found.iter().map(|endpoint| (&*endpoint.service, &*endpoint.labels["app"], &endpoint.port)).collect();
         assert_eq!(
             found,
             [("web", "web", &"http".into()), ("db", "db", &5432.into()), ("rates", "rates", &5000.into())]
@@ -513,7 +513,7 @@ spec:
 ";
         let objectives: Vec<Serving> = crate::yaml::parse("o", objectives).unwrap();
         let found = with_request_settings(endpoints(&crate::yaml::parse_all("m", SHOP).unwrap()), &objectives);
-        let found: Vec<_> = found.iter().map(|it| (&*it.name, &*it.url, it.expect, it.is_outside())).collect();
+        let found: Vec<_> = found.iter().map(|endpoint| (&*endpoint.name, &*endpoint.url, endpoint.expect, endpoint.is_outside())).collect();
         assert_eq!(
             found,
             [

@@ -19,14 +19,14 @@ pub fn endpoints(objects: &[Value], direct: &[Endpoint], is_real: impl Fn(&Value
         for (host, path) in
             rules.flat_map(|rule| list(&rule["http"], "paths").map(|path| (rule["host"].as_str(), path)))
         {
-            let is_behind = |it: &&Endpoint| {
-                !it.is_outside()
-                    && it.namespace == ingress.namespace()
-                    && path["backend"]["service"]["name"] == *it.service
+            let is_behind = |endpoint: &&Endpoint| {
+                !endpoint.is_outside()
+                    && endpoint.namespace == ingress.namespace()
+                    && path["backend"]["service"]["name"] == *endpoint.service
             };
             let Some(backend) = direct.iter().find(is_behind) else { continue };
             let (url, is_probed) = url(ingress, host, path, backend, service);
-            let number = found.iter().filter(|it| it.service == backend.service).count() + 1;
+            let number = found.iter().filter(|endpoint| endpoint.service == backend.service).count() + 1;
             let name =
                 format!("{}-by-ingress{}", backend.name, if number > 1 { format!("-{number}") } else { String::new() });
             let service = (service.namespace().to_owned(), service.name().to_owned());
@@ -82,7 +82,7 @@ fn url(
     backend: &Endpoint,
     service: &Manifest,
 ) -> (String, bool) {
-    let is_tls = list(&ingress.object["spec"], "tls").any(|tls| list(tls, "hosts").any(|it| it.as_str() == host));
+    let is_tls = list(&ingress.object["spec"], "tls").any(|tls| list(tls, "hosts").any(|listed| listed.as_str() == host));
     let secure = port(service, 443).filter(|_| is_tls).map(|port| ("https", port));
     let (scheme, port) = secure.unwrap_or(("http", port(service, 80).unwrap_or(80)));
     let host = host.filter(|host| !host.is_empty()).unwrap_or("*.example").replacen('*', "any", 1);
@@ -135,8 +135,8 @@ mod tests {
         ] {
             let objects = crate::yaml::parse_all("shop", &SHOP.replace(from, to)).unwrap();
             let found = endpoints(&objects, &endpoint::endpoints(&objects), |container| container["image"] != "stub");
-            assert_eq!(found.first().map(|it| (it.url.as_str(), it.is_from_contract)), expected, "{to}");
-            assert!(found.iter().all(|it| it.replicas == 1), "no more than the controller has");
+            assert_eq!(found.first().map(|endpoint| (endpoint.url.as_str(), endpoint.is_from_contract)), expected, "{to}");
+            assert!(found.iter().all(|endpoint| endpoint.replicas == 1), "no more than the controller has");
         }
     }
 }

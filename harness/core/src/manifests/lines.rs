@@ -60,7 +60,7 @@ struct Document<'a> {
 /// Among several documents of this kind, prefers the one that also has the namespace. If none has this exact name,
 /// picks one whose name lacks only a prefix or suffix, or is a template.
 pub fn line_of(text: &str, object: [&str; 3]) -> Option<usize> {
-    let best = documents(text, object).into_iter().max_by_key(|it| (it.fit, it.has_namespace, Reverse(it.named_on)));
+    let best = documents(text, object).into_iter().max_by_key(|document| (document.fit, document.has_namespace, Reverse(document.named_on)));
     best.map(|document| document.named_on)
 }
 
@@ -85,7 +85,7 @@ fn candidates<'a>(sources: &'a [Source], field: &Field) -> Vec<(&'a Source, Docu
     let is_known = sources.iter().any(|source| source.objects.contains(&object));
     let possible = sources.iter().filter(|source| !is_known || source.has_patches || source.objects.contains(&object));
     let documents_in = |source: &'a Source| {
-        documents(&source.text, [&field.kind, &field.name, &field.namespace]).into_iter().map(move |it| (source, it))
+        documents(&source.text, [&field.kind, &field.name, &field.namespace]).into_iter().map(move |document| (source, document))
     };
     let mut all: Vec<(&Source, Document<'_>)> = possible.flat_map(documents_in).collect();
     let best = all.iter().map(|(_, document)| document.fit).max();
@@ -151,7 +151,7 @@ fn follow(document: &Document<'_>, field: &Field) -> (usize, bool) {
     }
     let written: Vec<&str> = values(lines[at].1, last_key).collect();
     let is_as_rendered =
-        |value: &String| written.iter().any(|it| it.is_empty() || it.contains("{{") || value.starts_with(it));
+        |value: &String| written.iter().any(|written| written.is_empty() || written.contains("{{") || value.starts_with(written));
     match field.value.as_ref().is_none_or(is_as_rendered) {
         true => (number, is_whole),
         false => (number, false),
@@ -175,7 +175,7 @@ fn block_end(lines: &[Numbered<'_>], start: usize, is_all: bool) -> usize {
 /// The index of the line on which the item of this name begins, in the list whose key is at `list`.
 fn item_named(lines: &[Numbered<'_>], list: usize, name: &str) -> Option<usize> {
     let with_name =
-        (list..block_end(lines, list, false)).filter(|at| values(lines[*at].1, "name").any(|it| it == name));
+        (list..block_end(lines, list, false)).filter(|at| values(lines[*at].1, "name").any(|written| written == name));
     let named = with_name.min_by_key(|at| indent(lines[*at].1))?;
     let begins = |at: &usize| {
         lines[*at].1.trim_start().starts_with('-') && (*at == named || indent(lines[*at].1) < indent(lines[named].1))
@@ -188,7 +188,7 @@ fn line_in_patch(text: &str, field: &Field) -> Option<usize> {
     let key = field.path.rsplit('.').next()?;
     let value = field.value.as_ref()?;
     let lines: Vec<&str> = text.lines().collect();
-    let has = |line: &str, key| values(line, key).any(|it| it == value);
+    let has = |line: &str, key| values(line, key).any(|written| written == value);
     let sets = |at: &usize| {
         let is_its_path = values(lines[*at], "path").any(|path| path.rsplit('/').next() == Some(key));
         has(lines[*at], key) || (is_its_path && lines[*at..].iter().take(2).any(|line| has(line, "value")))

@@ -262,7 +262,7 @@ impl<'a> Manifests<'a> {
     /// shared ones.
     pub fn namespaces(&self) -> BTreeSet<&'a str> {
         let declared = self.by_kind("Namespace").map(Manifest::name);
-        let has_pods = |it: &&&Manifest| ["Pod", "ReplicaSet", "ReplicationController"].contains(&it.kind());
+        let has_pods = |manifest: &&&Manifest| ["Pod", "ReplicaSet", "ReplicationController"].contains(&manifest.kind());
         let pods = self.all.iter().filter(has_pods).map(|manifest| manifest.namespace());
         let own = self.workloads.iter().map(|workload| workload.namespace).chain(declared).chain(pods);
         let stated = self.all.iter().filter_map(|manifest| manifest.stated_namespace());
@@ -279,16 +279,16 @@ impl<'a> Manifests<'a> {
 
     /// The replicas with which a workload starts, and the minimum and maximum of its autoscaler.
     pub fn sizes(&self, workload: &Workload<'a>) -> BTreeSet<u64> {
-        let scalers = self.by_kind("HorizontalPodAutoscaler").filter(|it| workload.is_scaled_by(it));
-        let most = scalers.filter_map(|it| count(&it.object["spec"]["maxReplicas"]));
+        let scalers = self.by_kind("HorizontalPodAutoscaler").filter(|autoscaler| workload.is_scaled_by(autoscaler));
+        let most = scalers.filter_map(|autoscaler| count(&autoscaler.object["spec"]["maxReplicas"]));
         most.chain(workload.scaled_from).chain([workload.replicas()]).collect()
     }
 
     /// The labels that a workload's pods keep. Those in which the pods of one custom resource differ may be roles.
     pub fn lasting_labels(&self, workload: &Workload<'a>) -> selector::Labels {
-        let owners = |it: &Workload<'a>| &it.manifest.object["metadata"]["ownerReferences"];
-        let is_sibling = |it: &&Workload<'a>| {
-            [it.kind, workload.kind] == ["Pod"; 2] && !owners(it).is_null() && owners(it) == owners(workload)
+        let owners = |other: &Workload<'a>| &other.manifest.object["metadata"]["ownerReferences"];
+        let is_sibling = |other: &&Workload<'a>| {
+            [other.kind, workload.kind] == ["Pod"; 2] && !owners(other).is_null() && owners(other) == owners(workload)
         };
         let mut common = workload.labels();
         for sibling in self.workloads.iter().filter(is_sibling) {

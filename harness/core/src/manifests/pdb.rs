@@ -21,7 +21,7 @@ fn allowance(pdb: &Manifest, replicas: u64) -> Option<(&'static str, u64)> {
 pub fn minimum_available(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<u64> {
     let pdbs = manifests.by_kind("PodDisruptionBudget");
     let mine =
-        pdbs.filter(|pdb| subjects(manifests, pdb).any(|it| std::ptr::eq(it.manifest, workload.manifest)));
+        pdbs.filter(|pdb| subjects(manifests, pdb).any(|subject| std::ptr::eq(subject.manifest, workload.manifest)));
     let floors = mine.filter_map(|pdb| {
         let all = subjects(manifests, pdb).map(Workload::replicas).fold(0, u64::saturating_add);
         let (word, amount) = allowance(pdb, all)?;

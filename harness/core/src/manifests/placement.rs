@@ -70,7 +70,7 @@ fn selector(spec: &mut Value, removed: &mut BTreeSet<String>) {
 fn affinity(spec: &mut Value, removed: &mut BTreeSet<String>) {
     const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
     let Some(affinity) = spec.pointer_mut("/affinity/nodeAffinity").and_then(Value::as_object_mut) else { return };
-    let terms = affinity.get_mut(REQUIRED).and_then(|it| it["nodeSelectorTerms"].as_array_mut());
+    let terms = affinity.get_mut(REQUIRED).and_then(|required| required["nodeSelectorTerms"].as_array_mut());
     let mut is_free = false;
     for term in terms.into_iter().flatten() {
         let Some(expressions) = term.get_mut("matchExpressions").and_then(Value::as_array_mut) else { continue };

@@ -11,18 +11,18 @@ use std::collections::BTreeSet;
 
 /// The Services that replace a host.
 pub fn services<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
-    manifests.by_kind("Service").filter(|it| !hosts(&it.object).is_empty()).collect()
+    manifests.by_kind("Service").filter(|service| !hosts(&service.object).is_empty()).collect()
 }
 
 /// The Service that answers for a name outside of the cluster.
 pub fn service_for<'a>(manifests: &Manifests<'a>, name: &str) -> Option<&'a Manifest> {
-    let covering = manifests.by_kind("Service").filter_map(|it| Some((closeness(&it.object, name)?, it)));
+    let covering = manifests.by_kind("Service").filter_map(|service| Some((closeness(&service.object, name)?, service)));
     covering.max_by_key(|(closeness, _)| *closeness).map(|(_, service)| service)
 }
 
 /// The Service with which a workload replaces a host.
 pub fn service_of<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<&'a Manifest> {
-    manifests.services(workload).find(|it| !hosts(&it.object).is_empty())
+    manifests.services(workload).find(|service| !hosts(&service.object).is_empty())
 }
 
 /// Advice for a deployment that needs a host outside of the cluster.
@@ -37,9 +37,9 @@ pub fn hint(host: &str) -> String {
 /// An annotation would have no effect, or an ambiguous one. The message names its object.
 pub fn check(manifests: &Manifests<'_>) -> Result<(), String> {
     let mut taken = BTreeSet::new();
-    for manifest in manifests.all.iter().filter(|it| !it.object["metadata"]["annotations"][ANNOTATION].is_null()) {
+    for manifest in manifests.all.iter().filter(|manifest| !manifest.object["metadata"]["annotations"][ANNOTATION].is_null()) {
         let hosts = hosts(&manifest.object);
-        let has_selector = manifest.object["spec"]["selector"].as_object().is_some_and(|it| !it.is_empty());
+        let has_selector = manifest.object["spec"]["selector"].as_object().is_some_and(|selector| !selector.is_empty());
         let problem = if manifest.kind() != "Service" || !has_selector {
             "belongs on a Service with a selector".to_owned()
         } else if hosts.is_empty() || !hosts.iter().all(|host| is_outside(host)) {
@@ -69,18 +69,18 @@ pub fn is_outside(host: &str) -> bool {
 /// restricts them, and an egress rule for any `ipBlock` covers them on its ports.
 pub fn policies(manifests: &Manifests<'_>) -> Vec<Value> {
     let given: Vec<&Manifest> =
-        manifests.by_kind("NetworkPolicy").filter(|it| it.group() == "networking.k8s.io").collect();
+        manifests.by_kind("NetworkPolicy").filter(|policy| policy.group() == "networking.k8s.io").collect();
     let mut specs = Vec::new();
     for service in services(manifests) {
         let pods = json!({"matchLabels": service.object["spec"]["selector"]});
-        if given.iter().any(|it| it.namespace() == service.namespace()) {
+        if given.iter().any(|policy| policy.namespace() == service.namespace()) {
             specs.push((service.namespace(), json!({"podSelector": pods, "ingress": [{}], "egress": [{}]})));
         }
         let namespace = json!({"matchLabels": {"kubernetes.io/metadata.name": service.namespace()}});
         for policy in &given {
             let spec = &policy.object["spec"];
             let open = list(&service.object["spec"], "ports").filter(|port| lets_out(spec, port));
-            let ports: Vec<Value> = open.map(|it| json!({"port": target_port(it), "protocol": protocol(it)})).collect();
+            let ports: Vec<Value> = open.map(|port| json!({"port": target_port(port), "protocol": protocol(port)})).collect();
             if !ports.is_empty() {
                 let rule = json!({"to": [{"namespaceSelector": namespace, "podSelector": pods}], "ports": ports});
                 let callers = spec["podSelector"].as_object().cloned().unwrap_or_default();
@@ -99,33 +99,33 @@ pub fn policies(manifests: &Manifests<'_>) -> Vec<Value> {
 /// The rules that keep a workload from all of these ports of a Service at every address outside of the cluster, such
 /// as `the egress rules of NetworkPolicy web`.
 pub fn denial(manifests: &Manifests<'_>, caller: &Workload<'_>, ports: &[&Value]) -> Option<String> {
-    let restricts = |it: &&Manifest| {
-        (it.group(), it.namespace()) == ("networking.k8s.io", caller.namespace)
-            && restricts_egress(&it.object["spec"])
-            && caller.is_selected(&it.object["spec"]["podSelector"])
+    let restricts = |policy: &&Manifest| {
+        (policy.group(), policy.namespace()) == ("networking.k8s.io", caller.namespace)
+            && restricts_egress(&policy.object["spec"])
+            && caller.is_selected(&policy.object["spec"]["podSelector"])
     };
     let own: Vec<&Manifest> = manifests.by_kind("NetworkPolicy").filter(restricts).collect();
     let is_open = own.is_empty()
         || ports.is_empty()
         || caller.spec()["hostNetwork"] == true
-        || own.iter().any(|it| ports.iter().any(|port| lets_out(&it.object["spec"], port)));
-    let names: Vec<&str> = own.iter().map(|it| it.name()).collect();
+        || own.iter().any(|policy| ports.iter().any(|port| lets_out(&policy.object["spec"], port)));
+    let names: Vec<&str> = own.iter().map(|policy| policy.name()).collect();
     (!is_open).then(|| format!("the egress rules of NetworkPolicy {}", names.join(", ")))
 }
 
 fn restricts_egress(policy: &Value) -> bool {
     match list(policy, "policyTypes").next() {
-        Some(_) => list(policy, "policyTypes").any(|it| it == "Egress"),
+        Some(_) => list(policy, "policyTypes").any(|policy_type| policy_type == "Egress"),
         None => list(policy, "egress").next().is_some(),
     }
 }
 
 /// Whether the spec of a policy opens the port of a Service for some address outside of the cluster.
 fn lets_out(policy: &Value, port: &Value) -> bool {
-    let is_it = |it: &Value| {
-        let last = it["endPort"].as_u64().or(it["port"].as_u64());
-        let has_number = it["port"].is_null() || (it["port"].as_u64()..=last).contains(&port["port"].as_u64());
-        has_number && protocol(it) == protocol(port)
+    let is_it = |allowed: &Value| {
+        let last = allowed["endPort"].as_u64().or(allowed["port"].as_u64());
+        let has_number = allowed["port"].is_null() || (allowed["port"].as_u64()..=last).contains(&port["port"].as_u64());
+        has_number && protocol(allowed) == protocol(port)
     };
     let opens = |rule: &Value| {
         (list(rule, "to").next().is_none() || list(rule, "to").any(|peer| peer["ipBlock"].is_object()))
@@ -176,7 +176,7 @@ mod tests {
                 json!({"kind": "Job", "metadata": {"name": "upload"}}),
             ]);
             let manifests = Manifests::new(&all);
-            let is_added = policies(&manifests).iter().any(|it| it["spec"]["egress"][0]["ports"][0]["port"] == 9000);
+            let is_added = policies(&manifests).iter().any(|policy| policy["spec"]["egress"][0]["ports"][0]["port"] == 9000);
             let denied = denial(&manifests, &manifests.workloads[0], &[&all[0].object["spec"]["ports"][0]]);
             assert_eq!([is_added, denied.is_none()], [is_open; 2], "{rule}");
         }

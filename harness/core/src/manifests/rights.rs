@@ -51,7 +51,7 @@ pub fn may_create(manifests: &Manifests<'_>, (namespace, account): (&str, &str),
 pub fn may_watch(manifests: &Manifests<'_>, (namespace, account): (&str, &str), resource: &str) -> bool {
     let roles = bindings(manifests, namespace, account).into_iter().filter_map(|binding| role(manifests, binding));
     roles.flat_map(|role| list(role, "rules")).any(|rule| {
-        list(rule, "resources").any(|it| it == resource) && list(rule, "verbs").any(|it| it == "watch" || it == "*")
+        list(rule, "resources").any(|listed| listed == resource) && list(rule, "verbs").any(|verb| verb == "watch" || verb == "*")
     })
 }
 
@@ -60,7 +60,7 @@ pub fn may_watch(manifests: &Manifests<'_>, (namespace, account): (&str, &str), 
 pub(super) fn names_group(manifests: &Manifests<'_>, (namespace, account): (&str, &str), group: &str) -> bool {
     let is_limited = |name: &str| name.starts_with("system:") || ["admin", "edit", "view"].contains(&name);
     bindings(manifests, namespace, account).into_iter().any(|binding| match role(manifests, binding) {
-        Some(role) => list(role, "rules").flat_map(|rule| list(rule, "apiGroups")).any(|it| it == group),
+        Some(role) => list(role, "rules").flat_map(|rule| list(rule, "apiGroups")).any(|listed| listed == group),
         None => {
             let named = &binding.object["roleRef"];
             group == "*" && named["kind"] == "ClusterRole" && !named["name"].as_str().is_some_and(is_limited)

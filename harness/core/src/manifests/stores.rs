@@ -108,7 +108,7 @@ fn voter<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<&'a V
     };
     let votes = |spec: &&Value| {
         let container = Container { manifests, workload, spec };
-        let has = |option: &str| container.arguments().any(|it| it.contains(option));
+        let has = |option: &str| container.arguments().any(|argument| argument.contains(option));
         container.starts(&VOTING_PROGRAMS)
             || has("--replSet")
             || (container.starts(&["cockroach"]) && has("--join"))

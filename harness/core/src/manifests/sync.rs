@@ -129,7 +129,7 @@ mod tests {
             (json!({HELM_HOOK: "crd-install"}), vec![(Main, 0)]),
             (json!({HELM_HOOK: "test"}), vec![]),
         ] {
-            let found = Vec::from_iter(steps(&job(&annotations)).iter().map(|it| (it.phase, it.wave)));
+            let found = Vec::from_iter(steps(&job(&annotations)).iter().map(|step| (step.phase, step.wave)));
             assert_eq!(found, expected, "{annotations}");
         }
     }

@@ -108,7 +108,7 @@ impl<'a> Workload<'a> {
 
     /// The containers that run together: the regular ones, and init containers with `restartPolicy: Always`.
     pub fn containers_and_sidecars(&self) -> impl Iterator<Item = &'a Value> + use<'a> {
-        self.containers().chain(list(self.spec(), "initContainers").filter(|it| it["restartPolicy"] == "Always"))
+        self.containers().chain(list(self.spec(), "initContainers").filter(|container| container["restartPolicy"] == "Always"))
     }
 
     pub fn all_containers(&self) -> impl Iterator<Item = &'a Value> + use<'a> {
@@ -211,7 +211,7 @@ pub fn references<'a>(spec: &'a Value) -> Vec<(RequiredObject<'a>, bool)> {
     };
     let volumes = || list(spec, "volumes");
     let projected = volumes().flat_map(|volume| list(&volume["projected"], "sources"));
-    for (volume, secret_name) in volumes().map(|it| (it, "secretName")).chain(projected.map(|it| (it, "name"))) {
+    for (volume, secret_name) in volumes().map(|volume| (volume, "secretName")).chain(projected.map(|source| (source, "name"))) {
         for (kind, source, field) in [
             ("Secret", &volume["secret"], secret_name),
             ("ConfigMap", &volume["configMap"], "name"),

@@ -138,7 +138,7 @@ fn secret_contents_leak_in_no_encoding() {
         let redactor = Redactor::default();
         redactor.learn([&json!({"kind": "Secret", "data": {"A": STANDARD.encode(&value)}})]);
         for (secret, (how, text)) in
-            printed.iter().flat_map(|secret| encoded(secret).into_iter().map(move |it| (secret, it)))
+            printed.iter().flat_map(|secret| encoded(secret).into_iter().map(move |encoding| (secret, encoding)))
         {
             let redacted = redactor.text(&format!("got {text} here"));
             if redacted.replace("\u{1b}[1;33m", "") != "got REDACTED here" {

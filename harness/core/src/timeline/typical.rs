@@ -31,7 +31,7 @@ fn begins_with_request(error: &str) -> bool {
 /// The words of an error without ids, addresses and times. A number that may be an HTTP status stays.
 fn kind(error: &str) -> Vec<&str> {
     let is_status =
-        |word: &str| word.trim_end_matches([',', ':']).parse().is_ok_and(|it: u16| (100..600).contains(&it));
+        |word: &str| word.trim_end_matches([',', ':']).parse().is_ok_and(|status: u16| (100..600).contains(&status));
     let has_digit = |word: &str| word.contains(|letter: char| letter.is_ascii_digit());
     error.split_whitespace().filter(|word| is_status(word) || !has_digit(word)).collect()
 }

@@ -56,7 +56,7 @@ pub async fn read(namespace: &NetNs) -> Result<Vec<Attempt>> {
 }
 
 fn elements(table: &Value, name: &str) -> BTreeSet<Attempt> {
-    let sets = table["nftables"].as_array().into_iter().flatten().map(|it| &it["set"]);
+    let sets = table["nftables"].as_array().into_iter().flatten().map(|object| &object["set"]);
     let attempt = |element: &Value| {
         let (from, to, protocol, port): (_, _, u8, _) = serde_json::from_value(element["concat"].clone()).ok()?;
         Some(Attempt { from, to: SocketAddr::new(to, port), is_udp: protocol == UDP, has_passed: false })

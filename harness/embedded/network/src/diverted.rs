@@ -27,7 +27,7 @@ impl Diverted {
     }
 
     pub(crate) fn covers(&self, name: &str) -> bool {
-        self.current.lock().iter().flat_map(|it| &it.hosts).any(|domain| subdomain(name, domain).is_some())
+        self.current.lock().iter().flat_map(|diversion| &diversion.hosts).any(|domain| subdomain(name, domain).is_some())
     }
 
     pub(crate) async fn listen(&self, namespace: &NetNs, at: SocketAddr) -> Result<()> {
@@ -51,7 +51,7 @@ impl Diverted {
     }
 
     async fn relay(self, namespace: NetNs, mut client: TcpStream) {
-        let Some(to) = self.current.lock().as_ref().map(|it| it.to) else { return };
+        let Some(to) = self.current.lock().as_ref().map(|diversion| diversion.to) else { return };
         match namespace.connect(to).await {
             // Either side may reset its connection.
             Ok(mut server) => drop(tokio::io::copy_bidirectional(&mut client, &mut server).await),
@@ -64,7 +64,7 @@ impl Diverted {
 pub(crate) fn addresses(diversion: &Diversion) -> Result<Vec<Ipv4Addr>> {
     let named: Vec<Ipv4Addr> = diversion.hosts.iter().filter_map(|host| host.parse().ok()).collect();
     let ranges = [POD_NETWORK, SERVICE_NETWORK, CONTROL_PLANE];
-    match named.iter().find(|it| ranges.iter().any(|own| own.octets()[..2] == it.octets()[..2])) {
+    match named.iter().find(|address| ranges.iter().any(|own| own.octets()[..2] == address.octets()[..2])) {
         Some(own) => Err(std::io::Error::other("the cluster uses its range")).doing(|| format!("answer for {own}")),
         None => Ok(named.into_iter().chain([ADDRESS]).collect()),
     }

@@ -409,7 +409,7 @@ async fn measured_use_scales(ctx: TestContext) -> Outcome {
         ctx.client.post(AUTOSCALERS, json!({"metadata": {"name": app}, "spec": spec})).await?;
     }
     ctx.until("a second busy pod", &format!("{DEPLOYMENTS}/busy"), has_ready(2)).await?;
-    let decided = |it: &Value| (condition(it, "ScalingActive") == "True").then(|| it["status"].clone());
+    let decided = |autoscaler: &Value| (condition(autoscaler, "ScalingActive") == "True").then(|| autoscaler["status"].clone());
     let status = ctx.until("a decision on the idle pod", &format!("{AUTOSCALERS}/idle"), decided).await?;
     check(status["desiredReplicas"] == 1, format!("the idle pod is scaled: {status}"))
 }

@@ -231,7 +231,7 @@ mod tests {
 
     async fn download(url: String) -> Result<Vec<u8>, Kind> {
         let client = Client::new(vec![], drop).unwrap();
-        let pieces = client.clone().download(String::new(), |headers| client.get(&url, |it| it.headers(headers)));
+        let pieces = client.clone().download(String::new(), |headers| client.get(&url, |request| request.headers(headers)));
         pieces.map_ok(Vec::from).try_concat().await.map_err(|failure| failure.kind)
     }
 
@@ -267,9 +267,9 @@ mod tests {
     #[tokio::test]
     async fn a_refused_connection_means_no_network_only_until_the_site_has_answered() {
         let client = Client::new(vec![], drop).unwrap();
-        let refused = async || client.get("http://127.0.0.1:1/", |it| it).await.unwrap_err().kind;
+        let refused = async || client.get("http://127.0.0.1:1/", |request| request).await.unwrap_err().kind;
         assert_eq!(refused().await, Kind::Unreachable);
-        client.get(&answering(vec![WHOLE]), |it| it).await.unwrap();
+        client.get(&answering(vec![WHOLE]), |request| request).await.unwrap();
         assert_eq!(refused().await, Kind::Disturbed(None));
     }
 
@@ -278,7 +278,7 @@ mod tests {
         let silent = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("https://{}/", silent.local_addr().unwrap());
         let client = Client::new(vec![], drop).unwrap();
-        let failure = client.get(&url, |it| it.timeout(Duration::from_millis(50))).await.unwrap_err();
+        let failure = client.get(&url, |request| request.timeout(Duration::from_millis(50))).await.unwrap_err();
         assert_eq!(failure.kind, Kind::Silent);
     }
 }

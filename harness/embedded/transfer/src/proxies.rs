@@ -28,7 +28,7 @@ impl Proxies {
 
     fn from_variables(value: impl Fn(&str) -> Option<String>) -> Self {
         let names = [HTTPS, HTTP, ALL, EXCEPTIONS].into_iter().flatten();
-        Self(Arc::new(names.filter_map(|name| Some((name, value(name).filter(|it| !it.is_empty())?))).collect()))
+        Self(Arc::new(names.filter_map(|name| Some((name, value(name).filter(|text| !text.is_empty())?))).collect()))
     }
 
     /// The proxy for a pull or a download, with its login.
@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     fn proxies(variables: &[(&str, &str)]) -> Proxies {
-        Proxies::from_variables(|name| variables.iter().find(|it| it.0 == name).map(|it| it.1.to_owned()))
+        Proxies::from_variables(|name| variables.iter().find(|variable| variable.0 == name).map(|variable| variable.1.to_owned()))
     }
 
     #[test]

@@ -102,20 +102,20 @@ impl ScenarioContext {
         let of_jobs = ListParams::default().fields("involvedObject.kind=Job");
         let events = Api::<Event>::all(self.access().client.clone()).list(&of_jobs).await;
         let events = events.with_context(|| "cannot list the Events of Jobs")?;
-        let job = |it: &Event| {
+        let job = |event: &Event| {
             WorkloadRef::new(
                 "Job",
-                it.namespace().unwrap_or_default(),
-                it.involved_object.name.clone().unwrap_or_default(),
+                event.namespace().unwrap_or_default(),
+                event.involved_object.name.clone().unwrap_or_default(),
             )
         };
         let applied = Manifest::rendered(&self.release.objects);
         for event in &events {
-            let Some(reason) = event.reason.clone().filter(|it| JOB_FAILURES.contains(&it.as_str())) else { continue };
+            let Some(reason) = event.reason.clone().filter(|reason| JOB_FAILURES.contains(&reason.as_str())) else { continue };
             let failed = job(event);
             let is_others = self.access().is_shared && !self.release.namespaces().contains(&failed.namespace);
-            let is_scheduled = applied.iter().any(|it| it.kind() == "CronJob" && failed.name.starts_with(it.name()));
-            let is_redone = events.iter().any(|it| it.reason.as_deref() == Some("Completed") && job(it) == failed);
+            let is_scheduled = applied.iter().any(|manifest| manifest.kind() == "CronJob" && failed.name.starts_with(manifest.name()));
+            let is_redone = events.iter().any(|event| event.reason.as_deref() == Some("Completed") && job(event) == failed);
             if !(is_others || is_scheduled || is_redone || failed.exists(&self.view().snapshot())) {
                 let check = self.check(JOB_ENDS, expectation::STARTS.id).when(Situation::NoFault);
                 self.record(check.about(Subject::workload(&failed.name)).broken(DeletedJobFailed { reason }));
@@ -126,12 +126,12 @@ impl ScenarioContext {
 
     /// Watches the pods that were ready `before`, until their containers have their [`AGE`].
     async fn check_stays_ready(&self, workload: &WorkloadRef, before: &Snapshot) {
-        let restarts = |pod: &Pod| ready::statuses(pod).map(|it| it.restart_count).sum::<i32>();
+        let restarts = |pod: &Pod| ready::statuses(pod).map(|status| status.restart_count).sum::<i32>();
         let failed = |snapshot: &Snapshot| -> Vec<String> {
             let staying = workload.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
             let has_failed = |pod: &&Arc<Pod>| {
-                let earlier = workload.pods(before).find(|it| it.uid() == pod.uid());
-                earlier.is_some_and(|it| !ready::is_ready(pod) || restarts(pod) > restarts(it))
+                let earlier = workload.pods(before).find(|old| old.uid() == pod.uid());
+                earlier.is_some_and(|earlier| !ready::is_ready(pod) || restarts(pod) > restarts(earlier))
             };
             staying.filter(has_failed).map(|pod| ready::named_with_end(pod)).collect()
         };
@@ -153,6 +153,6 @@ impl ScenarioContext {
 }
 
 fn is_young(pod: &Pod) -> bool {
-    let mut starts = ready::statuses(pod).filter_map(|it| it.state.as_ref()?.running.as_ref()?.started_at.as_ref());
+    let mut starts = ready::statuses(pod).filter_map(|status| status.state.as_ref()?.running.as_ref()?.started_at.as_ref());
     starts.any(|start| Duration::try_from(ready::now().duration_since(start.0)).unwrap_or_default() < AGE)
 }

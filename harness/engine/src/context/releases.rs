@@ -64,13 +64,13 @@ impl ScenarioContext {
     /// The API does not answer.
     pub async fn release_refusals(&self, release: &Release) -> Result<Vec<Refusal>, Error> {
         let mut updated = self.without_charts(release, &release.objects);
-        updated.retain(|it| !(sync::is_created_anew(it) && phases::is_synced(it, &release.system.inputs)));
+        updated.retain(|object| !(sync::is_created_anew(object) && phases::is_synced(object, &release.system.inputs)));
         let forced =
-            Vec::from_iter(updated.iter().filter(|it| updates::is_forced(it, &release.system.inputs)).map(name_of));
+            Vec::from_iter(updated.iter().filter(|object| updates::is_forced(object, &release.system.inputs)).map(name_of));
         let is_of_update =
-            |it: &Refusal| ["immutable", "Forbidden: updates"].iter().any(|part| it.message.contains(part));
+            |refusal: &Refusal| ["immutable", "Forbidden: updates"].iter().any(|part| refusal.message.contains(part));
         let mut refusals = apply::refusals(self.access(), &self.run, updated).await?;
-        refusals.retain(|it| !(forced.contains(&it.object) && is_of_update(it)));
+        refusals.retain(|refusal| !(forced.contains(&refusal.object) && is_of_update(refusal)));
         Ok(refusals)
     }
 
@@ -78,12 +78,12 @@ impl ScenarioContext {
     fn without_charts(&self, release: &Release, objects: &[Value]) -> Vec<Value> {
         let installed = release.charts().into_iter().filter(|chart| self.is_installed(chart));
         let definitions: Vec<String> = installed.flat_map(|chart| &chart.definitions).map(name_of).collect();
-        let is_applied = |it: &&Value| release.chart_of(it).is_none() && !definitions.contains(&name_of(it));
+        let is_applied = |object: &&Value| release.chart_of(object).is_none() && !definitions.contains(&name_of(object));
         objects.iter().filter(is_applied).cloned().collect()
     }
 
     fn is_installed(&self, chart: &Package) -> bool {
-        self.deployed_release().charts().iter().any(|it| (&it.name, it.namespace()) == (&chart.name, chart.namespace()))
+        self.deployed_release().charts().iter().any(|deployed| (&deployed.name, deployed.namespace()) == (&chart.name, chart.namespace()))
     }
 
     /// The fault that rolls a release out, which may be the deployed one, phase by phase: charts by `helm upgrade`,
@@ -121,7 +121,7 @@ impl ScenarioContext {
         let rolled_out = InProgress::new(release);
         let mut phases = phases::split(&release.objects, &release.system.inputs);
         // With the first objects, which include the namespaces.
-        let first = phases.iter().position(|it| !it.objects.is_empty()).unwrap_or(0);
+        let first = phases.iter().position(|phase| !phase.objects.is_empty()).unwrap_or(0);
         phases[first].objects.extend(beside);
         let runs = PhaseRun::from_phases(&phases, release, start, &self.run, self.progress());
         let work = runs.iter().map(|phase| self.roll_out_phase(release, phase, &rolled_out).boxed()).collect();
@@ -152,17 +152,17 @@ impl ScenarioContext {
     async fn prune(&self, next: &Release) -> Result<(), Error> {
         let before = self.deployed_release();
         let mut gone = self.without_charts(before, &before.objects);
-        gone.retain(|it| updates::is_pruned(it, &before.system.inputs, &next.system.inputs));
+        gone.retain(|object| updates::is_pruned(object, &before.system.inputs, &next.system.inputs));
         if gone.is_empty() {
             return Ok(());
         }
         self.note(format!("pruning {}", Vec::from_iter(gone.iter().map(name_of)).join(", ")));
-        gone.iter_mut().for_each(|it| apply::label(it, &self.run));
+        gone.iter_mut().for_each(|object| apply::label(object, &self.run));
         apply::delete(self.access(), &gone).await?;
         let old = workloads(&gone);
         let are_ending = |snapshot: &Snapshot| {
-            let left = old.iter().find(|it| it.pods(snapshot).any(|pod| pod.metadata.deletion_timestamp.is_none()));
-            left.map_or(Ok(()), |it| Err(format!("{} still has pods", it.name)))
+            let left = old.iter().find(|workload| workload.pods(snapshot).any(|pod| pod.metadata.deletion_timestamp.is_none()));
+            left.map_or(Ok(()), |workload| Err(format!("{} still has pods", workload.name)))
         };
         self.view().until("the end of pruned pods", PRUNED_WITHIN, self.progress(), are_ending).await
     }

@@ -39,7 +39,7 @@ fn route_entry_points(host: &str, gateways: &[Value], route: &Value) -> Vec<Entr
         is_for_it.then(|| EntryPoint { denied: way.denied.clone().or_else(|| denial(route, parent)), ..way })
     };
     let parents =
-        list(&route["spec"], "parentRefs").filter(|parent| parent["kind"].as_str().is_none_or(|it| it == "Gateway"));
+        list(&route["spec"], "parentRefs").filter(|parent| parent["kind"].as_str().is_none_or(|kind| kind == "Gateway"));
     parents.filter_map(way).collect()
 }
 

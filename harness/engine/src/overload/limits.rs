@@ -38,7 +38,7 @@ pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) 
 /// Changes the outcome to unknown if a workload stayed unready or kept restarting during a long start under extreme CPU
 /// pressure. Its clustered dependencies may never have formed, which its own probes do not show as timeouts.
 pub fn unless_start_overloaded(result: CheckResult, readings: &Readings, from_us: u64, to_us: u64) -> CheckResult {
-    let cause = result.finding.read::<NotStarted>().map(|it| it.cause);
+    let cause = result.finding.read::<NotStarted>().map(|not_started| not_started.cause);
     let may_be_late = matches!(cause, Some(StartupCause::NotReady { .. } | StartupCause::CrashLoop { .. }));
     let is_slow = result.is_broken() && may_be_late && to_us.saturating_sub(from_us) >= SLOW_START_US;
     inconclusive_under(result, readings.during(from_us, to_us).filter(|pressure| is_slow && pressure.explains_any_delay()))

@@ -65,14 +65,14 @@ impl Changes {
     /// # Errors
     /// Why it takes a new cluster.
     pub fn between(before: &Contents, after: &Contents, objects: &[Value]) -> Result<Self, String> {
-        if let Some((name, _)) = after.fixed.iter().find(|it| !before.fixed.contains(it)) {
+        if let Some((name, _)) = after.fixed.iter().find(|entry| !before.fixed.contains(entry)) {
             return Err(format!("{name} has changed"));
         }
         let is_edited = |name: &String| before.objects.get(name) != after.objects.get(name);
         let entries = || before.objects.iter().chain(&after.objects);
-        let edited: Vec<&Value> = entries().filter(|(name, _)| is_edited(name)).map(|(_, it)| &it.reference).collect();
+        let edited: Vec<&Value> = entries().filter(|(name, _)| is_edited(name)).map(|(_, entry)| &entry.reference).collect();
         let removed = before.objects.iter().filter(|(name, _)| !after.objects.contains_key(*name));
-        let mut changes = Self { deleted: removed.map(|(_, it)| it.reference.clone()).collect(), ..Self::default() };
+        let mut changes = Self { deleted: removed.map(|(_, entry)| entry.reference.clone()).collect(), ..Self::default() };
         for object in objects {
             let is_edited = is_edited(&name_of(object));
             let is_outdated = images::names(object).any(|image| before.images.get(image) != after.images.get(image))
@@ -87,7 +87,7 @@ impl Changes {
         let names = changes.names();
         let mut touched = entries().filter(|(name, _)| names.contains(*name));
         let obstacle =
-            touched.find_map(|(name, it)| Some(format!("{name} has changed, {}", changes.obstacle(it, objects)?)));
+            touched.find_map(|(name, entry)| Some(format!("{name} has changed, {}", changes.obstacle(entry, objects)?)));
         obstacle.map_or(Ok(changes), Err)
     }
 
@@ -102,7 +102,7 @@ impl Changes {
             Some("and what it did would stay without it")
         } else if is_any(object, &CONFIGURATION) {
             // The old version of a workload may have used one that is removed, as with a hash in its name.
-            let is_superseded = is_among(&self.deleted) && self.deleted.iter().any(|it| is_any(it, &CONTROLLERS));
+            let is_superseded = is_among(&self.deleted) && self.deleted.iter().any(|object| is_any(object, &CONTROLLERS));
             let is_unused = !is_superseded && !objects.iter().any(|workload| uses(workload, object));
             is_unused.then_some("and it is not known which pods read it")
         } else {
@@ -173,7 +173,7 @@ mod tests {
     /// The names of what is deleted, applied and restarted.
     fn steps(after: &[Value], changed: &str) -> Result<[String; 3], String> {
         let changes = Changes::between(&contents(&objects(), ""), &contents(after, changed), after)?;
-        let names = |all: Vec<Value>| all.iter().filter_map(|it| it["metadata"]["name"].as_str()).collect::<String>();
+        let names = |all: Vec<Value>| all.iter().filter_map(|object| object["metadata"]["name"].as_str()).collect::<String>();
         Ok([changes.deleted, changes.applied, changes.restarted].map(names))
     }
 

@@ -119,7 +119,7 @@ impl Reuse {
 
     /// Why the history of a cluster keeps this run from using it.
     fn obstacle(&self, old: &Record, options: &Options, planned: &Planned) -> Option<String> {
-        let mut applying = options.scenarios.iter().filter(|it| it.applies(&options.system).is_ok());
+        let mut applying = options.scenarios.iter().filter(|scenario| scenario.applies(&options.system).is_ok());
         if self.record.lock().is_some() || planned.cluster(&options.system) != ClusterNeed::Shared {
             Some(format!("{} cannot follow other scenarios on the retained one", planned.name()))
         } else if !old.is_intact {
@@ -128,7 +128,7 @@ impl Reuse {
             Some("it is not known how changes affect what operators have created".to_owned())
         } else {
             let deployment = options.system.deployment()?;
-            let seeing = applying.find(|it| sees_history(it, deployment, old.has_had_faults))?;
+            let seeing = applying.find(|scenario| sees_history(scenario, deployment, old.has_had_faults))?;
             Some(format!("{} would judge what earlier runs have done to the pods", seeing.name()))
         }
     }
@@ -156,10 +156,10 @@ impl Reuse {
 
     /// Leaves a cluster to the next run. Returns whether it is fit for that.
     pub fn retain(&self, cluster: &str, calls: &Graph) -> bool {
-        let Some(record) = self.record.lock().clone().filter(|it| it.cluster == cluster && it.is_intact) else {
+        let Some(record) = self.record.lock().clone().filter(|record| record.cluster == cluster && record.is_intact) else {
             return false;
         };
-        let calls = calls.edges().iter().filter(|it| it.is_observed && it.obstacles.is_empty()).cloned().collect();
+        let calls = calls.edges().iter().filter(|edge| edge.is_observed && edge.obstacles.is_empty()).cloned().collect();
         self.file.write(&Record { calls, ..record }).inspect_err(|error| self.note_not_kept(&error.message)).is_ok()
     }
 
@@ -196,8 +196,8 @@ async fn take_over(
     rollout::delete_clients(cluster.access()).await?;
     cluster.forget_activity().await?;
     let mut calls = old.calls.clone();
-    for it in changes.objects().map(removal::workload) {
-        let caller = Peer { kind: it.kind, namespace: it.namespace, name: it.name };
+    for workload in changes.objects().map(removal::workload) {
+        let caller = Peer { kind: workload.kind, namespace: workload.namespace, name: workload.name };
         calls.retain(|call| call.from != caller);
     }
     Ok(Reused { cluster: cluster.into(), changes, earlier_runs: old.runs, found: old.found.clone(), calls })
@@ -207,7 +207,7 @@ async fn take_over(
 async fn contents(provider: &dyn Provider, release: &Release, wanted: &ClusterSpec) -> Result<Contents, Error> {
     let system = &release.system;
     let deployment = system.known_deployment()?;
-    let pvcs = Vec::from_iter(release.objects.iter().filter_map(|it| it.pointer("/spec/volumeClaimTemplates")));
+    let pvcs = Vec::from_iter(release.objects.iter().filter_map(|object| object.pointer("/spec/volumeClaimTemplates")));
     let mut fixed = provider.fixed_settings(wanted).await?;
     fixed
         .push(("a namespace or another prerequisite", json!(prerequisites::described(deployment, &system.directory)?)));
@@ -219,11 +219,11 @@ async fn contents(provider: &dyn Provider, release: &Release, wanted: &ClusterSp
         _ => String::new(),
     };
     let images: BTreeMap<String, String> =
-        system.supplies.iter().map(|(name, it)| (name.clone(), version(it))).collect();
-    let is_ordered = |it: &Value| phases::is_synced(it, &system.inputs) && (sync::is_hook(it) || sync::wave(it) != 0);
+        system.supplies.iter().map(|(name, supply)| (name.clone(), version(supply))).collect();
+    let is_ordered = |object: &Value| phases::is_synced(object, &system.inputs) && (sync::is_hook(object) || sync::wave(object) != 0);
     let synced = release.objects.iter().any(is_ordered).then_some((&release.objects, &images));
     fixed.push(("something that is synced with hooks or in waves", json!(synced)));
-    fixed.push(("the order of the applications", system.inputs.iter().map(|it| json!(it.after)).collect()));
+    fixed.push(("the order of the applications", system.inputs.iter().map(|input| json!(input.after)).collect()));
     let entry = |object: &Value| {
         let is_store = spec_path(object).is_some()
             && deployment.stores().any(|store| object["metadata"]["name"] == store.workload.value);

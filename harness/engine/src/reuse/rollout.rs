@@ -41,9 +41,9 @@ fn old_image(pod: &Pod, digest: impl Fn(&str) -> Option<String>) -> Option<&str>
     let spec = pod.spec.as_ref()?;
     let status = pod.status.as_ref()?;
     let statuses = status.container_statuses.iter().chain(&status.init_container_statuses).flatten();
-    statuses.filter(|it| it.state.as_ref().is_some_and(|state| state.running.is_some())).find_map(|running| {
+    statuses.filter(|status| status.state.as_ref().is_some_and(|state| state.running.is_some())).find_map(|running| {
         let mut containers = spec.containers.iter().chain(spec.init_containers.iter().flatten());
-        let image = containers.find(|it| it.name == running.name)?.image.as_deref()?;
+        let image = containers.find(|container| container.name == running.name)?.image.as_deref()?;
         (running.image_id != digest(image)?).then_some(image)
     })
 }

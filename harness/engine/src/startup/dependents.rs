@@ -61,12 +61,12 @@ impl Start<'_> {
         let manifests = Manifests::new(&all);
         calls.add(declared::graph(&manifests).edges().to_vec());
         let mut workloads = declared::workloads(&manifests);
-        workloads.retain(|it| {
-            it.spec()["hostNetwork"] != true
-                && it.needs().iter().all(|needed| needed.kind != "PersistentVolumeClaim")
-                && calls.edges().iter().all(|edge| edge.from.name != it.name)
+        workloads.retain(|workload| {
+            workload.spec()["hostNetwork"] != true
+                && workload.needs().iter().all(|needed| needed.kind != "PersistentVolumeClaim")
+                && calls.edges().iter().all(|edge| edge.from.name != workload.name)
         });
-        workloads.iter().map(|it| it.name.to_owned()).collect()
+        workloads.iter().map(|workload| workload.name.to_owned()).collect()
     }
 
     /// All calls that pods have tried. Only a simulated cluster shows them.
@@ -108,11 +108,11 @@ impl Patience {
     pub async fn judged(&mut self, start: &Start<'_>, mut problems: Vec<Problem>) -> (Vec<WorkloadRef>, Vec<Problem>) {
         let dependents = start.dependents().await;
         problems.retain(|problem| cause(start.system, &dependents, problem).is_none());
-        self.crashed.extend(problems.iter().filter(|it| it.is_crash()).map(|it| it.workload.clone()));
+        self.crashed.extend(problems.iter().filter(|problem| problem.is_crash()).map(|problem| problem.workload.clone()));
         if !problems.is_empty() {
             self.others_up_since = None;
         }
-        let is_awaited = |it: &&WorkloadRef| self.crashed.contains(*it) || !dependents.contains_key(&peer(it));
+        let is_awaited = |workload: &&WorkloadRef| self.crashed.contains(*workload) || !dependents.contains_key(&peer(workload));
         (start.workloads.iter().filter(is_awaited).cloned().collect(), problems)
     }
 
@@ -131,7 +131,7 @@ impl Patience {
         if self.others_up_since.get_or_insert_with(Instant::now).elapsed() < OTHERS_UP_FOR {
             return vec![];
         }
-        let rest: Vec<WorkloadRef> = start.workloads.iter().filter(|it| !awaited.contains(it)).cloned().collect();
+        let rest: Vec<WorkloadRef> = start.workloads.iter().filter(|workload| !awaited.contains(workload)).cloned().collect();
         let mut found = Start { workloads: &rest, ..*start }.problems(snapshot, existing);
         found.extend(unready(&rest, snapshot, existing, &found, waited));
         found

@@ -105,8 +105,8 @@ impl HelmRun<'_> {
     fn of_others(&self) -> Vec<WorkloadRef> {
         let own = Vec::from_iter(self.chart.objects.iter().chain(&self.chart.later_hooks).map(name_of));
         let mut all = [self.start.system.known_objects(), &self.start.system.later_hooks()].concat();
-        all.retain(|it| !own.contains(&name_of(it)));
-        workloads(&all).into_iter().map(|it| WorkloadRef::new(it.kind, it.namespace, it.name)).collect()
+        all.retain(|object| !own.contains(&name_of(object)));
+        workloads(&all).into_iter().map(|workload| WorkloadRef::new(workload.kind, workload.namespace, workload.name)).collect()
     }
 
     fn timeout(&self) -> Duration {
@@ -197,25 +197,25 @@ impl HelmRun<'_> {
     /// installation.
     fn lacks_secret_of_user(&self, cause: &StartupCause) -> bool {
         let StartupCause::MissingObject { object } = cause else { return false };
-        let mut secrets = self.chart.objects.iter().chain(&self.chart.later_hooks).filter(|it| it["kind"] == "Secret");
+        let mut secrets = self.chart.objects.iter().chain(&self.chart.later_hooks).filter(|object| object["kind"] == "Secret");
         self.start.system.generates_prerequisites()
-            && object.strip_prefix("Secret ").is_some_and(|name| secrets.all(|it| it["metadata"]["name"] != name))
+            && object.strip_prefix("Secret ").is_some_and(|name| secrets.all(|secret| secret["metadata"]["name"] != name))
     }
 }
 
 /// A hook that would wait for ever for a Secret of its own chart. The generated Secret exists too early to show that.
 fn hook_before_source(objects: &[Value]) -> Option<Finding> {
-    let is_early = |it: &Manifest| {
-        it.object["metadata"]["annotations"][HOOK].as_str().is_some_and(|events| events.contains("pre-install"))
+    let is_early = |manifest: &Manifest| {
+        manifest.object["metadata"]["annotations"][HOOK].as_str().is_some_and(|events| events.contains("pre-install"))
     };
     let all = Manifest::rendered(objects);
     let mut late = secret_source::sources(&Manifests::new(&all));
-    late.retain(|source| !is_early(source.manifest) && !source.merged.iter().any(|it| is_early(it)));
-    let hooks = all.iter().filter(|it| is_early(it) && ["Job", "Pod"].contains(&it.kind()));
+    late.retain(|source| !is_early(source.manifest) && !source.merged.iter().any(|manifest| is_early(manifest)));
+    let hooks = all.iter().filter(|manifest| is_early(manifest) && ["Job", "Pod"].contains(&manifest.kind()));
     hooks.filter_map(Workload::started_by).find_map(|hook| {
-        let needs = |name: &str| hook.needs().iter().any(|it| it.kind == "Secret" && it.name == name);
-        let found = late.iter().find(|it| it.namespace == hook.namespace && needs(it.name))?;
-        let [hook, source] = [hook.manifest, found.manifest].map(|it| format!("{} {}", it.kind(), it.name()));
+        let needs = |name: &str| hook.needs().iter().any(|need| need.kind == "Secret" && need.name == name);
+        let found = late.iter().find(|source| source.namespace == hook.namespace && needs(source.name))?;
+        let [hook, source] = [hook.manifest, found.manifest].map(|manifest| format!("{} {}", manifest.kind(), manifest.name()));
         Some(HookBeforeSource { hook, secret: found.name.to_owned(), source }.into())
     })
 }
@@ -237,14 +237,14 @@ impl<'a> Hooks<'a> {
 
     /// Each with its events.
     fn created(&self, snapshot: &Snapshot) -> BTreeMap<WorkloadRef, String> {
-        let hook = |(kind, it): (&str, &ObjectMeta)| {
-            let namespace = it.namespace.as_ref().filter(|name| self.namespaces.contains(*name))?;
-            let events = it.annotations.as_ref()?.get(HOOK)?;
-            let name = it.name.as_ref()?;
-            let is_new = !self.earlier.contains(&it.uid) && it.deletion_timestamp.is_none();
-            (is_new && it.owner_references.is_none()).then(|| (WorkloadRef::new(kind, namespace, name), events.clone()))
+        let hook = |(kind, metadata): (&str, &ObjectMeta)| {
+            let namespace = metadata.namespace.as_ref().filter(|name| self.namespaces.contains(*name))?;
+            let events = metadata.annotations.as_ref()?.get(HOOK)?;
+            let name = metadata.name.as_ref()?;
+            let is_new = !self.earlier.contains(&metadata.uid) && metadata.deletion_timestamp.is_none();
+            (is_new && metadata.owner_references.is_none()).then(|| (WorkloadRef::new(kind, namespace, name), events.clone()))
         };
-        jobs_and_pods(snapshot).filter_map(hook).filter(|(it, _)| !self.of_others.contains(it)).collect()
+        jobs_and_pods(snapshot).filter_map(hook).filter(|(workload, _)| !self.of_others.contains(workload)).collect()
     }
 
     /// Why one has not succeeded. Helm runs one at a time.

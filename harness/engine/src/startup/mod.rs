@@ -211,7 +211,7 @@ impl Start<'_> {
             tokio::time::sleep(POLL_INTERVAL).await;
             let existing = Existing::read(self.access(), self.namespaces).await;
             let snapshot = self.view.snapshot();
-            let beside = Vec::from_iter(beside.iter().filter(|it| it.exists(&snapshot)).cloned());
+            let beside = Vec::from_iter(beside.iter().filter(|workload| workload.exists(&snapshot)).cloned());
             let all = Start { workloads: &[self.workloads, &beside].concat(), ..*self };
             logs.read_progress(&all, &snapshot, &mut startup).await;
             let (awaited, present) = patience.judged(&all, all.problems(&snapshot, &existing)).await;
@@ -544,7 +544,7 @@ fn does_not_start(WorkloadRef { kind, namespace, name, .. }: &WorkloadRef) -> St
 pub(crate) fn not_accepted(scenario: &str, refusals: Vec<Refusal>) -> CheckResult {
     let check = Check::new(scenario, MANIFESTS_ACCEPTED, expectation::ACCEPTED.id).when(Situation::NoFault);
     let refusals = refusals.into_iter().filter(|refusal| refusal.is_invalid);
-    check.broken(NotAccepted { messages: refusals.map(|it| (it.object, it.message)).collect() })
+    check.broken(NotAccepted { messages: refusals.map(|refusal| (refusal.object, refusal.message)).collect() })
 }
 
 fn result(

@@ -19,14 +19,14 @@ pub(crate) struct Part {
 impl Part {
     /// Names what has not succeeded yet.
     pub(super) fn unmet_conditions(&self, snapshot: &Snapshot) -> Vec<String> {
-        let running = self.ending.iter().filter(|it| !has_succeeded(it, snapshot));
-        running.map(|it| format!("{} {} has to succeed first", it.kind.to_lowercase(), it.name)).collect()
+        let running = self.ending.iter().filter(|workload| !has_succeeded(workload, snapshot));
+        running.map(|workload| format!("{} {} has to succeed first", workload.kind.to_lowercase(), workload.name)).collect()
     }
 }
 
 /// Whether a problem counts for the part. While others start, their next waves may bring an object that it lacks.
 pub(super) fn is_judged(problem: &Problem, beside: &[WorkloadRef], present: &[Problem], snapshot: &Snapshot) -> bool {
-    let starts = |it: &WorkloadRef| it.is_pending(snapshot) && present.iter().all(|other| other.workload != *it);
+    let starts = |workload: &WorkloadRef| workload.is_pending(snapshot) && present.iter().all(|other| other.workload != *workload);
     let may_come = matches!(problem.cause, StartupCause::MissingObject { .. }) && beside.iter().any(starts);
     !beside.contains(&problem.workload) && !may_come
 }
@@ -39,13 +39,13 @@ impl Start<'_> {
     pub fn check_order_of_secrets(&self) -> Result<(), StartupFailure> {
         let deployment = self.system.known_deployment()?;
         let inputs = &self.system.inputs;
-        let synced = Vec::from_iter(self.system.given.iter().flatten().filter(|it| is_synced(it, inputs)).cloned());
+        let synced = Vec::from_iter(self.system.given.iter().flatten().filter(|object| is_synced(object, inputs)).cloned());
         let synced = Manifest::rendered(&synced);
         let mut results = Vec::new();
         for found in deadlock::in_waves(&synced) {
             let own = input_of(&found.workload.manifest.object, inputs);
-            let is_generated = |it: &Manifest| !self.system.known_objects().contains(&it.object);
-            if found.definitions.iter().all(|it| input_of(&it.object, inputs) == own && is_generated(it)) {
+            let is_generated = |manifest: &Manifest| !self.system.known_objects().contains(&manifest.object);
+            if found.definitions.iter().all(|definition| input_of(&definition.object, inputs) == own && is_generated(definition)) {
                 let cause = StartupCause::MissingObject { object: found.object };
                 let problem = Problem { workload: found.workload.into(), pod: None, container: None, cause };
                 let mut result = result(self.scenario, deployment, problem, Outcome::Broken, vec![], (false, vec![]));
@@ -64,5 +64,5 @@ fn has_succeeded(workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
         return pod.and_then(|pod| pod.status.as_ref()?.phase.as_deref()) == Some("Succeeded");
     }
     let job = gauntlet_cluster::ready::find(&snapshot.jobs, (&workload.namespace, &workload.name));
-    job.map_or(workload.is_deleted_at_end, |job| job.status.as_ref().is_some_and(|it| it.completion_time.is_some()))
+    job.map_or(workload.is_deleted_at_end, |job| job.status.as_ref().is_some_and(|status| status.completion_time.is_some()))
 }

@@ -70,7 +70,7 @@ pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
             replicas,
         };
         let autoscaler = scaler.name().to_owned();
-        let minimum = spec["minReplicas"].as_u64().and_then(|it| u32::try_from(it).ok()).unwrap_or(1);
+        let minimum = spec["minReplicas"].as_u64().and_then(|number| u32::try_from(number).ok()).unwrap_or(1);
         let [scale_up, scale_down] = ["scaleUp", "scaleDown"].map(|direction| spec["behavior"][direction].clone());
         let target =
             Target { autoscaler, scaled, aim: aim(spec)?, maximum, minimum, scale_up, scale_down, unreachable };
@@ -87,7 +87,7 @@ pub async fn measured(ctx: &ScenarioContext, workloads: &[WorkloadRef]) -> Resul
     let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
     let mut found = Vec::new();
     for WorkloadRef { namespace, name, .. } in workloads {
-        let target = targets.iter().find(|it| it.scaled.namespace == *namespace && it.scaled.name == *name);
+        let target = targets.iter().find(|target| target.scaled.namespace == *namespace && target.scaled.name == *name);
         let target = target.ok_or_else(|| Error::input(format!("no autoscaler can scale {name} up on CPU usage")))?;
         let measured = target.is_measured(ctx).await;
         measured.map_err(|why| Error::harness(format!("the autoscaler of {name} has no metrics: {why}")))?;
@@ -103,7 +103,7 @@ fn aim(spec: &Value) -> Option<u32> {
     let mut metrics = list(spec, "metrics").peekable();
     if metrics.peek().is_none() {
         return Some(
-            spec["targetCPUUtilizationPercentage"].as_u64().and_then(|it| it.try_into().ok()).unwrap_or(DEFAULT),
+            spec["targetCPUUtilizationPercentage"].as_u64().and_then(|number| number.try_into().ok()).unwrap_or(DEFAULT),
         );
     }
     let cpu = metrics.find(|metric| metric["resource"]["name"] == "cpu")?;
@@ -130,9 +130,9 @@ impl Target {
         let manifests = Manifests::new(&all);
         let is_it = |entry: &&ObjectFields| {
             let found = identity::objects(deployment, &manifests, entry);
-            found.iter().any(|it| it.name() == self.autoscaler && it.namespace() == self.scaled.namespace)
+            found.iter().any(|manifest| manifest.name() == self.autoscaler && manifest.namespace() == self.scaled.namespace)
         };
-        deployment.objects().filter(is_it).find_map(|it| Some((it.promise.as_str(), it.scaling_rules(direction)?)))
+        deployment.objects().filter(is_it).find_map(|entry| Some((entry.promise.as_str(), entry.scaling_rules(direction)?)))
     }
 
     /// Waits until the autoscaler has pod metrics.
@@ -142,7 +142,7 @@ impl Target {
     pub async fn is_measured(&self, ctx: &ScenarioContext) -> Result<(), Finding> {
         let look = async || {
             let conditions = self.conditions(ctx).await?;
-            let mut unable = conditions.iter().filter(|it| it.type_ == "AbleToScale" && it.status == "False");
+            let mut unable = conditions.iter().filter(|condition| condition.type_ == "AbleToScale" && condition.status == "False");
             if let Some(condition) = unable.next() {
                 return Err(condition.message.clone().unwrap_or_default());
             }
@@ -185,9 +185,9 @@ impl Target {
 /// Breaks the promises about autoscalers that the deployment does not have.
 pub fn record_absent(ctx: &ScenarioContext, name: CheckKind, expected: &Expectation) {
     let manifests = Manifest::rendered(ctx.deployed_objects());
-    let scalers = manifests.iter().filter(|it| it.kind() == "HorizontalPodAutoscaler");
-    let scaled: Vec<&Value> = scalers.map(|it| &it.object["spec"]["scaleTargetRef"]["name"]).collect();
-    let has_other = manifests.iter().any(|it| it.kind() == "ScaledObject");
+    let scalers = manifests.iter().filter(|manifest| manifest.kind() == "HorizontalPodAutoscaler");
+    let scaled: Vec<&Value> = scalers.map(|scaler| &scaler.object["spec"]["scaleTargetRef"]["name"]).collect();
+    let has_other = manifests.iter().any(|manifest| manifest.kind() == "ScaledObject");
     if scaled.is_empty() && !has_other && ctx.deployment().expects(expected) {
         ctx.record_absent(ctx.check(name, expected.id), NoAutoscaler);
     }

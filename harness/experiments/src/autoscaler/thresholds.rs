@@ -141,7 +141,7 @@ fn decision(
 ) -> Result<bool, Undecided> {
     for (resource, simulated) in [("cpu", step.cpu), ("memory", step.memory)] {
         let metrics = status.current_metrics.iter().flatten().filter_map(|metric| metric.resource.as_ref());
-        let seen = metrics.filter(|it| it.name == resource).find_map(|it| it.current.average_utilization);
+        let seen = metrics.filter(|metric| metric.name == resource).find_map(|metric| metric.current.average_utilization);
         match seen {
             Some(seen) if i64::from(seen).abs_diff(i64::from(simulated)) <= 1 => {}
             Some(seen) => return Err(Undecided::Unclear(format!("it sees {seen} % of {resource}"))),
@@ -149,7 +149,7 @@ fn decision(
             None => return Err(Undecided::Unclear(format!("it has no utilization of {resource}"))),
         }
     }
-    let has = |reason: &str| status.conditions.iter().flatten().any(|it| it.reason.as_deref() == Some(reason));
+    let has = |reason: &str| status.conditions.iter().flatten().any(|condition| condition.reason.as_deref() == Some(reason));
     let desired = status.desired_replicas;
     let current = status.current_replicas.unwrap_or_default();
     match pods {
@@ -230,7 +230,7 @@ mod tests {
             (Some(50), None, vec![(45, 0, false), (59, 0, true)]),
             (None, None, vec![]),
         ] {
-            let found: Vec<_> = steps(cpu, memory).iter().map(|it| (it.cpu, it.memory, it.adds)).collect();
+            let found: Vec<_> = steps(cpu, memory).iter().map(|step| (step.cpu, step.memory, step.adds)).collect();
             assert_eq!(found, expected);
         }
     }
@@ -255,7 +255,7 @@ mod tests {
             let metrics = [("cpu", Some(63)), ("memory", memory)].map(|(name, percent)| {
                 json!({"type": "Resource", "resource": {"name": name, "current": {"averageUtilization": percent}}})
             });
-            let conditions = reasons.iter().map(|it| json!({"type": "Any", "status": "True", "reason": it}));
+            let conditions = reasons.iter().map(|reason| json!({"type": "Any", "status": "True", "reason": reason}));
             let conditions: Vec<_> = conditions.collect();
             let status = json!({"currentReplicas": current, "desiredReplicas": desired,
                 "currentMetrics": metrics, "conditions": conditions});

@@ -18,7 +18,7 @@ pub struct Dependency {
 pub fn dependencies<'a>(edges: impl Iterator<Item = &'a Edge>, workloads: &[WorkloadRef]) -> Vec<Dependency> {
     let find = |peer: &Peer| {
         let is_it =
-            |it: &&WorkloadRef| (&it.kind, &it.namespace, &it.name) == (&peer.kind, &peer.namespace, &peer.name);
+            |workload: &&WorkloadRef| (&workload.kind, &workload.namespace, &workload.name) == (&peer.kind, &peer.namespace, &peer.name);
         workloads.iter().find(is_it).filter(|workload| workload.is_serving())
     };
     let mut all: Vec<Dependency> = Vec::new();
@@ -55,7 +55,7 @@ fn reaches(all: &[Dependency], from: &WorkloadRef, to: &WorkloadRef) -> bool {
     let mut reached = vec![from];
     let mut next = 0;
     while let Some(caller) = reached.get(next).copied() {
-        let callees = all.iter().filter(|it| it.caller == *caller).map(|it| &it.callee);
+        let callees = all.iter().filter(|dependency| dependency.caller == *caller).map(|dependency| &dependency.callee);
         reached.extend(callees.filter(|callee| !reached.contains(callee)).collect::<Vec<_>>());
         next += 1;
     }

@@ -53,7 +53,7 @@ pub fn is_promised(deployment: Deployment<'_>, id: &str) -> bool {
 /// Whether clients send requests that the user has chosen.
 pub fn has_real_requests(ctx: &ScenarioContext) -> bool {
     let deployment = ctx.deployment();
-    let is_chosen = ctx.endpoints.iter().any(|it| it.is_from_contract && it.url.starts_with("http"));
+    let is_chosen = ctx.endpoints.iter().any(|endpoint| endpoint.is_from_contract && endpoint.url.starts_with("http"));
     is_chosen || deployment.records().next().is_some() || deployment.pipelines().next().is_some()
 }
 
@@ -72,12 +72,12 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     let is_requested =
         ctx.is_selected || [OUTLASTS_DEPENDENCIES, BOUNDS_REQUESTS, HAS_ONE_PRIMARY].into_iter().any(is_promised);
     let is_made = |edge: &&Edge| {
-        let callers = manifests.workloads.iter().filter(|it| Peer::from_manifest(it.manifest) == edge.from);
+        let callers = manifests.workloads.iter().filter(|workload| Peer::from_manifest(workload.manifest) == edge.from);
         let mut containers = callers.flat_map(|caller| caller.containers());
-        (edge.is_observed && is_requested) || !containers.any(|it| is_substitute(it, &ctx.deployment().contract.images))
+        (edge.is_observed && is_requested) || !containers.any(|container| is_substitute(container, &ctx.deployment().contract.images))
     };
     let found = edges::dependencies(graph.edges().iter().filter(is_made), &ctx.workloads);
-    Ok(found.into_iter().filter(|it| !ports(ctx, it).is_empty()).collect())
+    Ok(found.into_iter().filter(|dependency| !ports(ctx, dependency).is_empty()).collect())
 }
 
 /// The groups of dependencies that can fail together. Without any, the scenario is skipped.
@@ -102,7 +102,7 @@ fn ports(ctx: &ScenarioContext, dependency: &Dependency) -> BTreeSet<u16> {
     let all = Manifest::rendered(ctx.deployed_objects());
     let callee = &dependency.callee;
     let manifests = Manifests::new(&all);
-    let found = manifests.workloads.iter().filter(|it| (it.namespace, it.name) == (&callee.namespace, &callee.name));
+    let found = manifests.workloads.iter().filter(|workload| (workload.namespace, workload.name) == (&callee.namespace, &callee.name));
     found.flat_map(|workload| manifests.ports(workload)).map(|(_, port)| port).collect()
 }
 

@@ -83,8 +83,8 @@ fn ports(ctx: &ScenarioContext) -> Vec<(&WorkloadRef, u16)> {
     let mut ports = Vec::new();
     for workload in ctx.workloads.iter().filter(|workload| workload.is_serving()) {
         let own =
-            manifests.workloads.iter().filter(|it| (it.namespace, it.name) == (&workload.namespace, &workload.name));
-        ports.extend(own.flat_map(|it| manifests.ports(it)).map(|(_, port)| (workload, port)));
+            manifests.workloads.iter().filter(|candidate| (candidate.namespace, candidate.name) == (&workload.namespace, &workload.name));
+        ports.extend(own.flat_map(|candidate| manifests.ports(candidate)).map(|(_, port)| (workload, port)));
     }
     ports
 }

@@ -88,7 +88,7 @@ pub(super) async fn await_return(
     let what = format!("all pods of {name} to be ready again");
     let back = |snapshot: &Snapshot| {
         // The watch reports evictions a moment later.
-        let is_left = |pod: &Pod| evicted.iter().any(|it| it.uid() == pod.uid()) && ready::is_ready(pod);
+        let is_left = |pod: &Pod| evicted.iter().any(|other| other.uid() == pod.uid()) && ready::is_ready(pod);
         match snapshot.pods.iter().find(|pod| is_left(pod)) {
             Some(pod) => Err(format!("{} has not left yet", pod.name_any())),
             None => are_ready(snapshot),
@@ -184,7 +184,7 @@ fn broken_by<'a>(pod: &Arc<Pod>, deployment: Deployment<'a>, snapshot: &Snapshot
     if deployment.listed_workloads().any(|workload| has_it(&workload)) {
         return None;
     }
-    let mut promises = deployment.contract.workloads.iter().filter(has_it).filter_map(|it| it.promise.as_ref());
+    let mut promises = deployment.contract.workloads.iter().filter(has_it).filter_map(|workload| workload.promise.as_ref());
     promises.find(|promise| deployment.promises().any(|known| known.id.value == promise.value))
 }
 
@@ -223,6 +223,6 @@ mod tests {
         assert!(broken_by(&snapshot.pods[0], deployment, &snapshot).is_none());
         snapshot.pods.push(pod("nats-5d9-x", "ReplicaSet", "nats-5d9"));
         assert_eq!(also_counted(nats, &snapshot), snapshot.pods[1..]);
-        assert_eq!(broken_by(&snapshot.pods[1], deployment, &snapshot).map(|it| it.as_str()), Some("inventory"));
+        assert_eq!(broken_by(&snapshot.pods[1], deployment, &snapshot).map(|promise| promise.as_str()), Some("inventory"));
     }
 }

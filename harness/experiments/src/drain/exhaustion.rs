@@ -95,7 +95,7 @@ async fn exhaust_promised(ctx: &ScenarioContext, pdb: Pdb<'_>) -> Result<(), Err
 
 async fn exhaust_other(ctx: &ScenarioContext, pdb: Arc<PodDisruptionBudget>) -> Result<(), Error> {
     let snapshot = ctx.view().snapshot();
-    let count = |it: &WorkloadRef| it.pods(&snapshot).filter(|pod| selects(&pdb, pod) && is_evictable(pod)).count();
+    let count = |workload: &WorkloadRef| workload.pods(&snapshot).filter(|pod| selects(&pdb, pod) && is_evictable(pod)).count();
     let mut workloads = all_workloads(ctx);
     workloads.retain(|workload| count(workload) > 0);
     // A shared PDB protects the smallest replicated workload least.
@@ -148,7 +148,7 @@ impl Round<'_> {
             ctx.check_input(answers.of(check, pdb));
         }
         if !answers.granted.is_empty() {
-            let are_ready = |now: &Snapshot| self.workloads.iter().find_map(|it| it.shortfall(now)).map_or(Ok(()), Err);
+            let are_ready = |now: &Snapshot| self.workloads.iter().find_map(|workload| workload.shortfall(now)).map_or(Ok(()), Err);
             let not_back = attempt::await_return(ctx, &self.name, &answers.granted, are_ready).await;
             let check = ctx.check("evictions", DRAINS.id).about(Subject::workload(&self.name));
             ctx.check_input(disruption::EvictedPods { check, not_back });
@@ -164,13 +164,13 @@ impl Round<'_> {
         answers.obstacle = attempt::await_count(ctx, &pods).await.err();
         let snapshot = ctx.view().snapshot();
         for (workload, pod) in queue {
-            if self.floor.is_some_and(|it| answers.granted.len() > pods.len().saturating_sub(it.needed as usize)) {
+            if self.floor.is_some_and(|floor| answers.granted.len() > pods.len().saturating_sub(floor.needed as usize)) {
                 answers.obstacle = Some("the evictions that it had granted broke a quorum".to_owned());
             }
             if answers.obstacle.is_some() {
                 break;
             }
-            if self.pdbs.iter().any(|it| selects(it, &pod) && selects_any(it, &answers.refused)) {
+            if self.pdbs.iter().any(|pdb| selects(pdb, &pod) && selects_any(pdb, &answers.refused)) {
                 continue;
             }
             if self.floor.is_none() && answers.leave_one_of_several(workload, &snapshot) {
@@ -183,7 +183,7 @@ impl Round<'_> {
                 }
                 break;
             }
-            match attempt::evict(ctx, &pod, answers.granted.is_empty()).await?.map(|it| it.refused) {
+            match attempt::evict(ctx, &pod, answers.granted.is_empty()).await?.map(|eviction| eviction.refused) {
                 Some(None) => answers.granted.push(pod),
                 Some(Some(_)) => answers.refused.push(pod),
                 None => {}
@@ -208,7 +208,7 @@ impl Round<'_> {
 impl Answers {
     fn leave_one_of_several(&self, workload: &WorkloadRef, before: &Snapshot) -> bool {
         let ready = || workload.pods(before).filter(|pod| is_ready(pod));
-        let left = ready().filter(|pod| self.granted.iter().all(|it| it.uid() != pod.uid()));
+        let left = ready().filter(|pod| self.granted.iter().all(|other| other.uid() != pod.uid()));
         ready().count() > 1 && left.count() == 1
     }
 
@@ -255,9 +255,9 @@ impl PdbAnswers {
 fn own_pdbs(ctx: &ScenarioContext, snapshot: &Snapshot) -> Vec<Arc<PodDisruptionBudget>> {
     let manifests = Manifest::rendered(ctx.deployed_objects());
     let is_own = |pdb: &&Arc<PodDisruptionBudget>| {
-        let is_beside = ctx.workloads.iter().any(|it| pdb.namespace().as_ref() == Some(&it.namespace));
-        manifests.iter().any(|it| declares(it, pdb))
-            || ctx.workloads.iter().any(|it| it.pods(snapshot).any(|pod| selects(pdb, pod)))
+        let is_beside = ctx.workloads.iter().any(|workload| pdb.namespace().as_ref() == Some(&workload.namespace));
+        manifests.iter().any(|manifest| declares(manifest, pdb))
+            || ctx.workloads.iter().any(|workload| workload.pods(snapshot).any(|pod| selects(pdb, pod)))
             || (is_beside && !ctx.access().is_shared)
     };
     snapshot.pdbs.iter().filter(is_own).cloned().collect()
@@ -265,7 +265,7 @@ fn own_pdbs(ctx: &ScenarioContext, snapshot: &Snapshot) -> Vec<Arc<PodDisruption
 
 /// With the pods of stores that an operator runs without a workload.
 fn all_workloads(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
-    let bare = ctx.deployment().workloads().map(reference).filter(|it| it.kind == "Pod" && !ctx.workloads.contains(it));
+    let bare = ctx.deployment().workloads().map(reference).filter(|workload| workload.kind == "Pod" && !ctx.workloads.contains(workload));
     ctx.workloads.iter().filter(|workload| workload.is_serving()).cloned().chain(bare).collect()
 }
 

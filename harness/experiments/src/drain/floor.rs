@@ -63,8 +63,8 @@ impl<'a> Floor<'a> {
 
     fn from_store(deployment: Deployment<'a>, quorum: &Quorum, pods: &[Arc<Pod>]) -> Self {
         let own = Snapshot { pods: pods.to_vec(), ..Snapshot::default() };
-        let runs_one = |it: &&WorkloadEntry| it.kind.is_serving() && !ready::pods_of(it, &own).is_empty();
-        let [members, needed] = [quorum.pods.len(), quorum.needed].map(|it| u32::try_from(it).unwrap_or(u32::MAX));
+        let runs_one = |entry: &&WorkloadEntry| entry.kind.is_serving() && !ready::pods_of(entry, &own).is_empty();
+        let [members, needed] = [quorum.pods.len(), quorum.needed].map(|count| u32::try_from(count).unwrap_or(u32::MAX));
         Self { workloads: deployment.workloads().filter(runs_one).collect(), members, needed, promise: SERVES.id }
     }
 
@@ -94,9 +94,9 @@ pub fn stores(deployment: Deployment<'_>) -> Vec<&Store> {
 /// A store has no workload.
 pub async fn find<'a>(ctx: &'a ScenarioContext, fleet: &Fleet<'_>) -> Result<Vec<Floor<'a>>, Error> {
     let deployment = ctx.deployment();
-    let promised = deployment.quorums().filter_map(|it| Floor::from_contract(deployment, it));
+    let promised = deployment.quorums().filter_map(|quorum| Floor::from_contract(deployment, quorum));
     // An unconfirmed quorum does not affect the verdict, and so cannot stand for that of a store.
-    let (unconfirmed, mut floors): (Vec<_>, Vec<_>) = promised.partition(|it| ctx.is_unconfirmed(it.promise));
+    let (unconfirmed, mut floors): (Vec<_>, Vec<_>) = promised.partition(|floor| ctx.is_unconfirmed(floor.promise));
     for store in stores(deployment) {
         let name = store.name.as_str();
         let members = Members::new(ctx, store)?;
@@ -123,7 +123,7 @@ fn demanded<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> O
     let floor = Floor::from_store(ctx.deployment(), quorum, &pods);
     let need = format!("it needs {} of {} pods, since {}", floor.needed, floor.members, quorum.because);
     let check = ctx.check(QUORUM_KEPT, floor.promise).about(Subject::workload(floor.name()));
-    let has_pdb = ctx.view().snapshot().pdbs.iter().any(|it| pods.iter().any(|pod| selects(it, pod)));
+    let has_pdb = ctx.view().snapshot().pdbs.iter().any(|pdb| pods.iter().any(|pod| selects(pdb, pod)));
     let cover = QuorumCover {
         check,
         need: need.clone(),
@@ -171,7 +171,7 @@ impl QuorumCover {
 /// A PDB counts pods, so it may keep a quorum and still let the wrong members go together.
 fn beyond_critical(quorum: &Quorum, pods: &[Arc<Pod>], snapshot: &Snapshot) -> Option<Finding> {
     let critical = quorum.critical.filter(|pods| *pods > 1)?;
-    let pdb = snapshot.pdbs.iter().find(|it| pods.iter().all(|pod| selects(it, pod)))?;
+    let pdb = snapshot.pdbs.iter().find(|pdb| pods.iter().all(|pod| selects(pdb, pod)))?;
     let allowed = usize::try_from(pdb.status.as_ref()?.disruptions_allowed?).ok()?;
     let finding = Finding::from(PdbIgnoresRoles { pdb: pdb.name_any(), allowed });
     let keeps_quorum = allowed + quorum.needed <= quorum.pods.len();
@@ -180,7 +180,7 @@ fn beyond_critical(quorum: &Quorum, pods: &[Arc<Pod>], snapshot: &Snapshot) -> O
 
 /// Adds a floor, unless one of the same pods is at least as high.
 fn add<'a>(floors: &mut Vec<Floor<'a>>, floor: Floor<'a>) {
-    if !floors.iter().any(|it| it.name() == floor.name() && it.needed >= floor.needed) {
+    if !floors.iter().any(|other| other.name() == floor.name() && other.needed >= floor.needed) {
         floors.push(floor);
     }
 }
@@ -209,7 +209,7 @@ mod tests {
         for (needed, expected) in [(1, vec![2]), (2, vec![2]), (3, vec![2, 3])] {
             let mut floors = vec![promised.clone()];
             add(&mut floors, Floor { needed, promise: SERVES.id, ..promised.clone() });
-            assert_eq!(floors.iter().map(|it| it.needed).collect::<Vec<_>>(), expected);
+            assert_eq!(floors.iter().map(|floor| floor.needed).collect::<Vec<_>>(), expected);
         }
     }
 }

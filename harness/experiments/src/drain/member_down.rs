@@ -30,7 +30,7 @@ pub struct MemberDown {
 
 /// The StatefulSets with several pods, which are taken for members even without a driver.
 pub fn replicated_sets(deployment: Deployment<'_>) -> Vec<&WorkloadEntry> {
-    deployment.workloads().filter(|it| it.kind == WorkloadKind::StatefulSet && deployment.replicas(it) > 1).collect()
+    deployment.workloads().filter(|workload| workload.kind == WorkloadKind::StatefulSet && deployment.replicas(workload) > 1).collect()
 }
 
 impl MemberDown {
@@ -50,7 +50,7 @@ impl MemberDown {
             return Ok(None);
         }
         let mut all: Vec<Self> =
-            groups.iter().flat_map(|it| candidates(it, ctx.cluster().workers(), &snapshot)).collect();
+            groups.iter().flat_map(|group| candidates(group, ctx.cluster().workers(), &snapshot)).collect();
         let primaries = watch::primaries(ctx).await?;
         all.retain(|member| !primaries.iter().any(|primary| member.pod.ends_with(&format!("/{primary}"))));
         if all.is_empty() {
@@ -75,8 +75,8 @@ pub async fn await_absence(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(
 /// The workloads of each quorum that can spare the fewest members, or else each StatefulSet with a PDB.
 /// The pods of a Deployment that is no store are no members: any other one can take their place.
 fn groups<'a>(deployment: Deployment<'a>, floors: &[Floor<'a>], snapshot: &Snapshot) -> Vec<Vec<&'a WorkloadEntry>> {
-    let has_members = |it: &&WorkloadEntry| {
-        it.kind == WorkloadKind::StatefulSet || deployment.stores().any(|store| store.involves(&it.name))
+    let has_members = |entry: &&WorkloadEntry| {
+        entry.kind == WorkloadKind::StatefulSet || deployment.stores().any(|store| store.involves(&entry.name))
     };
     let of_members = || floors.iter().filter(|floor| floor.spare() > 0 && floor.workloads.iter().any(has_members));
     if let Some(fewest) = of_members().map(Floor::spare).min() {
@@ -84,7 +84,7 @@ fn groups<'a>(deployment: Deployment<'a>, floors: &[Floor<'a>], snapshot: &Snaps
     }
     let has_pdb = |pod: &Arc<Pod>| snapshot.pdbs.iter().any(|pdb| selects(pdb, pod));
     let sets = replicated_sets(deployment).into_iter();
-    sets.filter(|it| pods_of(it, snapshot).iter().any(has_pdb)).map(|it| vec![it]).collect()
+    sets.filter(|set| pods_of(set, snapshot).iter().any(has_pdb)).map(|set| vec![set]).collect()
 }
 
 /// Each ready member on one of the `workers`, with the first other worker that has a member.
@@ -123,7 +123,7 @@ mod tests {
         for (placed, drained) in [("abc", "baa"), ("aab", "bba"), ("aaa", ""), ("axx", "")] {
             let snapshot = Snapshot { pods: placed.chars().enumerate().map(pod).collect(), ..Snapshot::default() };
             let found = candidates(&[nats], &["a", "b", "c"].map(str::to_owned), &snapshot);
-            assert_eq!(found.into_iter().map(|it| it.node).collect::<String>(), drained, "{placed}");
+            assert_eq!(found.into_iter().map(|candidate| candidate.node).collect::<String>(), drained, "{placed}");
         }
     }
 }

@@ -42,7 +42,7 @@ pub fn forbidding(manifests: &[Manifest]) -> Vec<&str> {
 pub fn is_forbidden(snapshot: &Snapshot, pods: &[Arc<Pod>], forbidding: &[&str]) -> bool {
     pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none()).any(|pod| {
         let pdbs: Vec<_> = snapshot.pdbs.iter().filter(|pdb| selects(pdb, pod)).collect();
-        pdbs.iter().any(|it| forbidding.contains(&it.name_any().as_str()) && (pdbs.len() > 1 || allows_none(it)))
+        pdbs.iter().any(|pdb| forbidding.contains(&pdb.name_any().as_str()) && (pdbs.len() > 1 || allows_none(pdb)))
     })
 }
 
@@ -54,7 +54,7 @@ pub fn never_grant(snapshot: &Snapshot, pod: &Pod) -> bool {
 
 /// How many evictions a PDB allows while all of its pods are ready.
 pub fn allowance(pdb: &PodDisruptionBudget) -> usize {
-    let spare = pdb.status.as_ref().map_or(0, |it| it.expected_pods.unwrap_or(0) - it.desired_healthy.unwrap_or(0));
+    let spare = pdb.status.as_ref().map_or(0, |status| status.expected_pods.unwrap_or(0) - status.desired_healthy.unwrap_or(0));
     usize::try_from(spare).unwrap_or(0)
 }
 

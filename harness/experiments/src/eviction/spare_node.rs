@@ -41,7 +41,7 @@ const HINT: &str = "if your cluster has more nodes and zones, state their number
 pub(crate) fn check_rollouts(ctx: &ScenarioContext, before: &Snapshot) {
     let now = ctx.view().snapshot();
     let manifests = Manifest::rendered(ctx.deployed_objects());
-    for cramped in with_spare(ctx, &Manifests::new(&manifests)).iter().filter(|it| rollout_needs_spare(it)) {
+    for cramped in with_spare(ctx, &Manifests::new(&manifests)).iter().filter(|cramped| rollout_needs_spare(cramped)) {
         let workload = WorkloadRef::from(cramped.workload);
         let has_new_pod = workload.pods(&now).any(|new| workload.pods(before).all(|old| old.uid() != new.uid()));
         if has_new_pod && workload.shortfall(&now).is_none() {
@@ -55,7 +55,7 @@ pub(crate) fn check_rollouts(ctx: &ScenarioContext, before: &Snapshot) {
 pub(super) fn check_drain(ctx: &ScenarioContext, node: &str, before: &Snapshot) {
     let evicted = pods_to_evict(&before.pods, node);
     let evicted_of =
-        |it: &Cramped<'_>| WorkloadRef::from(it.workload).pods(before).find(|pod| evicted.contains(pod)).cloned();
+        |cramped: &Cramped<'_>| WorkloadRef::from(cramped.workload).pods(before).find(|pod| evicted.contains(pod)).cloned();
     let manifests = Manifest::rendered(ctx.deployed_objects());
     let all = with_spare(ctx, &Manifests::new(&manifests));
     let unplaced: Vec<Arc<Pod>> = all.iter().filter_map(evicted_of).collect();
@@ -81,7 +81,7 @@ fn with_spare<'a>(ctx: &ScenarioContext, manifests: &Manifests<'a>) -> Vec<Cramp
         return vec![];
     }
     let nodes = ctx.cluster().workers().len() as u64;
-    apart::cramped(manifests).into_iter().filter(|it| it.places < nodes).collect()
+    apart::cramped(manifests).into_iter().filter(|cramped| cramped.places < nodes).collect()
 }
 
 fn places(cramped: &Cramped<'_>) -> String {
@@ -95,7 +95,7 @@ fn rollout_needs_spare(cramped: &Cramped<'_>) -> bool {
     let strategy = &workload.manifest.object["spec"]["strategy"];
     let hundredths_of_pods = |key: &str| {
         let amount = &strategy["rollingUpdate"][key];
-        let percent: u64 = amount.as_str().and_then(|it| it.strip_suffix('%')?.parse().ok()).unwrap_or(25);
+        let percent: u64 = amount.as_str().and_then(|text| text.strip_suffix('%')?.parse().ok()).unwrap_or(25);
         amount.as_u64().map_or(percent.saturating_mul(workload.initial_replicas()), |pods| pods.saturating_mul(100))
     };
     let surges_first = hundredths_of_pods("maxUnavailable") < 100 && hundredths_of_pods("maxSurge") > 0;

@@ -78,7 +78,7 @@ fn without_roles<'a>(deployment: Deployment<'_>, entry: &'a Schedule) -> Option<
     let targets = entry.faults().flat_map(Fault::targets).chain(of_commands);
     let roles = targets.filter(|target| matches!(target, Target::Primary(_) | Target::Replica(_)));
     let conditions = entry.steps.iter().flat_map(|step| &step.faults).flat_map(|timed| timed.conditions());
-    let awaited = conditions.filter(|it| matches!(it, Condition::NewPrimary(_))).filter_map(Condition::workload);
+    let awaited = conditions.filter(|condition| matches!(condition, Condition::NewPrimary(_))).filter_map(Condition::workload);
     roles.filter_map(Target::workload).chain(awaited).map(without_namespace).find(|name| {
         let mut stores = deployment.stores().filter(|store| store.runs_in(name));
         let is_replicated = deployment.workload(name).is_some_and(|workload| deployment.replicas(workload) > 1);
@@ -184,7 +184,7 @@ fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
         ctx.inapplicable(ImageReplaced { image: image.name.value.clone() });
         return false;
     }
-    let lacks_release = entry.set_ups().any(|it| it == SetUp::PreviousRelease) && ctx.next_release().is_err();
+    let lacks_release = entry.set_ups().any(|set_up| set_up == SetUp::PreviousRelease) && ctx.next_release().is_err();
     if lacks_release {
         ctx.inapplicable(NothingToUpgrade);
     }

@@ -149,8 +149,8 @@ impl<'a> LiveInjector<'a> {
             let written = flow(&json!(target));
             let earlier = if let Target::SamePod(id) = target { self.step.position(id) } else { None };
             let earlier = earlier.and_then(|other| Some(self.state().aims.get(&other)?.victims.clone()));
-            let is_free = |it: &Victim| {
-                self.can_hit(index, it) && taken.iter().chain(&found).all(|other| other.pod.uid() != it.pod.uid())
+            let is_free = |victim: &Victim| {
+                self.can_hit(index, victim) && taken.iter().chain(&found).all(|other| other.pod.uid() != victim.pod.uid())
             };
             let seed = ctx.seed.derive(&format!("{} {index} {written}", self.number));
             let search = Search { stage: self.stage, seed, earlier: earlier.unwrap_or_default(), is_free: &is_free };
@@ -168,7 +168,7 @@ impl<'a> LiveInjector<'a> {
         let state = self.state();
         let is_taken = state.aims.iter().filter(|(other, _)| !state.healed.contains(other)).any(|(other, aim)| {
             let fault = &self.step.faults[*other].fault;
-            let is_hit = aim.victims.iter().any(|it| it.pod.uid() == victim.pod.uid());
+            let is_hit = aim.victims.iter().any(|chosen| chosen.pod.uid() == victim.pod.uid());
             (fault.is_node_outage() && is_on(&aim.nodes)) || (fault.excludes(own) && is_hit)
         });
         let has_process = victim.is_running() || !own.suspends();

@@ -19,13 +19,13 @@ pub(super) async fn primaries(stage: &Stage<'_>, workload: &WorkloadRef) -> Resu
     let ctx = stage.ctx;
     let store = store_of(ctx, workload);
     // Where nothing changes the roles, the primary stays in the store's first workload.
-    let is_fixed = |it: &Store| replicated::election(ctx.deployment(), it).is_none_or(|by| by == Election::None);
+    let is_fixed = |store: &Store| replicated::election(ctx.deployment(), store).is_none_or(|by| by == Election::None);
     let mut eligible = members(ctx, workload);
-    eligible.retain(|it| store.is_none_or(|store| !is_fixed(store) || store.workload.value == it.name));
+    eligible.retain(|victim| store.is_none_or(|store| !is_fixed(store) || store.workload.value == victim.name));
     if let [only] = &eligible[..]
         && only.counts(&ctx.view().snapshot()).map_or(only.kind == "Pod", |(_, wanted)| wanted == 1)
     {
-        return Ok(pods(ctx, only).iter().map(|it| it.pod.name_any()).collect());
+        return Ok(pods(ctx, only).iter().map(|victim| victim.pod.name_any()).collect());
     }
     let found = question(stage, workload)?.status().await.primaries();
     if found.is_empty() { Err(format!("no member of {} is a primary", workload.name)) } else { Ok(found) }
@@ -73,18 +73,18 @@ impl Search<'_> {
         };
         let mut candidates: Vec<Victim> = match (target, &workload) {
             (Target::MostSentinels(_), Some(workload)) => sentinels(self.stage, workload).await?,
-            _ => workloads.iter().flat_map(|it| pods(ctx, it)).collect(),
+            _ => workloads.iter().flat_map(|workload| pods(ctx, workload)).collect(),
         };
         let majority = candidates.len().div_ceil(2);
         match (target, &workload) {
             (Target::Node(_), _) => return Ok(vec![]),
             (Target::SamePod(_), _) => candidates = successors(&self.earlier, candidates),
             (Target::Pod(name), _) => {
-                candidates.retain(|it| is_named(name, &it.workload.namespace, &it.pod.name_any()))
+                candidates.retain(|candidate| is_named(name, &candidate.workload.namespace, &candidate.pod.name_any()))
             }
             (Target::Primary(_) | Target::Replica(_), Some(workload)) => {
                 let primaries = primaries(self.stage, workload).await?;
-                candidates.retain(|it| primaries.contains(&it.pod.name_any()) == matches!(target, Target::Primary(_)));
+                candidates.retain(|candidate| primaries.contains(&candidate.pod.name_any()) == matches!(target, Target::Primary(_)));
             }
             _ => {}
         }
@@ -101,11 +101,11 @@ impl Search<'_> {
 
 /// For each earlier victim the pod of its name, or else one of its workload that was created later.
 fn successors(earlier: &[Victim], mut now: Vec<Victim>) -> Vec<Victim> {
-    now.sort_by_key(|it| std::cmp::Reverse(it.pod.creation_timestamp()));
+    now.sort_by_key(|victim| std::cmp::Reverse(victim.pod.creation_timestamp()));
     let successor = |old: &Victim| {
-        let is_same = |it: &Victim| it.workload == old.workload && it.pod.name_any() == old.pod.name_any();
+        let is_same = |victim: &Victim| victim.workload == old.workload && victim.pod.name_any() == old.pod.name_any();
         let is_newer =
-            |it: &Victim| it.workload == old.workload && it.pod.creation_timestamp() > old.pod.creation_timestamp();
+            |victim: &Victim| victim.workload == old.workload && victim.pod.creation_timestamp() > old.pod.creation_timestamp();
         let keeps_names = old.workload.kind == "StatefulSet";
         let place = now.iter().position(is_same).or_else(|| now.iter().position(is_newer).filter(|_| !keeps_names))?;
         Some(now.remove(place))
@@ -149,7 +149,7 @@ mod tests {
                 }
             };
             let found = successors(&[victim(("a", 1))], now.map(victim).into());
-            assert_eq!(found.first().map(|it| it.pod.name_any()).as_deref(), expected, "{kind} {now:?}");
+            assert_eq!(found.first().map(|victim| victim.pod.name_any()).as_deref(), expected, "{kind} {now:?}");
         }
     }
 }

@@ -21,8 +21,8 @@ pub(super) fn damaged(
     let mut faults = Vec::new();
     for Victim { workload, pod, .. } in victims {
         let peers = victims::members(ctx, workload);
-        let members: usize = peers.iter().filter_map(|it| it.counts(&snapshot)).map(|(_, all)| all as usize).sum();
-        let hit = victims.iter().filter(|it| peers.contains(&it.workload)).count();
+        let members: usize = peers.iter().filter_map(|peer| peer.counts(&snapshot)).map(|(_, all)| all as usize).sum();
+        let hit = victims.iter().filter(|victim| peers.contains(&victim.workload)).count();
         if 2 * hit >= members {
             let name = &workload.name;
             return Err(Error::input(format!(

@@ -56,7 +56,7 @@ pub(super) fn rolled_back(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
 
 fn deployment(ctx: &ScenarioContext, namespace: &str, name: &str) -> Option<Arc<v1::Deployment>> {
     let mut deployments = ctx.view().snapshot().deployments.into_iter();
-    deployments.find(|it| it.name_any() == name && it.namespace().as_deref() == Some(namespace))
+    deployments.find(|deployment| deployment.name_any() == name && deployment.namespace().as_deref() == Some(namespace))
 }
 
 /// The releases with this defect, for the Deployments among the workloads.
@@ -73,7 +73,7 @@ pub(super) fn failing(ctx: &ScenarioContext, workloads: &[WorkloadRef], defect: 
 /// Those of Jobs, and of the Deployments that keep their old pods meanwhile.
 pub fn failing_migrations(ctx: &ScenarioContext) -> Vec<FailingMigration> {
     let is_rolled =
-        |(namespace, name): (&str, &str)| deployment(ctx, namespace, name).is_some_and(|it| keeps_old_pods(&it));
+        |(namespace, name): (&str, &str)| deployment(ctx, namespace, name).is_some_and(|deployment| keeps_old_pods(&deployment));
     let mut faults = FailingMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx));
     faults.retain(|fault| deployment_of(fault.migration()).is_none_or(is_rolled));
     faults
@@ -109,12 +109,12 @@ pub(crate) fn rolls(workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
         "Deployment" => true,
         "StatefulSet" => {
             let object = find(&snapshot.stateful_sets, (&workload.namespace, &workload.name));
-            let strategy = object.and_then(|it| it.spec.as_ref()?.update_strategy.as_ref()?.type_.clone());
+            let strategy = object.and_then(|set| set.spec.as_ref()?.update_strategy.as_ref()?.type_.clone());
             object.is_some() && strategy.as_deref() != Some("OnDelete")
         }
         "DaemonSet" => {
             let object = find(&snapshot.daemon_sets, (&workload.namespace, &workload.name));
-            let strategy = object.and_then(|it| it.spec.as_ref()?.update_strategy.as_ref()?.type_.clone());
+            let strategy = object.and_then(|set| set.spec.as_ref()?.update_strategy.as_ref()?.type_.clone());
             object.is_some() && strategy.as_deref() != Some("OnDelete")
         }
         _ => false,

@@ -35,7 +35,7 @@ fn with_peers(ctx: &ScenarioContext, victims: &[Victim]) -> BTreeSet<WorkloadRef
         other.namespace == own.namespace && victims::store_of(ctx, own).is_some_and(|store| store.involves(&other.name))
     };
     let all = ctx.current_workloads();
-    let peers = all.iter().filter(|it| it.is_serving() && victims.iter().any(|victim| is_peer(it, &victim.workload)));
+    let peers = all.iter().filter(|workload| workload.is_serving() && victims.iter().any(|victim| is_peer(workload, &victim.workload)));
     peers.chain(victims.iter().map(|victim| &victim.workload)).cloned().collect()
 }
 
@@ -43,7 +43,7 @@ fn with_peers(ctx: &ScenarioContext, victims: &[Victim]) -> BTreeSet<WorkloadRef
 pub(super) async fn partition_from_peers(ctx: &ScenarioContext, victims: &[Victim]) -> Result<DisturbTraffic, Error> {
     let dependencies = calls::find(ctx).await?;
     let own = with_peers(ctx, victims);
-    let outgoing = dependencies.into_iter().filter(|it| own.contains(&it.caller) && !own.contains(&it.callee));
+    let outgoing = dependencies.into_iter().filter(|dependency| own.contains(&dependency.caller) && !own.contains(&dependency.callee));
     let callees: Vec<WorkloadRef> = outgoing.map(|dependency| dependency.callee).collect();
     let partitioned = parties(victims);
     let pods = own.iter().chain(&callees).flat_map(|workload| parties(&victims::pods(ctx, workload)));
@@ -56,7 +56,7 @@ pub(super) fn partition_from_clients(site: Site<'_>) -> DisturbTraffic {
     let ctx = site.ctx;
     let victims = &site.aim.victims;
     let peers = with_peers(ctx, victims);
-    let is_other = |it: &&WorkloadRef| it.is_serving() && !peers.contains(*it);
+    let is_other = |workload: &&WorkloadRef| workload.is_serving() && !peers.contains(*workload);
     let others: Vec<WorkloadRef> = ctx.current_workloads().iter().filter(is_other).cloned().collect();
     let own = site.fleet.pods().into_iter().map(|(_, pod, namespace)| Party::pod(namespace, pod));
     let running = others.iter().flat_map(|workload| victims::pods(ctx, workload)).filter(Victim::is_running);

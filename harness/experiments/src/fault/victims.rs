@@ -67,10 +67,10 @@ pub fn is_named(written: &str, namespace: &str, name: &str) -> bool {
 /// The overlay has none.
 pub fn workload(ctx: &ScenarioContext, name: &str) -> Result<WorkloadRef, Error> {
     let all = ctx.current_workloads();
-    let deployed = all.iter().filter(|it| is_named(name, &it.namespace, &it.name));
+    let deployed = all.iter().filter(|workload| is_named(name, &workload.namespace, &workload.name));
     let listed =
-        || ctx.deployment().workload(name).map(|it| WorkloadRef::new(it.kind.as_str(), it.namespace.as_str(), name));
-    let found = deployed.min_by_key(|it| !it.is_serving()).cloned().or_else(listed);
+        || ctx.deployment().workload(name).map(|workload| WorkloadRef::new(workload.kind.as_str(), workload.namespace.as_str(), name));
+    let found = deployed.min_by_key(|workload| !workload.is_serving()).cloned().or_else(listed);
     found.ok_or_else(|| Error::input(format!("this overlay has no workload {name}")))
 }
 
@@ -85,7 +85,7 @@ pub fn store_of<'a>(ctx: &'a ScenarioContext, workload: &WorkloadRef) -> Option<
 pub fn members(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<WorkloadRef> {
     let entries = store_of(ctx, workload).into_iter().flat_map(|store| ctx.deployment().workloads_of(store));
     let others = entries.filter(|entry| entry.name.value != workload.name);
-    let others = others.map(|it| WorkloadRef::new(it.kind.as_str(), it.namespace.as_str(), it.name.as_str()));
+    let others = others.map(|workload| WorkloadRef::new(workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str()));
     std::iter::once(workload.clone()).chain(others).collect()
 }
 

@@ -34,7 +34,7 @@ pub async fn provisioned(ctx: &ScenarioContext, workload: &WorkloadRef) -> Resul
         // The name that provisioners give; a volume of the manifests is a directory of its node.
         let provisioned = format!("pvc-{}", pvc.metadata.uid.unwrap_or_default());
         volumes.extend(
-            pvc.spec.and_then(|spec| spec.volume_name).filter(|it| *it == provisioned).map(|volume| (name, volume)),
+            pvc.spec.and_then(|spec| spec.volume_name).filter(|name| *name == provisioned).map(|volume| (name, volume)),
         );
     }
     Ok(volumes)

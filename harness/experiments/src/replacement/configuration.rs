@@ -70,7 +70,7 @@ impl Configuration {
 
     /// The fields of a workload's pod template that `now` differ. Any of them starts a rollout.
     pub fn changed_template(&self, now: &Self, workload: &WorkloadRef) -> Vec<String> {
-        let [old, new] = [self, now].map(|it| &it.workload(workload)["spec"]["template"]);
+        let [old, new] = [self, now].map(|configuration| &configuration.workload(workload)["spec"]["template"]);
         changed_fields("", old, new)
     }
 }

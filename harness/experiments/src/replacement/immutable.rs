@@ -29,7 +29,7 @@ const MUTABLE: [(&str, &[&str]); 2] = [
 /// The API's message, after the immutable fields in which the two releases of the object differ.
 /// `None` for other refusals.
 pub fn explained(refusal: &Refusal, before: &[Value], after: &[Value]) -> Option<String> {
-    let [old, new] = [before, after].map(|objects| objects.iter().find(|it| name_of(it) == refusal.object));
+    let [old, new] = [before, after].map(|objects| objects.iter().find(|object| name_of(object) == refusal.object));
     let fields = refused_fields(&refusal.message, old?, new?);
     let named = list(&fields);
     let are = is(fields.len() as u64);
@@ -41,12 +41,12 @@ fn refused_fields(message: &str, old: &Value, new: &Value) -> Vec<String> {
         return vec![];
     }
     let is_within = |field: &str, outer: &str| {
-        field.strip_prefix(outer).is_some_and(|it| it.is_empty() || it.starts_with(['.', '[']))
+        field.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
     };
     let named = || message.split(' ').filter_map(|word| word.trim_start_matches('[').strip_suffix(':'));
     let mutable = || MUTABLE.iter().filter(|(kind, _)| new["kind"] == *kind).flat_map(|(_, fields)| fields.iter());
     let mut fields = changed_fields("", &comparable(old), &comparable(new));
-    fields.retain(|it| named().any(|outer| is_within(it, outer)) && !mutable().any(|outer| is_within(it, outer)));
+    fields.retain(|field| named().any(|outer| is_within(field, outer)) && !mutable().any(|outer| is_within(field, outer)));
     fields
 }
 

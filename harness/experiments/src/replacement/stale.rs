@@ -139,7 +139,7 @@ impl KeptWorkload {
 
 fn reloader(workload: &Value) -> Option<String> {
     let places = [workload, &workload["spec"]["template"]].into_iter();
-    let mut annotations = places.filter_map(|it| it["metadata"]["annotations"].as_object()).flatten();
+    let mut annotations = places.filter_map(|place| place["metadata"]["annotations"].as_object()).flatten();
     let found = annotations.find(|(key, value)| RELOADERS.iter().any(|part| key.contains(part)) && **value != "false");
     found.map(|(key, _)| key.clone())
 }
@@ -186,8 +186,8 @@ fn mounts<'a>(spec: &'a Value, volume: &Value) -> Vec<(KeyUse, Option<&'a str>)>
     let mut found = Vec::new();
     let mut running = 0;
     let mut is_read_at_start = false;
-    let initial = list(spec, "initContainers").map(|it| (it, it["restartPolicy"] == "Always"));
-    for (container, keeps_running) in initial.chain(list(spec, "containers").map(|it| (it, true))) {
+    let initial = list(spec, "initContainers").map(|container| (container, container["restartPolicy"] == "Always"));
+    for (container, keeps_running) in initial.chain(list(spec, "containers").map(|container| (container, true))) {
         for mount in list(container, "volumeMounts").filter(|mount| mount["name"] == volume["name"]) {
             match mount["subPath"].as_str() {
                 Some(path) => found.push((KeyUse::SubPath, Some(path))),

@@ -90,7 +90,7 @@ impl<'a> Timeline<'a> {
     /// Waits until the first fault is proven, and those that follow it at once. Returns whether they are.
     pub async fn await_opening(&self) -> bool {
         let later = self.step.faults.iter().skip(1);
-        let following = later.take_while(|it| it.timing.after.is_none() && it.timing.plus.is_none()).count();
+        let following = later.take_while(|timed| timed.timing.after.is_none() && timed.timing.plus.is_none()).count();
         self.await_state(|state| (0..=following).all(|index| state.proven.contains(&index))).await
     }
 
@@ -152,7 +152,7 @@ impl<'a> Timeline<'a> {
     /// shorter `plus` has to count from then too: a slow proof would otherwise keep the two apart.
     fn injection_before(&self, index: usize) -> Option<Instant> {
         let Moment::Began(earlier) = self.step.trigger(index)? else { return None };
-        let awaits_workload = self.step.faults[index].timing.after.as_ref().is_some_and(|it| it.workload().is_some());
+        let awaits_workload = self.step.faults[index].timing.after.as_ref().is_some_and(|condition| condition.workload().is_some());
         let injected = self.state.borrow().injected.get(&earlier).copied();
         injected.filter(|_| self.step.faults[earlier].fault.lasts() && !awaits_workload)
     }

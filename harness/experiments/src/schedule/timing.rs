@@ -101,7 +101,7 @@ impl Serialize for TimedFault {
             Value::String(word) => json!({word: null}),
             fault => fault,
         };
-        for (key, value) in json!(self.timing).as_object().into_iter().flatten().filter(|(_, it)| !it.is_null()) {
+        for (key, value) in json!(self.timing).as_object().into_iter().flatten().filter(|(_, value)| !value.is_null()) {
             keys[key] = value.clone();
         }
         keys.serialize(serializer)

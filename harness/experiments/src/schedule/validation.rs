@@ -51,14 +51,14 @@ fn in_settings(fault: &Fault) -> Option<&'static str> {
             CallsAre::Lossy(share) if share.0 < 1.0 => Some("a loss is from 1% to 100%"),
             _ => None,
         },
-        Fault::Partition(partition) if partition.from.0.iter().all(|it| is_fixed(it) && partition.of.0.contains(it)) => {
+        Fault::Partition(partition) if partition.from.0.iter().all(|target| is_fixed(target) && partition.of.0.contains(target)) => {
             Some("both sides of the partition have the same pods")
         }
-        _ if !matches!(fault, Fault::Crash(_)) && fault.targets().any(|it| matches!(it, Target::MostSentinels(_))) => {
+        _ if !matches!(fault, Fault::Crash(_)) && fault.targets().any(|target| matches!(target, Target::MostSentinels(_))) => {
             Some("`most-sentinels` is a target only for `crash`")
         }
         Fault::DamageFiles(_)
-            if fault.targets().any(|it| matches!(it, Target::All(_) | Target::Majority(_) | Target::Each(_))) =>
+            if fault.targets().any(|target| matches!(target, Target::All(_) | Target::Majority(_) | Target::Each(_))) =>
         {
             Some("files are damaged only on a minority of the members")
         }

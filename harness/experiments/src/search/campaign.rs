@@ -98,7 +98,7 @@ impl Campaign {
 
     /// Takes the result of the latest [`Self::task`].
     pub fn learn(&mut self, tried: TrialResult, now: Duration) -> Vec<Decision> {
-        let is_undecided = self.inquiries.front().is_some_and(|it| it.symptom.gravity == Gravity::Undecided);
+        let is_undecided = self.inquiries.front().is_some_and(|inquiry| inquiry.symptom.gravity == Gravity::Undecided);
         if is_undecided && tried.is_judged() {
             // The replay takes the place of the round that could not be judged.
             self.count(&tried);
@@ -140,8 +140,8 @@ impl Campaign {
     fn inquire(&mut self, tried: TrialResult) -> Option<Decision> {
         let mut symptoms = tried.symptoms();
         // A replay of a failure that cannot be judged has only not shown it.
-        let is_of_failure = self.inquiries.front().is_some_and(|it| it.symptom.gravity != Gravity::Undecided);
-        symptoms.retain(|it| !(is_of_failure && it.gravity == Gravity::Undecided));
+        let is_of_failure = self.inquiries.front().is_some_and(|inquiry| inquiry.symptom.gravity != Gravity::Undecided);
+        symptoms.retain(|symptom| !(is_of_failure && symptom.gravity == Gravity::Undecided));
         let is_open = self.inquiries.iter().any(|inquiry| symptoms.contains(&inquiry.symptom));
         match tried.gravest(symptoms.difference(&self.known)).filter(|_| !is_open) {
             Some(symptom) => self.inquiries.push_back(Inquiry::new(symptom.clone(), tried)),

@@ -85,7 +85,7 @@ impl Draw<'_> {
 
     /// The sites that have a fault that can follow the chain.
     fn sites_after(&self, chain: &[Link]) -> Vec<Site> {
-        let fitting = self.faults.iter().filter(|(_, faults)| faults.iter().any(|it| self.can_follow(chain, it)));
+        let fitting = self.faults.iter().filter(|(_, faults)| faults.iter().any(|fault| self.can_follow(chain, fault)));
         fitting.map(|(site, _)| site.clone()).collect()
     }
 
@@ -120,8 +120,8 @@ impl Draw<'_> {
 
     fn can_follow(&self, chain: &[Link], fault: &Fault) -> bool {
         let own = fault.workloads();
-        let is_worn = |name: &&str| self.space.workloads.get(*name).is_some_and(|it| it.restarts >= MOST_RESTARTS);
-        let is_hit = |name: &str| own.iter().any(|it| self.space.are_peers(it, name));
+        let is_worn = |name: &&str| self.space.workloads.get(*name).is_some_and(|workload| workload.restarts >= MOST_RESTARTS);
+        let is_hit = |name: &str| own.iter().any(|peer| self.space.are_peers(peer, name));
         let meets_hit_pods = chain.iter().any(|link| link.fault.workloads().into_iter().any(is_hit));
         let is_possible = match fault {
             Fault::Crash(_) => !own.iter().any(is_worn),
@@ -155,7 +155,7 @@ impl Draw<'_> {
     fn aimed(&mut self, link: &Link) -> Fault {
         let mut fault = link.fault.clone();
         let Some(name) = link.site.workload.clone() else { return fault };
-        let Some(workload) = self.space.workloads.get(&name).filter(|it| it.pods > 1) else { return fault };
+        let Some(workload) = self.space.workloads.get(&name).filter(|workload| workload.pods > 1) else { return fault };
         let is_power_loss = fault.is_node_outage() && workload.store.is_some();
         let is_of_one = fault.nodes().is_some() || link.site.effect == Effect::Partition;
         let may_hit_several = is_power_loss || !is_of_one;
@@ -182,7 +182,7 @@ impl Draw<'_> {
     /// Sometimes lets a fault hit the pod of the fault before it, or the pod that replaces that one.
     fn perhaps_on_same_pod(&mut self, step: Step, index: usize) -> Step {
         let [earlier, later] = [&step.faults[index - 1].fault, &step.faults[index].fault];
-        let is_one_of_several = |name: &&str| self.space.workloads.get(*name).is_some_and(|it| it.pods > 1);
+        let is_one_of_several = |name: &&str| self.space.workloads.get(*name).is_some_and(|workload| workload.pods > 1);
         let is_one_pod = !earlier.targets().any(|target| matches!(target, Target::All(_) | Target::Majority(_)));
         let has_choice = earlier.workloads() == later.workloads() && later.workloads().iter().any(is_one_of_several);
         if !(has_choice && is_one_pod) || self.choose(vec![(true, 2.0), (false, 3.0)]) != Some(true) {
@@ -213,7 +213,7 @@ fn without_conflicts(mut step: Step) -> Step {
 /// The workload whose pods start at the second site, if the first is DNS or a workload that they call.
 fn starting_without<'a>(space: &'a Space, first: &Site, second: &Site) -> Option<&'a Workload> {
     let caller = second.workload.as_ref().filter(|_| second.effect.starts_pods())?;
-    let is_needed = first.workload.as_ref().is_none_or(|it| space.calls.contains(&(caller.clone(), it.clone())));
+    let is_needed = first.workload.as_ref().is_none_or(|callee| space.calls.contains(&(caller.clone(), callee.clone())));
     space.workloads.get(caller).filter(|_| is_needed)
 }
 
@@ -234,7 +234,7 @@ fn closeness(space: &Space, first: &Site, second: &Site) -> f64 {
         _ => return 0.5,
     };
     let calls = |from: &String, to: &String| space.calls.contains(&(from.clone(), to.clone()));
-    let is_store = |name: &String| space.workloads.get(name).is_some_and(|it| it.store.is_some());
+    let is_store = |name: &String| space.workloads.get(name).is_some_and(|workload| workload.store.is_some());
     let backups = [first, second].into_iter().filter(|site| site.effect == Effect::Backup).count();
     let is_start = first.effect.starts_pods();
     match backups {

@@ -41,7 +41,7 @@ impl Shrinker {
     /// caused it. `None` if all were proposed.
     pub fn next(&mut self, best: &[Step], suspect: usize) -> Option<Candidate> {
         while let Some(pass) = PASSES.get(self.pass) {
-            let mut candidates = candidates(*pass, best, suspect).into_iter().filter(|it| it.iter().all(Step::can_run));
+            let mut candidates = candidates(*pass, best, suspect).into_iter().filter(|candidate| candidate.iter().all(Step::can_run));
             if let Some(steps) = candidates.find(|steps| self.proposed.insert(json!(steps).to_string())) {
                 return Some(Candidate { steps, showings: if *pass == Pass::Times { 2 } else { 1 } });
             }
@@ -70,7 +70,7 @@ fn fewer_steps(steps: &[Step], suspect: usize) -> Vec<Vec<Step>> {
     neighbours.sort_by_key(|(first, _)| (first + 1 < suspect, first.abs_diff(suspect)));
     let parts = steps.get(suspect..=suspect).into_iter().chain(neighbours.into_iter().map(|(_, pair)| pair));
     let without = (0..steps.len()).map(|index| [&steps[..index], &steps[index + 1..]].concat());
-    parts.map(<[Step]>::to_vec).chain(without).filter(|it| (1..steps.len()).contains(&it.len())).collect()
+    parts.map(<[Step]>::to_vec).chain(without).filter(|candidate| (1..steps.len()).contains(&candidate.len())).collect()
 }
 
 fn fewer_faults(step: &Step) -> Vec<Step> {
@@ -107,7 +107,7 @@ fn without_idle_ids(mut step: Step) -> Step {
 /// The ids of the faults to which one refers.
 fn references(timed: &TimedFault) -> impl Iterator<Item = &String> {
     let awaited = timed.conditions().filter_map(Condition::fault);
-    awaited.chain(timed.fault.targets().filter_map(|it| if let Target::SamePod(id) = it { Some(id) } else { None }))
+    awaited.chain(timed.fault.targets().filter_map(|target| if let Target::SamePod(id) = target { Some(id) } else { None }))
 }
 
 fn fewer_targets(step: &Step) -> Vec<Step> {

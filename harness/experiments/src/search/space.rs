@@ -87,7 +87,7 @@ impl Space {
             }
         }
         all.extend(self.backups.iter().map(|name| (Effect::Backup, Some(name), Fault::StartCronJob(name.clone()))));
-        all.retain(|(.., fault)| fault.needs().is_none_or(|it| self.capabilities.contains(&it)));
+        all.retain(|(.., fault)| fault.needs().is_none_or(|need| self.capabilities.contains(&need)));
         let mut sites: BTreeMap<Site, Vec<Fault>> = BTreeMap::new();
         for (effect, workload, fault) in all {
             sites.entry(Site { effect, workload: workload.cloned() }).or_default().push(fault);

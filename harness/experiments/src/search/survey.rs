@@ -20,9 +20,9 @@ use std::time::Duration;
 pub async fn space(ctx: &ScenarioContext) -> Result<Space, Error> {
     let snapshot = ctx.view().snapshot();
     let all = ctx.current_workloads();
-    let running = all.iter().filter(|it| it.is_serving() && it.pods(&snapshot).next().is_some());
+    let running = all.iter().filter(|workload| workload.is_serving() && workload.pods(&snapshot).next().is_some());
     let mut space = Space {
-        workloads: running.map(|it| (name_of(ctx, it), workload(ctx, it, &snapshot))).collect(),
+        workloads: running.map(|serving| (name_of(ctx, serving), workload(ctx, serving, &snapshot))).collect(),
         capabilities: ctx.cluster().capabilities(),
         nodes: ctx.cluster().workers().len(),
         ..Space::default()
@@ -36,7 +36,7 @@ pub async fn space(ctx: &ScenarioContext) -> Result<Space, Error> {
     // Elsewhere a backup may write to a real bucket.
     if space.capabilities.contains(&Capability::DivertHosts) {
         let backups = gauntlet_backups::active_backups(ctx).into_iter();
-        space.backups = backups.map(|it| name_in(ctx, &it.namespace, &it.name)).collect();
+        space.backups = backups.map(|backup| name_in(ctx, &backup.namespace, &backup.name)).collect();
     }
     Ok(space)
 }

@@ -222,7 +222,7 @@ fn a_correct_deployment_passes_when_the_time_is_over_and_what_it_has_not_met_is_
     let (mut fake, verdict) = Fake::search(settings, 1, 1000, |_, _| Reaction::Survives);
     assert!(matches!(verdict, Verdict::Passed(_)) && fake.trials <= 3, "{verdict:?} after {} trials", fake.trials);
     let searched = fake.campaign.conclude(None).2.searched.unwrap();
-    let pairs = || searched.exposure.values().flat_map(|it| it.pairs.values()).flat_map(BTreeMap::values);
+    let pairs = || searched.exposure.values().flat_map(|exposure| exposure.pairs.values()).flat_map(BTreeMap::values);
     assert!(searched.faults > 0 && pairs().any(|count| *count > 0) && pairs().any(|count| *count == 0));
     assert!(searched.exposure["db"].kinds.contains_key("partition-from-peers"));
     assert!(!searched.exposure["web"].kinds.contains_key("partition-from-peers"));
@@ -275,7 +275,7 @@ fn a_smaller_schedule_that_breaks_another_check_is_not_taken_for_the_finding() {
     let react = |_, step: &Step| if step.faults.len() > 1 { Reaction::LosesData } else { Reaction::StaysDown };
     let (fake, _) = Fake::search(TEN_MINUTES, 1, 1000, react);
     let found = fake.reported.iter().filter_map(|(trial, _)| trial.observations.found.as_ref());
-    let sizes: Vec<(&str, usize)> = found.map(|it| (it.symptom.as_str(), it.faults)).collect();
+    let sizes: Vec<(&str, usize)> = found.map(|finding| (finding.symptom.as_str(), finding.faults)).collect();
     assert_eq!(sizes, [("acknowledged-writes", 2), ("steady-state of web", 1)]);
 }
 

@@ -61,7 +61,7 @@ impl Gap<'_> {
 
     /// The seconds that new pods need to start, and to give up their first tries.
     fn start_under_fault(&self) -> u64 {
-        self.starting.map_or(0, |it| start_of(Some(it)).min(*MEDIUM.end()) + MEDIUM.start())
+        self.starting.map_or(0, |workload| start_of(Some(workload)).min(*MEDIUM.end()) + MEDIUM.start())
     }
 
     /// The later fault begins when the old primary returns to a new one.
@@ -80,12 +80,12 @@ fn within_start(seconds: u64, rng: &mut StdRng) -> u64 {
 
 /// In seconds.
 fn start_of(workload: Option<&Workload>) -> u64 {
-    workload.map_or(0, |it| it.starts_in.as_secs()).clamp(*STARTS.start(), *STARTS.end())
+    workload.map_or(0, |workload| workload.starts_in.as_secs()).clamp(*STARTS.start(), *STARTS.end())
 }
 
 /// From an instant to beyond the deployment's time-outs. Long ones are rare, since they cost the time of others.
 pub fn any_length(space: &Space, rng: &mut StdRng) -> HumanDuration {
-    let longest = space.workloads.values().map(|it| it.longest_timeout.as_secs()).max().unwrap_or(0);
+    let longest = space.workloads.values().map(|workload| workload.longest_timeout.as_secs()).max().unwrap_or(0);
     let longest = longest.clamp(*TIMEOUTS.start(), *TIMEOUTS.end());
     let seconds = match rng.random_range(0..10) {
         0..6 => SHORT,

@@ -121,12 +121,12 @@ impl TrialResult {
     /// Checks that look broken where a proof or a clean control is missing. A replay must not explain them away.
     fn doubtful(&self) -> impl Iterator<Item = Symptom> {
         let broken = self.trial.observations.checks.iter().filter(|result| result.is_broken());
-        broken.flat_map(|result| self.of_failure(result)).map(|it| Symptom { gravity: Gravity::Suspected, ..it })
+        broken.flat_map(|result| self.of_failure(result)).map(|symptom| Symptom { gravity: Gravity::Suspected, ..symptom })
     }
 
     /// Whether its verdict says something about the deployment.
     pub fn is_judged(&self) -> bool {
-        self.trial.verdict == Verdict::Failed || self.symptoms().iter().all(|it| it.gravity == Gravity::Accepted)
+        self.trial.verdict == Verdict::Failed || self.symptoms().iter().all(|symptom| symptom.gravity == Gravity::Accepted)
     }
 
     /// With those that are accepted.

@@ -43,7 +43,7 @@ pub fn sources(
     resolution.namespace = stated(&spec["destination"]["namespace"]).map(str::to_owned);
     if list(&spec["syncPolicy"], "syncOptions").any(|option| option == "CreateNamespace=true") {
         let mut metadata = json!({"name": resolution.namespace});
-        entries(&spec["syncPolicy"]["managedNamespaceMetadata"]).for_each(|(key, it)| metadata[key] = it.clone());
+        entries(&spec["syncPolicy"]["managedNamespaceMetadata"]).for_each(|(key, value)| metadata[key] = value.clone());
         let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata});
         resolution.created = Some(Manifest { object, file: application.file.clone() });
     }

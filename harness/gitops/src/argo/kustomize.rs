@@ -69,7 +69,7 @@ fn image(written: &str, kustomization: &Value) -> Value {
     let tagged = rest.rsplit_once(':').filter(|(_, tag)| !tag.contains('/'));
     let (new, tag) = tagged.map_or((rest, None), |(new, tag)| (new, Some(tag)));
     let name = old.unwrap_or(new);
-    let earlier = list(kustomization, "images").find(|it| it["name"] == name);
+    let earlier = list(kustomization, "images").find(|image| image["name"] == name);
     let parts = [("name", Some(name)), ("newName", old.and(Some(new))), ("newTag", tag), ("digest", digest)];
     let entry = |(key, part): (&'static str, Option<&str>)| match part? {
         "*" => Some((key, earlier?.get(key)?.clone())),

@@ -40,7 +40,7 @@ pub fn applications(set: &Manifest, context: &Context<'_>) -> Vec<Result<Manifes
     let spec = &set.object["spec"];
     let of_generator = |generator: &Value| -> Result<Vec<Manifest>, NotRead> {
         check_keys(&SPEC, "spec", spec)?;
-        generated(generator, &Parameters::new(), context)?.iter().map(|it| application(set, it)).collect()
+        generated(generator, &Parameters::new(), context)?.iter().map(|parameters| application(set, parameters)).collect()
     };
     let mut all = Vec::new();
     for generator in list(spec, "generators") {
@@ -85,7 +85,7 @@ fn generated(generator: &Value, outer: &Parameters, context: &Context<'_>) -> Re
         return from_git(&generator["git"], outer, context);
     }
     if generator["matrix"].is_null() {
-        let element = |it| Ok(parameters("", &filled(it, outer)?).into_iter().chain(outer.clone()).collect());
+        let element = |element| Ok(parameters("", &filled(element, outer)?).into_iter().chain(outer.clone()).collect());
         return list(&generator["list"], "elements").map(element).collect();
     }
     let mut rows = vec![outer.clone()];
@@ -102,11 +102,11 @@ fn generated(generator: &Value, outer: &Parameters, context: &Context<'_>) -> Re
 
 fn from_git(git: &Value, outer: &Parameters, context: &Context<'_>) -> Result<Vec<Parameters>, NotRead> {
     context.check_own(&text(&filled(&git["repoURL"], outer)?))?;
-    let prefix = stated(&git["pathParamPrefix"]).map_or_else(|| "path".to_owned(), |it| format!("{it}.path"));
+    let prefix = stated(&git["pathParamPrefix"]).map_or_else(|| "path".to_owned(), |prefix| format!("{prefix}.path"));
     let files = context.checkout.files(Path::new(""))?;
     let is_visible = |directory: &&Path| !directory.iter().any(|name| name.to_string_lossy().starts_with('.'));
     let directories: BTreeSet<&Path> = files.iter().flat_map(|file| file.ancestors().skip(1)).collect();
-    let directories = directories.into_iter().filter(|it| it.file_name().is_some()).filter(is_visible).collect();
+    let directories = directories.into_iter().filter(|directory| directory.file_name().is_some()).filter(is_visible).collect();
     let directories = matching(directories, &filled(&git["directories"], outer)?, BY_SEGMENT)?;
     let mut rows: Vec<Parameters> = directories.into_iter().map(|directory| of_directory(&prefix, directory)).collect();
     let files = files.iter().map(PathBuf::as_path).collect();
@@ -152,7 +152,7 @@ fn of_file(prefix: &str, file: &Path, text: &str) -> Result<Vec<Parameters>, Err
     let name = file.file_name().unwrap_or_default().to_string_lossy();
     let mut own = of_directory(prefix, file.parent().unwrap_or(file));
     own.extend(parameters(prefix, &json!({"filename": name, "filenameNormalized": normalized(&name)})));
-    let documents = yaml::parse_all(&file.to_string_lossy(), text).map_err(|it| Error::input(it.to_string()))?;
+    let documents = yaml::parse_all(&file.to_string_lossy(), text).map_err(|error| Error::input(error.to_string()))?;
     let rows = match documents.into_iter().next().unwrap_or_default() {
         Value::Array(rows) => rows,
         row => vec![row],

@@ -11,14 +11,14 @@ pub const METADATA: Shape = Shape::Keys(&[("labels annotations", Shape::Map)]);
 
 /// Adds the patches and images of these settings to a kustomization.
 pub fn add(kustomization: &mut Value, settings: &Value) {
-    let inline = |it: &Value| json!({"patch": text(&it["patch"]), "target": it["target"]});
+    let inline = |patch: &Value| json!({"patch": text(&patch["patch"]), "target": patch["target"]});
     for key in ["patches", "patchesJson6902"] {
         edits::append(kustomization, key, list(settings, key).map(inline));
     }
     edits::append(
         kustomization,
         "patches",
-        list(settings, "patchesStrategicMerge").map(|it| json!({"patch": text(it)})),
+        list(settings, "patchesStrategicMerge").map(|patch| json!({"patch": text(patch)})),
     );
     list(settings, "images").for_each(|image| edits::replace(kustomization, "images", image.clone()));
 }

@@ -39,7 +39,7 @@ pub fn top(
         }
         ("GitRepository", Some(source)) => {
             let spec = &source.object["spec"];
-            let revision = ["commit", "name", "semver", "tag", "branch"].iter().find_map(|it| stated(&spec["ref"][it]));
+            let revision = ["commit", "name", "semver", "tag", "branch"].iter().find_map(|key| stated(&spec["ref"][key]));
             resolution.use_checkout(&text(&spec["url"]), revision.unwrap_or_default(), context)?;
             resolution.check_keys(source, &GIT);
         }
@@ -83,11 +83,11 @@ fn copied(generator: &Manifest, name: &str) -> Option<(Reference, PathBuf)> {
     let origin = |copy: &Value| {
         let (alias, from) = copy["from"].as_str()?.strip_prefix('@')?.strip_suffix("**")?.split_once('/')?;
         let directory = from.strip_suffix(copy["to"].as_str()?.strip_prefix("@artifact/")?)?;
-        let source = list(spec, "sources").find(|it| it["alias"] == alias && it["kind"] == "GitRepository")?;
+        let source = list(spec, "sources").find(|source| source["alias"] == alias && source["kind"] == "GitRepository")?;
         let is_plain = copy.as_object()?.len() == 2 && !directory.contains('*');
         is_plain.then_some((Reference::written(source, generator), inside(Path::new(""), directory).ok()?))
     };
-    let mut origins = list(list(spec, "artifacts").find(|it| it["name"] == name)?, "copy").map(origin);
+    let mut origins = list(list(spec, "artifacts").find(|artifact| artifact["name"] == name)?, "copy").map(origin);
     let first = origins.next()?;
     if origins.all(|other| other == first) { first } else { None }
 }

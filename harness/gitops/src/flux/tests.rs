@@ -55,7 +55,7 @@ fn a_path_that_flux_cannot_read_is_a_mistake() {
         ("path: apps/drafts", "excludes all files"),
     ] {
         let (_, source) = FILES.resolve(&kustomization(&format!("{OWN}, {spec}")));
-        assert!(matches!(&source, Err(NotRead::Mistake(it)) if it.message.contains(message)), "{source:?}");
+        assert!(matches!(&source, Err(NotRead::Mistake(error)) if error.message.contains(message)), "{source:?}");
     }
 }
 
@@ -63,7 +63,7 @@ fn a_path_that_flux_cannot_read_is_a_mistake() {
 fn unknown_keys_and_types_are_named() {
     let (resolution, _) =
         FILES.resolve(&kustomization(&format!("{OWN}, postBuild: {{new: 1}}, patches: a, wait: true")));
-    let named: Vec<_> = resolution.unknowns.iter().filter_map(|it| it.setting.split(' ').next()).collect();
+    let named: Vec<_> = resolution.unknowns.iter().filter_map(|unknown| unknown.setting.split(' ').next()).collect();
     assert_eq!(named, ["spec.postBuild.new", "spec.patches"]);
 }
 

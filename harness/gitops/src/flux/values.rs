@@ -47,7 +47,7 @@ pub fn add(chart: &mut Chart, release: &Manifest, objects: &Objects, resolution:
     if sops::is_encrypted(&spec["values"].to_string()) {
         resolution.unknowns.push(Unknown::new("spec.values has encrypted values".to_owned()));
     }
-    chart.values.extend(spec.get("values").filter(|it| it.is_object()).cloned());
+    chart.values.extend(spec.get("values").filter(|values| values.is_object()).cloned());
     Ok(())
 }
 
@@ -77,9 +77,9 @@ pub fn in_place_of_defaults(chart: &Path, files: Vec<PathBuf>, checkout: &dyn Ch
     let defaults = chart.join("values.yaml");
     if checkout.exists(&defaults) {
         let metadata = checkout.mapping(&chart.join("Chart.yaml"))?;
-        let is_subchart = |key: &str| list(&metadata, "dependencies").any(|it| it["name"] == key || it["alias"] == key);
+        let is_subchart = |key: &str| list(&metadata, "dependencies").any(|dependency| dependency["name"] == key || dependency["alias"] == key);
         let defaults = checkout.mapping(&defaults)?;
-        entries(&defaults).filter(|(key, _)| !is_subchart(key)).for_each(|(key, it)| unset(&mut values[key], it));
+        entries(&defaults).filter(|(key, _)| !is_subchart(key)).for_each(|(key, default)| unset(&mut values[key], default));
     }
     Ok(vec![values])
 }

@@ -40,7 +40,7 @@ pub fn stalest<'a>(history: &'a History, pods: &[PodAddress], gap: &Gap) -> Opti
     let mut wrong: BTreeMap<&str, BTreeMap<u64, u64>> = BTreeMap::new();
     for observation in &history.observations {
         let Observation::Lookup { name, addresses, at_us } = observation else { continue };
-        let pod = pods.iter().rfind(|it| Some(it.pod.as_str()) == name.split('.').next() && it.since_us <= *at_us);
+        let pod = pods.iter().rfind(|pod| Some(pod.pod.as_str()) == name.split('.').next() && pod.since_us <= *at_us);
         let Some(PodAddress { address: Some(address), since_us, .. }) = pod else { continue };
         if !addresses.contains(address) && (gap.from_us..=gap.to_us).contains(at_us) {
             let last_us = wrong.entry(name).or_default().entry(*since_us).or_default();

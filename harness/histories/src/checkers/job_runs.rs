@@ -121,7 +121,7 @@ fn is_interruption_repeated(runs: &[JobRun], faults: &[TimeWindow]) -> Option<bo
     runs.sort_unstable();
     let interrupted = |(place, run): (usize, &JobRun)| {
         let next = runs.get(place + 1);
-        let is_open = run.given_back_us.is_none() && runs[..=place].iter().all(|it| it.ended_us.is_none());
+        let is_open = run.given_back_us.is_none() && runs[..=place].iter().all(|earlier| earlier.ended_us.is_none());
         let is_hit =
             |fault: &TimeWindow| run.began_us <= fault.to_us && next.is_none_or(|next| fault.from_us <= next.began_us);
         (is_open && faults.iter().any(is_hit)).then_some(next.is_some())

@@ -181,7 +181,7 @@ mod tests {
         let at = |mono_us, wall_us| Stamp { mono_us, wall_us };
         let times = [(at(0, 100), at(5, 105)), (at(10, 110), at(15, 115)), (at(20, 50), at(25, 55))];
         let attempts = [write(1, 0, Outcome::Ok), read(Some(1), 10), write(2, 20, Outcome::Ok)].into_iter().zip(times);
-        let timed = attempts.map(|(it, (invoked, end))| Attempt { invoked, completed: Some(end), ..it });
+        let timed = attempts.map(|(attempt, (invoked, end))| Attempt { invoked, completed: Some(end), ..attempt });
         let report = judge(timed.collect());
         assert_eq!((report.reads, report.findings), (1, vec![]));
     }

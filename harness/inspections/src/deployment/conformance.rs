@@ -78,7 +78,7 @@ mod tests {
     fn change(object: &mut Value, original: &Value, path: &str, value: &Value) {
         let pointer =
             |path: &str| format!("/{path}").replace("/C/", "/P/containers/0/").replace("/P/", "/spec/template/spec/");
-        let copied = value.as_str().and_then(|it| original.pointer(&pointer(it.strip_prefix('=')?)));
+        let copied = value.as_str().and_then(|text| original.pointer(&pointer(text.strip_prefix('=')?)));
         let path = pointer(path);
         let (parent, key) = path.rsplit_once('/').unwrap();
         match (object.pointer_mut(parent).expect(&path), copied.unwrap_or(value).clone()) {
@@ -102,14 +102,14 @@ mod tests {
             let accepted = deployment.accepted();
             for (expected, object, changes) in variants {
                 let (kind, name) = object.trim_start_matches('+').split_once('/').unwrap();
-                let at = rendered.iter().position(|it| it["kind"] == kind && it["metadata"]["name"] == name).unwrap();
+                let at = rendered.iter().position(|object| object["kind"] == kind && object["metadata"]["name"] == name).unwrap();
                 let mut objects = rendered.clone();
                 objects.extend(object.starts_with('+').then(|| rendered[at].clone()));
                 changes.iter().for_each(|(path, value)| change(&mut objects[at], &rendered[at], path, value));
                 let results = Conformance.check_manifests(deployment, &objects, &Err(Error::harness("none"))).unwrap();
-                let mut results: Vec<_> = results.into_iter().map(|it| counted(&accepted, it)).collect();
-                results.retain(|it| it.outcome != Outcome::Held);
-                let has = |outcome| results.iter().any(|it| it.outcome == outcome);
+                let mut results: Vec<_> = results.into_iter().map(|result| counted(&accepted, result)).collect();
+                results.retain(|result| result.outcome != Outcome::Held);
+                let has = |outcome| results.iter().any(|result| result.outcome == outcome);
                 let found = if has(Outcome::Broken) {
                     "broken"
                 } else if has(Outcome::Unknown) {

@@ -58,8 +58,8 @@ async fn dry_run(ctx: &ResultContext, namespace: &str) -> Result<Result<Value, S
         created => created.with_context(|| format!("cannot check the default limits of the namespace {namespace}"))?,
     };
     // A webhook may have added sidecars.
-    let container = pod.spec.into_iter().flat_map(|spec| spec.containers).find(|it| it.name == NAME);
-    Ok(Ok(json!(container.and_then(|it| it.resources))))
+    let container = pod.spec.into_iter().flat_map(|spec| spec.containers).find(|container| container.name == NAME);
+    Ok(Ok(json!(container.and_then(|container| container.resources))))
 }
 
 fn judge(check: &Check, promised: &Value, admitted: Result<Value, String>) -> CheckResult {

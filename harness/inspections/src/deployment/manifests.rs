@@ -64,15 +64,15 @@ impl Scenario for Manifests {
         let Findings { mut mistakes, mut unchecked } =
             gauntlet_lint::check(&manifests, refusals.as_deref().unwrap_or_default(), gauntlet_stores::stores::needs);
         // A remark of the run names them as generated.
-        unchecked.retain(|it| !it.problem.kind.is::<EncryptedValues>());
+        unchecked.retain(|finding| !finding.problem.kind.is::<EncryptedValues>());
         let origin = &deployment.contract.origin;
         let definitions = Manifest::rendered(if origin.twins.is_empty() { objects } else { &origin.twins });
         mistakes.extend(twins::mistakes(&definitions));
         let (accepted, mistakes): (Vec<_>, Vec<_>) = gauntlet_lint::one_per_cause(mistakes)
             .into_iter()
-            .partition(|it| origin.accepted_findings.contains(&it.id()));
+            .partition(|finding| origin.accepted_findings.contains(&finding.id()));
         let advised = if deployment.contract.is_written() { finding } else { with_advice };
-        let (warnings, mistakes): (Vec<_>, Vec<_>) = mistakes.into_iter().partition(|it| it.problem.is_warning);
+        let (warnings, mistakes): (Vec<_>, Vec<_>) = mistakes.into_iter().partition(|finding| finding.problem.is_warning);
         let results = |expected: Expectation| {
             let promise = deployment.contract.promise_of(expected.id);
             let check = Check::new(self.info().name, MANIFESTS_CONSISTENT, promise).when(Situation::NoFault);
@@ -105,9 +105,9 @@ pub(super) async fn already_decided(_ctx: &InspectionContext) -> Result<(), Erro
 /// The result for an accepted finding. Its subject is the id, by which the engine accepts this result and no other.
 fn single(check: &Check, id: &str, accepted: &[Mistake<'_>], expected: Expectation) -> CheckResult {
     let check = check.clone().about(Subject::entry(id));
-    let own: Vec<Mistake<'_>> = accepted.iter().filter(|it| it.id() == id).cloned().collect();
+    let own: Vec<Mistake<'_>> = accepted.iter().filter(|finding| finding.id() == id).cloned().collect();
     match finding(&own, expected) {
-        Some(finding) if own.iter().all(|it| it.problem.is_warning) => check.warning(finding),
+        Some(finding) if own.iter().all(|finding| finding.problem.is_warning) => check.warning(finding),
         Some(finding) => check.broken(finding),
         None => check.not_judged(NothingToAccept { id: id.to_owned() }),
     }
@@ -117,8 +117,8 @@ fn single(check: &Check, id: &str, accepted: &[Mistake<'_>], expected: Expectati
 fn with_advice(mistakes: &[Mistake<'_>], expected: Expectation) -> Option<Finding> {
     let all = finding(mistakes, expected)?;
     let summary = all.message.lines().map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<&str>>().join("; ");
-    let own = mistakes.iter().filter(|it| it.breaks == expected);
-    Some(own.fold(all.summarized(summary), |all, it| all.hint(&acceptance::advice(&[it.id()]))))
+    let own = mistakes.iter().filter(|finding| finding.breaks == expected);
+    Some(own.fold(all.summarized(summary), |all, finding| all.hint(&acceptance::advice(&[finding.id()]))))
 }
 
 /// The mistakes against one expectation, by object; `None` if there are none.

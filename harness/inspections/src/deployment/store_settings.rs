@@ -18,7 +18,7 @@ pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value]) -> V
     let results = deployment.listed_stores().filter_map(|store| {
         let promised = deployment.workload(&store.workload.value)?;
         let place = (promised.namespace.as_str(), promised.name.as_str());
-        let found = manifests.workloads.iter().find(|it| (it.namespace, it.name) == place)?;
+        let found = manifests.workloads.iter().find(|workload| (workload.namespace, workload.name) == place)?;
         Some(check_store(scenario, deployment, store, found, &Settings::from_workload(&manifests, found)))
     });
     results.flatten().collect()
@@ -33,7 +33,7 @@ fn check_store(
 ) -> Vec<CheckResult> {
     let is_on = |name| configured.directive(name).is_some_and(|value| value.eq_ignore_ascii_case("yes"));
     let settings =
-        driver::for_store(store).settings(deployment, store).into_iter().filter(|it| it.enabled_by.is_none_or(is_on));
+        driver::for_store(store).settings(deployment, store).into_iter().filter(|setting| setting.enabled_by.is_none_or(is_on));
     let results = settings.filter_map(|setting| {
         let promise = setting.promise.filter(|promise| deployment.is_promised(promise))?;
         // A setting that the manifests lack may be in a Secret or a custom image.
@@ -83,10 +83,10 @@ mod tests {
             (nats, "jetstream {store_dir: /data}\n", &["nats.durability sync_interval: 2m, promised 1s"]),
         ] {
             let mut objects = rendered.clone();
-            objects.iter_mut().find(|it| it["metadata"]["name"] == name).unwrap()["data"][key] = text.into();
+            objects.iter_mut().find(|object| object["metadata"]["name"] == name).unwrap()["data"][key] = text.into();
             let results = check("s", system.contract.deployment(None).unwrap(), &objects);
             let broken = results.iter().filter(|result| result.is_broken());
-            let broken: Vec<String> = broken.map(|it| format!("{} {}", it.check.promise, it.finding)).collect();
+            let broken: Vec<String> = broken.map(|result| format!("{} {}", result.check.promise, result.finding)).collect();
             assert!(results.len() >= 3 && broken == expected, "{text}: {broken:?}");
         }
     }

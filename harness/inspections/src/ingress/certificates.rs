@@ -82,15 +82,15 @@ fn ingress_hosts(ingress: &Manifest) -> Vec<Host> {
 /// Whether the manifests ask a controller to create the Secret of a host: by an annotation of its Ingress, as for
 /// cert-manager, or by a custom resource that names it.
 pub fn is_requested(objects: &[Value], host: &Host, secret: &str) -> bool {
-    let asks = |it: &Manifest| match it.kind() {
+    let asks = |manifest: &Manifest| match manifest.kind() {
         "Ingress" => {
-            let mut annotations = it.object["metadata"]["annotations"].as_object().into_iter().flatten();
-            it.name() == host.ingress && annotations.any(|(name, _)| name.ends_with("issuer") || name.ends_with("acme"))
+            let mut annotations = manifest.object["metadata"]["annotations"].as_object().into_iter().flatten();
+            manifest.name() == host.ingress && annotations.any(|(name, _)| name.ends_with("issuer") || name.ends_with("acme"))
         }
-        "Certificate" => it.object["spec"]["secretName"] == secret,
-        kind => kind.ends_with("Secret") && (it.name() == secret || it.object["spec"]["target"]["name"] == secret),
+        "Certificate" => manifest.object["spec"]["secretName"] == secret,
+        kind => kind.ends_with("Secret") && (manifest.name() == secret || manifest.object["spec"]["target"]["name"] == secret),
     };
-    Manifest::rendered(objects).iter().any(|it| it.namespace() == host.namespace && asks(it))
+    Manifest::rendered(objects).iter().any(|manifest| manifest.namespace() == host.namespace && asks(manifest))
 }
 
 /// Checks a Secret's `tls.crt` and `tls.key` for a host. If one is missing or they do not match, ingress-nginx serves

@@ -49,13 +49,13 @@ const FOREIGN: &str = "*ingress.kubernetes.io/* *haproxy*/* konghq.com/* nginx.o
 /// The settings of an Ingress, of others on its hosts and of the controller that are left out and can affect a check.
 pub fn affecting(objects: &[Value], (namespace, name): Owner<'_>, check: &str) -> Vec<Setting> {
     let manifests = Manifest::rendered(objects);
-    let ingresses = || manifests.iter().filter(|it| it.kind() == "Ingress");
-    let Some(own) = ingresses().find(|it| (it.namespace(), it.name()) == (namespace, name)) else { return vec![] };
+    let ingresses = || manifests.iter().filter(|manifest| manifest.kind() == "Ingress");
+    let Some(own) = ingresses().find(|ingress| (ingress.namespace(), ingress.name()) == (namespace, name)) else { return vec![] };
     let neighbours = ingresses().filter(|other| hosts(other).any(|host| hosts(own).any(|own| own == host)));
     let of_host = neighbours.flat_map(annotations).filter(|name| is_any(OF_HOST, name));
     let controller =
-        manifests.iter().filter(|it| it.kind() == "ConfigMap" && (it.namespace(), it.name()) == CONFIG_MAP);
-    let global = controller.flat_map(|it| entries(&it.object["data"])).map(|(name, _)| name);
+        manifests.iter().filter(|manifest| manifest.kind() == "ConfigMap" && (manifest.namespace(), manifest.name()) == CONFIG_MAP);
+    let global = controller.flat_map(|manifest| entries(&manifest.object["data"])).map(|(name, _)| name);
     let left_out = annotations(own).chain(of_host).chain(global.filter(|name| *name != "ssl-protocols"));
     let setting = |name: &str| Setting { name: name.to_owned(), can_repair: is_any(REPAIRING, name) };
     let settings = left_out.filter(|name| affects(name, check)).map(setting);
@@ -92,7 +92,7 @@ fn hosts(ingress: &Manifest) -> impl Iterator<Item = &Value> {
 }
 
 fn is_any(patterns: &str, name: &str) -> bool {
-    patterns.split_whitespace().any(|it| pattern::matches(it, name))
+    patterns.split_whitespace().any(|pattern| pattern::matches(pattern, name))
 }
 
 #[cfg(test)]

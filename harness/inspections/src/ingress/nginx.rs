@@ -131,7 +131,7 @@ fn directives(route: &Route) -> String {
         value.unwrap_or(default)
     };
     let size = route.annotations.get("proxy-body-size").map_or("1m", String::as_str);
-    let scheme = match route.annotations.get("backend-protocol").map(|it| it.to_uppercase()).as_deref() {
+    let scheme = match route.annotations.get("backend-protocol").map(|protocol| protocol.to_uppercase()).as_deref() {
         Some("HTTPS") => "https",
         _ => "http",
     };

@@ -60,8 +60,8 @@ impl Scenario for IngressRoutes {
         if !has_route && !deployment.expects(&expectation::INGRESS_ROUTES) {
             return Err(NoIngress.into());
         }
-        let of_traefik = deployment.objects().filter(|it| ["IngressRoute", "Middleware"].contains(&it.kind.as_str()));
-        let promises = deployment.ingresses().flat_map(|it| &it.promise).chain(of_traefik.map(|it| &it.promise));
+        let of_traefik = deployment.objects().filter(|entry| ["IngressRoute", "Middleware"].contains(&entry.kind.as_str()));
+        let promises = deployment.ingresses().flat_map(|entry| &entry.promise).chain(of_traefik.map(|entry| &entry.promise));
         Ok(vec![
             Plan::inspection(|ctx| self.run(ctx))
                 .judges(promises)
@@ -156,7 +156,7 @@ async fn through_own_controller(ctx: &InspectionContext, routes: &mut Vec<Route>
     }
     let asks = |endpoint: &Endpoint, route: &Route| {
         endpoint.namespace == route.namespace
-            && endpoint.entrance.as_ref().is_some_and(|it| it.ingress == route.ingress)
+            && endpoint.entrance.as_ref().is_some_and(|entrance| entrance.ingress == route.ingress)
     };
     routes.retain(|route| route.backend.is_err() || !own.iter().any(|endpoint| asks(endpoint, route)));
     ctx.without_fault();
@@ -173,11 +173,11 @@ fn record_absent(ctx: &InspectionContext, routes: &[Route]) {
         own.flat_map(|entry| &entry.routes).any(|described| described.path == route.path)
     };
     let absent = ctx.deployment().ingresses().filter(|entry| {
-        let mut candidates = routes.iter().filter(|it| it.ingress == entry.name.value || !is_described(it));
-        !candidates.any(|it| is_about(entry, ctx.deployed_objects(), (&it.namespace, &it.ingress)))
+        let mut candidates = routes.iter().filter(|route| route.ingress == entry.name.value || !is_described(route));
+        !candidates.any(|candidate| is_about(entry, ctx.deployed_objects(), (&candidate.namespace, &candidate.ingress)))
     });
     let promised: BTreeSet<_> =
-        absent.filter_map(|it| Some((it.name.as_str(), it.promise.as_ref()?.as_str()))).collect();
+        absent.filter_map(|entry| Some((entry.name.as_str(), entry.promise.as_ref()?.as_str()))).collect();
     for (name, promise) in promised {
         let check = ctx.check(ROUTES_ANSWER, promise).about(Subject::object(name));
         ctx.record_absent(check, NoIngressToService);

@@ -94,7 +94,7 @@ pub async fn annotations(
 fn load(ctx: &ResultContext, route: &Route) -> Option<u32> {
     let deployment = ctx.deployment();
     let asked =
-        deployment.endpoints().filter_map(|it| Some((it.url.as_ref()?.value.as_str(), it.requests_per_second?)));
+        deployment.endpoints().filter_map(|endpoint| Some((endpoint.url.as_ref()?.value.as_str(), endpoint.requests_per_second?)));
     rate::load(asked, route.host.as_deref()?)
 }
 
@@ -233,13 +233,13 @@ fn by_ingress(judged: Vec<(&Host, Option<Vec<Finding>>)>) -> BTreeMap<Owner<'_>,
 /// Certificates that the run generated are judged only if the contract promises TLS for the Ingress.
 pub fn is_judged(ctx: &ResultContext, host: &Host) -> bool {
     let deployment = ctx.deployment();
-    let mut promised = entries(ctx, host.owner()).into_iter().filter(|it| it.tls.is_some());
+    let mut promised = entries(ctx, host.owner()).into_iter().filter(|entry| entry.tls.is_some());
     if !host.is_named {
-        return promised.any(|it| it.host.as_deref() == Some(host.name.as_str()));
+        return promised.any(|entry| entry.host.as_deref() == Some(host.name.as_str()));
     }
     let is_made = deployment.certificates().any(|made| host.secrets.contains(&made.secret.value));
     // Gauntlet issues a certificate for the contract's hosts, and not for all that a rule with a wildcard serves.
-    !is_made || promised.any(|it| !host.name.starts_with('*') || it.host.as_ref() == Some(&host.name))
+    !is_made || promised.any(|entry| !host.name.starts_with('*') || entry.host.as_ref() == Some(&host.name))
 }
 
 /// Why no Secret of a host has a certificate for it that clients accept; nothing where one has.
@@ -310,7 +310,7 @@ mod tests {
             (vec![(&a, Some(vec![])), (&a, None)], &[Outcome::NotJudged]),
             (vec![(&a, wrong.clone()), (&a, None)], &[Outcome::Broken]),
         ] {
-            let found: Vec<Outcome> = by_ingress(judged).into_values().map(|it| it.judge(&check).outcome).collect();
+            let found: Vec<Outcome> = by_ingress(judged).into_values().map(|judged| judged.judge(&check).outcome).collect();
             assert_eq!(found, expected);
         }
     }

@@ -46,10 +46,10 @@ pub fn examples(alert: &Alert) -> Option<Vec<Example>> {
 /// is far too high.
 pub fn near_limit(alert: &Alert) -> Option<Example> {
     let (left, operator, right) = comparison(&alert.expression).filter(|_| alert.fires_when.is_empty())?;
-    let limit = number(right).filter(|it| *it > 0.0 && matches!(operator, Operator::Above | Operator::AtLeast))?;
+    let limit = number(right).filter(|limit| *limit > 0.0 && matches!(operator, Operator::Above | Operator::AtLeast))?;
     let value = argument(left, &AGGREGATIONS).unwrap_or(left);
     let (selector, range) = counter(value)?;
-    let per_seconds = if argument(value, &["increase"]).is_some() { seconds(range).filter(|it| *it > 0)? } else { 1 };
+    let per_seconds = if argument(value, &["increase"]).is_some() { seconds(range).filter(|seconds| *seconds > 0)? } else { 1 };
     let growing = |share: f64| Course::Values { first: 0.0, each_minute: share * limit * 60.0 / per_seconds as f64 };
     Some(Example { name: series(selector)?, healthy: growing(0.75), cause: growing(1.25) })
 }
@@ -273,7 +273,7 @@ mod tests {
         ] {
             let alert = format!("{{name: A, expression: '{expression}', severity: warning, for: 0s}}");
             let found = near_limit(&gauntlet_core::yaml::parse("system.yaml", &alert).unwrap());
-            assert_eq!(found.map(|it| [it.healthy, it.cause]), expected.map(|it| it.map(growing)), "{expression}");
+            assert_eq!(found.map(|series| [series.healthy, series.cause]), expected.map(|values| values.map(growing)), "{expression}");
         }
     }
 
@@ -290,7 +290,7 @@ mod tests {
             ("kube_pod_status_phase{phase=\"Failed\"} > 0", "kube_pod_status_phase{phase=\"Failed\"} 0 1"),
         ] {
             let derived = derived(expression);
-            let seen = derived.map(|it| format!("{} {} {}", it.name, rendered(it.healthy), rendered(it.cause)));
+            let seen = derived.map(|series| format!("{} {} {}", series.name, rendered(series.healthy), rendered(series.cause)));
             assert_eq!(seen.as_deref(), Some(expected), "{expression}");
         }
     }
@@ -342,7 +342,7 @@ mod tests {
         };
         let seen = examples(&alert).unwrap();
         let rendered: Vec<String> =
-            seen.iter().map(|it| format!("{} {} {}", it.name, rendered(it.healthy), rendered(it.cause))).collect();
+            seen.iter().map(|series| format!("{} {} {}", series.name, rendered(series.healthy), rendered(series.cause))).collect();
         assert_eq!(rendered, ["busy 2 2", "paused 1 _"]);
     }
 }

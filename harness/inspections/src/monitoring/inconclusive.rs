@@ -52,7 +52,7 @@ impl LeftOutRelabelings {
 
     /// The result of a failed check: broken, or not judged if a left-out relabeling may be the cause.
     pub fn judge(&self, check: &Check, failure: Failure<'_>, finding: Finding) -> CheckResult {
-        let causes: Vec<&LeftOut> = self.left_out.iter().filter(|it| self.may_cause(&it.changes, failure)).collect();
+        let causes: Vec<&LeftOut> = self.left_out.iter().filter(|left_out| self.may_cause(&left_out.changes, failure)).collect();
         if causes.is_empty() { check.broken(finding) } else { check.not_judged(not_applied(causes)) }
     }
 

@@ -43,7 +43,7 @@ impl Series {
     }
 
     fn workloads(&mut self, snapshot: &Snapshot, namespaces: &BTreeSet<&str>) {
-        for deployment in snapshot.deployments.iter().filter(|it| is_in(&***it, namespaces)) {
+        for deployment in snapshot.deployments.iter().filter(|deployment| is_in(&***deployment, namespaces)) {
             let of = ("deployment", &**deployment);
             let status = deployment.status.clone().unwrap_or_default();
             for (metric, count) in [
@@ -57,7 +57,7 @@ impl Series {
                 self.add(metric, of, &[], count.unwrap_or(0));
             }
         }
-        for set in snapshot.stateful_sets.iter().filter(|it| is_in(&***it, namespaces)) {
+        for set in snapshot.stateful_sets.iter().filter(|stateful_set| is_in(&***stateful_set, namespaces)) {
             let of = ("statefulset", &**set);
             let status = set.status.clone().unwrap_or_default();
             self.add(
@@ -80,7 +80,7 @@ fn is_in(object: &impl ResourceExt, namespaces: &BTreeSet<&str>) -> bool {
 fn was_killed(pod: &Pod) -> bool {
     let containers = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
     containers
-        .filter_map(|it| it.state.as_ref()?.terminated.as_ref())
+        .filter_map(|container| container.state.as_ref()?.terminated.as_ref())
         .any(|ended| ended.exit_code > 128 && ended.reason.as_deref() != Some("OOMKilled"))
 }
 

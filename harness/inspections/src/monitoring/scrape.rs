@@ -81,7 +81,7 @@ impl MonitoringScrape {
         let identity = identity(deployment, monitoring);
         let has_targets = |name: &str| settings.targets.iter().any(|target| target.monitor == name);
         let in_use = monitors(ctx.deployed_objects()).filter(|(name, _)| has_targets(name));
-        let left_out_relabelings = LeftOutRelabelings::new(in_use.flat_map(|(_, it)| relabelings::left_out(it)).collect(), &rules);
+        let left_out_relabelings = LeftOutRelabelings::new(in_use.flat_map(|(_, relabelings)| relabelings::left_out(relabelings)).collect(), &rules);
         let judge = Judge { ctx, monitoring, left_out_relabelings };
         let rejected = rejected(ctx.deployed_objects());
         for (monitor, finding) in &rejected {

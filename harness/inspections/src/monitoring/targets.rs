@@ -190,7 +190,7 @@ fn service_targets(monitor: &Manifest, service: &Manifest, endpoint: &Value, liv
             port.name.as_deref().unwrap_or_default() == port_name
                 || endpoint["targetPort"].as_i64() == port.port.map(i64::from)
                 || list(&service.object["spec"], "ports")
-                    .any(|it| it["name"].as_str() == port.name.as_deref() && *target_port(it) == endpoint["targetPort"])
+                    .any(|service_port| service_port["name"].as_str() == port.name.as_deref() && *target_port(service_port) == endpoint["targetPort"])
         });
         slice.endpoints.iter().flatten().filter_map(|behind| to_target(behind, port?)).collect::<Vec<Target>>()
     };
@@ -494,7 +494,7 @@ mod tests {
             });
             let found = without_monitor(&promised, &from_value(pod).unwrap());
             let urls: Vec<String> =
-                found.iter().map(|it| format!("{}://{}{}", it.scheme, it.address, it.path)).collect();
+                found.iter().map(|target| format!("{}://{}{}", target.scheme, target.address, target.path)).collect();
             assert_eq!(urls, expected, "{found_by} {annotations}");
         }
     }
@@ -508,7 +508,7 @@ mod tests {
             (json!({"sampleLimit": 1, "podMetricsEndpoints": [{"basicAuth": {}}]}), &["sampleLimit", "basicAuth"]),
         ] {
             let found: Vec<String> =
-                unimplemented_settings(&json!({"spec": spec})).into_iter().map(|it| it.name).collect();
+                unimplemented_settings(&json!({"spec": spec})).into_iter().map(|setting| setting.name).collect();
             assert_eq!(found, expected, "{spec}");
         }
     }

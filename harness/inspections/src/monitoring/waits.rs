@@ -199,7 +199,7 @@ mod tests {
         let examples = [Example { name: "up".to_owned(), healthy: Course::constant(1.0), cause: Course::Absent }];
         let test = &test(&alert, &times, &examples);
         assert_eq!(test["input_series"], json!([{"series": "up", "values": "1+0x7 stale _x20"}]));
-        let until: Vec<&str> = list(test, "promql_expr_test").filter_map(|it| it["eval_time"].as_str()).collect();
+        let until: Vec<&str> = list(test, "promql_expr_test").filter_map(|case| case["eval_time"].as_str()).collect();
         assert_eq!(until, ["119s", "420s"], "an alert that does not wait may fire at once");
         assert_eq!(values(Course::Values { first: 0.0, each_minute: 10.0 }, 5), "0+2.5x4");
     }

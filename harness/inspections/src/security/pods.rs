@@ -247,7 +247,7 @@ fn to_inspect(pod: &Pod) -> Result<Vec<InspectedContainer>, Finding> {
 fn security_of<'a>(pod: &'a Pod, container: &str) -> Option<&'a SecurityContext> {
     let spec = pod.spec.as_ref()?;
     let mut containers = spec.containers.iter().chain(spec.init_containers.iter().flatten());
-    containers.find(|it| it.name == container)?.security_context.as_ref()
+    containers.find(|spec| spec.name == container)?.security_context.as_ref()
 }
 
 /// A `securityContext` with the user of `process` and the privileges of its container. `None` for a privileged one,
@@ -288,7 +288,7 @@ fn token(pod: &Pod, container: &str) -> Option<String> {
     let volumes: Vec<&str> =
         spec.volumes.iter().flatten().filter(has_token).map(|volume| volume.name.as_str()).collect();
     let containers = spec.containers.iter().chain(spec.init_containers.iter().flatten());
-    let mut mounts = containers.filter(|it| it.name == container).flat_map(|it| it.volume_mounts.iter().flatten());
+    let mut mounts = containers.filter(|spec| spec.name == container).flat_map(|spec| spec.volume_mounts.iter().flatten());
     mounts.find(|mount| volumes.contains(&mount.name.as_str())).map(|mount| mount.mount_path.clone())
 }
 
@@ -341,8 +341,8 @@ fn is_running(snapshot: &Snapshot, inspected: ContainerRef<'_>) -> Result<(), St
     match state {
         Some(state) if state.running.is_some() => Ok(()),
         Some(state) => {
-            let waiting = state.waiting.as_ref().and_then(|it| it.message.clone().or_else(|| it.reason.clone()));
-            let ended = state.terminated.as_ref().and_then(|it| it.message.clone().or_else(|| it.reason.clone()));
+            let waiting = state.waiting.as_ref().and_then(|waiting| waiting.message.clone().or_else(|| waiting.reason.clone()));
+            let ended = state.terminated.as_ref().and_then(|terminated| terminated.message.clone().or_else(|| terminated.reason.clone()));
             Err(waiting.or(ended).unwrap_or_else(|| "it does not run".to_owned()))
         }
         None => Err("it has not been started".to_owned()),

@@ -37,13 +37,13 @@ pub fn shared<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectat
     if lint.shared_pvc(workload).or_else(|| lint.contested_pvc(workload)).is_some() {
         return vec![];
     }
-    let problem = |it: &Server<'_>| {
-        let spec = it.container.spec;
+    let problem = |server: &Server<'_>| {
+        let spec = server.container.spec;
         let is_plain = spec["command"].is_null() && spec["image"].as_str().is_some_and(known_images::is_official);
-        let is_certain = is_plain && location(it)?.0 != Storage::Node;
-        Some((KEEPS_DATA, Problem::new(it.container.name(), sharing(lint, it)?).mistake_if(is_certain)))
+        let is_certain = is_plain && location(server)?.0 != Storage::Node;
+        Some((KEEPS_DATA, Problem::new(server.container.name(), sharing(lint, server)?).mistake_if(is_certain)))
     };
-    lint.servers.iter().filter(|it| it.runs_in(workload)).filter_map(problem).collect()
+    lint.servers.iter().filter(|server| server.runs_in(workload)).filter_map(problem).collect()
 }
 
 fn sharing(lint: &Lint<'_, '_>, server: &Server<'_>) -> Option<Finding> {
@@ -52,9 +52,9 @@ fn sharing(lint: &Lint<'_, '_>, server: &Server<'_>) -> Option<Finding> {
     let is_local = own.0 == Storage::Node;
     let program = server.needs.program.to_owned();
     let directory = server.needs.directory.clone()?;
-    let earlier = lint.servers.iter().take_while(|it| !it.runs_in(workload));
-    let mut alike = earlier.filter(|it| !is_local && it.needs.program == program);
-    if let Some(other) = alike.find(|it| location(it).is_some_and(|it| it == own)) {
+    let earlier = lint.servers.iter().take_while(|server| !server.runs_in(workload));
+    let mut alike = earlier.filter(|server| !is_local && server.needs.program == program);
+    if let Some(other) = alike.find(|server| location(server).is_some_and(|place| place == own)) {
         let other = other.container.workload;
         return Some(DirectoryShared { program, directory, with: format!("{} {}", other.kind, other.name) }.into());
     }
@@ -76,15 +76,15 @@ fn location<'m>(server: &Server<'m>) -> Option<(Storage<'m>, PathBuf)> {
     let above = mounts.filter_map(|mount| Some((mount, directory.strip_prefix(mount["mountPath"].as_str()?).ok()?)));
     let (mount, below) = above.min_by_key(|(_, below)| below.components().count())?;
     let mut templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates");
-    let is_own = mount["subPathExpr"].is_string() || templates.any(|it| it["metadata"]["name"] == mount["name"]);
+    let is_own = mount["subPathExpr"].is_string() || templates.any(|template| template["metadata"]["name"] == mount["name"]);
     if is_own || mount["readOnly"] == true {
         return None;
     }
-    let volume = list(workload.spec(), "volumes").find(|it| it["name"] == mount["name"])?;
+    let volume = list(workload.spec(), "volumes").find(|volume| volume["name"] == mount["name"])?;
     let (storage, root) = if let Some(name) = volume["persistentVolumeClaim"]["claimName"].as_str() {
         let pvcs = server.container.manifests.by_kind("PersistentVolumeClaim");
-        let mut named = pvcs.filter(|it| it.name() == name && it.namespace() == workload.namespace);
-        let is_exclusive = named.any(|it| it.object["spec"]["accessModes"][0] == "ReadWriteOncePod");
+        let mut named = pvcs.filter(|pvc| pvc.name() == name && pvc.namespace() == workload.namespace);
+        let is_exclusive = named.any(|pvc| pvc.object["spec"]["accessModes"][0] == "ReadWriteOncePod");
         (!is_exclusive).then_some((Storage::Pvc { namespace: workload.namespace, name }, ""))?
     } else if let Some(server) = volume["nfs"]["server"].as_str() {
         (Storage::Nfs { server }, volume["nfs"]["path"].as_str()?)

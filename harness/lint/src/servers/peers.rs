@@ -17,7 +17,7 @@ findings! {
 }
 
 pub fn blocked<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
-    let own: Vec<&Server<'_>> = lint.servers.iter().filter(|it| it.runs_in(workload)).collect();
+    let own: Vec<&Server<'_>> = lint.servers.iter().filter(|server| server.runs_in(workload)).collect();
     if own.is_empty() || lint.has_other_policies() || lint.manifests.by_kind("NetworkPolicy").any(tells_pods_apart) {
         return vec![];
     }
@@ -51,9 +51,9 @@ fn calls(caller: &Server<'_>, callee: &Server<'_>, port: u16) -> bool {
         let names = address::service_names(host, from.namespace);
         let is_named = |service: &Manifest| {
             let mut names =
-                names.iter().filter(|it| (it.service, it.namespace) == (service.name(), service.namespace()));
+                names.iter().filter(|name| (name.service, name.namespace) == (service.name(), service.namespace()));
             let set = callee.container.workload.name;
-            names.any(|it| it.pod.is_none_or(|pod| pod.rsplit_once('-').is_some_and(|(name, _)| name == set)))
+            names.any(|address| address.pod.is_none_or(|pod| pod.rsplit_once('-').is_some_and(|(name, _)| name == set)))
         };
         *called == port && callee.container.manifests.services(callee.container.workload).any(is_named)
     };

@@ -21,11 +21,11 @@ pub fn cut_short<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expec
     let too_long = |Server { container, needs }: &Server<'_>| {
         let (time, setting) = needs.shutdown?;
         let hook = &container.spec["lifecycle"]["preStop"];
-        let pause = hook["sleep"]["seconds"].as_u64().or_else(|| sleep(hook).map(|it| it.seconds));
+        let pause = hook["sleep"]["seconds"].as_u64().or_else(|| sleep(hook).map(|pause| pause.seconds));
         let seconds = time.as_secs().saturating_add(pause.unwrap_or(0));
         let because = format!("{setting}{}", if pause.is_some() { " after the preStop hook's sleep" } else { "" });
         let finding = LongShutdown { program: needs.program.to_owned(), seconds, because, killed_after_seconds };
         (seconds > killed_after_seconds).then(|| (STOPS, Problem::warning(container.name(), finding)))
     };
-    lint.servers.iter().filter(|it| it.runs_in(workload)).filter_map(too_long).collect()
+    lint.servers.iter().filter(|server| server.runs_in(workload)).filter_map(too_long).collect()
 }

@@ -35,18 +35,18 @@ pub(super) fn add(
     let contract = written.contract;
     let relies_on_cluster =
         !is_simulated && contract.origin.lists_prerequisites && contract.prerequisites.crds.is_empty();
-    let is_served = |it: &SecretSource<'_>| {
-        it.is_self_contained(known)
-            || (relies_on_cluster && known.undefined().any(|custom| std::ptr::eq(custom, it.manifest)))
+    let is_served = |source: &SecretSource<'_>| {
+        source.is_self_contained(known)
+            || (relies_on_cluster && known.undefined().any(|custom| std::ptr::eq(custom, source.manifest)))
     };
     let mut sources = secret_source::sources(known);
-    sources.retain(|it| dns::is_label(it.namespace) && !is_served(it));
-    sources.iter_mut().filter(|it| !it.is_complete).for_each(|it| add_used_keys(known, it));
+    sources.retain(|source| dns::is_label(source.namespace) && !is_served(source));
+    sources.iter_mut().filter(|source| !source.is_complete).for_each(|source| add_used_keys(known, source));
     let values = values(known, &sources);
     let mut objects = Vec::new();
     for mut source in sources {
         for manifest in source.merged.iter().chain([&source.manifest]) {
-            model.left_out.extend(model.objects.extract_if(.., |it| *it == manifest.object));
+            model.left_out.extend(model.objects.extract_if(.., |object| *object == manifest.object));
         }
         let secret_type = secret_type(&source);
         if without_listed_keys(written, &mut source) {
@@ -55,9 +55,9 @@ pub(super) fn add(
         }
         model.contract.prerequisites.sourced.push(secret(source, secret_type, &values));
     }
-    for object in model.objects.iter_mut().filter(|it| sops::has_ciphertext(it)) {
+    for object in model.objects.iter_mut().filter(|object| sops::has_ciphertext(object)) {
         *object = sops::with_values(object, &generated::setting);
-        let [kind, name] = [&object["kind"], &object["metadata"]["name"]].map(|it| it.as_str().unwrap_or_default());
+        let [kind, name] = [&object["kind"], &object["metadata"]["name"]].map(|field| field.as_str().unwrap_or_default());
         objects.push(format!("{kind} {name} (SOPS)"));
     }
     model.contract.add_namespaces_of(&model.left_out);
@@ -91,10 +91,10 @@ fn add_used_keys(known: &Manifests<'_>, source: &mut SecretSource<'_>) {
 /// Removes the keys whose values the contract gives. Returns whether anything is left to generate.
 fn without_listed_keys(written: Deployment<'_>, source: &mut SecretSource<'_>) -> bool {
     let place = (source.namespace, source.name);
-    let secrets = written.secrets().filter(|it| (it.namespace.as_str(), it.name.as_str()) == place);
-    let certificates = written.certificates().filter(|it| (it.namespace.as_str(), it.secret.as_str()) == place);
-    let mut listed: Vec<&str> = secrets.flat_map(|it| it.values.keys()).map(String::as_str).collect();
-    listed.extend(certificates.flat_map(|it| &it.keys).map(|key| key.name()));
+    let secrets = written.secrets().filter(|secret| (secret.namespace.as_str(), secret.name.as_str()) == place);
+    let certificates = written.certificates().filter(|certificate| (certificate.namespace.as_str(), certificate.secret.as_str()) == place);
+    let mut listed: Vec<&str> = secrets.flat_map(|secret| secret.values.keys()).map(String::as_str).collect();
+    listed.extend(certificates.flat_map(|certificate| &certificate.keys).map(|key| key.name()));
     let is_unknown = source.keys.is_empty() && listed.is_empty() && !source.is_complete;
     source.keys.retain(|key, _| !listed.contains(&key.as_str()));
     is_unknown || source.keys.values().any(|parts| is_hidden(parts))
@@ -123,7 +123,7 @@ fn add_certificate(
         certificate.aliases.clone_from(&aliases);
         prerequisites.certificates.push(certificate);
     }
-    parsed.authorities.retain(|new| prerequisites.authorities.iter().all(|it| it.name.value != new.name.value));
+    parsed.authorities.retain(|new| prerequisites.authorities.iter().all(|authority| authority.name.value != new.name.value));
     prerequisites.authorities.extend(parsed.authorities);
     Ok(())
 }

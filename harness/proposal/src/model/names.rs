@@ -50,13 +50,13 @@ impl<'a> Names<'a> {
     fn check_records(&self, records: &Records) -> Vec<Problem> {
         let namespace = self.services(records.write.host()).first().map(|service| service.namespace());
         let secrets = records.secrets.values();
-        let secrets = secrets.filter_map(|it| self.check_secret(&it.secret, namespace, &it.secret, Some(&it.key)));
+        let secrets = secrets.filter_map(|secret| self.check_secret(&secret.secret, namespace, &secret.secret, Some(&secret.key)));
         records.requests().filter_map(|request| self.check_request(request)).chain(secrets).collect()
     }
 
     fn check_pipeline(&self, pipeline: &Pipeline) -> Vec<Problem> {
         // A worker may exist in other overlays only.
-        let is_listed = |name: &Ref| self.deployment.contract.workloads.iter().any(|it| it.name.value == name.value);
+        let is_listed = |name: &Ref| self.deployment.contract.workloads.iter().any(|workload| workload.name.value == name.value);
         let workloads = std::iter::once(&pipeline.workload).chain(&pipeline.workers).filter(|name| !is_listed(name));
         let unknown = workloads.filter_map(|name| self.check_name(&ManifestName::Workload(name.clone())));
         let requests = [&pipeline.submit, &pipeline.status].into_iter().filter(|_| pipeline.promise.is_none());
@@ -86,7 +86,7 @@ impl<'a> Names<'a> {
     fn check_port(&self, request: &Located<Request>, service: &Manifest) -> Option<Problem> {
         let spec = &service.object["spec"];
         let port = request.port()?.to_string();
-        let ports: Vec<String> = list(spec, "ports").map(|it| it["port"].to_string()).collect();
+        let ports: Vec<String> = list(spec, "ports").map(|port| port["port"].to_string()).collect();
         // A headless Service leads to every port of its pods.
         if spec["clusterIP"] == "None" || ports.is_empty() || ports.contains(&port) {
             return None;
@@ -119,17 +119,17 @@ impl<'a> Names<'a> {
                 self.deployment.workload(name).is_none().then(|| self.missing(name, "workload", name, known))
             }
             ManifestName::Replicated(name) => {
-                let is_scaled = |it: &Workload<'_>| it.kind == "DaemonSet" || it.scaled_from.is_some();
-                self.check_property(name, "has one pod, and so no replica", |it| it.replicas() > 1 || is_scaled(it))
+                let is_scaled = |workload: &Workload<'_>| workload.kind == "DaemonSet" || workload.scaled_from.is_some();
+                self.check_property(name, "has one pod, and so no replica", |workload| workload.replicas() > 1 || is_scaled(workload))
             }
             ManifestName::WithPvcs(name) => {
                 let has_pvcs =
-                    |it: &Workload<'_>| list(&it.manifest.object["spec"], "volumeClaimTemplates").next().is_some();
+                    |workload: &Workload<'_>| list(&workload.manifest.object["spec"], "volumeClaimTemplates").next().is_some();
                 self.check_property(name, "has no `volumeClaimTemplates`, and so no volume of one member", has_pvcs)
             }
             ManifestName::Endpoint(name) => {
                 let known = || self.endpoints.iter().map(|endpoint| endpoint.name.as_str());
-                let exists = known().any(|it| it == name.value) || self.may_be_created("Service", None, name);
+                let exists = known().any(|known| known == name.value) || self.may_be_created("Service", None, name);
                 (!exists).then(|| self.missing(name, "Service with an address and pods", name, known()))
             }
             ManifestName::Kind(name) => self.check_kind(name),
@@ -153,7 +153,7 @@ impl<'a> Names<'a> {
 
     /// A workload that is not in the manifests may have any property.
     fn check_property(&self, name: &Ref, lack: &str, has: impl Fn(&Workload<'a>) -> bool) -> Option<Problem> {
-        let mut named = self.manifests.workloads.iter().filter(|it| it.name == name.value).peekable();
+        let mut named = self.manifests.workloads.iter().filter(|workload| workload.name == name.value).peekable();
         named.peek()?;
         (!named.any(has)).then(|| self.problem(name, format!("the workload `{}` {lack}", name.value), None))
     }
@@ -164,9 +164,9 @@ impl<'a> Names<'a> {
         secrets.retain(|secret| namespace.is_none_or(|wanted| wanted == secret.namespace));
         let named: Vec<&Secret<'_>> = secrets.iter().filter(|secret| secret.name == name).collect();
         // Add-ons create Secrets for kinds such as SealedSecret, ExternalSecret and Certificate.
-        let asks_for_it = |it: &Manifest| {
-            let spec = &it.object["spec"];
-            it.name() == name || spec["secretName"] == name || spec["target"]["name"] == name
+        let asks_for_it = |manifest: &Manifest| {
+            let spec = &manifest.object["spec"];
+            manifest.name() == name || spec["secretName"] == name || spec["target"]["name"] == name
         };
         if self.manifests.undefined().any(asks_for_it) || self.may_be_created("Secret", namespace, name) {
             return None;
@@ -207,7 +207,7 @@ impl<'a> Names<'a> {
 
     fn services(&self, host: &str) -> Vec<&'a Manifest> {
         let Some((name, namespace)) = dns::service_of(host) else { return vec![] };
-        let is_it = |it: &&Manifest| it.name() == name && namespace.is_none_or(|wanted| wanted == it.namespace());
+        let is_it = |manifest: &&Manifest| manifest.name() == name && namespace.is_none_or(|wanted| wanted == manifest.namespace());
         self.manifests.by_kind("Service").filter(is_it).collect()
     }
 

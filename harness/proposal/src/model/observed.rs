@@ -35,10 +35,10 @@ pub(super) fn add(
     for workload in observed.workloads {
         add_workload(contract, written, workload);
     }
-    let has_ingress = |name: &str| written.ingresses().any(|it| it.name.value == name);
-    contract.ingresses.extend(observed.ingresses.into_iter().filter(|it| !has_ingress(&it.name)));
+    let has_ingress = |name: &str| written.ingresses().any(|ingress| ingress.name.value == name);
+    contract.ingresses.extend(observed.ingresses.into_iter().filter(|ingress| !has_ingress(&ingress.name)));
     for endpoint in observed.endpoints {
-        if !written.endpoints().any(|it| it.is_of_service() && it.service() == endpoint.service()) {
+        if !written.endpoints().any(|other| other.is_of_service() && other.service() == endpoint.service()) {
             contract.endpoints.push(Serving { is_inferred: true, ..endpoint });
         }
     }
@@ -71,7 +71,7 @@ fn add_workload(contract: &mut Contract, written: Deployment<'_>, observed: Work
 }
 
 fn without_replicas(written: Deployment<'_>, known: &Manifests<'_>) -> Option<Finding> {
-    let idle = known.workloads.iter().filter(|it| it.initial_replicas() == 0 && written.workload(it.name).is_none());
+    let idle = known.workloads.iter().filter(|workload| workload.initial_replicas() == 0 && written.workload(workload.name).is_none());
     let names: BTreeSet<String> = idle.map(|workload| workload.name.to_owned()).collect();
     (!names.is_empty()).then(|| NoReplicas { workloads: names.into_iter().collect() }.into())
 }

@@ -64,14 +64,14 @@ pub(super) fn read(
 /// A certificate for every Service and pod of its namespace, and for the hosts that present it. Servers may take its
 /// names for that of a user, so it also has those that cert-manager would give it.
 pub(super) fn certificate(known: &Manifests<'_>, namespace: &str, secret: &str) -> Value {
-    let requests = known.by_kind("Certificate").filter(|it| it.namespace() == namespace);
-    let request = requests.map(|it| &it.object["spec"]).find(|it| it["secretName"] == secret).unwrap_or(&Value::Null);
+    let requests = known.by_kind("Certificate").filter(|request| request.namespace() == namespace);
+    let request = requests.map(|request| &request.object["spec"]).find(|spec| spec["secretName"] == secret).unwrap_or(&Value::Null);
     let mut names = generated::dns_names(known, namespace);
-    let entries = known.by_kind("Ingress").flat_map(|it| list(&it.object["spec"], "tls"));
-    let hosts = entries.filter(|it| it["secretName"] == secret).flat_map(|it| list(it, "hosts"));
-    let listeners = known.by_kind("Gateway").flat_map(|it| list(&it.object["spec"], "listeners"));
-    let listeners = listeners.filter(|it| list(&it["tls"], "certificateRefs").any(|it| it["name"] == secret));
-    let hosts = hosts.chain(listeners.map(|it| &it["hostname"]));
+    let entries = known.by_kind("Ingress").flat_map(|ingress| list(&ingress.object["spec"], "tls"));
+    let hosts = entries.filter(|entry| entry["secretName"] == secret).flat_map(|entry| list(entry, "hosts"));
+    let listeners = known.by_kind("Gateway").flat_map(|gateway| list(&gateway.object["spec"], "listeners"));
+    let listeners = listeners.filter(|listener| list(&listener["tls"], "certificateRefs").any(|reference| reference["name"] == secret));
+    let hosts = hosts.chain(listeners.map(|listener| &listener["hostname"]));
     names.extend(list(request, "dnsNames").chain(hosts).filter_map(Value::as_str).map(str::to_owned));
     json!({
         "secret": secret,
@@ -106,14 +106,14 @@ fn tls_key(name: &str) -> Option<TlsKey> {
 pub(super) fn files_read(known: &Manifests<'_>, namespace: &str, secret: &str) -> BTreeSet<String> {
     let is_whole = |source: &Value, field: &str| source[field] == secret && source["items"][0].is_null();
     let mut files = BTreeSet::new();
-    for workload in declared::workloads(known).iter().filter(|it| it.namespace == namespace) {
+    for workload in declared::workloads(known).iter().filter(|workload| workload.namespace == namespace) {
         for spec in workload.all_containers() {
             let container = Container { manifests: known, workload, spec };
             for mount in list(spec, "volumeMounts") {
-                let volume = list(workload.spec(), "volumes").find(|it| it["name"] == mount["name"]);
+                let volume = list(workload.spec(), "volumes").find(|volume| volume["name"] == mount["name"]);
                 let volume = volume.unwrap_or(&Value::Null);
                 if is_whole(&volume["secret"], "secretName")
-                    || list(&volume["projected"], "sources").any(|it| is_whole(&it["secret"], "name"))
+                    || list(&volume["projected"], "sources").any(|source| is_whole(&source["secret"], "name"))
                 {
                     files.extend(named_below(&container, mount));
                 }
@@ -126,11 +126,11 @@ pub(super) fn files_read(known: &Manifests<'_>, namespace: &str, secret: &str) -
 
 /// The files of a mount that the container reads and no object of the manifests has.
 fn named_below(container: &Container<'_>, mount: &Value) -> Vec<String> {
-    let name = |text: &str| text.chars().take_while(|it| it.is_ascii_alphanumeric() || "._-".contains(*it)).collect();
+    let name = |text: &str| text.chars().take_while(|character| character.is_ascii_alphanumeric() || "._-".contains(*character)).collect();
     let files = container.files();
     let is_missing = |path: &str| files.iter().all(|(known, _)| known != path);
     let path = mount["mountPath"].as_str().unwrap_or_default().trim_end_matches('/');
-    if let Some(only) = mount["subPath"].as_str().filter(|it| !it.is_empty()) {
+    if let Some(only) = mount["subPath"].as_str().filter(|path| !path.is_empty()) {
         return Vec::from_iter(is_missing(path).then(|| name(only)));
     }
     let directory = format!("{path}/");
@@ -139,7 +139,7 @@ fn named_below(container: &Container<'_>, mount: &Value) -> Vec<String> {
     texts.extend(files.iter().filter_map(|(_, file)| file.text.clone()));
     let mut names: Vec<String> =
         texts.iter().flat_map(|text| text.split(directory.as_str()).skip(1)).map(name).collect();
-    let is_login = |name: &str| ["password", "secret", "token", "user", "username"].iter().any(|it| name.ends_with(it));
+    let is_login = |name: &str| ["password", "secret", "token", "user", "username"].iter().any(|ending| name.ends_with(ending));
     names.retain(|name| tls_key(name).is_some() || is_login(&name.to_lowercase()));
     names.retain(|name| is_missing(&format!("{directory}{name}")));
     names

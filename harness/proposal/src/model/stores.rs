@@ -25,8 +25,8 @@ pub(super) fn add(
         match listed(&store.workload) {
             Some(listed) if is_same_kind(listed, &store) && !has_obstacle(&store) => {
                 add_objectives(contract, written, listed, &observed.objectives);
-                let fails_over = observed.objectives.failover.iter().any(|it| it.store.value == store.name.value);
-                let may_have_replicas = observed.stores.iter().filter(|it| is_same_kind(it, &store)).count() > 1;
+                let fails_over = observed.objectives.failover.iter().any(|objective| objective.store.value == store.name.value);
+                let may_have_replicas = observed.stores.iter().filter(|other| is_same_kind(other, &store)).count() > 1;
                 if fails_over || may_have_replicas {
                     add_cli(contract, listed, &store);
                 }
@@ -56,7 +56,7 @@ fn is_same_kind(one: &Store, other: &Store) -> bool {
 fn add_objectives(contract: &mut Contract, written: Deployment<'_>, store: &Store, defaults: &Objectives) {
     let promise =
         |default: &Ref| store.promise.as_ref().filter(|id| written.is_promised(id)).unwrap_or(default).clone();
-    let failover = defaults.failover.iter().find(|it| it.store.value == store.workload.value);
+    let failover = defaults.failover.iter().find(|objective| objective.store.value == store.workload.value);
     if let Some(default) = failover.filter(|_| written.failover(&store.name).is_none()) {
         contract.objectives.failover.push(Failover {
             store: store.name.clone(),
@@ -64,7 +64,7 @@ fn add_objectives(contract: &mut Contract, written: Deployment<'_>, store: &Stor
             ..default.clone()
         });
     }
-    let consensus = defaults.consensus.iter().find(|it| it.store.value == store.workload.value);
+    let consensus = defaults.consensus.iter().find(|objective| objective.store.value == store.workload.value);
     if let Some(default) = consensus.filter(|_| written.consensus(&store.name).is_none()) {
         contract.objectives.consensus.push(Consensus {
             store: store.name.clone(),
@@ -76,7 +76,7 @@ fn add_objectives(contract: &mut Contract, written: Deployment<'_>, store: &Stor
 
 /// Without a `cli`, the members of a listed store could not be asked for their roles.
 fn add_cli(contract: &mut Contract, listed: &Store, inferred: &Store) {
-    if let Some(entry) = contract.stores.iter_mut().find(|it| it.name == listed.name && it.cli.is_empty()) {
+    if let Some(entry) = contract.stores.iter_mut().find(|store| store.name == listed.name && store.cli.is_empty()) {
         entry.cli.clone_from(&inferred.cli);
         add_container(contract, inferred);
     }
@@ -84,7 +84,7 @@ fn add_cli(contract: &mut Contract, listed: &Store, inferred: &Store) {
 
 /// Commands for a store run in the main container of its workload.
 fn add_container(contract: &mut Contract, store: &Store) {
-    let members = contract.workloads.iter_mut().filter(|it| it.name.value == store.workload.value);
+    let members = contract.workloads.iter_mut().filter(|workload| workload.name.value == store.workload.value);
     for workload in members.filter(|workload| workload.container.is_none()) {
         workload.container = store.inferred.as_ref().map(|signs| signs.container.clone());
     }

@@ -30,8 +30,8 @@ pub(super) fn add(
 ) -> Result<(), Problems> {
     let secrets: Vec<Value> = needs::secrets(known).into_iter().map(Row::into_value).collect();
     let sources = secret_source::sources(known);
-    let is_source = |it: &Manifest| sources.iter().any(|source| std::ptr::eq(source.manifest, it));
-    let left_out: Vec<&Manifest> = known.undefined().filter(|it| !is_source(it)).collect();
+    let is_source = |manifest: &Manifest| sources.iter().any(|source| std::ptr::eq(source.manifest, manifest));
+    let left_out: Vec<&Manifest> = known.undefined().filter(|manifest| !is_source(manifest)).collect();
     model.remarks.extend(incomplete(secret_names(&secrets), &left_out));
     let mut namespaces = known.namespaces();
     namespaces.extend(known.foreign_namespaces().into_keys());

@@ -54,7 +54,7 @@ fn what_the_contract_states_wins_and_the_manifests_say_the_rest() {
     ] {
         let contract = model(&entries).contract;
         let deployment = contract.deployment(None).unwrap();
-        assert_eq!(deployment.workloads().map(|it| deployment.replicas(it)).collect::<Vec<_>>(), [replicas]);
+        assert_eq!(deployment.workloads().map(|workload| deployment.replicas(workload)).collect::<Vec<_>>(), [replicas]);
         assert_eq!(contract.steady_state.within.0.as_secs(), seconds, "{entries}");
     }
 }
@@ -85,7 +85,7 @@ fn names_that_stand_for_nothing_are_found() {
     ] {
         let model = model(&entries);
         let problems = check_names(model.contract.deployment(None).unwrap(), &model.objects);
-        let problems = problems.err().map(|it| it.to_string()).unwrap_or_default();
+        let problems = problems.err().map(|problems| problems.to_string()).unwrap_or_default();
         assert!(problems.contains(expected) && problems.is_empty() == expected.is_empty(), "{entries}: {problems}");
     }
 }

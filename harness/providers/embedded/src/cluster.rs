@@ -295,7 +295,7 @@ impl Cluster for Running {
     async fn files(&self, namespace: &str, pod: &str, container: &str) -> Result<Vec<ContainerFile>, Error> {
         let id = ContainerId { namespace: namespace.to_owned(), pod: pod.to_owned(), container: container.to_owned() };
         let files = with_timeout(format!("cannot list the files of {pod}"), self.admin().written_files(id)).await?;
-        Ok(files.into_iter().map(|it| ContainerFile { mount: it.mount, path: it.path, is_new: it.is_new }).collect())
+        Ok(files.into_iter().map(|file| ContainerFile { mount: file.mount, path: file.path, is_new: file.is_new }).collect())
     }
 
     fn enforces_limits(&self) -> bool {

@@ -39,7 +39,7 @@ fn can_serve(manifests: &Manifests<'_>, images: &[Image], object: &Value, client
     let has_injector = manifests.workloads.iter().any(|workload| workload.name.contains("cainjector"));
     let lacks_authority = annotations.any(|(name, _)| name.starts_with("cert-manager.io/inject-")) && !has_injector;
     let is_it =
-        |it: &Manifest| client["service"]["name"] == it.name() && client["service"]["namespace"] == it.namespace();
+        |manifest: &Manifest| client["service"]["name"] == manifest.name() && client["service"]["namespace"] == manifest.namespace();
     let behind = manifests.workloads.iter().filter(|workload| manifests.services(workload).any(is_it));
     let mut names =
         behind.flat_map(|workload| workload.containers()).filter_map(|container| container["image"].as_str());

@@ -202,7 +202,7 @@ impl Provider for Embedded {
     async fn fixed_settings(&self, wanted: &ClusterSpec) -> Result<Vec<(&'static str, Value)>, Error> {
         let config = self.config(wanted).await?;
         let program = startable(std::env::current_exe())?;
-        let written = program.metadata().and_then(|it| it.modified());
+        let written = program.metadata().and_then(|metadata| metadata.modified());
         let written = written.map_err(|error| Error::harness(format!("cannot read {}: {error}", program.display())))?;
         let options = json!([self.host_access, self.ideal, self.dns_ttl, self.allowed_hosts, config.pulls.is_some()]);
         Ok(vec![

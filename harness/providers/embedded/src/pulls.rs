@@ -41,7 +41,7 @@ impl RequiredImages {
     pub fn add(&mut self, objects: &[Value], entries: &[Entry]) {
         // Whether such a stub runs depends on what is installed later.
         let is_replaced =
-            |name: &&str| images::entry(name, entries).is_some_and(|it| it.stub().is_some() && it.program.is_none());
+            |name: &&str| images::entry(name, entries).is_some_and(|entry| entry.stub().is_some() && entry.program.is_none());
         for object in objects {
             for name in images::names(object).filter(|name| !is_replaced(name)) {
                 self.wanted.entry(name.to_owned()).or_default().extend(pull_secrets(object, objects));
@@ -54,12 +54,12 @@ impl RequiredImages {
 fn pull_secrets(object: &Value, objects: &[Value]) -> Vec<String> {
     let Some(spec) = spec_path(object).and_then(|path| object.pointer(path)) else { return vec![] };
     let find = |kind: &str, name: &str| {
-        let is_it = |it: &&Value| it["kind"] == kind && it["metadata"]["name"] == name;
-        objects.iter().filter(is_it).find(|it| it["metadata"]["namespace"] == object["metadata"]["namespace"])
+        let is_it = |candidate: &&Value| candidate["kind"] == kind && candidate["metadata"]["name"] == name;
+        objects.iter().filter(is_it).find(|candidate| candidate["metadata"]["namespace"] == object["metadata"]["namespace"])
     };
     let account = find("ServiceAccount", service_account(spec));
     let holder = account.filter(|_| list(spec, "imagePullSecrets").next().is_none()).unwrap_or(spec);
-    let secrets = list(holder, "imagePullSecrets").filter_map(|it| find("Secret", it["name"].as_str()?));
+    let secrets = list(holder, "imagePullSecrets").filter_map(|secret| find("Secret", secret["name"].as_str()?));
     let content = |secret: &Value, key: &str| match secret["stringData"][key].as_str() {
         Some(text) => Some(text.to_owned()),
         None => String::from_utf8(bytes::decode(secret["data"][key].as_str()?).ok()?).ok(),
@@ -143,7 +143,7 @@ impl Pulled {
     /// Unless a contract asks for packaged programs, only those count that are the whole program of their image.
     fn is_packaged(&self, name: &str, failure: &Failure) -> bool {
         let is_asked_for = self.settings.as_ref().is_none_or(|settings| !settings.asks_engines);
-        let is_asked_for = is_asked_for || self.imitated.iter().any(|it| it == name);
+        let is_asked_for = is_asked_for || self.imitated.iter().any(|imitated| imitated == name);
         let has_recipe = || is_available_locally(name) || Catalogue::new(vec![]).find(name).is_some();
         matches!(failure, Failure::Unavailable(_)) && (is_packaged(name) || (is_asked_for && has_recipe()))
     }

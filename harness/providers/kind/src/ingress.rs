@@ -29,7 +29,7 @@ fn published<'a>(ports: &'a str, container_port: &str) -> Option<&'a str> {
     ports
         .split(", ")
         .find_map(|port| port.trim().split_once("->").filter(|(_, to)| *to == container_port))
-        .map(|it| it.0)
+        .map(|mapping| mapping.0)
 }
 
 #[cfg(test)]

@@ -343,7 +343,7 @@ impl Provider for Kind {
 
     async fn restore_control_plane(&self, id: &str) -> Result<(), Error> {
         let Some((programs, found, access)) = self.existing(id).await? else { return Ok(()) };
-        let nodes = found.into_iter().filter(Container::is_control_plane).map(|it| it.name).collect();
+        let nodes = found.into_iter().filter(Container::is_control_plane).map(|container| container.name).collect();
         let api_servers = ApiServers { nodes, docker: programs.docker.clone() };
         api_servers.start_api().await?;
         let look = async || match access.readiness().await {

@@ -182,7 +182,7 @@ pub fn prefer_loaded(object: &mut Value, pulled: &[String]) {
     let Some(spec) = pod_template::spec_path(object).and_then(|path| object.pointer_mut(path)) else { return };
     for list in ["initContainers", "containers"] {
         for container in spec.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
-            let is_loaded = container["image"].as_str().is_some_and(|image| pulled.iter().all(|it| it != image));
+            let is_loaded = container["image"].as_str().is_some_and(|image| pulled.iter().all(|name| name != image));
             if is_loaded && matches!(container["imagePullPolicy"].as_str(), None | Some("" | "Always")) {
                 container["imagePullPolicy"] = "IfNotPresent".into();
             }

@@ -132,7 +132,7 @@ impl Publisher {
     async fn autoscaled_namespaces(&self) -> Result<BTreeSet<String>, Error> {
         let api: Api<HorizontalPodAutoscaler> = Api::all(self.access.client.clone());
         let autoscalers = api.list(&ListParams::default()).await.with_context(|| "cannot list autoscalers")?.items;
-        let is_seen = |it: &&HorizontalPodAutoscaler| it.status.as_ref().is_some_and(|it| it.conditions.is_some());
+        let is_seen = |autoscaler: &&HorizontalPodAutoscaler| autoscaler.status.as_ref().is_some_and(|status| status.conditions.is_some());
         Ok(autoscalers.iter().filter(is_seen).filter_map(ResourceExt::namespace).collect())
     }
 
@@ -178,7 +178,7 @@ fn metrics(pod: &Pod, stats: &Value, load: Option<&Load>) -> Option<Value> {
     let is_sidecar = |container: &&Container| container.restart_policy.as_deref() == Some("Always");
     let containers = spec.containers.iter().chain(spec.init_containers.iter().flatten().filter(is_sidecar));
     let usage = |container: &Container| {
-        let measured = stats["containers"].as_array()?.iter().find(|it| it["name"] == container.name.as_str())?;
+        let measured = stats["containers"].as_array()?.iter().find(|usage| usage["name"] == container.name.as_str())?;
         let cpu = simulated(container, "cpu", load.map(|load| load.cpu)).map(|cores| cores * 1e9);
         let cpu = cpu.or(measured["cpu"]["usageNanoCores"].as_f64())?;
         let memory = simulated(container, "memory", load.and_then(|load| load.memory));

@@ -80,7 +80,7 @@ pub async fn find(path: &OsStr, oldest_kind: Version) -> Result<Programs, Error>
     match found {
         (Ok((docker, engine)), Ok((kind, release)), Ok(_)) => {
             let versions =
-                [("docker", engine), ("kind", release)].map(|(name, it)| (name.to_owned(), format_version(it)));
+                [("docker", engine), ("kind", release)].map(|(name, version)| (name.to_owned(), format_version(version)));
             Ok(Programs { docker, kind, docker_version: engine, versions: versions.into() })
         }
         (docker, kind, kubectl) => {

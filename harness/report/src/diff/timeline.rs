@@ -73,7 +73,7 @@ fn faults(text: &mut String, before: &ScenarioTimeline, after: &ScenarioTimeline
     for n in 0..before.faults.len().max(after.faults.len()) {
         let old = before.faults.get(n);
         let new = after.faults.get(n);
-        let mut names: Vec<String> = [old, new].into_iter().flatten().map(|it| it.description.clone()).collect();
+        let mut names: Vec<String> = [old, new].into_iter().flatten().map(|fault| fault.description.clone()).collect();
         names.dedup();
         let _ = writeln!(
             text,

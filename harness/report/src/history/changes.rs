@@ -34,14 +34,14 @@ impl<'a> Inputs<'a> {
             _ => None,
         });
         let mut others: BTreeMap<String, String> =
-            header.iter().flat_map(|it| it.versions.clone()).filter(|(name, _)| name != "kubernetes").collect();
+            header.iter().flat_map(|header| header.versions.clone()).filter(|(name, _)| name != "kubernetes").collect();
         others.extend(images.chain(run.kubernetes.clone().map(|version| ("Kubernetes".to_owned(), version))));
-        others.extend(digest.map(|it| ("the system's directory".to_owned(), abbreviated(&it.system).to_owned())));
+        others.extend(digest.map(|digest| ("the system's directory".to_owned(), abbreviated(&digest.system).to_owned())));
         Self {
-            commit: header.and_then(|it| it.commit.as_ref()).map(ToString::to_string),
+            commit: header.and_then(|header| header.commit.as_ref()).map(ToString::to_string),
             objects: run.contents.as_ref().map(|contents| &contents.objects),
-            overlay: digest.map(|it| it.overlay.as_str()),
-            options: header.iter().flat_map(|it| it.options.split(" --").skip(1)).collect(),
+            overlay: digest.map(|digest| digest.overlay.as_str()),
+            options: header.iter().flat_map(|header| header.options.split(" --").skip(1)).collect(),
             knows_images: !run.supplies.is_empty(),
             others,
         }

@@ -101,11 +101,11 @@ fn history([system, overlay, provider]: [String; 3], runs: &[Recorded], from: us
         changes: at.checked_sub(1).map(|before| inputs[before].changes(&inputs[at])).unwrap_or_default(),
     };
     let applies =
-        |it: &&ScenarioOutcome| !matches!(it.verdict, Verdict::Skipped { reason: SkipReason::NotApplicable { .. } });
+        |outcome: &&ScenarioOutcome| !matches!(outcome.verdict, Verdict::Skipped { reason: SkipReason::NotApplicable { .. } });
     let names: BTreeSet<&str> =
         runs[from..].iter().flat_map(|(run, _)| &run.outcomes).filter(applies).map(name).collect();
     let mut scenarios: Vec<Row> = names.into_iter().map(|scenario| row(scenario, runs, &inputs, from)).collect();
-    scenarios.sort_by_key(|row| (row.regressions.iter().all(|it| it.next_good.is_some()), row.regressions.is_empty()));
+    scenarios.sort_by_key(|row| (row.regressions.iter().all(|regression| regression.next_good.is_some()), row.regressions.is_empty()));
     History { system, overlay, provider, runs: runs.iter().enumerate().skip(from).map(column).collect(), scenarios }
 }
 
@@ -120,18 +120,18 @@ fn name(outcome: &ScenarioOutcome) -> &str {
 
 fn row(scenario: &str, runs: &[Recorded], inputs: &[Inputs<'_>], from: usize) -> Row {
     let cells: Vec<Vec<&ScenarioOutcome>> =
-        runs.iter().map(|(run, _)| run.outcomes.iter().filter(|it| name(it) == scenario).collect()).collect();
-    let has = |at: usize, word: &str| cells[at].iter().any(|it| it.verdict.word() == word);
+        runs.iter().map(|(run, _)| run.outcomes.iter().filter(|outcome| name(outcome) == scenario).collect()).collect();
+    let has = |at: usize, word: &str| cells[at].iter().any(|outcome| outcome.verdict.word() == word);
     let worst = |at| ["failed", "inconclusive", "passed", "skipped"].into_iter().find(|word| has(at, word));
     let with = |word| (from..runs.len()).filter(move |at| has(*at, word));
     let is_flaky = with("failed").any(|bad| with("passed").any(|good| inputs[good].is_same(&inputs[bad])));
     let mut regressions: Vec<Regression> = Vec::new();
     let mut last_good: Option<usize> = None;
     for (at, (run, _)) in runs.iter().enumerate() {
-        let open = regressions.last_mut().filter(|it| it.next_good.is_none());
+        let open = regressions.last_mut().filter(|regression| regression.next_good.is_none());
         match (worst(at), open) {
             (Some("passed"), open) => {
-                open.into_iter().for_each(|it| it.next_good = Some(id(run)));
+                open.into_iter().for_each(|regression| regression.next_good = Some(id(run)));
                 last_good = Some(at);
             }
             (Some("failed"), None) => regressions.push(Regression {
@@ -140,8 +140,8 @@ fn row(scenario: &str, runs: &[Recorded], inputs: &[Inputs<'_>], from: usize) ->
                 changes: last_good.map(|good| inputs[good].changes(&inputs[at])).unwrap_or_default(),
                 failure: cells[at]
                     .iter()
-                    .find(|it| it.verdict == Verdict::Failed)
-                    .and_then(|it| it.reasons(run).into_iter().next())
+                    .find(|outcome| outcome.verdict == Verdict::Failed)
+                    .and_then(|outcome| outcome.reasons(run).into_iter().next())
                     .unwrap_or_default(),
                 next_good: None,
             }),
@@ -149,7 +149,7 @@ fn row(scenario: &str, runs: &[Recorded], inputs: &[Inputs<'_>], from: usize) ->
         }
     }
     let is_shown = |good: &String| runs[from..].iter().any(|(run, _)| id(run) == *good);
-    regressions.retain(|it| it.next_good.as_ref().is_none_or(is_shown));
+    regressions.retain(|regression| regression.next_good.as_ref().is_none_or(is_shown));
     Row {
         scenario: scenario.to_owned(),
         verdicts: (from..runs.len()).map(worst).collect(),
@@ -163,7 +163,7 @@ fn row(scenario: &str, runs: &[Recorded], inputs: &[Inputs<'_>], from: usize) ->
 fn trends(cells: &[Vec<&ScenarioOutcome>]) -> Vec<Trend> {
     let mut trends: Vec<Trend> = Vec::new();
     for (at, outcomes) in cells.iter().enumerate() {
-        for outcome in outcomes.iter().filter(|it| matches!(it.verdict, Verdict::Passed(_) | Verdict::Failed)) {
+        for outcome in outcomes.iter().filter(|outcome| matches!(outcome.verdict, Verdict::Passed(_) | Verdict::Failed)) {
             let duration = Metric::seconds("duration", outcome.took_ms as f64 / 1000.0);
             // A failure may end a scenario early.
             let is_whole = outcome.took_ms > 0 && outcome.verdict != Verdict::Failed;

@@ -126,7 +126,7 @@ fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
             .lead
             .moment
             .as_ref()
-            .filter(|it| it.loss.is_none())
+            .filter(|moment| moment.loss.is_none())
             .zip(timeline)
             .map(|(moment, timeline)| offset(moment.at_ms, timeline.zero_ms())),
         scenario: Some(outcome.scenario.clone()),

@@ -66,7 +66,7 @@ pub fn sections(run: &RunModel) -> Vec<Section> {
     let promises = promises::judge_all(run);
     let of_contract = by_section(&promises).into_iter().map(|(name, promises)| Section {
         name: name.to_owned(),
-        promises: promises.iter().map(|it| row(run, &it.promised.id, &it.result)).collect(),
+        promises: promises.iter().map(|promise| row(run, &promise.promised.id, &promise.result)).collect(),
     });
     let mut sections: Vec<Section> = of_contract.collect();
     let mut others: Vec<PromiseRow> = Vec::new();

@@ -128,9 +128,9 @@ pub fn all(run: &RunModel) -> Vec<Scenario> {
     let judged = ran.map(|outcome| scenario(run, &outcome.scenario, Some(outcome)));
     let unjudged = run.unjudged().into_iter().map(|name| scenario(run, name, None));
     let mut all: Vec<Scenario> = judged.chain(unjudged).collect();
-    all.sort_by_key(|it| (it.word != "failed", it.word != "inconclusive"));
+    all.sort_by_key(|section| (section.word != "failed", section.word != "inconclusive"));
     if all.len() > UNFOLDED {
-        all.iter_mut().for_each(|it| it.is_folded = !["failed", "inconclusive"].contains(&it.word));
+        all.iter_mut().for_each(|section| section.is_folded = !["failed", "inconclusive"].contains(&section.word));
     }
     all
 }

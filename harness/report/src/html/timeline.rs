@@ -249,11 +249,11 @@ fn clients(series: &[Series], first_ms: u64, count: usize) -> Vec<Client> {
 impl Client {
     /// Adds what the broken checks say of this client, on an axis of so many seconds from `first_ms`.
     fn judge(&mut self, results: &[CheckResult], series: &[Series], (first_ms, count): (u64, usize)) {
-        let is_named = |name: &str| series.iter().any(|it| it.client == name);
+        let is_named = |name: &str| series.iter().any(|series| series.client == name);
         for result in results.iter().filter(|result| result.is_broken()) {
             let moment = result.moment.as_ref();
-            let client = moment.and_then(|it| it.client.as_deref());
-            if let Some(loss) = moment.and_then(|it| it.loss.as_ref()) {
+            let client = moment.and_then(|moment| moment.client.as_deref());
+            if let Some(loss) = moment.and_then(|moment| moment.loss.as_ref()) {
                 if client == Some(&self.name) {
                     let start = usize::try_from(loss.from_ms.saturating_sub(first_ms) / SECOND).unwrap_or(count);
                     self.lost = (0..count).map(|at| loss.per_second.get(at.checked_sub(start)?).copied()).collect();

@@ -21,10 +21,10 @@ impl Report {
         let unchecked = self.unchecked.iter().map(|open| format!("not checked: {}", self.message(open)));
         suite.add_test_cases(unchecked.map(|name| TestCase::new(name, TestCaseStatus::skipped())));
         let is_clean = |name: &&String| {
-            self.found.iter().all(|it| !it.applications.contains(name))
+            self.found.iter().all(|located| !located.applications.contains(name))
                 && self.gaps.iter().all(|gap| gap.application != **name)
         };
-        let clean = self.applications.iter().map(|it| &it.name).filter(is_clean);
+        let clean = self.applications.iter().map(|application| &application.name).filter(is_clean);
         suite.add_test_cases(clean.map(|name| TestCase::new(name.as_str(), TestCaseStatus::success())));
         let mut report = quick_junit::Report::new("gauntlet");
         report.add_test_suite(suite);

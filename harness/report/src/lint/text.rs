@@ -63,20 +63,20 @@ impl Report {
     fn table(&self) -> impl Iterator<Item = String> {
         /// A longer name does not widen the other lines.
         const WIDEST: usize = 60;
-        let width = self.applications.iter().map(|it| it.name.chars().count()).max().unwrap_or(0).min(WIDEST);
+        let width = self.applications.iter().map(|application| application.name.chars().count()).max().unwrap_or(0).min(WIDEST);
         self.applications.iter().map(move |application| {
             let mut parts = self.counts(Some(&application.name));
             if parts.is_empty() && application.objects.is_some_and(|objects| objects > 0) {
                 parts.push("ok".to_owned());
             }
-            parts.insert(0, application.objects.map_or_else(|| "not read".to_owned(), |it| plural(it, "object")));
+            parts.insert(0, application.objects.map_or_else(|| "not read".to_owned(), |count| plural(count, "object")));
             format!("{:width$}  {}", application.name, parts.join(", "))
         })
     }
 
     fn totals(&self) -> String {
-        let objects = self.applications.iter().filter_map(|it| it.objects).sum();
-        let unread = self.applications.iter().filter(|it| it.objects.is_none()).count();
+        let objects = self.applications.iter().filter_map(|application| application.objects).sum();
+        let unread = self.applications.iter().filter(|application| application.objects.is_none()).count();
         let is_whole = unread == 0 && self.gaps.iter().all(|gap| gap.kind == GapKind::Validation);
         let mut parts = Vec::new();
         parts.extend((self.applications.len() > 1).then(|| plural(self.applications.len(), "application")));
@@ -89,9 +89,9 @@ impl Report {
 
     /// The numbers of one application or of all, without those that are zero.
     fn counts(&self, application: Option<&String>) -> Vec<String> {
-        let is_own = |it: &&Located| application.is_none_or(|name| it.applications.contains(name));
-        let (accepted, open): (Vec<_>, Vec<_>) = self.found.iter().filter(is_own).partition(|it| it.accepted.is_some());
-        let warnings = open.iter().filter(|it| it.problem.is_warning).count();
+        let is_own = |located: &&Located| application.is_none_or(|name| located.applications.contains(name));
+        let (accepted, open): (Vec<_>, Vec<_>) = self.found.iter().filter(is_own).partition(|located| located.accepted.is_some());
+        let warnings = open.iter().filter(|located| located.problem.is_warning).count();
         let gaps = self.gaps.iter().filter(|gap| application.is_none_or(|name| gap.application == *name));
         let counts = [
             (open.len() - warnings, "mistake", ""),

@@ -19,7 +19,7 @@ pub fn essential(event: &Event) -> Option<String> {
             Some(format!("note: {}", differs.join("\nnote: ")))
         }
         Event::Note { scenario: None, text } => Some(text.clone()),
-        Event::Remark { remark: it } => Some(it.to_string()),
+        Event::Remark { remark } => Some(remark.to_string()),
         Event::FaultProven { scenario, proof: missing @ Proof::Missing(_), .. } => {
             Some(format!("[{scenario}] not proven that the fault took effect: {missing}"))
         }
@@ -102,7 +102,7 @@ pub fn verbose(event: &Event, header: Option<&RunHeader>) -> Option<String> {
         Event::StageFinished { stage, took_ms } => Some(format!("{} took {}", stage.title(), span(*took_ms))),
         Event::Waiting { .. } => waiting(event),
         Event::Note { scenario, text } => Some(format!("{}{text}", tag(scenario.as_ref()))),
-        Event::Remark { remark: it } => Some(it.to_string()),
+        Event::Remark { remark } => Some(remark.to_string()),
         Event::Action { scenario, action } => {
             Some(format!("{}{}", tag(scenario.as_ref()), crate::text::action::action(action)))
         }

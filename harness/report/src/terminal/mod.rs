@@ -91,7 +91,7 @@ impl Terminal {
     /// The text to print for the next event. Each remark is printed once, and waiting lines only after a period without
     /// output.
     pub fn output(&mut self, record: &Record) -> Option<String> {
-        if matches!(&record.event, Event::Remark { remark: it } if !self.remarks.insert(it.to_string())) {
+        if matches!(&record.event, Event::Remark { remark } if !self.remarks.insert(remark.to_string())) {
             return None;
         }
         if let Event::RunStarted(header) = &record.event {
@@ -107,7 +107,7 @@ impl Terminal {
         let so_far = progress.text(record.at_ms).filter(|_| !self.style.live && is_milestone);
         drop(progress);
         let line = self.line(record)?;
-        let fitting = so_far.map(|it| format!("{line} ({it})")).filter(|it| it.chars().count() < table::WIDTH);
+        let fitting = so_far.map(|progress| format!("{line} ({progress})")).filter(|text| text.chars().count() < table::WIDTH);
         let line = fitting.unwrap_or(line);
         self.last_line_ms = record.at_ms;
         if matches!(record.event, Event::Waiting { .. }) {
@@ -166,7 +166,7 @@ impl Live {
             let _ = out.write_str(text.as_deref().unwrap_or("preparing"));
         };
         let style = ProgressStyle::with_template("{progress:.bold} ({elapsed} so far)")
-            .map(|it| it.with_key("progress", write));
+            .map(|style| style.with_key("progress", write));
         let run = Self::add(&lines, is_shown, style.ok());
         Self { lines, is_shown, run, others: BTreeMap::new() }
     }

@@ -70,7 +70,7 @@ impl Progress {
         let spent = |(expected, began): &(u64, Option<u64>)| {
             began.map_or(0, |at| now_ms.saturating_sub(at).min(expected * 9 / 10))
         };
-        let rests = || self.open.values().map(|it| it.0 - spent(it));
+        let rests = || self.open.values().map(|open| open.0 - spent(open));
         let achieved = self.done_ms + self.open.values().map(spent).sum::<u64>();
         let pace = (now_ms.saturating_sub(self.started_ms) as f64 + ASSUMED_MS) / (achieved as f64 + ASSUMED_MS);
         ((rests().sum::<u64>() as f64 * pace) as u64).max(rests().max().unwrap_or(0))

@@ -22,7 +22,7 @@ pub fn word(result: &CheckResult) -> &'static str {
 /// Summarizes a broken check in one sentence, for readers who know neither the check nor the scenario.
 /// `None` if the promise's own text is clearer.
 pub fn summary(result: &CheckResult) -> Option<String> {
-    let not_started = result.finding.read::<NotStarted>().map(|it| it.summary(&result.check));
+    let not_started = result.finding.read::<NotStarted>().map(|not_started| not_started.summary(&result.check));
     match (result.seen_outcome(), result.outcome) {
         (Outcome::Broken | Outcome::Warning, _) => result.failure().or(not_started),
         // A startup failure is reported even if it might have been transient.

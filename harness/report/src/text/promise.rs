@@ -92,7 +92,7 @@ fn names(scenarios: &BTreeSet<&str>) -> String {
 pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     let of_overlay = promises.iter().filter(|promise| promise.is_of_overlay()).count();
     let judged = promises.iter().filter(|promise| promise.is_judged()).count();
-    let of_them = |label: &str| match promises.iter().filter(|it| word(&it.result) == label).count() {
+    let of_them = |label: &str| match promises.iter().filter(|promise| word(&promise.result) == label).count() {
         0 => String::new(),
         count => format!("; {count} of them {label}"),
     };

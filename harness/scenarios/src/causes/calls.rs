@@ -26,7 +26,7 @@ pub(super) fn failed(broken: &Broken<'_>) -> Vec<Cause> {
     let causes_for = |workload: &Workload<'_>| {
         let calls = broken.failure.facts.calls.iter();
         let own = calls
-            .filter(|it| it.is_observed && it.from.name == workload.name && it.from.namespace == workload.namespace);
+            .filter(|call| call.is_observed && call.from.name == workload.name && call.from.namespace == workload.namespace);
         let cause = |obstacle: &Finding| {
             let finding =
                 CallFails { caller: format!("{} {}", workload.kind, workload.name), obstacle: obstacle.clone() };
@@ -40,7 +40,7 @@ pub(super) fn failed(broken: &Broken<'_>) -> Vec<Cause> {
 /// The cause of a workload's request that the API has denied. `None` for any other finding.
 pub(super) fn denied(broken: &Broken<'_>, caller: &Manifest, finding: &Finding) -> Option<Cause> {
     let account = finding.values.get("account").filter(|_| finding.values.contains_key("request"))?.as_str()?;
-    let workload = broken.manifests.workloads.iter().find(|it| std::ptr::eq(it.manifest, caller))?;
+    let workload = broken.manifests.workloads.iter().find(|workload| std::ptr::eq(workload.manifest, caller))?;
     let lacks = LacksPermission { account: account.to_owned(), has_role: role_of(broken, account).is_some() };
     Some(Cause::new(lacks, field(broken, workload, finding)))
 }
@@ -61,9 +61,9 @@ fn field(broken: &Broken<'_>, workload: &Workload<'_>, obstacle: &Finding) -> Op
         ));
     }
     let host = text("name").or_else(|| text("service"))?.split(['.', '/']).next()?;
-    let has_host = |value: &str| value.split(|it: char| !it.is_alphanumeric() && it != '-').any(|word| word == host);
+    let has_host = |value: &str| value.split(|character: char| !character.is_alphanumeric() && character != '-').any(|word| word == host);
     let settings =
-        broken.manifests.by_kind("ConfigMap").filter(|map| workload.needs().iter().any(|it| it.name == map.name()));
+        broken.manifests.by_kind("ConfigMap").filter(|map| workload.needs().iter().any(|need| need.name == map.name()));
     [workload.manifest].into_iter().chain(settings).find_map(|manifest| with_value(manifest, &has_host))
 }
 
@@ -71,9 +71,9 @@ fn field(broken: &Broken<'_>, workload: &Workload<'_>, obstacle: &Finding) -> Op
 fn role_of<'a>(broken: &Broken<'a>, account: &str) -> Option<&'a Manifest> {
     let name = account.rsplit(['/', ':']).next()?;
     let mut bindings =
-        broken.manifests.all.iter().filter(|it| list(&it.object, "subjects").any(|subject| subject["name"] == name));
+        broken.manifests.all.iter().filter(|binding| list(&binding.object, "subjects").any(|subject| subject["name"] == name));
     bindings.find_map(|binding| {
         let role = &binding.object["roleRef"];
-        broken.manifests.by_kind(role["kind"].as_str()?).find(|it| role["name"] == it.name())
+        broken.manifests.by_kind(role["kind"].as_str()?).find(|manifest| role["name"] == manifest.name())
     })
 }

@@ -42,7 +42,7 @@ fn each(broken: &Broken<'_>, rule: impl Fn(Running<'_>) -> Option<Cause>) -> Vec
     for workload in broken.workloads.iter().filter(|_| broken.is_of_pods()) {
         for spec in workload.all_containers() {
             let mut pods =
-                broken.pods(workload).filter_map(|pod| Some((pod, statuses(pod).find(|it| spec["name"] == it.name)?)));
+                broken.pods(workload).filter_map(|pod| Some((pod, statuses(pod).find(|status| spec["name"] == status.name)?)));
             causes.extend(pods.find_map(|(pod, status)| rule(Running { workload, spec, pod, status })));
         }
     }
@@ -51,12 +51,12 @@ fn each(broken: &Broken<'_>, rule: impl Fn(Running<'_>) -> Option<Cause>) -> Vec
 
 /// The reference to an object or an image that does not exist.
 pub(super) fn missing_object(broken: &Broken<'_>) -> Vec<Cause> {
-    let name = match broken.result.finding.read::<NotStarted>().map(|it| it.cause) {
+    let name = match broken.result.finding.read::<NotStarted>().map(|not_started| not_started.cause) {
         Some(StartupCause::MissingObject { object }) => object.rsplit([' ', '/']).next().unwrap_or_default().to_owned(),
         Some(StartupCause::Image { image, .. }) => image,
         _ => return vec![],
     };
-    broken.workloads.iter().filter_map(|it| with_value(it.manifest, &|value| value == name)).map(Cause::at).collect()
+    broken.workloads.iter().filter_map(|workload| with_value(workload.manifest, &|value| value == name)).map(Cause::at).collect()
 }
 
 pub(super) fn out_of_memory(broken: &Broken<'_>) -> Vec<Cause> {
@@ -90,7 +90,7 @@ pub(super) fn unwritable(broken: &Broken<'_>) -> Vec<Cause> {
             let is_denied =
                 lower.contains("permission denied") && workload.spec()["securityContext"]["fsGroup"].is_null();
             let volume =
-                mount.filter(|it| is_denied && outlasts_pod(workload, &it["name"]))?["name"].as_str()?.to_owned();
+                mount.filter(|mount| is_denied && outlasts_pod(workload, &mount["name"]))?["name"].as_str()?.to_owned();
             let field = Field::new(workload.manifest, "template.spec.securityContext");
             Some(Cause::new(VolumeNotWritable { container, volume, line: line.to_owned() }, field))
         })
@@ -103,8 +103,8 @@ pub(super) fn probes(broken: &Broken<'_>) -> Vec<Cause> {
     each(broken, |Running { workload, spec, pod, status }| {
         let about = format!("Pod/{}", pod.name_any());
         let message = |start: &str| {
-            let mut events = broken.failure.facts.events.iter().filter(|it| it.about == about);
-            events.rfind(|it| it.message.to_lowercase().starts_with(start)).map(|it| it.message.as_str())
+            let mut events = broken.failure.facts.events.iter().filter(|event| event.about == about);
+            events.rfind(|event| event.message.to_lowercase().starts_with(start)).map(|event| event.message.as_str())
         };
         let is_stuck = !status.ready && status.restart_count == 0 && is_running(status);
         ["liveness", "startup", "readiness"].into_iter().find_map(|probe| {

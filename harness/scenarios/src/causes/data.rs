@@ -43,7 +43,7 @@ pub(super) fn not_kept(broken: &Broken<'_>) -> Vec<Cause> {
         return vec![];
     }
     let stores =
-        deployment.stores().filter(|store| named.map_or(!store.is_cache(), |it| it.name.value == store.name.value));
+        deployment.stores().filter(|store| named.map_or(!store.is_cache(), |named| named.name.value == store.name.value));
     stores.filter_map(|store| store_cause(broken, store, named.is_some())).collect()
 }
 
@@ -55,14 +55,14 @@ pub(super) fn not_passed_on(broken: &Broken<'_>) -> Vec<Cause> {
         return vec![];
     }
     let intervals = broken.failure.observations.faults.iter().flat_map(|fault| &fault.interval);
-    let replaced = intervals.flat_map(|interval| &interval.targets).filter(|it| it.impact.is_replacement());
+    let replaced = intervals.flat_map(|interval| &interval.targets).filter(|target| target.impact.is_replacement());
     let at_end_of_loss = replaced.filter(|target| loss::ends_at(loss, target.window.from_us / 1000));
     at_end_of_loss.filter_map(|target| application_cause(broken, target)).collect()
 }
 
 fn application_cause(broken: &Broken<'_>, target: &Target) -> Option<Cause> {
     let mut workloads = broken.manifests.workloads.iter();
-    let workload = workloads.find(|it| it.namespace == target.namespace && it.name == target.workload)?;
+    let workload = workloads.find(|workload| workload.namespace == target.namespace && workload.name == target.workload)?;
     let is_store = broken.failure.deployment.stores().any(|store| store.involves(workload.name));
     let mut mounts = workload.containers().flat_map(|container| list(container, "volumeMounts"));
     if is_store || mounts.any(|mount| outlasts_pod(workload, &mount["name"])) {
@@ -75,14 +75,14 @@ fn application_cause(broken: &Broken<'_>, target: &Target) -> Option<Cause> {
 }
 
 fn store_cause(broken: &Broken<'_>, store: &Store, is_named: bool) -> Option<Cause> {
-    let workload = broken.manifests.workloads.iter().find(|it| it.name == store.workload.value)?;
+    let workload = broken.manifests.workloads.iter().find(|workload| workload.name == store.workload.value)?;
     let main = broken.failure.deployment.workload(workload.name)?.main_container();
-    let container = workload.containers().find(|it| it["name"] == main)?;
+    let container = workload.containers().find(|container| container["name"] == main)?;
     let driver = driver::for_store(store);
     let name = store.name.value.clone();
     loss::starts(broken, workload).into_iter().find_map(|start| {
         let file = format!("/stores/{}.{}.txt", workload.namespace, start.pod);
-        let status = &broken.failure.facts.files.iter().rfind(|it| it.path.ends_with(&file))?.excerpt;
+        let status = &broken.failure.facts.files.iter().rfind(|saved| saved.path.ends_with(&file))?.excerpt;
         // A directory that is gone takes all with it. If some is left, the cause is another.
         let is_all_lost = loss::lost_writes(broken).is_none_or(|loss| start.divides(loss));
         let directory = driver.data_directory(status).filter(|_| is_all_lost);

@@ -56,11 +56,11 @@ pub(super) fn starts(broken: &Broken<'_>, workload: &Workload<'_>) -> Vec<Start>
     let facts = broken.failure.facts;
     let mut starts = Vec::new();
     for pod in pods_of(workload, &facts.after) {
-        let old = facts.before.iter().find(|it| it.uid() == pod.uid());
+        let old = facts.before.iter().find(|old| old.uid() == pod.uid());
         let new = statuses(pod)
-            .filter(|it| old.is_none_or(|old| statuses(old).all(|own| own.container_id != it.container_id)));
+            .filter(|status| old.is_none_or(|old| statuses(old).all(|own| own.container_id != status.container_id)));
         let times =
-            new.filter_map(|it| Some(it.state.as_ref()?.running.as_ref()?.started_at.as_ref()?.0.as_millisecond()));
+            new.filter_map(|status| Some(status.state.as_ref()?.running.as_ref()?.started_at.as_ref()?.0.as_millisecond()));
         starts.extend(times.map(|at| Start {
             pod: pod.name_any(),
             is_new_pod: old.is_none(),

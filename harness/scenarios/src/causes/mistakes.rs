@@ -46,30 +46,30 @@ pub(super) fn in_manifests(broken: &Broken<'_>) -> Vec<Cause> {
 /// The PDB that has refused a drain, or has given up a quorum.
 pub(super) fn pdb_causes(broken: &Broken<'_>) -> Vec<Cause> {
     if broken.result.check.is(QUORUM_KEPT) {
-        let is_member = |name: &str| broken.result.check.subject_name().split(", ").any(|it| it == name);
-        return matching(broken, |it| it.problem.kind.code == "no-quorum" && is_member(&it.problem.about));
+        let is_member = |name: &str| broken.result.check.subject_name().split(", ").any(|subject| subject == name);
+        return matching(broken, |finding| finding.problem.kind.code == "no-quorum" && is_member(&finding.problem.about));
     }
     if !broken.result.check.is(DRAIN_COMPLETES) {
         return vec![];
     }
     let named = broken.result.finding.values.get("pdb");
-    let is_meant = |it: &Mistake<'_>| it.breaks == DRAINS && named.is_none_or(|name| *name == it.manifest.name());
+    let is_meant = |finding: &Mistake<'_>| finding.breaks == DRAINS && named.is_none_or(|name| *name == finding.manifest.name());
     let mut causes = matching(broken, is_meant);
     let pdb =
-        broken.manifests.by_kind("PodDisruptionBudget").find(|it| named.is_some_and(|name| *name == it.name()));
-    causes.extend(pdb.filter(|_| causes.is_empty()).map(|it| Cause::at(spec_field(it, KEYS[0].1))));
+        broken.manifests.by_kind("PodDisruptionBudget").find(|pdb| named.is_some_and(|name| *name == pdb.name()));
+    causes.extend(pdb.filter(|_| causes.is_empty()).map(|pdb| Cause::at(spec_field(pdb, KEYS[0].1))));
     causes
 }
 
 /// The mistakes of a Service that does not answer, and of the routes that lead to it.
 pub(super) fn service_causes(broken: &Broken<'_>) -> Vec<Cause> {
     let Some(service) = broken.service.filter(|_| broken.result.check.is(SERVICE_ANSWERS)) else { return vec![] };
-    let endpoint = broken.failure.endpoints.iter().find(|it| it.name == broken.result.check.subject_name());
-    let is_outside = endpoint.is_some_and(|it| it.is_outside());
-    matching(broken, |it| {
-        let is_route = ["Ingress", "HTTPRoute", "GRPCRoute"].contains(&it.manifest.kind());
-        std::ptr::eq(it.manifest, service)
-            || (is_outside && is_route && it.problem.about.split(' ').next() == Some(service.name()))
+    let endpoint = broken.failure.endpoints.iter().find(|endpoint| endpoint.name == broken.result.check.subject_name());
+    let is_outside = endpoint.is_some_and(|endpoint| endpoint.is_outside());
+    matching(broken, |finding| {
+        let is_route = ["Ingress", "HTTPRoute", "GRPCRoute"].contains(&finding.manifest.kind());
+        std::ptr::eq(finding.manifest, service)
+            || (is_outside && is_route && finding.problem.about.split(' ').next() == Some(service.name()))
     })
 }
 
@@ -89,7 +89,7 @@ fn field_of(manifest: &Manifest, mistake: &Finding) -> Field {
     if let Some((_, keys)) = KEYS.iter().find(|(codes, _)| codes.contains(&mistake.code.as_str())) {
         return spec_field(manifest, keys);
     }
-    let text = |key: &str| mistake.values.get(key).map(|it| it.as_str().map_or_else(|| it.to_string(), str::to_owned));
+    let text = |key: &str| mistake.values.get(key).map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned));
     if let Some(path) =
         text("field").or_else(|| Some(named_path(mistake.values.get("message").and_then(Value::as_str)?)?.to_owned()))
     {
@@ -97,10 +97,10 @@ fn field_of(manifest: &Manifest, mistake: &Finding) -> Field {
     }
     // An object is named with its kind.
     let exact = ["key", "port", "object", "pvc", "volume", "service", "path"].into_iter().filter_map(text);
-    let exact = exact.into_iter().find_map(|value| with_value(manifest, &|it| value.rsplit(' ').next() == Some(it)));
+    let exact = exact.into_iter().find_map(|value| with_value(manifest, &|written| value.rsplit(' ').next() == Some(written)));
     let call = || {
         text("call")
-            .and_then(|call| with_value(manifest, &|it| it.contains(call.split([' ', ':']).next().unwrap_or(&call))))
+            .and_then(|call| with_value(manifest, &|written| written.contains(call.split([' ', ':']).next().unwrap_or(&call))))
     };
     exact.or_else(call).unwrap_or_else(|| Field::new(manifest, ""))
 }

@@ -57,5 +57,5 @@ pub fn explain(failure: Failure<'_>) -> Vec<Explanation> {
         causes.dedup();
         Explanation { check: result.check.clone(), lost: loss::described(&broken), causes, logs: broken.logs() }
     });
-    explanations.filter(|it| it.lost.is_some() || !it.causes.is_empty() || !it.logs.is_empty()).collect()
+    explanations.filter(|explanation| explanation.lost.is_some() || !explanation.causes.is_empty() || !explanation.logs.is_empty()).collect()
 }

@@ -30,7 +30,7 @@ pub(super) fn stale(broken: &Broken<'_>) -> Vec<Cause> {
     let finding = &broken.result.finding;
     let object = finding.values.get("object").and_then(Value::as_str).filter(|_| finding.is::<StaleSettings>());
     let Some((_, name)) = object.and_then(|object| object.split_once(' ')) else { return vec![] };
-    broken.workloads.iter().filter_map(|it| with_value(it.manifest, &|value| value == name)).map(Cause::at).collect()
+    broken.workloads.iter().filter_map(|workload| with_value(workload.manifest, &|value| value == name)).map(Cause::at).collect()
 }
 
 /// The keys of Secrets that a release has changed. Findings list each as `Secret db (password, token)`.
@@ -40,18 +40,18 @@ pub(super) fn regenerated(broken: &Broken<'_>) -> Vec<Cause> {
         let mut words =
             changed.as_str()?.strip_prefix("Secret ")?.split([' ', '(', ',', ')']).filter(|word| !word.is_empty());
         let name = words.next()?;
-        Some(Cause::at(Field::new(broken.manifests.by_kind("Secret").find(|it| it.name() == name)?, words.next()?)))
+        Some(Cause::at(Field::new(broken.manifests.by_kind("Secret").find(|secret| secret.name() == name)?, words.next()?)))
     };
     changed.filter_map(cause_for).collect()
 }
 
 /// The strategy that starts a new pod while the old one holds its volume.
 pub(super) fn held_volume(broken: &Broken<'_>) -> Vec<Cause> {
-    let cause = broken.result.finding.read::<NotStarted>().map(|it| it.cause);
+    let cause = broken.result.finding.read::<NotStarted>().map(|not_started| not_started.cause);
     let Some(StartupCause::VolumeInUse { is_update, .. }) = cause else { return vec![] };
     broken
         .workloads
         .iter()
-        .map(|it| Cause::at(spec_field(it.manifest, &[if is_update { "strategy" } else { "replicas" }])))
+        .map(|workload| Cause::at(spec_field(workload.manifest, &[if is_update { "strategy" } else { "replicas" }])))
         .collect()
 }

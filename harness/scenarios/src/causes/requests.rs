@@ -34,21 +34,21 @@ pub(super) fn without_pods(broken: &Broken<'_>) -> Vec<Cause> {
         return vec![];
     }
     let is_rollout = matches!(check.situation, Some(Situation::Restarted | Situation::Upgraded));
-    let cause_for = |it: &Workload<'_>| {
-        let workload = format!("{} {}", it.kind, it.name);
-        let replicas = it.replicas();
+    let cause_for = |server: &Workload<'_>| {
+        let workload = format!("{} {}", server.kind, server.name);
+        let replicas = server.replicas();
         if is_rollout {
-            let stops_all = it.rollout_limits(replicas)?.unavailable >= replicas;
+            let stops_all = server.rollout_limits(replicas)?.unavailable >= replicas;
             return stops_all
-                .then(|| Cause::new(StopsAllPods { workload, replicas }, spec_field(it.manifest, &["strategy"])));
+                .then(|| Cause::new(StopsAllPods { workload, replicas }, spec_field(server.manifest, &["strategy"])));
         }
-        let nodes = pods_of(it, &broken.failure.facts.before).filter_map(|pod| pod.spec.as_ref()?.node_name.clone());
+        let nodes = pods_of(server, &broken.failure.facts.before).filter_map(|pod| pod.spec.as_ref()?.node_name.clone());
         let [node] = <[String; 1]>::try_from(Vec::from_iter(nodes.collect::<BTreeSet<String>>())).ok()?;
         let mut words = broken.failure.observations.faults.iter().flat_map(|fault| fault.description.split([' ', ',']));
         let key = ["affinity", "nodeSelector", "topologySpreadConstraints"]
             .into_iter()
-            .find(|key| !it.spec()[*key].is_null());
-        let field = Field::new(it.manifest, format!("template.spec.{}", key.unwrap_or("topologySpreadConstraints")));
+            .find(|key| !server.spec()[*key].is_null());
+        let field = Field::new(server.manifest, format!("template.spec.{}", key.unwrap_or("topologySpreadConstraints")));
         words.any(|word| word == node).then(|| Cause::new(AllOnOneNode { workload, node: node.clone() }, field))
     };
     broken.workloads.iter().filter_map(cause_for).collect()
@@ -70,16 +70,16 @@ pub(super) fn to_terminating_pods(broken: &Broken<'_>) -> Vec<Cause> {
     let result = broken.result;
     let finding = &broken.result.finding;
     let is_planned = result.check.situation.as_ref().is_some_and(Situation::is_planned);
-    let in_bursts = finding.read::<FailedRequests>().is_some_and(|it| it.in_short_bursts);
+    let in_bursts = finding.read::<FailedRequests>().is_some_and(|requests| requests.in_short_bursts);
     if !is_planned || !(in_bursts || finding.is::<FailedWhileTerminating>()) {
         return vec![];
     }
-    let cause_for = |it: &Workload<'_>| {
+    let cause_for = |server: &Workload<'_>| {
         let serving =
-            it.containers().find(|container| container["ports"].is_array()).or_else(|| it.containers().next())?;
+            server.containers().find(|container| container["ports"].is_array()).or_else(|| server.containers().next())?;
         let container = serving["name"].as_str()?.to_owned();
-        let workload = format!("{} {}", it.kind, it.name);
-        let field = container_field(it, serving, "lifecycle.preStop");
+        let workload = format!("{} {}", server.kind, server.name);
+        let field = container_field(server, serving, "lifecycle.preStop");
         serving["lifecycle"]["preStop"].is_null().then(|| Cause::new(NoPauseBeforeStop { container, workload }, field))
     };
     broken.workloads.iter().filter_map(cause_for).collect()

@@ -31,13 +31,13 @@ impl<'a> Broken<'a> {
         let mut broken = Self { failure, manifests, result, service: None, workloads: vec![] };
         if let Some(Subject::Client(name)) = &result.check.subject {
             // An endpoint for one pod or port has the Service's name first.
-            let endpoint = failure.endpoints.iter().find(|it| it.name == *name);
-            let name = endpoint.map_or_else(|| name.split([' ', ':']).next().unwrap_or(name), |it| &it.service);
+            let endpoint = failure.endpoints.iter().find(|endpoint| endpoint.name == *name);
+            let name = endpoint.map_or_else(|| name.split([' ', ':']).next().unwrap_or(name), |endpoint| &endpoint.service);
             let is_it =
-                |it: &&Manifest| it.name() == name && endpoint.is_none_or(|own| own.namespace == it.namespace());
+                |manifest: &&Manifest| manifest.name() == name && endpoint.is_none_or(|own| own.namespace == manifest.namespace());
             broken.service = manifests.by_kind("Service").find(is_it);
         }
-        broken.workloads = manifests.workloads.iter().copied().filter(|it| broken.is_about(it)).collect();
+        broken.workloads = manifests.workloads.iter().copied().filter(|workload| broken.is_about(workload)).collect();
         broken
     }
 
@@ -48,13 +48,13 @@ impl<'a> Broken<'a> {
             Some(Subject::Workload(name)) => workload.name == name,
             Some(Subject::Pod(name)) => pods_of(workload, &facts.before).any(|pod| pod.name_any() == *name),
             Some(Subject::Client(name) | Subject::Store(name)) => {
-                match (deployment.store(name), deployment.pipelines().find(|it| it.name.value == *name)) {
+                match (deployment.store(name), deployment.pipelines().find(|pipeline| pipeline.name.value == *name)) {
                     (Some(store), _) => store.involves(workload.name),
                     (None, Some(pipeline)) => pipeline.involves(workload.name),
                     (None, None) => self
                         .manifests
                         .services(workload)
-                        .any(|it| self.service.is_some_and(|own| std::ptr::eq(own, it))),
+                        .any(|service| self.service.is_some_and(|own| std::ptr::eq(own, service))),
                 }
             }
             _ => {
@@ -76,7 +76,7 @@ impl<'a> Broken<'a> {
     }
 
     pub fn is_of_records(&self) -> bool {
-        self.failure.deployment.records().any(|it| it.name.value == self.result.check.subject_name())
+        self.failure.deployment.records().any(|record| record.name.value == self.result.check.subject_name())
     }
 
     /// The logs of one container of a pod: that before its last restart, and the present one.
@@ -90,16 +90,16 @@ impl<'a> Broken<'a> {
 
     /// Whether the check is about records, and the workload answers their requests.
     fn serves_records(&self, workload: &Workload<'a>) -> bool {
-        let records = self.failure.deployment.records().filter(|it| it.name.value == self.result.check.subject_name());
+        let records = self.failure.deployment.records().filter(|record| record.name.value == self.result.check.subject_name());
         let mut hosts = records.flat_map(|records| records.requests()).map(|request| request.host());
-        hosts.any(|host| self.manifests.services(workload).any(|it| host.split('.').next() == Some(it.name())))
+        hosts.any(|host| self.manifests.services(workload).any(|service| host.split('.').next() == Some(service.name())))
     }
 
     /// What the faults have hit of the workload.
     fn hits(&self, workload: &Workload<'a>) -> impl Iterator<Item = &'a Target> {
         let intervals = self.failure.observations.faults.iter().flat_map(|fault| &fault.interval);
         let targets = intervals.flat_map(|interval| &interval.targets);
-        targets.filter(|it| it.namespace == workload.namespace && it.workload == workload.name)
+        targets.filter(|target| target.namespace == workload.namespace && target.workload == workload.name)
     }
 
     /// Records may pass through any workload, so theirs are those that serve them, and then those that faults have hit.
@@ -108,8 +108,8 @@ impl<'a> Broken<'a> {
             return self.workloads.clone();
         }
         let (serving, others): (Vec<_>, Vec<_>) =
-            self.manifests.workloads.iter().copied().partition(|it| self.serves_records(it));
-        serving.into_iter().chain(others.into_iter().filter(|it| self.hits(it).next().is_some())).collect()
+            self.manifests.workloads.iter().copied().partition(|workload| self.serves_records(workload));
+        serving.into_iter().chain(others.into_iter().filter(|workload| self.hits(workload).next().is_some())).collect()
     }
 
     /// The paths of the logs of its pods that are gone, of their containers that have crashed or do not get ready, and
@@ -117,15 +117,15 @@ impl<'a> Broken<'a> {
     pub fn logs(&self) -> Vec<String> {
         let facts = self.failure.facts;
         let mut logs = Vec::new();
-        let named = self.result.finding.read::<NotStarted>().and_then(|it| it.container);
+        let named = self.result.finding.read::<NotStarted>().and_then(|not_started| not_started.container);
         for workload in &self.involved() {
-            let is_suspect = |it: &&ContainerStatus| {
-                it.restart_count > 0 || named.as_ref() == Some(&it.name) || self.serves_records(workload)
+            let is_suspect = |status: &&ContainerStatus| {
+                status.restart_count > 0 || named.as_ref() == Some(&status.name) || self.serves_records(workload)
             };
             for pod in self.pods(workload) {
                 let is_stuck = self.result.check.is(STEADY_STATE) && !is_ready(pod);
-                let suspects = statuses(pod).filter(|it| is_suspect(it) || (is_stuck && !it.ready));
-                logs.extend(suspects.filter_map(|it| self.logs_of(pod, &it.name).first().copied()));
+                let suspects = statuses(pod).filter(|status| is_suspect(status) || (is_stuck && !status.ready));
+                logs.extend(suspects.filter_map(|suspect| self.logs_of(pod, &suspect.name).first().copied()));
             }
             // A pod that one fault has started may have been ended by the next.
             let hit = self.hits(workload).flat_map(|target| target.pods.clone());

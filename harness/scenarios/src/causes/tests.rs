@@ -90,16 +90,16 @@ fn explained(objects: &[Value], result: CheckResult, facts: &Facts) -> Vec<Strin
     let observations = &Observations { faults: vec![fault], checks: vec![result], ..Observations::default() };
     let deployment = contract.deployment(None).unwrap();
     let mut lines = Vec::new();
-    for it in explain(Failure { deployment, manifests, endpoints: &[], observations, facts }) {
-        lines.extend(it.lost.map(|lost| lost.message));
-        lines.extend(it.causes.into_iter().map(|cause| {
+    for explanation in explain(Failure { deployment, manifests, endpoints: &[], observations, facts }) {
+        lines.extend(explanation.lost.map(|lost| lost.message));
+        lines.extend(explanation.causes.into_iter().map(|cause| {
             format!(
                 "{} @ {}",
-                cause.finding.map(|it| it.message).unwrap_or_default(),
-                cause.field.map(|it| it.path).unwrap_or_default()
+                cause.finding.map(|finding| finding.message).unwrap_or_default(),
+                cause.field.map(|field| field.path).unwrap_or_default()
             )
         }));
-        lines.extend(it.logs);
+        lines.extend(explanation.logs);
     }
     lines
 }
@@ -275,7 +275,7 @@ fn a_silent_service_leads_to_its_target_port_only_if_no_container_has_it() {
 #[test]
 fn a_denied_request_points_to_the_role_of_its_account() {
     let mut denied = Finding::quote("denied");
-    denied.values.extend([("request", "get leases"), ("account", "db")].map(|(key, it)| (key.into(), it.into())));
+    denied.values.extend([("request", "get leases"), ("account", "db")].map(|(key, value)| (key.into(), value.into())));
     let mistakes = [("Deployment db".to_owned(), vec![denied])].into();
     let result = Check::new("a", "calls", "kept").broken(gauntlet_inspections::deployment::InManifests { mistakes });
     let mut objects = objects("Deployment", json!({}), json!({}));

@@ -44,7 +44,7 @@ impl Declared {
         let stores = stores::find(ctx, &manifests);
         let mut needs = needs::find(&graph, &stores, &manifests);
         let mut service_ports = service_ports::find(&manifests);
-        if all.iter().any(|it| it.kind().ends_with("NetworkPolicy") && it.group() != "networking.k8s.io") {
+        if all.iter().any(|manifest| manifest.kind().ends_with("NetworkPolicy") && manifest.group() != "networking.k8s.io") {
             ctx.remark(PluginPolicies);
             service_ports.clear();
             needs.iter_mut().for_each(|need| need.if_denied = need.if_denied.min(IfDenied::Warning));
@@ -61,7 +61,7 @@ fn additions(needs: &[Need], stores: &[Servers], manifests: &Manifests<'_>) -> A
         let known = manifests.ports(workload).into_iter().map(|(_, port)| port);
         let ports = additions.ports.entry(workload.name.to_owned()).or_default();
         ports.extend(known.chain(called.filter_map(|need| need.port)));
-        for servers in stores.iter().filter(|it| it.workload == workload.name) {
+        for servers in stores.iter().filter(|store| store.workload == workload.name) {
             ports.extend(&servers.ports);
             additions.look_alikes.extend(look_alike(servers, workload, manifests));
         }
@@ -71,23 +71,23 @@ fn additions(needs: &[Need], stores: &[Servers], manifests: &Manifests<'_>) -> A
 
 /// A workload whose labels open a store to a pod of any namespace.
 fn look_alike(servers: &Servers, of: &Workload<'_>, manifests: &Manifests<'_>) -> Option<String> {
-    let policies = Policies::from_objects(manifests.all.iter().map(|it| &it.object));
+    let policies = Policies::from_objects(manifests.all.iter().map(|manifest| &manifest.object));
     let to = End::from_workload(of);
     let open_ports = |labels: Labels| {
         let from = End { pod: Some(Subject { labels, ..Subject::default() }), address: None };
         let effects = servers.ports.iter().flat_map(|port| policies.explain(&from, &to, *port, Protocol::Tcp));
-        effects.filter(|it| it.effect == Effect::Allowed).count()
+        effects.filter(|effect| effect.effect == Effect::Allowed).count()
     };
     let unlabelled = open_ports(Labels::new());
-    let opens = |it: &&Workload<'_>| End::from_workload(it).pod.is_some_and(|pod| open_ports(pod.labels) > unlabelled);
-    manifests.workloads.iter().find(opens).map(|it| it.name.to_owned())
+    let opens = |workload: &&Workload<'_>| End::from_workload(workload).pod.is_some_and(|pod| open_ports(pod.labels) > unlabelled);
+    manifests.workloads.iter().find(opens).map(|workload| workload.name.to_owned())
 }
 
 /// Only a cluster that is known to enforce policies is Gauntlet's own. Elsewhere other namespaces are left alone.
 fn peers(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Peer> {
     let is_own_cluster = ctx.cluster().capabilities().contains(&Capability::EnforcePolicies);
     let mut peers = gauntlet_proposal::network_peers(manifests);
-    peers.retain(|peer| match ctx.deployment().workloads().any(|it| it.namespace.value == peer.namespace) {
+    peers.retain(|peer| match ctx.deployment().workloads().any(|workload| workload.namespace.value == peer.namespace) {
         // These namespaces get an unlabelled pod anyway.
         true => !peer.labels.is_empty(),
         false => is_own_cluster && peer.namespace != "kube-system",

@@ -124,7 +124,7 @@ impl Judgement<'_> {
 /// Of two equally grave cells, the later one is shown.
 fn show_graver(shown: &mut Cell, other: Cell) {
     let order = [Outcome::Held, Outcome::Unconfirmed, Outcome::Warning, Outcome::Unknown, Outcome::Broken];
-    let gravity = |cell: &Cell| order.iter().position(|it| Some(*it) == cell.outcome);
+    let gravity = |cell: &Cell| order.iter().position(|outcome| Some(*outcome) == cell.outcome);
     if gravity(&other) >= gravity(shown) {
         *shown = other;
     }

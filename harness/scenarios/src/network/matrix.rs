@@ -76,14 +76,14 @@ impl Scenario for NetworkMatrix {
             return Err(NoPolicies.into());
         }
         let plan = gauntlet_engine::Plan::new(move |ctx| run(ctx, network));
-        Ok(vec![plan.judges(network.map(|it| &it.promise)).judges(deployment.promises_of(&[ADMITS, PROTECTS]))])
+        Ok(vec![plan.judges(network.map(|network| &network.promise)).judges(deployment.promises_of(&[ADMITS, PROTECTS]))])
     }
 }
 
 async fn run(ctx: &ScenarioContext, written: Option<&Network>) -> Result<(), Error> {
     let declared = Declared::read(ctx).await?;
     // An unconfirmed promise decides no verdict, so the outcome of each unconfirmed row can be reported too.
-    let assumed = written.filter(|it| ctx.is_unconfirmed(it.promise.as_str())).map(Network::assumed);
+    let assumed = written.filter(|network| ctx.is_unconfirmed(network.promise.as_str())).map(Network::assumed);
     let network = assumed.as_ref().or(written).unwrap_or(&declared.network);
     // Connections between a store's members can fail even though policies allow them.
     check_replication(ctx).await?;
@@ -114,7 +114,7 @@ async fn try_predictions(ctx: &ScenarioContext, probe_plan: &MatrixProbePlan<'_>
     }
     let cells = &probe_plan.plan.cells;
     let predictions: Vec<Prediction> = cells.iter().map(|cell| predictions.of(cell)).collect();
-    let predicted = cells.iter().zip(&predictions).map(|(cell, it)| Planned { expected: it.expected.clone(), ..cell.clone() });
+    let predicted = cells.iter().zip(&predictions).map(|(cell, claim)| Planned { expected: claim.expected.clone(), ..cell.clone() });
     let mut judged: Vec<Planned> = predicted.chain(cells.iter().cloned()).collect();
     judged.retain(|cell| !matches!(cell.expected, Expected::Open(_)));
     if judged.is_empty() && predictions.iter().all(|prediction| prediction.meant.is_empty()) {
@@ -130,7 +130,7 @@ async fn policies_and_namespaces(ctx: &ScenarioContext) -> Result<Vec<Value>, Er
     let namespaces: Api<Namespace> = Api::all(client.clone());
     let policies = policies.list(&ListParams::default()).await.with_context(|| "cannot list NetworkPolicies")?;
     let namespaces = namespaces.list(&ListParams::default()).await.with_context(|| "cannot list namespaces")?;
-    Ok(policies.iter().map(|it| json!(it)).chain(namespaces.iter().map(|it| json!(it))).collect())
+    Ok(policies.iter().map(|policy| json!(policy)).chain(namespaces.iter().map(|namespace| json!(namespace))).collect())
 }
 
 /// A network matrix in progress.

@@ -52,7 +52,7 @@ impl fmt::Display for Need {
 }
 
 pub fn find(graph: &Graph, stores: &[Servers], manifests: &Manifests<'_>) -> Vec<Need> {
-    let policies = Policies::from_objects(manifests.all.iter().map(|it| &it.object));
+    let policies = Policies::from_objects(manifests.all.iter().map(|manifest| &manifest.object));
     let mut needs: Vec<Need> = stores.iter().flat_map(of_peers).collect();
     for caller in &manifests.workloads {
         let peer = Peer::from_manifest(caller.manifest);
@@ -75,18 +75,18 @@ fn of_peers(servers: &Servers) -> Vec<Need> {
 }
 
 fn callee<'m, 'a>(edge: &Edge, manifests: &'m Manifests<'a>) -> Option<&'m Workload<'a>> {
-    manifests.workloads.iter().find(|it| Peer::from_manifest(it.manifest) == edge.to)
+    manifests.workloads.iter().find(|workload| Peer::from_manifest(workload.manifest) == edge.to)
 }
 
 fn is_only_udp(workload: &Workload<'_>, port: u16) -> bool {
     let ports = workload.all_containers().flat_map(|container| list(container, "ports"));
-    let mut same = ports.filter(|it| it["containerPort"] == port).peekable();
+    let mut same = ports.filter(|container_port| container_port["containerPort"] == port).peekable();
     same.peek().is_some() && !same.any(is_tcp)
 }
 
 fn of_call(edge: &Edge, manifests: &Manifests<'_>) -> Need {
     let to = match callee(edge, manifests) {
-        Some(it) if !edge.port.is_some_and(|port| is_only_udp(it, port)) => Callee::Workload(it.name.to_owned()),
+        Some(callee) if !edge.port.is_some_and(|port| is_only_udp(callee, port)) => Callee::Workload(callee.name.to_owned()),
         _ if edge.to == Peer::api_server() => Callee::ApiServer,
         _ => Callee::Other(edge.to.name.clone()),
     };
@@ -96,7 +96,7 @@ fn of_call(edge: &Edge, manifests: &Manifests<'_>) -> Need {
         (None, false) => "its ServiceAccount has roles".to_owned(),
     };
     // A call to an unknown port may have been meant for an earlier pod with that address.
-    let serves = |it| manifests.ports(it).iter().any(|(_, port)| Some(*port) == edge.port);
+    let serves = |workload| manifests.ports(workload).iter().any(|(_, port)| Some(*port) == edge.port);
     let is_certain = edge.is_observed && (edge.setting.is_some() || callee(edge, manifests).is_some_and(serves));
     let if_denied = match (edge.obstacles.is_empty(), is_certain) {
         (true, _) => IfDenied::Nothing,
@@ -133,7 +133,7 @@ fn why_names_are_needed(
     let from = End::from_workload(caller);
     let has_rule = |to: &Workload<'_>, port: u16| {
         let effects = policies.explain(&from, &End::from_workload(to), port, Protocol::Tcp);
-        effects.iter().any(|it| it.end == ConnectionEnd::Source && it.effect == Effect::Allowed)
+        effects.iter().any(|effect| effect.end == ConnectionEnd::Source && effect.effect == Effect::Allowed)
     };
     let (lookups, calls): (Vec<&Edge>, Vec<&Edge>) = edges.iter().partition(|edge| edge.to == Peer::dns());
     // Servers look up names for their own sake, and a pod that makes calls does without.
@@ -152,8 +152,8 @@ fn why_names_are_needed(
         return None;
     }
     // A rule for all ports says nothing of one call.
-    let is_aim = |to: &&Workload<'_>| !has_rule(to, 1) && manifests.ports(to).iter().any(|(_, it)| has_rule(to, *it));
-    let aim = manifests.workloads.iter().filter(|it| it.name != caller.name).find(is_aim)?;
+    let is_aim = |to: &&Workload<'_>| !has_rule(to, 1) && manifests.ports(to).iter().any(|(_, port)| has_rule(to, *port));
+    let aim = manifests.workloads.iter().filter(|workload| workload.name != caller.name).find(is_aim)?;
     Some(format!("its pods have tried lookups, and never the call to {} that an egress rule allows", aim.name))
 }
 

@@ -46,8 +46,8 @@ impl ProbeIdentity {
     fn is_listed(&self, deployment: Deployment<'_>) -> bool {
         let mut listed = deployment.listed_workloads();
         match self {
-            Self::Pods(name) | Self::Jobs(name) => listed.any(|it| it.name.value == *name),
-            Self::Stranger(namespace) => listed.any(|it| it.namespace.value == *namespace),
+            Self::Pods(name) | Self::Jobs(name) => listed.any(|workload| workload.name.value == *name),
+            Self::Stranger(namespace) => listed.any(|workload| workload.namespace.value == *namespace),
             Self::Foreign | Self::LookAlike(_) | Self::Peer(_) => true,
         }
     }
@@ -371,7 +371,7 @@ mod tests {
     #[test]
     fn the_contract_expects_nothing_of_workloads_and_ports_that_it_does_not_list() {
         let mut contract = crate::systems::load("cordum").unwrap().contract;
-        contract.workloads.iter_mut().for_each(|it| it.is_unlisted = it.name.value == "cordum-nats");
+        contract.workloads.iter_mut().for_each(|workload| workload.is_unlisted = workload.name.value == "cordum-nats");
         let more = Additions { ports: [("cordum-redis".to_owned(), [7000].into())].into(), ..Additions::default() };
         let plan = Plan::new(contract.deployment(None).unwrap(), contract.network.as_ref().unwrap(), &[], &more);
         assert_eq!(expected(&plan, "cordum-nats", "cordum-redis", 6379), "left open");

@@ -64,7 +64,7 @@ impl Predictions<'_> {
         let is_defined = matches!(to, DestinationKind::Pods(_) | DestinationKind::Dns | DestinationKind::Outside(_));
         let rulings = self.probe_plan.probes(cell).into_iter().map(|(_, member, _, reached)| {
             let other = reached.and_then(|place| self.probe_plan.members.all.get(place));
-            if !is_defined || member.is_opaque || other.is_some_and(|it| it.is_opaque) {
+            if !is_defined || member.is_opaque || other.is_some_and(|other| other.is_opaque) {
                 return Ruling::Unclear;
             }
             Ruling::new(self.policies, &member.end(), &self.probe_plan.end(cell, reached), port, cell.protocol)
@@ -76,7 +76,7 @@ impl Predictions<'_> {
         let (from, to) = self.parties(cell);
         let is_callee = match (&need.to, to) {
             (Callee::Workload(name), DestinationKind::Pods(ProbeIdentity::Pods(pods))) => {
-                name == pods && need.port.map_or(cell.port != self.probe_plan.plan.undocumented, |it| it == cell.port)
+                name == pods && need.port.map_or(cell.port != self.probe_plan.plan.undocumented, |port| port == cell.port)
             }
             (Callee::Dns, DestinationKind::Dns) => cell.protocol == Protocol::Udp,
             (Callee::ApiServer, DestinationKind::ApiServer) => true,
@@ -114,7 +114,7 @@ impl Predictions<'_> {
             _ => return None,
         };
         let probes = self.probe_plan.probes(cell);
-        let ((_, member, _, reached), _) = probes.iter().zip(rulings).find(|(_, it)| it.denial().is_none())?;
+        let ((_, member, _, reached), _) = probes.iter().zip(rulings).find(|(_, ruling)| ruling.denial().is_none())?;
         let from = &member.end();
         let to = &self.probe_plan.end(cell, *reached);
         let opening = Opening { from, to, end, port: cell.port, unused_port: self.probe_plan.plan.undocumented };
@@ -126,8 +126,8 @@ impl Predictions<'_> {
         let (Stranger(_) | Foreign | LookAlike(_), DestinationKind::Pods(Pods(to))) = self.parties(cell) else {
             return None;
         };
-        let servers = self.stores.iter().find(|it| it.workload == *to && it.ports.contains(&cell.port))?;
-        let why = match rulings.iter().find(|it| it.passes()) {
+        let servers = self.stores.iter().find(|store| store.workload == *to && store.ports.contains(&cell.port))?;
+        let why = match rulings.iter().find(|ruling| ruling.passes()) {
             Some(Ruling::Allowed(by)) => format!("{by} lets a stranger reach this store"),
             Some(_) => "the deployment has NetworkPolicies, but none restricts the ingress of this store".to_owned(),
             None => "a stranger should not reach a store".to_owned(),
@@ -140,7 +140,7 @@ impl Predictions<'_> {
 fn expect(rulings: &[Ruling], need: Option<&Need>) -> Expected {
     let Some(first) = rulings.first() else { return Expected::Open("there is nothing to probe".to_owned()) };
     let all_pass = rulings.iter().all(Ruling::passes);
-    let all_denied = rulings.iter().all(|it| it.denial().is_some());
+    let all_denied = rulings.iter().all(|ruling| ruling.denial().is_some());
     if let Some(need) = need.filter(|need| all_pass || (all_denied && need.if_denied == IfDenied::Failure)) {
         return Expected::Allowed(need.why.clone());
     }

@@ -159,7 +159,7 @@ pub fn must_listen(deployment: Deployment<'_>, objects: &[Value], what: &Destina
     let own = objects.iter().filter(|object| object["metadata"]["name"] == workload.as_str());
     let containers: Vec<&Value> = own.flat_map(images::containers).collect();
     let declares = |container: &&Value| container_ports(container).any(|(_, declared)| declared == port);
-    is_documented && (containers.iter().any(declares) || !containers.iter().any(|it| images::is_listener(it)))
+    is_documented && (containers.iter().any(declares) || !containers.iter().any(|container| images::is_listener(container)))
 }
 
 /// The best result for each target in a sweep of control probes, from any source.

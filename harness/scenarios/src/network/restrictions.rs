@@ -22,7 +22,7 @@ pub struct Opening<'a> {
 impl Opening<'_> {
     /// Why one of the policies among these objects was meant to deny it.
     pub fn void_restriction(self, objects: &[Value]) -> Option<String> {
-        let policies = || objects.iter().filter(|it| it["kind"] == "NetworkPolicy");
+        let policies = || objects.iter().filter(|object| object["kind"] == "NetworkPolicy");
         let denies = |policy: &Value| self.effect(policy, objects) == Some(Effect::Denied);
         let is_ingress = self.end == ConnectionEnd::Destination;
         let (rules, kind) = if is_ingress { ("ingress", "Ingress") } else { ("egress", "Egress") };
@@ -35,7 +35,7 @@ impl Opening<'_> {
             return Some(format!("NetworkPolicy {policy} has {rules} rules, but {kind} is not among its policyTypes"));
         }
         // Exempting a workload from the egress rules of its namespace is usual.
-        let open = policies().find(|it| is_ingress && self.effect(it, objects) == Some(Effect::Allowed))?;
+        let open = policies().find(|policy| is_ingress && self.effect(policy, objects) == Some(Effect::Allowed))?;
         // Gauntlet's own policies open the replacements of outside hosts on purpose.
         let opener = Some(name(open)).filter(|name| !name.starts_with("gauntlet-"))?;
         if denies(&with_peers(open, join_selectors)) {
@@ -44,7 +44,7 @@ impl Opening<'_> {
                  and the first admits everybody"
             ));
         }
-        let closed = name(policies().find(|it| denies(it) && self.is_meant_by(it, objects))?);
+        let closed = name(policies().find(|policy| denies(policy) && self.is_meant_by(policy, objects))?);
         Some(format!("NetworkPolicy {closed} restricts it, but NetworkPolicy {opener} opens it to everybody"))
     }
 
@@ -53,15 +53,15 @@ impl Opening<'_> {
     fn is_meant_by(self, policy: &Value, objects: &[Value]) -> bool {
         let for_everybody = with_peers(policy, Vec::clear);
         let has_rule = |port| Self { port, ..self }.effect(&for_everybody, objects) == Some(Effect::Allowed);
-        let names_pods = policy["spec"]["podSelector"].as_object().is_some_and(|it| !it.is_empty());
+        let names_pods = policy["spec"]["podSelector"].as_object().is_some_and(|selector| !selector.is_empty());
         self.port == self.unused_port || (has_rule(self.port) && (names_pods || !has_rule(self.unused_port)))
     }
 
     fn effect(self, policy: &Value, objects: &[Value]) -> Option<Effect> {
-        let namespaces = objects.iter().filter(|it| it["kind"] == "Namespace");
+        let namespaces = objects.iter().filter(|object| object["kind"] == "Namespace");
         let alone = Policies::from_objects(namespaces.chain([policy]));
         let effects = alone.explain(self.from, self.to, self.port, Protocol::Tcp);
-        effects.into_iter().find(|it| it.end == self.end).map(|it| it.effect)
+        effects.into_iter().find(|effect| effect.end == self.end).map(|effect| effect.effect)
     }
 }
 
@@ -79,7 +79,7 @@ fn with_peers(policy: &Value, change: fn(&mut Vec<Value>)) -> Value {
 
 /// Drops the peer for all namespaces where it was meant to be a part of the one beside it.
 fn join_selectors(peers: &mut Vec<Value>) {
-    let names_pods = |peer: &Value| peer["podSelector"].as_object().is_some_and(|it| !it.is_empty());
+    let names_pods = |peer: &Value| peer["podSelector"].as_object().is_some_and(|selector| !selector.is_empty());
     if peers.iter().any(|peer| names_pods(peer) && peer["namespaceSelector"].is_null()) {
         peers.retain(|peer| *peer != json!({"namespaceSelector": {}}));
     }
@@ -130,7 +130,7 @@ mod tests {
             (&["WEB, policyTypes: [Egress], ingress: [{from: [{WEB}]}]"], 80, "Ingress is not among"),
         ] {
             let found = void_restriction(specs, port);
-            assert!(found.as_ref().is_some_and(|it| it.contains(says)), "{specs:?}: {found:?}");
+            assert!(found.as_ref().is_some_and(|message| message.contains(says)), "{specs:?}: {found:?}");
         }
     }
 }

@@ -27,10 +27,10 @@ impl Ruling {
             return if is_denied_here { Self::Denied(rules) } else { Self::Unclear };
         }
         let effects = policies.explain(&from, &to, port, protocol);
-        if effects.iter().any(|it| it.effect == Effect::Unclear) {
+        if effects.iter().any(|effect| effect.effect == Effect::Unclear) {
             return Self::Unclear;
         }
-        let mut names: Vec<String> = effects.into_iter().flat_map(|it| it.policies).collect();
+        let mut names: Vec<String> = effects.into_iter().flat_map(|effect| effect.policies).collect();
         names.dedup();
         match names.is_empty() {
             true => Self::Unrestricted,

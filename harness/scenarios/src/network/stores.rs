@@ -40,7 +40,7 @@ pub fn find(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Servers> {
     }
     for workload in &manifests.workloads {
         let was_asked = ctx.unusable_stores().iter().any(|(store, _)| store.runs_in(workload.name));
-        let is_known = was_asked || all.iter().any(|it| it.workload == workload.name);
+        let is_known = was_asked || all.iter().any(|servers| servers.workload == workload.name);
         if let Some(found) = manifests::stores::recognise(manifests, workload).filter(|_| !is_known) {
             let ports = container_ports(found.container).filter(|(name, _)| !name.contains("metrics"));
             let ports = ports.map(|(_, port)| port).collect();
@@ -49,19 +49,19 @@ pub fn find(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Servers> {
         }
     }
     // The policies of the cluster do not protect the hosts that these stand for.
-    for workload in manifests.workloads.iter().filter(|it| replacement::service_of(manifests, it).is_some()) {
+    for workload in manifests.workloads.iter().filter(|workload| replacement::service_of(manifests, workload).is_some()) {
         all.retain(|servers| servers.workload != workload.name);
     }
     all
 }
 
 fn of_store(store: &Store, roles_change: bool, manifests: &Manifests<'_>) -> Vec<Servers> {
-    let managers: BTreeSet<String> = store.managers().iter().map(|it| it.workload.clone()).collect();
+    let managers: BTreeSet<String> = store.managers().iter().map(|manager| manager.workload.clone()).collect();
     let members: BTreeSet<String> = store.workloads().map(str::to_owned).chain(managers.clone()).collect();
     let mut all = Vec::new();
-    for workload in manifests.workloads.iter().filter(|it| members.contains(it.name)) {
+    for workload in manifests.workloads.iter().filter(|workload| members.contains(workload.name)) {
         let containers = Container::all(manifests, workload);
-        let peer_ports: BTreeSet<u16> = containers.flat_map(|it| driver::for_store(store).peer_ports(&it)).collect();
+        let peer_ports: BTreeSet<u16> = containers.flat_map(|container| driver::for_store(store).peer_ports(&container)).collect();
         let has_data = store.runs_in(workload.name);
         let peers = match has_data {
             false => managers.clone(),

@@ -63,7 +63,7 @@ fn deciding<'a>(run: &'a RunModel, scenario: &str) -> Option<&'a ScenarioOutcome
     if outcome.verdict != (Verdict::Skipped { reason: SkipReason::NotStarted }) {
         return Some(outcome);
     }
-    run.outcomes.iter().rfind(|it| it.scenario.starts_with(startup::SCENARIO)).or(Some(outcome))
+    run.outcomes.iter().rfind(|outcome| outcome.scenario.starts_with(startup::SCENARIO)).or(Some(outcome))
 }
 
 fn grade_healthy(run: &RunModel, outcome: &ScenarioOutcome) -> (Grade, String) {
@@ -149,7 +149,7 @@ mod tests {
     #[test]
     fn a_mutant_must_fail_for_its_promise_and_a_healthy_deployment_must_pass() {
         let run = |outcome: Option<Outcome>| {
-            let check = outcome.map(|it| Check::new("a.b", "takeover", "p").with_outcome(it, AsExpected));
+            let check = outcome.map(|outcome| Check::new("a.b", "takeover", "p").with_outcome(outcome, AsExpected));
             let checks = check.into_iter().collect();
             let observations = Observations { checks, without_fault: true, ..Observations::default() };
             let verdict = if outcome.is_some() { observations.judge() } else { Verdict::error("lost the cluster") };

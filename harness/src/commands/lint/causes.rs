@@ -15,10 +15,10 @@ pub fn merged(mut found: Vec<Located>) -> Vec<Located> {
     found.sort_by(|a, b| (&a.file, a.line).cmp(&(&b.file, b.line)));
     let mut causes: Vec<Located> = Vec::new();
     for next in found {
-        let is_it = |it: &&mut Located| {
-            is_same_cause(it, &next)
-                && (&it.accepted, it.problem.is_warning) == (&next.accepted, next.problem.is_warning)
-                && next.applications.iter().all(|name| !it.applications.contains(name))
+        let is_it = |located: &&mut Located| {
+            is_same_cause(located, &next)
+                && (&located.accepted, located.problem.is_warning) == (&next.accepted, next.problem.is_warning)
+                && next.applications.iter().all(|name| !located.applications.contains(name))
         };
         let Some(cause) = causes.iter_mut().find(is_it) else {
             causes.push(next);
@@ -34,11 +34,11 @@ pub fn merged(mut found: Vec<Located>) -> Vec<Located> {
 /// A base need not work alone: its findings count only if one of its overlays has them too.
 pub fn tolerate_in_bases(entries: &[Entry], report: &mut Report) {
     let selected = || entries.iter().filter(|entry| entry.is_selected).map(|entry| &entry.application);
-    for base in selected().filter(|base| selected().any(|it| base.overlays.contains(&it.name))) {
-        let is_of_overlay = |it: &&Located| it.applications.iter().any(|name| base.overlays.contains(name));
+    for base in selected().filter(|base| selected().any(|application| base.overlays.contains(&application.name))) {
+        let is_of_overlay = |located: &&Located| located.applications.iter().any(|name| base.overlays.contains(name));
         let of_overlays: Vec<Located> = report.found.iter().filter(is_of_overlay).cloned().collect();
-        let is_tolerated = |it: &mut Located| {
-            it.applications.contains(&base.name) && !of_overlays.iter().any(|other| is_same_cause(it, other))
+        let is_tolerated = |located: &mut Located| {
+            located.applications.contains(&base.name) && !of_overlays.iter().any(|other| is_same_cause(located, other))
         };
         for mut tolerated in report.found.extract_if(.., is_tolerated) {
             tolerated.problem.kind = UnlessOverlay { mistake: tolerated.problem.kind }.into();
@@ -52,12 +52,12 @@ fn is_same_cause(one: &Located, other: &Located) -> bool {
     if (&one.file, one.line, one.breaks) != (&other.file, other.line, other.breaks) {
         return false;
     }
-    let [own, others] = [one, other].map(|it| kind_and_name(&it.object));
+    let [own, others] = [one, other].map(|located| kind_and_name(&located.object));
     // Objects whose line is not known are all on the first.
     let is_same_object = own == others || (own.0 == others.0 && one.line > 1);
-    let general = |it: &Located| {
-        let names = it.object.split([' ', '/']).skip(1);
-        names.fold(it.problem.kind.message.clone(), |message, name| message.replace(name, ""))
+    let general = |located: &Located| {
+        let names = located.object.split([' ', '/']).skip(1);
+        names.fold(located.problem.kind.message.clone(), |message, name| message.replace(name, ""))
     };
     is_same_object && (one.problem.kind == other.problem.kind || general(one) == general(other))
 }

@@ -97,9 +97,9 @@ fn select(entries: &mut [Entry], names: &[String]) -> Result<(), Error> {
     let known = || entries.iter().map(|entry| entry.application.name.as_str());
     let mut selected = BTreeSet::new();
     for name in names {
-        let is_exact = known().any(|it| it == name);
-        let is_meant = |it: &&str| if is_exact { it == name } else { Path::new(it).ends_with(name) };
-        if !known().any(|it| is_meant(&it)) {
+        let is_exact = known().any(|known_name| known_name == name);
+        let is_meant = |known_name: &&str| if is_exact { known_name == name } else { Path::new(known_name).ends_with(name) };
+        if !known().any(|known_name| is_meant(&known_name)) {
             return Err(choice::unknown(entries.iter().map(|entry| &entry.application), name));
         }
         selected.extend(known().filter(is_meant).map(str::to_owned));

@@ -22,7 +22,7 @@ pub fn mistakes<'a>(entry: &'a Entry, cluster: &[&'a Entry]) -> Vec<Mistake<'a>>
     let application = &entry.application;
     let mut found = Vec::new();
     let mut add = |Deadlock { workload, object, .. }: Deadlock<'a>, finding: gauntlet_core::Finding| {
-        let has_it = |it: &&&Entry| deadlock::between(own, it.manifests()).iter().any(|it| it.object == object);
+        let has_it = |entry: &&&Entry| deadlock::between(own, entry.manifests()).iter().any(|deadlock| deadlock.object == object);
         if cluster.iter().filter(has_it).count() == 1 {
             found.push(Mistake { breaks: STARTS, manifest: workload.manifest, problem: Problem::new(object, finding) });
         }
@@ -33,11 +33,11 @@ pub fn mistakes<'a>(entry: &'a Entry, cluster: &[&'a Entry]) -> Vec<Mistake<'a>>
             add(deadlock, finding.into());
         }
     }
-    let is_awaited = application.declaration.as_ref().map(|it| &it.object["spec"]).is_some_and(|spec| {
+    let is_awaited = application.declaration.as_ref().map(|declaration| &declaration.object["spec"]).is_some_and(|spec| {
         spec["wait"] == true || (application.tool == Tool::HelmRelease && spec["install"]["disableWait"] != true)
     });
-    let siblings = cluster.iter().filter(|it| is_awaited && it.application.tool == application.tool);
-    for later in siblings.filter(|it| it.application.depends_on.contains(&application.name)) {
+    let siblings = cluster.iter().filter(|sibling| is_awaited && sibling.application.tool == application.tool);
+    for later in siblings.filter(|sibling| sibling.application.depends_on.contains(&application.name)) {
         for deadlock in deadlock::between(own, later.manifests()) {
             let finding = InDependent { object: deadlock.object.clone(), application: later.application.name.clone() };
             add(deadlock, finding.into());

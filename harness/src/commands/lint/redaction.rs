@@ -10,9 +10,9 @@ pub fn apply(entries: &[Entry], report: &mut Report) {
     }
     let manifests = || entries.iter().flat_map(Entry::manifests);
     let redactor =
-        Redactor::with_exempt_names(manifests().flat_map(|it| [it.name(), it.namespace()]).map(str::to_owned));
-    redactor.learn(manifests().filter(|it| it.kind() == "Secret").map(|it| &it.object));
-    let of_findings = report.found.iter_mut().chain(&mut report.unchecked).map(|it| &mut it.problem.kind.message);
+        Redactor::with_exempt_names(manifests().flat_map(|manifest| [manifest.name(), manifest.namespace()]).map(str::to_owned));
+    redactor.learn(manifests().filter(|manifest| manifest.kind() == "Secret").map(|manifest| &manifest.object));
+    let of_findings = report.found.iter_mut().chain(&mut report.unchecked).map(|located| &mut located.problem.kind.message);
     for message in of_findings.chain(report.gaps.iter_mut().map(|gap| &mut gap.error.message)) {
         *message = redactor.lines(message).trim_end().to_owned();
     }

@@ -35,8 +35,8 @@ pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: 
         let secrets = unrendered_secrets(entry, &cluster.manifests);
         let order = order::mistakes(entry, &Vec::from_iter(all().copied()));
         let mut found = Vec::new();
-        let is_unknown = |it: &Mistake<'_>| may_follow_from_unknown(entry, it);
-        let own = [&mistakes, &secrets, &order, &twins].into_iter().flatten().filter(|it| has(entry, it));
+        let is_unknown = |finding: &Mistake<'_>| may_follow_from_unknown(entry, finding);
+        let own = [&mistakes, &secrets, &order, &twins].into_iter().flatten().filter(|finding| has(entry, finding));
         let (unknown, known): (Vec<_>, Vec<_>) = own.cloned().partition(is_unknown);
         for mistake in gauntlet_lint::one_per_cause(known).iter().chain(&unknown) {
             let mut located = lines.locate(mistake, name);
@@ -50,7 +50,7 @@ pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: 
             }
         }
         report.found.extend(traced(entry, server, lines, found).await);
-        report.unchecked.extend(unchecked.iter().filter(|it| has(entry, it)).map(|it| lines.locate(it, name)));
+        report.unchecked.extend(unchecked.iter().filter(|finding| has(entry, finding)).map(|finding| lines.locate(finding, name)));
     }
 }
 
@@ -69,15 +69,15 @@ fn has(entry: &Entry, mistake: &Mistake<'_>) -> bool {
 
 /// The definitions that are known as they are applied. A controller takes over the objects that it is set up from.
 fn definitions(cluster: &Cluster<'_>) -> Vec<Manifest> {
-    fn origin(it: &Manifest) -> [&str; 3] {
-        [&it.file, it.kind(), it.name()]
+    fn origin(manifest: &Manifest) -> [&str; 3] {
+        [&manifest.file, manifest.kind(), manifest.name()]
     }
     let declared = cluster.members.iter().filter(|entry| entry.application.declaration.is_some());
     let taken: BTreeSet<[&str; 3]> = declared.flat_map(|entry| entry.manifests()).map(origin).collect();
     let mut all = Vec::new();
     for entry in &cluster.members {
-        let is_applied = |it: &&Manifest| entry.application.declaration.is_some() || !taken.contains(&origin(it));
-        let is_known = |it: &&Manifest| !entry.application.unknowns.iter().any(|unknown| unknown.affects(it));
+        let is_applied = |manifest: &&Manifest| entry.application.declaration.is_some() || !taken.contains(&origin(manifest));
+        let is_known = |manifest: &&Manifest| !entry.application.unknowns.iter().any(|unknown| unknown.affects(manifest));
         all.extend(entry.manifests().iter().filter(is_applied).filter(is_known).cloned());
     }
     all

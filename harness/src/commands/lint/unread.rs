@@ -84,13 +84,13 @@ pub fn supplies(entry: &Entry) -> Vec<Unread> {
     let application = &entry.application;
     let namespace = application.namespace.as_deref();
     let mut all = Vec::new();
-    if application.content.is_err() || application.unknowns.iter().any(|it| it.affects_all()) {
-        let declaration = application.declaration.as_ref().map(|it| it.object.clone());
+    if application.content.is_err() || application.unknowns.iter().any(|unknown| unknown.affects_all()) {
+        let declaration = application.declaration.as_ref().map(|declaration| declaration.object.clone());
         let documents: Vec<Value> =
-            declaration.into_iter().chain(application.path.iter().flat_map(|it| written(it))).collect();
+            declaration.into_iter().chain(application.path.iter().flat_map(|path| written(path))).collect();
         all.push(Unread::from_documents(&application.name, namespace, &documents));
     }
-    let affected = entry.manifests().iter().filter(|it| application.unknowns.iter().any(|unknown| unknown.affects(it)));
+    let affected = entry.manifests().iter().filter(|manifest| application.unknowns.iter().any(|unknown| unknown.affects(manifest)));
     all.extend(affected.map(|manifest| Unread::from_object(&application.name, manifest)));
     all
 }

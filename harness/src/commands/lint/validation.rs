@@ -29,12 +29,12 @@ pub async fn ask_for_all(server: ControlPlane, clusters: &mut [Cluster<'_>]) -> 
     for batch in batches(&states) {
         let mut seen = HashSet::new();
         let all = batch.iter().flat_map(|at| &clusters[*at].manifests);
-        let distinct: Vec<Manifest> = all.filter(|it| seen.insert(&it.object)).cloned().collect();
+        let distinct: Vec<Manifest> = all.filter(|manifest| seen.insert(&manifest.object)).cloned().collect();
         let refused = ask(Some(server), &distinct).await?.into_iter();
         let refused: HashMap<&Value, String> = refused.map(|(at, message)| (&distinct[at].object, message)).collect();
         for at in batch {
             let own = clusters[at].manifests.iter().enumerate();
-            clusters[at].refused = own.filter_map(|(at, it)| Some((at, refused.get(&it.object)?.clone()))).collect();
+            clusters[at].refused = own.filter_map(|(at, manifest)| Some((at, refused.get(&manifest.object)?.clone()))).collect();
         }
     }
     Ok(())
@@ -131,7 +131,7 @@ mod tests {
             ("{kind: Pod}", "{kind: Namespace, metadata: {name: default}}", 2),
         ] {
             let clusters = [one, other].map(|text| Manifest::rendered(&yaml::parse_all("all.yaml", text).unwrap()));
-            assert_eq!(batches(&clusters.each_ref().map(|it| State::new(it))).len(), servers, "{one} {other}");
+            assert_eq!(batches(&clusters.each_ref().map(|cluster| State::new(cluster))).len(), servers, "{one} {other}");
         }
     }
 }

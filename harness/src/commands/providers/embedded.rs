@@ -83,7 +83,7 @@ impl CommandLineProvider for Embedded {
 
 /// The images that run as themselves or not at all, and so need no package.
 fn never_packaged(supplies: &Supplies) -> Vec<String> {
-    let kept = supplies.iter().filter(|(_, it)| !matches!(it, Supply::Packaged { .. } | Supply::Unavailable { .. }));
+    let kept = supplies.iter().filter(|(_, supply)| !matches!(supply, Supply::Packaged { .. } | Supply::Unavailable { .. }));
     kept.map(|(name, _)| name.clone()).collect()
 }
 

@@ -73,7 +73,7 @@ impl Candidates {
         let directories: BTreeSet<&Path> = files.iter().filter_map(|file| file.parent()).collect();
         let mut all: Vec<Candidate> = Vec::new();
         for directory in directories {
-            let is_in_chart = all.iter().any(|it| it.form == Form::Chart && directory.starts_with(&it.path));
+            let is_in_chart = all.iter().any(|candidate| candidate.form == Form::Chart && directory.starts_with(&candidate.path));
             all.extend(rendered(directory, &files).filter(|_| !is_in_chart));
         }
         let mut loose: BTreeMap<&Path, BTreeSet<PathBuf>> = BTreeMap::new();
@@ -95,23 +95,23 @@ impl Candidates {
     pub fn are_repository(&self, top: &Path, is_exhaustive: bool) -> bool {
         let declares = self.all.iter().any(Candidate::declares);
         let has_git = top.join(".git").exists();
-        let (own, below): (Vec<&Candidate>, Vec<&Candidate>) = self.all.iter().partition(|it| it.path == top);
-        let is_readable = |it: &&Candidate| !matches!(it.form, Form::Template | Form::Other(_));
-        match (own.first().map(|it| &it.form), &below[..]) {
+        let (own, below): (Vec<&Candidate>, Vec<&Candidate>) = self.all.iter().partition(|candidate| candidate.path == top);
+        let is_readable = |candidate: &&Candidate| !matches!(candidate.form, Form::Template | Form::Other(_));
+        match (own.first().map(|candidate| &candidate.form), &below[..]) {
             (Some(Form::Other(tools::Tool::Jsonnet)), _) => {
                 // Plain manifests are probably its output.
-                declares || below.iter().any(|it| matches!(it.form, Form::Kustomization | Form::Chart))
+                declares || below.iter().any(|candidate| matches!(candidate.form, Form::Kustomization | Form::Chart))
             }
             (Some(Form::Other(_)), _) => declares,
             (Some(Form::Kustomization), _) => {
                 let reads = &own[0].reads;
-                reads.iter().all(|it| it.starts_with(top)) && below.iter().any(|it| !reads.contains(&it.path))
+                reads.iter().all(|path| path.starts_with(top)) && below.iter().any(|candidate| !reads.contains(&candidate.path))
             }
             (Some(_), _) if render::is_kustomization(top) => true,
             (Some(_), []) => self.has_other_files && (has_git || declares),
             (Some(_), _) => has_git || declares || (is_exhaustive && below.iter().any(is_readable)),
             (None, [only]) if only.form == Form::Files => self.has_other_files,
-            (None, _) => below.iter().any(|it| it.form != Form::Template),
+            (None, _) => below.iter().any(|candidate| candidate.form != Form::Template),
         }
     }
 }
@@ -123,10 +123,10 @@ pub fn passed_over(top: &Path, candidates: &Candidates) -> Result<Vec<PathBuf>, 
     let directories: BTreeSet<&Path> = files.iter().flat_map(|file| file.ancestors().skip(1)).collect();
     let own = directories.into_iter().filter(|directory| directory.starts_with(top));
     let entries = own.filter_map(|directory| gauntlet_confinement::entries(directory).ok()).flatten();
-    let leads_out = |it: &Path| it.is_dir() && it.canonicalize().is_ok_and(|target| !target.starts_with(top));
-    let rendered = || candidates.all.iter().filter(|it| matches!(it.form, Form::Chart | Form::Kustomization));
-    let is_archive = |it: &Path| has_extension(it, &["tgz"]) && !rendered().any(|own| it.starts_with(&own.path));
-    let found: BTreeSet<PathBuf> = entries.filter(|it| is_archive(it) || (is_searched(it) && leads_out(it))).collect();
+    let leads_out = |path: &Path| path.is_dir() && path.canonicalize().is_ok_and(|target| !target.starts_with(top));
+    let rendered = || candidates.all.iter().filter(|candidate| matches!(candidate.form, Form::Chart | Form::Kustomization));
+    let is_archive = |path: &Path| has_extension(path, &["tgz"]) && !rendered().any(|own| path.starts_with(&own.path));
+    let found: BTreeSet<PathBuf> = entries.filter(|entry| is_archive(entry) || (is_searched(entry) && leads_out(entry))).collect();
     Ok(found.into_iter().collect())
 }
 
@@ -138,9 +138,9 @@ pub fn is_for_kustomize(directory: &Path) -> bool {
 
 /// What a file of manifests is deployed as: its directory, or itself if it is one of several named after environments.
 fn unit_of<'a>(file: &'a Path, all: &[PathBuf]) -> &'a Path {
-    let is_variant = |it: &Path| is_yaml(it) && USUAL_NAMES.iter().any(|name| it.file_stem() == Some(name.as_ref()));
+    let is_variant = |path: &Path| is_yaml(path) && USUAL_NAMES.iter().any(|name| path.file_stem() == Some(name.as_ref()));
     let is_alone =
-        is_variant(file) && all.iter().any(|it| it != file && it.parent() == file.parent() && is_variant(it));
+        is_variant(file) && all.iter().any(|other| other != file && other.parent() == file.parent() && is_variant(other));
     file.parent().filter(|_| !is_alone).unwrap_or(file)
 }
 
@@ -181,9 +181,9 @@ pub fn local_subcharts(chart: &Path) -> BTreeSet<PathBuf> {
     let mut open = vec![chart.to_owned()];
     while let Some(chart) = open.pop() {
         let documents = [CHART, "requirements.yaml"].map(|name| documents_in(&chart.join(name))).concat();
-        let dependencies = documents.iter().flat_map(|it| list(it, "dependencies"));
-        let paths = dependencies.filter_map(|it| it["repository"].as_str()?.strip_prefix("file://"));
-        open.extend(paths.filter_map(|it| chart.join(it).canonicalize().ok()).filter(|it| found.insert(it.clone())));
+        let dependencies = documents.iter().flat_map(|document| list(document, "dependencies"));
+        let paths = dependencies.filter_map(|dependency| dependency["repository"].as_str()?.strip_prefix("file://"));
+        open.extend(paths.filter_map(|path| chart.join(path).canonicalize().ok()).filter(|directory| found.insert(directory.clone())));
     }
     found
 }
@@ -221,7 +221,7 @@ fn form_of_file(file: &Path, top: &Path, others: &[Candidate]) -> Option<Form> {
     }
     let is_in =
         |directory: &Path| if directory == top { file.parent() == Some(top) } else { file.starts_with(directory) };
-    let is_omitted = others.iter().any(|it| it.form == Form::Kustomization && is_in(&it.path));
+    let is_omitted = others.iter().any(|candidate| candidate.form == Form::Kustomization && is_in(&candidate.path));
     // The reader reports why a YAML file cannot be read.
     let Ok(text) = gauntlet_confinement::text_of(file) else {
         return (!has_extension(file, &["json"])).then_some(Form::Files);

@@ -23,8 +23,8 @@ impl Directory {
         let mut objects = Objects::default();
         objects.add(manifests);
         let mentions = declaration::mentions(manifests, &objects);
-        let start = input.ancestors().find(|it| it.is_dir()).unwrap_or(input);
-        let rank = |it: &Self| (mentions.iter().filter(|mention| mention.fits(it)).count(), it.has_git());
+        let start = input.ancestors().find(|ancestor| ancestor.is_dir()).unwrap_or(input);
+        let rank = |checkout: &Self| (mentions.iter().filter(|mention| mention.fits(checkout)).count(), checkout.has_git());
         let tops = possible_tops(start, here).into_iter().filter(|top| is_readable(top));
         let directories = tops.rev().map(|top| Self { top: top.to_owned() });
         directories.max_by_key(rank).unwrap_or_else(|| Self { top: start.to_owned() })
@@ -96,11 +96,11 @@ pub fn files_below(directory: &Path, is_entered: fn(&Path) -> bool) -> Result<Ve
 /// The directories up to the one with `.git`, or else up to the working directory. Without `.git`, a directory above
 /// the start is none if it has unrelated things, as a home directory has.
 fn possible_tops<'a>(start: &'a Path, here: &Path) -> Vec<&'a Path> {
-    if let Some(level) = start.ancestors().position(|it| it.join(".git").exists()) {
+    if let Some(level) = start.ancestors().position(|ancestor| ancestor.join(".git").exists()) {
         return start.ancestors().take(level + 1).collect();
     }
     let general = [std::env::home_dir(), Some(std::env::temp_dir())];
-    let is_general = |it: &Path| it.parent().is_none() || general.iter().flatten().any(|own| own.starts_with(it));
-    let levels = start.ancestors().position(|it| it == here).unwrap_or(LEVELS);
-    start.ancestors().take(levels + 1).take_while(|it| *it == start || !is_general(it)).collect()
+    let is_general = |path: &Path| path.parent().is_none() || general.iter().flatten().any(|own| own.starts_with(path));
+    let levels = start.ancestors().position(|ancestor| ancestor == here).unwrap_or(LEVELS);
+    start.ancestors().take(levels + 1).take_while(|ancestor| *ancestor == start || !is_general(ancestor)).collect()
 }

@@ -45,9 +45,9 @@ struct Controller {
 impl Controller {
     /// Lets a declaration wait as long as another one may bring what it refers to.
     fn next(&mut self) -> Option<Pending> {
-        let rank = |it: &Pending| {
-            let waits = declaration::references(&it.declaration).iter().any(|it| !self.objects.has(it));
-            (!it.manages_itself, waits, it.declaration.kind() == "HelmRelease")
+        let rank = |pending: &Pending| {
+            let waits = declaration::references(&pending.declaration).iter().any(|reference| !self.objects.has(reference));
+            (!pending.manages_itself, waits, pending.declaration.kind() == "HelmRelease")
         };
         let index = (0..self.pending.len()).min_by_key(|index| rank(&self.pending[*index]))?;
         let next = self.pending.remove(index);
@@ -59,7 +59,7 @@ impl Controller {
 impl<'a> Follower<'a> {
     /// `written` are the objects of the controllers in all files of the repository.
     pub fn new(checkout: &'a Directory, written: &[Manifest], options: &'a Options<'a>) -> Self {
-        let sources: Vec<Manifest> = written.iter().filter(|it| is_source(it)).cloned().collect();
+        let sources: Vec<Manifest> = written.iter().filter(|manifest| is_source(manifest)).cloned().collect();
         let mut objects = Objects::new(sources.clone());
         objects.add(&sources);
         let mut identity = checkout.identity();
@@ -74,7 +74,7 @@ impl<'a> Follower<'a> {
         for place in places.iter().filter(|place| place.role != Role::Base) {
             let objects = Objects::new(self.sources.clone());
             let mut controller = Controller { objects, pending: vec![], followed: vec![] };
-            let shared = nodes.iter().filter(|it| it.place.environment.is_empty() && it.place.may_supply(place));
+            let shared = nodes.iter().filter(|node| node.place.environment.is_empty() && node.place.may_supply(place));
             shared.for_each(|node| controller.objects.add(node.manifests()));
             for root in (0..roots).filter(|root| nodes[*root].place == *place) {
                 self.register(&nodes, root, &mut controller);
@@ -104,14 +104,14 @@ impl<'a> Follower<'a> {
         let manifests = nodes[parent].manifests();
         controller.objects.add(manifests);
         self.identity.learn(&declaration::mentions(manifests, &controller.objects), checkout);
-        for own in manifests.iter().filter(|it| Tool::of(it).is_some()) {
+        for own in manifests.iter().filter(|manifest| Tool::of(manifest).is_some()) {
             if controller.followed.iter().any(|earlier| is_repeated(earlier, own)) {
                 continue;
             }
             controller.pending.retain(|earlier| earlier.parent == parent || !is_repeated(&earlier.declaration, own));
             let file = plain(&options.here.join(&own.file));
             let mentions = declaration::mentions(std::slice::from_ref(own), &controller.objects);
-            let manages_itself = mentions.iter().any(|it| file.starts_with(checkout.top.join(&it.path)));
+            let manages_itself = mentions.iter().any(|mention| file.starts_with(checkout.top.join(&mention.path)));
             controller.pending.push(Pending { declaration: own.clone(), parent, manages_itself });
         }
     }
@@ -128,10 +128,10 @@ impl<'a> Follower<'a> {
         let rendering = self.rendering;
         self.identity.learn(&declaration::mentions(std::slice::from_ref(own), objects), rendering.checkout);
         let (mut resolution, sources) = declaration::resolve(own, &self.context(objects));
-        let inherited = nodes[parent].application.unknowns.iter().filter(|it| it.affects(written));
+        let inherited = nodes[parent].application.unknowns.iter().filter(|unknown| unknown.affects(written));
         resolution.unknowns.extend(inherited.map(Unknown::inherited));
-        let path = sources.iter().flatten().find_map(Source::path).map(|it| plain(&rendering.checkout.top.join(it)));
-        let repeats = lineage(nodes, parent).filter(|it| path.is_some() && nodes[*it].application.path == path).count();
+        let path = sources.iter().flatten().find_map(Source::path).map(|path| plain(&rendering.checkout.top.join(path)));
+        let repeats = lineage(nodes, parent).filter(|ancestor| path.is_some() && nodes[*ancestor].application.path == path).count();
         let mut unread_sources = Vec::new();
         let content = match &sources {
             Err(why) => Err(why.clone()),
@@ -180,9 +180,9 @@ impl<'a> Follower<'a> {
             all.extend(manifests);
             renderer = Some(by);
         }
-        all.iter_mut().filter(|it| it.file.is_empty()).for_each(|it| it.file.clone_from(&own.file));
+        all.iter_mut().filter(|manifest| manifest.file.is_empty()).for_each(|manifest| manifest.file.clone_from(&own.file));
         if Tool::of(own) == Some(Tool::ArgoCd) {
-            all.iter_mut().for_each(|it| it.object = sync::named(it.object.take()));
+            all.iter_mut().for_each(|manifest| manifest.object = sync::named(manifest.object.take()));
         }
         let manifests = with_default_namespace(resolution.finish(all)?, self.rendering.options.namespace);
         Ok(Content { manifests, by: renderer.ok_or_else(|| Error::input("it has no source"))? })

@@ -174,8 +174,8 @@ fn lineage(nodes: &[Node], index: usize) -> impl Iterator<Item = usize> {
 /// # Errors
 /// The directory cannot be listed.
 pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Repository>, Error> {
-    let is_searched = |it: &Path| options.is_exhaustive && (it.join(".git").exists() || it == options.here);
-    let is_tree = |it: &PathBuf| it.is_dir() && !is_chart(it) && (!candidates::is_for_kustomize(it) || is_searched(it));
+    let is_searched = |path: &Path| options.is_exhaustive && (path.join(".git").exists() || path == options.here);
+    let is_tree = |path: &PathBuf| path.is_dir() && !is_chart(path) && (!candidates::is_for_kustomize(path) || is_searched(path));
     let Some(directory) = gauntlet_confinement::resolve(input).ok().filter(is_tree) else { return Ok(None) };
     let candidates = Candidates::from_directory(&directory)?;
     if !candidates.are_repository(&directory, options.is_exhaustive) {
@@ -185,7 +185,7 @@ pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Repo
         notice(format!("note: {} was not read; name it to check it", relative(&path, options.here)));
     }
     let (nodes, is_whole) = roots::followed(&directory, candidates, options).await?;
-    Ok(Some(relations::repository(nodes, is_whole)).filter(|it| !it.applications.is_empty()))
+    Ok(Some(relations::repository(nodes, is_whole)).filter(|repository| !repository.applications.is_empty()))
 }
 
 /// An input together with what its objects of Flux and Argo CD deploy. `None` if it has no such objects.

@@ -8,13 +8,13 @@ type Affixes = fn(&Node) -> [String; 2];
 
 /// An overlay keeps its path. Equal names of others get what tells them apart: cluster, kind, namespace, a number.
 pub fn assign(nodes: &mut [Node]) {
-    let by_cluster: Affixes = |it| [cluster(&it.place), String::new()];
+    let by_cluster: Affixes = |node| [cluster(&node.place), String::new()];
     let by_kind: Affixes =
-        |it| ["", if it.application.tool == Tool::HelmRelease { "release" } else { "" }].map(str::to_owned);
+        |node| ["", if node.application.tool == Tool::HelmRelease { "release" } else { "" }].map(str::to_owned);
     let by_namespace: Affixes =
-        |it| [it.application.declaration.as_ref().map_or("", |it| it.namespace()), ""].map(str::to_owned);
+        |node| [node.application.declaration.as_ref().map_or("", |declaration| declaration.namespace()), ""].map(str::to_owned);
     let (mut declared, overlays): (Vec<&mut Node>, Vec<&mut Node>) =
-        nodes.iter_mut().partition(|it| it.parent.is_some());
+        nodes.iter_mut().partition(|node| node.parent.is_some());
     [by_cluster, by_kind, by_namespace].into_iter().for_each(|affixes| qualify(&mut declared, affixes));
     let mut taken = BTreeSet::new();
     for node in declared.into_iter().chain(overlays) {
@@ -31,7 +31,7 @@ fn qualify(nodes: &mut [&mut Node], affixes: Affixes) {
     for node in nodes.iter() {
         by_name.entry(node.application.name.clone()).or_default().insert(affixes(node));
     }
-    for node in nodes.iter_mut().filter(|it| by_name[&it.application.name].len() > 1) {
+    for node in nodes.iter_mut().filter(|node| by_name[&node.application.name].len() > 1) {
         let [before, after] = affixes(node);
         node.application.name = joined([&before, &node.application.name, &after]);
     }
@@ -43,7 +43,7 @@ fn cluster(place: &Place) -> String {
         Role::Undeclared => "undeclared",
         Role::Base => "base",
     };
-    let destination = place.destination.as_deref().filter(|it| *it != place.environment);
+    let destination = place.destination.as_deref().filter(|destination| *destination != place.environment);
     joined([role, &place.environment, destination.unwrap_or_default()])
 }
 

@@ -16,15 +16,15 @@ pub fn repository(mut nodes: Vec<Node>, is_whole: bool) -> Repository {
     sorted.sort_by_key(|index| order.rank(*index));
     sorted.iter().for_each(|index| add_namespace(&mut nodes, *index));
     let names = |is_wanted: &dyn Fn(&Node) -> bool| -> Vec<String> {
-        kept.iter().map(|it| &nodes[*it]).filter(|it| is_wanted(it)).map(|it| it.application.name.clone()).collect()
+        kept.iter().map(|at| &nodes[*at]).filter(|node| is_wanted(node)).map(|node| node.application.name.clone()).collect()
     };
     let application = |index: usize| {
         let Node { application: own, parent, place, .. } = &nodes[index];
         let base = own.path.as_ref().filter(|_| place.role == Role::Base);
         Application {
-            parent: parent.filter(|it| kept.contains(it)).map(|it| nodes[it].application.name.clone()),
-            suppliers: names(&|it| it.application.cluster != own.cluster && it.place.may_supply(place)),
-            overlays: names(&|it| it.place.role != Role::Base && base.is_some_and(|base| it.reads.contains(base))),
+            parent: parent.filter(|parent| kept.contains(parent)).map(|parent| nodes[parent].application.name.clone()),
+            suppliers: names(&|node| node.application.cluster != own.cluster && node.place.may_supply(place)),
+            overlays: names(&|node| node.place.role != Role::Base && base.is_some_and(|base| node.reads.contains(base))),
             ..own.clone()
         }
     };
@@ -37,8 +37,8 @@ fn keep_own_objects(nodes: &mut [Node], index: usize) -> bool {
     if root.parent.is_some() {
         return true;
     }
-    let declared = || nodes.iter().filter(|it| it.parent.is_some() && it.place == root.place).flat_map(Node::manifests);
-    let own = root.manifests().iter().filter(|own| !declared().any(|it| it.file == own.file && is_repeated(own, it)));
+    let declared = || nodes.iter().filter(|node| node.parent.is_some() && node.place == root.place).flat_map(Node::manifests);
+    let own = root.manifests().iter().filter(|own| !declared().any(|manifest| manifest.file == own.file && is_repeated(own, manifest)));
     let own: Vec<Manifest> = own.cloned().collect();
     let Ok(content) = &mut nodes[index].application.content else { return true };
     content.manifests = own;
@@ -48,18 +48,18 @@ fn keep_own_objects(nodes: &mut [Node], index: usize) -> bool {
 /// Adds the Namespace that a controller creates, unless a manifest of the cluster has it.
 fn add_namespace(nodes: &mut [Node], index: usize) {
     let Some(created) = nodes[index].created.take() else { return };
-    let mut all = nodes.iter().filter(|it| it.place == nodes[index].place).flat_map(Node::manifests);
-    if !all.any(|it| it.kind() == "Namespace" && it.name() == created.name() && it.object != created.object)
+    let mut all = nodes.iter().filter(|node| node.place == nodes[index].place).flat_map(Node::manifests);
+    if !all.any(|manifest| manifest.kind() == "Namespace" && manifest.name() == created.name() && manifest.object != created.object)
         && let Ok(content) = &mut nodes[index].application.content
     {
-        content.manifests.retain(|it| it.object != created.object);
+        content.manifests.retain(|manifest| manifest.object != created.object);
         content.manifests.insert(0, created);
     }
 }
 
 fn add_dependencies(nodes: &mut [Node], is_whole: bool) -> Order {
     let mut order = Order::new(nodes.len());
-    for (index, parent) in nodes.iter().enumerate().filter_map(|(index, it)| Some((index, it.parent?))) {
+    for (index, parent) in nodes.iter().enumerate().filter_map(|(index, node)| Some((index, node.parent?))) {
         order.add(index, parent);
     }
     let stated: Vec<_> = (0..nodes.len()).map(|index| awaited(nodes, index, &mut order, is_whole)).collect();
@@ -67,8 +67,8 @@ fn add_dependencies(nodes: &mut [Node], is_whole: bool) -> Order {
         needed.extend((0..nodes.len()).filter(|other| is_in_earlier_wave(&nodes[*other], &nodes[index])));
         // Waiting for its own parent does not make it wait for all siblings.
         let with_parts: Vec<usize> =
-            needed.iter().copied().filter(|it| lineage(nodes, index).all(|own| own != *it)).collect();
-        let is_needed = |it: &usize| needed.contains(it) || lineage(nodes, *it).any(|it| with_parts.contains(&it));
+            needed.iter().copied().filter(|at| lineage(nodes, index).all(|own| own != *at)).collect();
+        let is_needed = |at: &usize| needed.contains(at) || lineage(nodes, *at).any(|ancestor| with_parts.contains(&ancestor));
         let all = (0..nodes.len()).filter(is_needed).filter(|other| order.add(index, *other));
         nodes[index].application.depends_on = all.map(|other| nodes[other].application.name.clone()).collect();
     }
@@ -102,19 +102,19 @@ fn awaited(nodes: &mut [Node], index: usize, order: &mut Order, is_whole: bool) 
 /// The application of a declaration that is in the same cluster as that of `index`.
 fn find(nodes: &[Node], index: usize, reference: &Reference) -> Option<usize> {
     let home = |index: usize| &nodes[nodes[index].parent.unwrap_or(index)].place;
-    let is_it = |it: &usize| nodes[*it].application.declaration.iter().any(|it| Reference::to(it) == *reference);
+    let is_it = |at: &usize| nodes[*at].application.declaration.iter().any(|declaration| Reference::to(declaration) == *reference);
     let named = (0..nodes.len()).filter(is_it).filter(|other| home(*other).may_supply(home(index)));
     named.min_by_key(|other| home(*other) != home(index))
 }
 
 fn are_all_declarations_known(nodes: &[Node], index: usize) -> bool {
     let place = &nodes[index].place;
-    let is_known = |it: &Application| it.content.is_ok() && !it.unknowns.iter().any(Unknown::affects_all);
-    let mut beside = nodes.iter().filter(|it| it.place.may_supply(place) && it.application.tool != Tool::HelmRelease);
-    place.role == Role::Deployed && beside.all(|it| is_known(&it.application))
+    let is_known = |application: &Application| application.content.is_ok() && !application.unknowns.iter().any(Unknown::affects_all);
+    let mut beside = nodes.iter().filter(|node| node.place.may_supply(place) && node.application.tool != Tool::HelmRelease);
+    place.role == Role::Deployed && beside.all(|node| is_known(&node.application))
 }
 
 fn is_in_earlier_wave(other: &Node, own: &Node) -> bool {
-    let wave = |it: &Node| it.application.declaration.as_ref().map(declaration::wave);
+    let wave = |node: &Node| node.application.declaration.as_ref().map(declaration::wave);
     other.parent == own.parent && other.place == own.place && wave(other) < wave(own)
 }

@@ -46,7 +46,7 @@ impl Rendering<'_> {
                 let kube_version = self.options.settings.kube_version.clone();
                 let settings =
                     Settings { api_versions: self.api_versions().to_vec(), kube_version, ..Settings::default() };
-                let asks = |it: &Error| ASKS_FOR_VALUES.iter().any(|part| it.message.contains(part));
+                let asks = |error: &Error| ASKS_FOR_VALUES.iter().any(|part| error.message.contains(part));
                 match manifests::read(path, here, &settings, namespace, restrictor).await.map_err(not_read) {
                     Ok(read) => Ok(Content { manifests: [read.replaced, read.manifests].concat(), by: read.by }),
                     Err(NotRead::Mistake(error)) if *form == Form::Chart && asks(&error) => {
@@ -80,7 +80,7 @@ impl Rendering<'_> {
         match source {
             Source::Kustomization { directory, content, ignore } => {
                 let reads = self.reads(source);
-                let mut files = reads.iter().filter(|it| it.is_file()).filter_map(|it| it.strip_prefix(top).ok());
+                let mut files = reads.iter().filter(|path| path.is_file()).filter_map(|path| path.strip_prefix(top).ok());
                 if let Some(file) = files.find(|file| ignore.excludes(file)) {
                     let error = Error::input(format!("it needs {}, which its source excludes", file.display()));
                     return Err(error.hint("correct .sourceignore, or the source's `ignore`").into());
@@ -98,7 +98,7 @@ impl Rendering<'_> {
 
     /// The manifests among these files. Argo CD also gives a directory to a plugin that no Application names.
     fn directory(self, directory: &Path, files: &[PathBuf]) -> Result<Content, NotRead> {
-        let is_other = |file: &PathBuf| self.checkout.text(file).is_ok_and(|it| !looks_like_manifests(&it));
+        let is_other = |file: &PathBuf| self.checkout.text(file).is_ok_and(|text| !looks_like_manifests(&text));
         let files: Vec<&PathBuf> = files.iter().filter(|file| !is_other(file)).collect();
         match Tool::of(&self.checkout.top.join(directory)) {
             Some(tool) if tool == Tool::Helmfile || files.is_empty() => Err(self.refusal(&tool, directory)),

@@ -21,11 +21,11 @@ const EXAMPLES: [&str; 8] = ["docs", "example", "examples", "samples", "test", "
 
 /// All applications below a directory, and whether that is the top of the repository.
 pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) -> Result<(Vec<Node>, bool), Error> {
-    let is_base = |own: &Candidate| own.form != Form::Files && found.all.iter().any(|it| it.reads.contains(&own.path));
-    let (mut declaring, others): (Vec<_>, Vec<_>) = found.all.iter().partition(|it| !is_base(it) && it.declares());
+    let is_base = |own: &Candidate| own.form != Form::Files && found.all.iter().any(|candidate| candidate.reads.contains(&own.path));
+    let (mut declaring, others): (Vec<_>, Vec<_>) = found.all.iter().partition(|candidate| !is_base(candidate) && candidate.declares());
     let boundary = Directory { top: repository_of(input).unwrap_or_else(|| input.to_owned()) };
     let mut written = candidates::of_controllers(input)?;
-    for chart in declaring.iter().filter(|it| it.form == Form::Chart) {
+    for chart in declaring.iter().filter(|candidate| candidate.form == Form::Chart) {
         let content = Rendering { checkout: &boundary, options }.overlay(chart).await;
         written.extend(content.into_iter().flat_map(|content| content.manifests));
     }
@@ -42,8 +42,8 @@ pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) ->
     };
     // Those that no declaration seems to deploy come first, which spares rendering most of the others.
     let mentions = declaration::mentions(&written, &Objects::default());
-    let deployers = |own: &Path| mentions.iter().filter(|it| own.starts_with(checkout.top.join(&it.path))).count();
-    declaring.sort_by_cached_key(|it| deployers(&it.path));
+    let deployers = |own: &Path| mentions.iter().filter(|mention| own.starts_with(checkout.top.join(&mention.path))).count();
+    declaring.sort_by_cached_key(|candidate| deployers(&candidate.path));
     let mut roots = search.entrances(&declaring).await;
     let deployed = search.follow(roots.clone()).await;
     roots.extend(search.remaining(&[declaring, others].concat(), &deployed).await);
@@ -75,19 +75,19 @@ impl Search<'_> {
 
     /// The candidates that are no part of what is deployed.
     async fn remaining(&self, candidates: &[&Candidate], deployed: &[Node]) -> Vec<Node> {
-        let declared: Vec<&Node> = deployed.iter().filter(|it| it.parent.is_some()).collect();
-        let directories: Vec<&PathBuf> = declared.iter().filter_map(|it| it.application.path.as_ref()).collect();
+        let declared: Vec<&Node> = deployed.iter().filter(|node| node.parent.is_some()).collect();
+        let directories: Vec<&PathBuf> = declared.iter().filter_map(|node| node.application.path.as_ref()).collect();
         // An application has left these files out on purpose.
         let is_excluded = |own: &Candidate| {
             matches!(own.form, Form::Files | Form::Template)
                 && directories.iter().any(|directory| *directory != self.top && own.path.starts_with(directory))
         };
-        let rest = candidates.iter().filter_map(|it| not_read_by(it, deployed));
-        let rest: Vec<Candidate> = rest.filter(|it| !is_excluded(it)).collect();
+        let rest = candidates.iter().filter_map(|candidate| not_read_by(candidate, deployed));
+        let rest: Vec<Candidate> = rest.filter(|candidate| !is_excluded(candidate)).collect();
         let mut nodes = Vec::new();
         for own in &rest {
             let mut node = self.root(own).await;
-            let is_overlay = |it: &Candidate| it.reads.contains(&own.path) && !own.reads.contains(&it.path);
+            let is_overlay = |candidate: &Candidate| candidate.reads.contains(&own.path) && !own.reads.contains(&candidate.path);
             if own.form != Form::Files && rest.iter().any(is_overlay) {
                 node.place.role = Role::Base;
             } else if !declared.is_empty() && !is_below(&own.path, self.top, &APPLIED_FIRST) {
@@ -114,10 +114,10 @@ impl Search<'_> {
     /// Puts the roots into their environments, and follows them.
     async fn follow(&mut self, mut roots: Vec<Node>) -> Vec<Node> {
         for role in [Role::Deployed, Role::Undeclared, Role::Base] {
-            let own: Vec<&mut Node> = roots.iter_mut().filter(|it| it.place.role == role).collect();
+            let own: Vec<&mut Node> = roots.iter_mut().filter(|root| root.place.role == role).collect();
             let path = |node: &Node| relative(node.application.path.as_deref().unwrap_or(self.top), self.top);
             let paths: Vec<String> = own.iter().map(|node| path(node)).collect();
-            let overlays: Vec<_> = paths.iter().zip(&own).map(|(path, it)| (path.as_str(), it.manifests())).collect();
+            let overlays: Vec<_> = paths.iter().zip(&own).map(|(path, node)| (path.as_str(), node.manifests())).collect();
             let names = if role == Role::Base { paths.clone() } else { environments::assign(&overlays) };
             own.into_iter().zip(names).for_each(|(node, name)| node.place.environment = name);
         }
@@ -147,9 +147,9 @@ fn not_read_by(candidate: &Candidate, nodes: &[Node]) -> Option<Candidate> {
 fn mark_undeclared(node: &mut Node, declared: &[&Node]) {
     node.place.role = Role::Undeclared;
     node.application.remarks.push("no application that was read deploys it".to_owned());
-    let mut declarations = declared.iter().filter_map(|it| it.application.declaration.as_ref());
-    let has_variable = |it: &Manifest| it.object.to_string().contains("${");
-    if declarations.any(|it| it.object["spec"]["postBuild"].is_object()) && node.manifests().iter().any(has_variable) {
+    let mut declarations = declared.iter().filter_map(|node| node.application.declaration.as_ref());
+    let has_variable = |manifest: &Manifest| manifest.object.to_string().contains("${");
+    if declarations.any(|declaration| declaration.object["spec"]["postBuild"].is_object()) && node.manifests().iter().any(has_variable) {
         node.application.unknowns.push(Unknown::new("it has variables, which no Kustomization sets".to_owned()));
     }
 }

@@ -36,11 +36,11 @@ async fn discovered(files: &[(&str, &str)]) -> Vec<Application> {
         no_install: true,
         is_exhaustive: true,
     };
-    discover(here, &options).await.unwrap().map(|it| it.applications).unwrap_or_default()
+    discover(here, &options).await.unwrap().map(|repository| repository.applications).unwrap_or_default()
 }
 
 fn names(all: &[Application]) -> Vec<&str> {
-    all.iter().map(|it| it.name.as_str()).collect()
+    all.iter().map(|application| application.name.as_str()).collect()
 }
 
 #[tokio::test]
@@ -115,7 +115,7 @@ async fn no_path_leads_out_of_the_repository() {
     for path in ["../private", "link/private"] {
         let apps = argo("a", path, 0);
         let all = discovered(&[("apps/a.yaml", &apps), ("web/a.yaml", WEB), ("../private/a.yaml", WEB)]).await;
-        assert!(matches!(&all[2].content, Err(NotRead::Mistake(it)) if it.message.contains("outside")), "{path}");
+        assert!(matches!(&all[2].content, Err(NotRead::Mistake(error)) if error.message.contains("outside")), "{path}");
     }
 }
 

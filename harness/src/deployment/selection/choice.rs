@@ -12,7 +12,7 @@ use gauntlet_core::{Error, suggest};
 /// Several end with it.
 pub fn named(all: &[Application], name: &str) -> Result<Option<usize>, Error> {
     let ending = format!("/{name}");
-    let alike: Vec<&str> = all.iter().map(|it| it.name.as_str()).filter(|it| it.ends_with(&ending)).collect();
+    let alike: Vec<&str> = all.iter().map(|application| application.name.as_str()).filter(|name| name.ends_with(&ending)).collect();
     match (position(all, name), &alike[..]) {
         (None, [only]) => Ok(position(all, only)),
         (None, [_, ..]) => Err(Error::input(format!("--app: several applications are called `{name}`"))
@@ -23,7 +23,7 @@ pub fn named(all: &[Application], name: &str) -> Result<Option<usize>, Error> {
 
 /// The error for a name that none of these applications has.
 pub fn unknown<'a>(all: impl IntoIterator<Item = &'a Application>, name: &str) -> Error {
-    let names: Vec<&str> = all.into_iter().map(|it| it.name.as_str()).collect();
+    let names: Vec<&str> = all.into_iter().map(|application| application.name.as_str()).collect();
     let error = Error::input(format!("--app: no application is called `{name}`"));
     error.hint(match names.is_empty() {
         true => "the option is for a repository, and for manifests of Flux or Argo CD".to_owned(),
@@ -36,22 +36,22 @@ pub fn unknown<'a>(all: impl IntoIterator<Item = &'a Application>, name: &str) -
 /// # Errors
 /// There are several, or none; it lists all.
 pub fn obvious(all: &[Application], path: &str) -> Result<usize, Error> {
-    let may_run = |it: &Application| it.overlays.is_empty() && (it.content.is_err() || workloads(it) > 0);
+    let may_run = |application: &Application| application.overlays.is_empty() && (application.content.is_err() || workloads(application) > 0);
     let candidates: Vec<usize> = (0..all.len()).filter(|at| may_run(&all[*at])).collect();
     if let [only] = candidates[..] {
         return Ok(only);
     }
-    let width = all.iter().map(|it| it.name.len()).max().unwrap_or(0);
+    let width = all.iter().map(|application| application.name.len()).max().unwrap_or(0);
     let lines = (0..all.len()).map(|at| format!("  {:width$}  {}", all[at].name, description(all, at)));
     let list = Vec::from_iter(lines).join("\n");
-    let example = candidates.iter().map(|at| &all[*at]).find(|it| it.content.is_ok()).map_or("NAME", |it| &it.name);
+    let example = candidates.iter().map(|at| &all[*at]).find(|application| application.content.is_ok()).map_or("NAME", |application| &application.name);
     Err(Error::input(format!("{path} has {}:\n{list}", plural(all.len(), "application")))
         .hint(format!("name one or several, which bring what they depend on: --app {example}")))
 }
 
 fn workloads(application: &Application) -> usize {
-    let own = manifests_of(application).iter().filter(|it| !super::controllers::is_part_of_flux(it));
-    own.filter(|it| spec_path(&it.object).is_some()).count()
+    let own = manifests_of(application).iter().filter(|manifest| !super::controllers::is_part_of_flux(manifest));
+    own.filter(|manifest| spec_path(&manifest.object).is_some()).count()
 }
 
 fn description(all: &[Application], at: usize) -> String {
@@ -62,7 +62,7 @@ fn description(all: &[Application], at: usize) -> String {
     } else {
         "not read".into()
     });
-    let declared = (0..all.len()).filter(|other| lineage(all, *other).skip(1).any(|it| it == at)).count();
+    let declared = (0..all.len()).filter(|other| lineage(all, *other).skip(1).any(|ancestor| ancestor == at)).count();
     parts.extend((declared > 0).then(|| format!("declares {}", plural(declared, "application"))));
     parts.extend(application.overlays.first().map(|overlay| format!("base of {overlay}")));
     parts.join(", ")

@@ -26,7 +26,7 @@ pub fn is_part_of_flux(manifest: &Manifest) -> bool {
 fn stays_here(declaration: &Manifest) -> bool {
     let spec = &declaration.object["spec"];
     let destination = &spec.pointer("/template/spec").unwrap_or(spec)["destination"];
-    let is_own = |key: &str, own: &str| destination[key].as_str().is_none_or(|it| it.is_empty() || it == own);
+    let is_own = |key: &str, own: &str| destination[key].as_str().is_none_or(|stated| stated.is_empty() || stated == own);
     spec["kubeConfig"].is_null() && is_own("server", "https://kubernetes.default.svc") && is_own("name", "in-cluster")
 }
 
@@ -35,26 +35,26 @@ impl Selection {
     pub fn leave_to_controllers(&mut self) {
         let all = Vec::from_iter(self.units.iter().flat_map(|unit| &unit.manifests).cloned());
         let unserved = absent::resources(&Manifests::new(&all));
-        let has_controller = |custom: &Manifest| !unserved.iter().any(|it| is_same(it, custom));
+        let has_controller = |custom: &Manifest| !unserved.iter().any(|other| is_same(other, custom));
         let is_left = |unread: &mut Unread| {
             let mut own = unread.declaration.iter();
-            own.any(|own| has_controller(own) && stays_here(own) && all.iter().any(|it| is_same(it, own)))
+            own.any(|own| has_controller(own) && stays_here(own) && all.iter().any(|other| is_same(other, own)))
         };
-        let left = Vec::from_iter(self.unread.extract_if(.., is_left).filter_map(|it| it.declaration));
+        let left = Vec::from_iter(self.unread.extract_if(.., is_left).filter_map(|unread| unread.declaration));
         let drops_flux = left.is_empty() && all.iter().any(is_declaration) && all.iter().any(is_part_of_flux);
-        let stays = |it: &Manifest| match gauntlet_gitops::is_of_controller(it) {
-            true if is_declaration(it) => left.iter().any(|own| is_same(own, it)),
-            true => !left.is_empty() && has_controller(it),
-            false => !(drops_flux && is_part_of_flux(it)),
+        let stays = |manifest: &Manifest| match gauntlet_gitops::is_of_controller(manifest) {
+            true if is_declaration(manifest) => left.iter().any(|own| is_same(own, manifest)),
+            true => !left.is_empty() && has_controller(manifest),
+            false => !(drops_flux && is_part_of_flux(manifest)),
         };
         for unit in &mut self.units {
             unit.manifests.retain(stays);
             // A chart that only declares applications leaves nothing for Helm.
-            unit.by.take_if(|_| unit.manifests.iter().all(|it| it.kind() == "Namespace"));
+            unit.by.take_if(|_| unit.manifests.iter().all(|manifest| manifest.kind() == "Namespace"));
         }
         self.remarks.extend(drops_flux.then(|| FluxLeftOut.into()));
         if !left.is_empty() {
-            let objects = left.iter().map(|it| name_of(&it.object)).collect();
+            let objects = left.iter().map(|manifest| name_of(&manifest.object)).collect();
             self.remarks.push(SyncedByController { objects }.into());
         }
     }

@@ -78,13 +78,13 @@ impl Selection {
         selection.remarks.extend(notes(all, &reasons));
         let manifests = surroundings::objects(all, &chosen);
         if !manifests.is_empty() {
-            let objects = manifests.iter().map(|it| name_of(&it.object)).collect();
+            let objects = manifests.iter().map(|manifest| name_of(&manifest.object)).collect();
             selection.remarks.push(ObjectsOfOthers { objects }.into());
             selection.units.push(Unit { manifests, by: None, rules: Rules::Plain, declaration: None, after: vec![] });
         }
         let first = selection.units.len();
         for (at, after) in ordered {
-            let after = (0..first).chain(after.iter().map(|it| it + first)).collect();
+            let after = (0..first).chain(after.iter().map(|at| at + first)).collect();
             selection.add(&all[at], after, reasons[&at].as_deref());
         }
         Ok(selection)
@@ -94,7 +94,7 @@ impl Selection {
         let chosen: Vec<&Application> = reasons.keys().map(|at| &all[*at]).collect();
         reasons.retain(|at, _| {
             let base = &all[*at];
-            let replaces = |it: &&&Application| base.overlays.contains(&it.name) && conflict(base, it).is_some();
+            let replaces = |application: &&&Application| base.overlays.contains(&application.name) && conflict(base, application).is_some();
             let Some(overlay) = chosen.iter().find(replaces) else { return true };
             self.remarks.push(BaseReplaced { base: base.name.clone(), overlay: overlay.name.clone() }.into());
             false
@@ -133,7 +133,7 @@ pub fn rules(application: &Application) -> Rules {
 fn notes(all: &[Application], reasons: &Reasons) -> Vec<Finding> {
     let mut notes: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (at, reason) in reasons {
-        for text in reason.iter().map(|it| format!("deployed too, since {it}")).chain(all[*at].remarks.clone()) {
+        for text in reason.iter().map(|reason| format!("deployed too, since {reason}")).chain(all[*at].remarks.clone()) {
             notes.entry(text).or_default().push(all[*at].name.clone());
         }
     }
@@ -144,14 +144,14 @@ fn notes(all: &[Application], reasons: &Reasons) -> Vec<Finding> {
 type Reasons = BTreeMap<usize, Option<String>>;
 
 fn closure(all: &[Application], named: &[usize], suppliers: &[Vec<Supplier>]) -> Reasons {
-    let meant = (0..all.len()).filter(|at| lineage(all, *at).any(|it| named.contains(&it)));
+    let meant = (0..all.len()).filter(|at| lineage(all, *at).any(|ancestor| named.contains(&ancestor)));
     let mut reasons: Reasons = meant.map(|at| (at, None)).collect();
     let mut open = Vec::from_iter(reasons.keys().copied());
     while let Some(at) = open.pop() {
         let name = &all[at].name;
-        let declared = dependencies(all, at).into_iter().map(|it| (it, format!("{name} depends on it")));
-        let required = suppliers[at].iter().filter(|it| it.is_required);
-        for (needed, reason) in declared.chain(required.map(|it| (it.at, format!("{name} needs {}", it.of)))) {
+        let declared = dependencies(all, at).into_iter().map(|dependency| (dependency, format!("{name} depends on it")));
+        let required = suppliers[at].iter().filter(|supplier| supplier.is_required);
+        for (needed, reason) in declared.chain(required.map(|supplier| (supplier.at, format!("{name} needs {}", supplier.of)))) {
             reasons.entry(needed).or_insert_with(|| {
                 open.push(needed);
                 Some(reason)
@@ -162,7 +162,7 @@ fn closure(all: &[Application], named: &[usize], suppliers: &[Vec<Supplier>]) ->
 }
 
 fn position(all: &[Application], name: &str) -> Option<usize> {
-    all.iter().position(|it| it.name == name)
+    all.iter().position(|application| application.name == name)
 }
 
 /// An application, the one that declares it, and so on.
@@ -172,7 +172,7 @@ fn lineage(all: &[Application], at: usize) -> impl Iterator<Item = usize> {
 
 /// What an application and those that declare it depend on.
 fn dependencies(all: &[Application], at: usize) -> BTreeSet<usize> {
-    lineage(all, at).flat_map(|it| &all[it].depends_on).filter_map(|name| position(all, name)).collect()
+    lineage(all, at).flat_map(|ancestor| &all[ancestor].depends_on).filter_map(|name| position(all, name)).collect()
 }
 
 fn manifests_of(application: &Application) -> &[Manifest] {
@@ -196,24 +196,24 @@ fn conflict(one: &Application, other: &Application) -> Option<String> {
 /// A Service that would send its requests to the pods of both.
 pub fn shared_service<'a>(one: &'a [Manifest], other: &'a [Manifest]) -> Option<&'a Manifest> {
     let selects = |service: &Manifest, among: &[Manifest]| {
-        let mut beside = among.iter().filter_map(Workload::started_by).filter(|it| it.namespace == service.namespace());
-        beside.any(|it| service_selects(&service.object["spec"]["selector"], &it.labels()))
+        let mut beside = among.iter().filter_map(Workload::started_by).filter(|workload| workload.namespace == service.namespace());
+        beside.any(|workload| service_selects(&service.object["spec"]["selector"], &workload.labels()))
     };
-    one.iter().chain(other).find(|it| it.kind() == "Service" && selects(it, one) && selects(it, other))
+    one.iter().chain(other).find(|manifest| manifest.kind() == "Service" && selects(manifest, one) && selects(manifest, other))
 }
 
 /// An object that two applications would take from each other. Helm refuses even an equal one of another release.
 fn shared_object<'a>(one: &'a Application, other: &Application) -> Option<&'a Manifest> {
     let are_releases = is_release(one) && is_release(other);
-    let may_be_shared = |it: &Manifest| {
-        ["Namespace", "CustomResourceDefinition"].contains(&it.kind())
-            || (are_releases && sync::is_hook(&it.object))
-            || gauntlet_gitops::is_of_controller(it)
+    let may_be_shared = |manifest: &Manifest| {
+        ["Namespace", "CustomResourceDefinition"].contains(&manifest.kind())
+            || (are_releases && sync::is_hook(&manifest.object))
+            || gauntlet_gitops::is_of_controller(manifest)
     };
     manifests_of(one)
         .iter()
-        .filter(|it| !may_be_shared(it))
-        .find(|own| manifests_of(other).iter().any(|it| is_same(own, it) && (are_releases || it.object != own.object)))
+        .filter(|manifest| !may_be_shared(manifest))
+        .find(|own| manifests_of(other).iter().any(|manifest| is_same(own, manifest) && (are_releases || manifest.object != own.object)))
 }
 
 fn is_same(one: &Manifest, other: &Manifest) -> bool {

@@ -61,8 +61,8 @@ impl Reference {
 /// The suppliers of each application.
 pub fn suppliers(all: &[Application]) -> Vec<Vec<Supplier>> {
     let mut suppliers = vec![Vec::new(); all.len()];
-    let offers: Vec<BTreeSet<Reference>> = all.iter().map(|it| offers(&Manifests::new(manifests_of(it)))).collect();
-    for cluster in BTreeSet::from_iter(all.iter().map(|it| &it.cluster)) {
+    let offers: Vec<BTreeSet<Reference>> = all.iter().map(|application| offers(&Manifests::new(manifests_of(application)))).collect();
+    for cluster in BTreeSet::from_iter(all.iter().map(|application| &application.cluster)) {
         let members: Vec<usize> = (0..all.len()).filter(|at| all[*at].cluster == *cluster).collect();
         let shared = all[members[0]].suppliers.iter().filter_map(|name| position(all, name));
         let siblings: Vec<usize> = members.iter().copied().chain(shared).collect();
@@ -71,7 +71,7 @@ pub fn suppliers(all: &[Application]) -> Vec<Vec<Supplier>> {
         let calls = declared::graph(&whole);
         for own in members {
             let references = references(&Manifests::new(manifests_of(&all[own])), &whole, &calls);
-            for (wanted, is_required) in references.into_iter().filter(|(it, _)| !offers[own].contains(it)) {
+            for (wanted, is_required) in references.into_iter().filter(|(reference, _)| !offers[own].contains(reference)) {
                 let certain = siblings.iter().copied().find(|at| offers[*at].contains(&wanted));
                 let found = certain.or_else(|| likely(all, &siblings, &wanted)).filter(|at| *at != own);
                 let doubt = if certain.is_some() { "" } else { ", which it may supply" };
@@ -87,12 +87,12 @@ pub fn suppliers(all: &[Application]) -> Vec<Vec<Supplier>> {
 /// The sibling that may supply an object which is in no manifest: by an operator, or by what was not read.
 fn likely(all: &[Application], siblings: &[usize], wanted: &Reference) -> Option<usize> {
     let first = |is_it: &dyn Fn(&Application) -> bool| siblings.iter().copied().find(|at| is_it(&all[*at]));
-    let is_unread = |it: &Application| it.content.is_err() && it.namespace.as_ref() == Some(&wanted.namespace);
-    let is_its_resource = |it: &Manifest| {
-        it.namespace() == wanted.namespace && wanted.is_named_after(it) && !gauntlet_gitops::is_of_controller(it)
+    let is_unread = |application: &Application| application.content.is_err() && application.namespace.as_ref() == Some(&wanted.namespace);
+    let is_its_resource = |manifest: &Manifest| {
+        manifest.namespace() == wanted.namespace && wanted.is_named_after(manifest) && !gauntlet_gitops::is_of_controller(manifest)
     };
-    first(&|it| custom::active(manifests_of(it), false).into_iter().any(is_its_resource))
-        .or_else(|| first(&|it| is_unread(it) && it.declaration.iter().any(|it| wanted.is_named_after(it))))
+    first(&|application| custom::active(manifests_of(application), false).into_iter().any(is_its_resource))
+        .or_else(|| first(&|application| is_unread(application) && application.declaration.iter().any(|declaration| wanted.is_named_after(declaration))))
         // Other Secrets are generated.
         .or_else(|| first(&is_unread).filter(|_| wanted.kind != "Secret"))
 }
@@ -103,13 +103,13 @@ fn text(value: &Value) -> &str {
 
 fn offers(own: &Manifests<'_>) -> BTreeSet<Reference> {
     let mut offers: BTreeSet<Reference> = own.all.iter().copied().map(Reference::from_manifest).collect();
-    offers.extend(secret_source::sources(own).iter().map(|it| Reference::new("Secret", it.namespace, it.name)));
-    for spec in own.by_kind("CustomResourceDefinition").map(|it| &it.object["spec"]) {
+    offers.extend(secret_source::sources(own).iter().map(|source| Reference::new("Secret", source.namespace, source.name)));
+    for spec in own.by_kind("CustomResourceDefinition").map(|definition| &definition.object["spec"]) {
         offers.insert(definition(text(&spec["names"]["kind"]), text(&spec["group"])));
     }
     let roles = own.by_kind("ClusterRole").chain(own.by_kind("Role")).filter(|_| !own.workloads.is_empty());
     let writes = |rule: &&Value| list(rule, "verbs").any(|verb| ["update", "patch", "*"].contains(&text(verb)));
-    let groups = roles.flat_map(|it| list(&it.object, "rules")).filter(writes).flat_map(|it| list(it, "apiGroups"));
+    let groups = roles.flat_map(|role| list(&role.object, "rules")).filter(writes).flat_map(|rule| list(rule, "apiGroups"));
     offers.extend(groups.map(|group| Reference::new(OPERATOR, "", text(group))));
     offers
 }
@@ -122,10 +122,10 @@ fn definition(kind: &str, group: &str) -> Reference {
 fn references(own: &Manifests<'_>, whole: &Manifests<'_>, calls: &Graph) -> BTreeSet<(Reference, bool)> {
     let mut found = BTreeSet::new();
     for workload in declared::workloads(own) {
-        found.extend(of_pods(&workload, whole, calls).into_iter().map(|it| (it, true)));
+        found.extend(of_pods(&workload, whole, calls).into_iter().map(|reference| (reference, true)));
         found.insert((Reference::new("PriorityClass", "", text(&workload.spec()["priorityClassName"])), false));
     }
-    for manifest in own.all.iter().filter(|it| !gauntlet_gitops::is_of_controller(it)) {
+    for manifest in own.all.iter().filter(|manifest| !gauntlet_gitops::is_of_controller(manifest)) {
         let Manifest { object, .. } = manifest;
         let beside = |kind: &str, name: &Value| Reference::new(kind, manifest.namespace(), text(name));
         found.insert((beside(text(&object["roleRef"]["kind"]), &object["roleRef"]["name"]), true));
@@ -136,10 +136,10 @@ fn references(own: &Manifests<'_>, whole: &Manifests<'_>, calls: &Graph) -> BTre
         if !is_of_kubernetes(manifest.group()) {
             let wanted =
                 [definition(manifest.kind(), manifest.group()), Reference::new(OPERATOR, "", manifest.group())];
-            found.extend(wanted.map(|it| (it, !custom::is_passive(manifest))));
+            found.extend(wanted.map(|reference| (reference, !custom::is_passive(manifest))));
         }
     }
-    found.retain(|(it, _)| !it.name.is_empty() && !BUILT_IN.contains(&(it.kind.as_str(), it.name.as_str())));
+    found.retain(|(reference, _)| !reference.name.is_empty() && !BUILT_IN.contains(&(reference.kind.as_str(), reference.name.as_str())));
     found
 }
 
@@ -148,15 +148,15 @@ fn of_pods(workload: &Workload<'_>, whole: &Manifests<'_>, calls: &Graph) -> Vec
     let namespace = workload.namespace;
     let account = service_account(workload.spec());
     let mut found = vec![Reference::new("ServiceAccount", namespace, account)];
-    found.extend(workload.needs().iter().map(|it| Reference::new(it.kind, namespace, it.name)));
-    let names_it = |binding: &&Manifest| list(&binding.object, "subjects").any(|it| it["name"] == account);
+    found.extend(workload.needs().iter().map(|need| Reference::new(need.kind, namespace, need.name)));
+    let names_it = |binding: &&Manifest| list(&binding.object, "subjects").any(|subject| subject["name"] == account);
     found
         .extend(rights::bindings(whole, namespace, account).into_iter().filter(names_it).map(Reference::from_manifest));
     let caller = Peer::from_manifest(workload.manifest);
     for peer in calls.edges().iter().filter(|edge| edge.from == caller).map(|edge| &edge.to) {
         if *peer == Peer::host(&peer.name) {
-            let names = service_names(&peer.name, namespace).into_iter().filter(|it| it.pod.is_none());
-            found.extend(names.map(|it| Reference::new("Service", it.namespace, it.service)));
+            let names = service_names(&peer.name, namespace).into_iter().filter(|name| name.pod.is_none());
+            found.extend(names.map(|name| Reference::new("Service", name.namespace, name.service)));
         } else {
             found.push(Reference::new(&peer.kind, &peer.namespace, &peer.name));
         }

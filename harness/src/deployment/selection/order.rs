@@ -12,11 +12,11 @@ type Edges = BTreeSet<(usize, usize)>;
 
 /// The `chosen` in their order, each with the positions in that order of those for which it waits.
 pub fn ordered(all: &[Application], chosen: &[usize], suppliers: &[Vec<Supplier>]) -> Vec<(usize, Vec<usize>)> {
-    let declared = chosen.iter().flat_map(|at| dependencies(all, *at).into_iter().map(|it| (*at, it)));
+    let declared = chosen.iter().flat_map(|at| dependencies(all, *at).into_iter().map(|dependency| (*at, dependency)));
     let of_waves = chosen.iter().filter_map(|at| by_waves(all, *at));
     let supplied = |defines_kind: bool| -> Edges {
-        let pairs = chosen.iter().flat_map(|at| suppliers[*at].iter().map(|it| (*at, it)));
-        pairs.filter(|(_, it)| it.defines_kind == defines_kind).map(|(at, it)| (at, it.at)).collect()
+        let pairs = chosen.iter().flat_map(|at| suppliers[*at].iter().map(|supplier| (*at, supplier)));
+        pairs.filter(|(_, supplier)| supplier.defines_kind == defines_kind).map(|(at, supplier)| (at, supplier.at)).collect()
     };
     let mut edges = Edges::new();
     for mut weaker in [declared.collect(), supplied(true), of_waves.collect(), supplied(false)] {
@@ -27,7 +27,7 @@ pub fn ordered(all: &[Application], chosen: &[usize], suppliers: &[Vec<Supplier>
     }
     let mut order = chosen.to_vec();
     order.sort_by_cached_key(|at| reached(&edges, *at).len());
-    let after = |at: usize| (0..order.len()).filter(|it| edges.contains(&(at, order[*it]))).collect();
+    let after = |at: usize| (0..order.len()).filter(|earlier| edges.contains(&(at, order[*earlier]))).collect();
     order.iter().map(|at| (*at, after(*at))).collect()
 }
 
@@ -36,8 +36,8 @@ fn by_waves(all: &[Application], child: usize) -> Option<(usize, usize)> {
     let parent = lineage(all, child).nth(1).filter(|_| all[child].tool == Tool::ArgoCd)?;
     let own = sync::steps(&all[child].declaration.as_ref()?.object).pop_first()?;
     let others = manifests_of(&all[parent]).iter();
-    let others = others.filter(|it| it.kind() != "Namespace" && !gauntlet_gitops::is_of_controller(it));
-    let steps = BTreeSet::from_iter(others.flat_map(|it| sync::steps(&it.object)));
+    let others = others.filter(|manifest| manifest.kind() != "Namespace" && !gauntlet_gitops::is_of_controller(manifest));
+    let steps = BTreeSet::from_iter(others.flat_map(|manifest| sync::steps(&manifest.object)));
     match (*steps.first()? < own, *steps.last()? > own) {
         (true, false) => Some((child, parent)),
         (false, true) => Some((parent, child)),

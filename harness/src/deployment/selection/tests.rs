@@ -34,7 +34,7 @@ fn unread(name: &str) -> Application {
 
 /// Each unit as the names of its objects, and the units for which it waits.
 fn outline(all: &[Application], named: &[usize]) -> Vec<String> {
-    let line = |it: &Unit| format!("{}{:?}", it.manifests.iter().map(Manifest::name).collect::<String>(), it.after);
+    let line = |unit: &Unit| format!("{}{:?}", unit.manifests.iter().map(Manifest::name).collect::<String>(), unit.after);
     Selection::new(all, named).unwrap().units.iter().map(line).collect()
 }
 
@@ -68,7 +68,7 @@ fn an_unread_sibling_counts_only_if_it_may_supply_something() {
     for (own, expected) in [("s", vec![]), ("other", vec![ExitCode::Inconclusive])] {
         let all = [application("web", &[pod("w", "s"), settings(own)]), unread("db")];
         let unread = Selection::new(&all, &[0]).unwrap().unread;
-        assert_eq!(Vec::from_iter(unread.iter().map(|it| it.error.exit_code())), expected);
+        assert_eq!(Vec::from_iter(unread.iter().map(|unread| unread.error.exit_code())), expected);
     }
 }
 

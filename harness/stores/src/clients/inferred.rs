@@ -22,8 +22,8 @@ pub fn pods(ctx: &DeploymentContext, store: &Store) -> Vec<Arc<Pod>> {
     let workloads = ctx
         .workloads
         .iter()
-        .filter(|it| it.is_serving() && it.name == store.workload.value && it.namespace == namespace);
-    let pods = workloads.flat_map(|it| it.pods(&snapshot)).filter(|pod| pod.metadata.deletion_timestamp.is_none());
+        .filter(|workload| workload.is_serving() && workload.name == store.workload.value && workload.namespace == namespace);
+    let pods = workloads.flat_map(|workload| workload.pods(&snapshot)).filter(|pod| pod.metadata.deletion_timestamp.is_none());
     let mut pods: Vec<Arc<Pod>> = pods.cloned().collect();
     pods.sort_by(|a, b| b.metadata.creation_timestamp.cmp(&a.metadata.creation_timestamp));
     pods
@@ -35,7 +35,7 @@ fn namespace<'a>(deployment: Deployment<'a>, store: &Store) -> &'a str {
 
 /// The container of its server.
 pub fn server<'a>(manifests: &'a Manifests<'a>, store: &Store) -> Option<Container<'a>> {
-    let workload = manifests.workloads.iter().find(|it| it.name == store.workload.value)?;
+    let workload = manifests.workloads.iter().find(|workload| workload.name == store.workload.value)?;
     let name = &store.inferred.as_ref()?.container;
     Container::all(manifests, workload).find(|container| container.name() == name)
 }
@@ -57,12 +57,12 @@ pub async fn live_manifests(ctx: &DeploymentContext, store: &Store) -> Result<Ve
         .await
         .with_context(doing)?;
     let mut all = Manifest::rendered(ctx.deployed_objects());
-    all.retain(|it| it.namespace() == namespace && !matches!(it.kind(), "Secret" | "ConfigMap"));
-    let own = all.iter_mut().filter(|it| it.name() == store.workload.value && it.kind() != "Job");
-    for (spec, pod) in own.filter_map(|it| it.object.pointer_mut("/spec/template/spec")).zip(pods(ctx, store).first()) {
+    all.retain(|manifest| manifest.namespace() == namespace && !matches!(manifest.kind(), "Secret" | "ConfigMap"));
+    let own = all.iter_mut().filter(|manifest| manifest.name() == store.workload.value && manifest.kind() != "Job");
+    for (spec, pod) in own.filter_map(|manifest| manifest.object.pointer_mut("/spec/template/spec")).zip(pods(ctx, store).first()) {
         *spec = json!(pod.spec);
     }
-    let live: Vec<_> = secrets.iter().map(|it| json!(it)).chain(maps.iter().map(|it| json!(it))).collect();
+    let live: Vec<_> = secrets.iter().map(|secret| json!(secret)).chain(maps.iter().map(|config_map| json!(config_map))).collect();
     Ok([all, Manifest::rendered(&live)].concat())
 }
 
@@ -74,9 +74,9 @@ pub fn targets(deployment: Deployment<'_>, objects: &[Value]) -> Vec<Endpoint> {
     let mut targets = Vec::new();
     for store in deployment.stores().filter(|store| store.is_inferred()) {
         let is_used =
-            |service: &Manifest| store.endpoints.iter().any(|it| it.rsplit('.').nth(2) == Some(service.name()));
+            |service: &Manifest| store.endpoints.iter().any(|endpoint| endpoint.rsplit('.').nth(2) == Some(service.name()));
         let near =
-            manifests.workloads.iter().filter(|it| it.is_serving() && it.namespace == namespace(deployment, store));
+            manifests.workloads.iter().filter(|workload| workload.is_serving() && workload.namespace == namespace(deployment, store));
         let is_target = |workload: &&Workload<'_>| {
             store.involves(workload.name)
                 || store.proxies().iter().any(|proxy| proxy.workload == workload.name)

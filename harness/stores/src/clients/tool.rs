@@ -95,7 +95,7 @@ impl<'a> ToolPod<'a> {
         let created =
             own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await;
         created.map_err(|error| error.doing(format!("cannot start {name}")))?;
-        ctx.view().until(&format!("{name} to run"), RUNNING_WITHIN, ctx.progress(), |it| self.is_up(it)).await?;
+        ctx.view().until(&format!("{name} to run"), RUNNING_WITHIN, ctx.progress(), |snapshot| self.is_up(snapshot)).await?;
         Ok(self)
     }
 
@@ -142,7 +142,7 @@ async fn secrets(ctx: &InspectionContext, client: &Client<'_>) -> Result<Vec<Val
         }
         Client::Records(records) => {
             let hosts = record_hosts::hosts(ctx, records).await?;
-            let namespace = hosts.first().map_or("default", |it| &it.namespace);
+            let namespace = hosts.first().map_or("default", |host| &host.namespace);
             vec![pods::login(json!(record_hosts::login(ctx, records, namespace).await?))]
         }
         Client::Own(client) => own::settings(ctx, client).await?,

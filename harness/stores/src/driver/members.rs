@@ -51,7 +51,7 @@ impl<'a> Members<'a> {
 
     /// `None` for a pod of the first workload.
     fn part(&self, pod: &str) -> Option<&'a Part> {
-        self.store.others.iter().find(|part| self.pods_of(&part.workload).iter().any(|it| it.name_any() == pod))
+        self.store.others.iter().find(|part| self.pods_of(&part.workload).iter().any(|member| member.name_any() == pod))
     }
 
     /// The command that queries the server in this pod.
@@ -65,7 +65,7 @@ impl<'a> Members<'a> {
 
     /// The name of the server's container in this pod.
     pub fn container(&self, pod: &str) -> &'a str {
-        let first = self.store.inferred.as_ref().map_or(self.workload.main_container(), |it| &it.container);
+        let first = self.store.inferred.as_ref().map_or(self.workload.main_container(), |inferred| &inferred.container);
         self.part(pod).map_or(first, |part| &part.container)
     }
 
@@ -79,9 +79,9 @@ impl<'a> Members<'a> {
 
     /// The name of the only member that an address leads to.
     pub fn pod_at(&self, address: &str) -> Option<String> {
-        let objects = self.store.inferred.as_ref().map_or(self.ctx.deployed_objects(), |it| &it.services);
+        let objects = self.store.inferred.as_ref().map_or(self.ctx.deployed_objects(), |inferred| &inferred.services);
         let services = objects.iter().filter(|object| object["kind"] == "Service");
-        let services: Vec<Service> = services.filter_map(|it| Service::deserialize(it).ok()).collect();
+        let services: Vec<Service> = services.filter_map(|service| Service::deserialize(service).ok()).collect();
         let mut found = self.pods().into_iter().filter(|pod| addresses::leads_to(address, pod, &services));
         found.next().filter(|_| found.next().is_none()).map(|pod| pod.name_any())
     }

@@ -51,7 +51,7 @@ impl ServerSignature {
         let is_started =
             server.starts(self.programs) || (server.spec["command"].is_null() && self.names.contains(&server.image()));
         let may_serve = is_started || is_first || container_ports(server.spec).next().is_some();
-        self.candidate(server).filter(|_| may_serve).map(|it| it.port).or(is_started.then_some(self.port))
+        self.candidate(server).filter(|_| may_serve).map(|candidate| candidate.port).or(is_started.then_some(self.port))
     }
 
     fn port_of(&self, server: &Container<'_>, is_named: bool) -> Option<u16> {
@@ -74,11 +74,11 @@ fn service(server: &Container<'_>, port: u16) -> Option<String> {
         let spec = &service.object["spec"];
         let namespace = service.namespace();
         let selector = json!({"matchLabels": spec["selector"]});
-        let mut others = manifests.selected(namespace, &selector).filter(|it| it.name != workload.name);
+        let mut others = manifests.selected(namespace, &selector).filter(|other| other.name != workload.name);
         spec["type"] != "ExternalName" && !others.any(|other| other.is_serving() && other.initial_replicas() > 0)
     };
     let address = |service: &Manifest| {
-        let sent = list(&service.object["spec"], "ports").find(|it| workload.port(target_port(it)) == Some(port));
+        let sent = list(&service.object["spec"], "ports").find(|service_port| workload.port(target_port(service_port)) == Some(port));
         let outside = if is_headless(service) { u64::from(port) } else { sent?["port"].as_u64()? };
         Some((is_headless(service), format!("{}.{}.svc:{outside}", service.name(), service.namespace())))
     };
@@ -90,7 +90,7 @@ fn service(server: &Container<'_>, port: u16) -> Option<String> {
 pub fn members(server: &Container<'_>, port: u16) -> Option<Vec<String>> {
     let workload = server.workload;
     let spec = &server.workload.manifest.object["spec"];
-    let service = server.manifests.services(workload).find(|it| is_headless(it) && spec["serviceName"] == it.name())?;
+    let service = server.manifests.services(workload).find(|service| is_headless(service) && spec["serviceName"] == service.name())?;
     let ordinals = (0..workload.replicas().min(MOST_MEMBERS))
         .map(|n| n.saturating_add(spec["ordinals"]["start"].as_u64().unwrap_or(0)));
     Some(

@@ -120,10 +120,10 @@ impl<'a> Group<'a> {
     /// `host:port` of a Service that leads to these servers and no others; one with a cluster IP if there is any.
     pub fn service(&self, servers: &[&Server]) -> Option<String> {
         let first = servers.first()?;
-        let is_wanted = |pod: &Pod| servers.iter().any(|it| it.pod.name_any() == pod.name_any());
+        let is_wanted = |pod: &Pod| servers.iter().any(|server| server.pod.name_any() == pod.name_any());
         let address = |service: &Service| {
             let to = |pod: &Pod| addresses::by_service(pod, first.store.port.value, service);
-            let is_exact = self.servers.iter().all(|it| to(&it.pod).is_some() == is_wanted(&it.pod));
+            let is_exact = self.servers.iter().all(|server| to(&server.pod).is_some() == is_wanted(&server.pod));
             Some((addresses::is_headless(service), to(&first.pod).filter(|_| is_exact)?))
         };
         self.services.iter().filter_map(address).min().map(|(_, address)| address)
@@ -132,10 +132,10 @@ impl<'a> Group<'a> {
     /// A name in DNS for each of these servers, or else their Service, or else a Service for each.
     /// Empty if there is none of these.
     pub fn endpoints(&self, servers: &[&Server]) -> Vec<String> {
-        let named = servers.iter().map(|it| addresses::by_name(&it.pod, it.store.port.value, self.services));
+        let named = servers.iter().map(|server| addresses::by_name(&server.pod, server.store.port.value, self.services));
         let named: Option<Vec<String>> = named.collect();
         let common = || Some(vec![self.service(servers)?]);
-        let separate = || servers.iter().map(|it| self.service(&[it])).collect();
+        let separate = || servers.iter().map(|server| self.service(&[server])).collect();
         named.or_else(common).or_else(separate).unwrap_or_default()
     }
 
@@ -164,7 +164,7 @@ impl<'a> Group<'a> {
             return Ok(self.with_one_primary(kind));
         }
         let own = |server: &&Server| {
-            self.endpoints(&[server]).pop().filter(|it| it.starts_with(&format!("{}.", server.pod.name_any())))
+            self.endpoints(&[server]).pop().filter(|endpoint| endpoint.starts_with(&format!("{}.", server.pod.name_any())))
         };
         let endpoints: Option<Vec<String>> = self.servers.iter().map(own).collect();
         let endpoints = endpoints.filter(|_| pods >= 3).ok_or_else(|| untestable(TOO_FEW_VOTERS))?;
@@ -190,5 +190,5 @@ pub fn may_be_replicated(deployment: Deployment<'_>, protocol: Option<&str>) -> 
         let may_follow_listed = deployment.listed_stores().filter(speaks_it).any(|store| members(store) == 1);
         candidates().filter(speaks_it).map(members).sum::<u64>() + u64::from(may_follow_listed) > 1
     };
-    may_appear(deployment) || candidates().any(|it| has_several(protocol.unwrap_or(super::for_store(it).protocol())))
+    may_appear(deployment) || candidates().any(|candidate| has_several(protocol.unwrap_or(super::for_store(candidate).protocol())))
 }

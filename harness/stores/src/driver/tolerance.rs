@@ -20,7 +20,7 @@ pub fn without_replicas(store: &Store) -> Tolerance {
 
 /// A store that acknowledges a write once most of so many `voters` have it.
 pub fn with_consensus(deployment: Deployment<'_>, store: &Store, voters: u32) -> Tolerance {
-    let within = deployment.consensus(&store.name.value).map_or(FAILS_OVER_WITHIN, |it| it.resume.at_most.0);
+    let within = deployment.consensus(&store.name.value).map_or(FAILS_OVER_WITHIN, |objective| objective.resume.at_most.0);
     let failover = Failover { spare: voters.saturating_sub(1) as usize / 2, within };
     let replicas = Replicas { failover, detects_after: Duration::ZERO, acknowledges_alone_for: Some(Duration::ZERO) };
     Tolerance { replicas: (voters > 1).then_some(replicas), ..without_replicas(store) }
@@ -28,7 +28,7 @@ pub fn with_consensus(deployment: Deployment<'_>, store: &Store, voters: u32) ->
 
 /// A database with one primary. Replicas may lack its last writes, unless the contract promises otherwise.
 pub fn with_primary(deployment: Deployment<'_>, store: &Store) -> Tolerance {
-    let keeps_all = store.durability().map(|it| Share { allowance: Allowance::NONE, promise: it.value.clone() });
+    let keeps_all = store.durability().map(|promise| Share { allowance: Allowance::NONE, promise: promise.value.clone() });
     // Where no manager was seen and no operator can be one, the primary must return with all its data.
     let is_fixed = store.has_observed_members()
         && deployment.failover(&store.name).is_none()
@@ -43,7 +43,7 @@ pub fn with_primary(deployment: Deployment<'_>, store: &Store) -> Tolerance {
 /// Replicas that follow a primary. One must take over only if the store has an objective under `failover`.
 pub fn asynchronous(deployment: Deployment<'_>, store: &Store, detects_after: Duration) -> Replicas {
     let objective = deployment.failover(&store.name.value);
-    let promised = objective.filter(|it| !it.is_inferred).map(|it| it.budget.at_most.0);
+    let promised = objective.filter(|objective| !objective.is_inferred).map(|objective| objective.budget.at_most.0);
     let within = promised.unwrap_or(FAILS_OVER_WITHIN.max(detects_after * 2));
     let failover = Failover { spare: usize::from(objective.is_some()), within };
     Replicas { failover, detects_after, acknowledges_alone_for: None }
@@ -58,7 +58,7 @@ pub fn failover_share(deployment: Deployment<'_>, store: &Store) -> Option<Share
 
 /// The limit that the contract sets under `drain`.
 pub fn drain_share(deployment: Deployment<'_>) -> Option<Share> {
-    let drain = deployment.contract.objectives.drain.as_ref().filter(|it| deployment.is_promised(&it.promise))?;
+    let drain = deployment.contract.objectives.drain.as_ref().filter(|drain| deployment.is_promised(&drain.promise))?;
     let allowance = Allowance { plain_percent: drain.plain_loss_percent, replicated: 0 };
     Some(Share { allowance, promise: drain.promise.value.clone() })
 }
@@ -88,7 +88,7 @@ mod tests {
             let deployment = contract.deployment(Some(overlay)).unwrap();
             let store = deployment.store(store).unwrap();
             let Tolerance { persistence, replicas, share } = driver::for_store(store).tolerance(deployment, store);
-            let found = (persistence, replicas.map(|it| it.failover.spare), share.map(|it| it.allowance.plain_percent));
+            let found = (persistence, replicas.map(|replicas| replicas.failover.spare), share.map(|share| share.allowance.plain_percent));
             assert_eq!(found, expected, "{system} {overlay}");
         }
     }

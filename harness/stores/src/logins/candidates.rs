@@ -25,7 +25,7 @@ enum Rank {
 /// The logins to try after the `first` ones. `all` is sorted by relation.
 pub fn find(rules: &dyn LoginRules, first: &[Login], all: &[Given]) -> Candidates {
     let mut ranked = vec![(Rank::Anonymous, Login { origin: "nowhere".to_owned(), ..Login::default() })];
-    let mut certificates: Vec<_> = first.iter().filter_map(|it| it.tls.clone()?.identity).collect();
+    let mut certificates: Vec<_> = first.iter().filter_map(|candidate| candidate.tls.clone()?.identity).collect();
     let mut prefixes = Vec::new();
     for given in all {
         let mut found = Vec::new();
@@ -37,22 +37,22 @@ pub fn find(rules: &dyn LoginRules, first: &[Login], all: &[Given]) -> Candidate
             prefixes.extend(stated.prefixes);
         }
         found.extend(settings::logins(given));
-        ranked.extend(found.into_iter().filter_map(|it| Some((rank(rules, given.relation, &it)?, it.login))));
+        ranked.extend(found.into_iter().filter_map(|candidate| Some((rank(rules, given.relation, &candidate)?, candidate.login))));
         certificates.extend(identities(given));
     }
     ranked.sort_by_key(|(rank, login)| (*rank, login.password.is_none()));
     let found: Vec<Login> = first.iter().cloned().chain(ranked.into_iter().map(|(_, login)| login)).collect();
     let logins = found.iter().cloned().chain(recombined(&found)).flat_map(|login| rules.completed(login));
     Candidates {
-        logins: distinct(logins, MOST_LOGINS, |it| [&it.user, &it.password, &it.database].map(Option::clone)),
-        identities: distinct(certificates, MOST_OTHERS, |it| (it.certificate.clone(), it.key.clone())),
+        logins: distinct(logins, MOST_LOGINS, |credentials| [&credentials.user, &credentials.password, &credentials.database].map(Option::clone)),
+        identities: distinct(certificates, MOST_OTHERS, |identity| (identity.certificate.clone(), identity.key.clone())),
         prefixes: distinct(prefixes, MOST_OTHERS, String::clone),
     }
 }
 
 /// `None` if it is for something else.
 fn rank(rules: &dyn LoginRules, relation: Relation, found: &Found) -> Option<Rank> {
-    let mut words = found.label.split(|it: char| !it.is_ascii_alphanumeric());
+    let mut words = found.label.split(|character: char| !character.is_ascii_alphanumeric());
     let is_named = words.any(|word| rules.names().iter().any(|name| word.starts_with(name)));
     match relation {
         _ if found.is_specific && !is_named => None,
@@ -64,26 +64,26 @@ fn rank(rules: &dyn LoginRules, relation: Relation, found: &Found) -> Option<Ran
 
 /// Every password with every user: a server may know only a hash, and a caller have the user's name in its code.
 fn recombined(found: &[Login]) -> Vec<Login> {
-    let users = distinct(found.iter().map(|it| it.user.clone()), MOST_LOGINS, Option::clone);
-    let passwords = found.iter().filter(|it| it.password.is_some()).take(MOST_LOGINS);
+    let users = distinct(found.iter().map(|credentials| credentials.user.clone()), MOST_LOGINS, Option::clone);
+    let passwords = found.iter().filter(|credentials| credentials.password.is_some()).take(MOST_LOGINS);
     passwords.flat_map(|login| users.iter().map(|user| Login { user: user.clone(), ..login.clone() })).collect()
 }
 
 fn distinct<T, K: Ord>(all: impl IntoIterator<Item = T>, most: usize, key: impl Fn(&T) -> K) -> Vec<T> {
     let mut seen = BTreeSet::new();
-    all.into_iter().filter(|it| seen.insert(key(it))).take(most).collect()
+    all.into_iter().filter(|item| seen.insert(key(item))).take(most).collect()
 }
 
 /// The login with the values that are `now` where its own were found.
 pub fn renewed(login: &Login, now: &Candidates) -> Login {
     let mut login = login.clone();
-    let same: Vec<&Login> = now.logins.iter().filter(|it| it.origin == login.origin && it.user == login.user).collect();
-    if let Some(new) = same.first().filter(|_| same.iter().all(|it| it.password != login.password)) {
+    let same: Vec<&Login> = now.logins.iter().filter(|other| other.origin == login.origin && other.user == login.user).collect();
+    if let Some(new) = same.first().filter(|_| same.iter().all(|other| other.password != login.password)) {
         login.password.clone_from(&new.password);
     }
     if let Some(identity) = login.tls.as_mut().and_then(|tls| tls.identity.as_mut())
         && !now.identities.contains(identity)
-        && let Some(new) = now.identities.iter().find(|it| it.origin == identity.origin)
+        && let Some(new) = now.identities.iter().find(|other| other.origin == identity.origin)
     {
         identity.clone_from(new);
     }
@@ -110,7 +110,7 @@ mod tests {
             Given::from_items(Relation::Other, &["ADMIN_PASSWORD=x", "QUEUE_TOKEN=far"]),
         ];
         let found = find(&Queue, &[], &all);
-        let passwords: Vec<_> = found.logins.iter().map(|it| it.password.as_deref()).collect();
+        let passwords: Vec<_> = found.logins.iter().map(|credentials| credentials.password.as_deref()).collect();
         assert_eq!(passwords, [Some("app"), None, Some("system"), Some("far")]);
     }
 

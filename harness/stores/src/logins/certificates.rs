@@ -5,7 +5,7 @@ use gauntlet_core::login::Identity;
 
 /// Each key with the certificates whose names are most like its own. A server refuses the wrong ones among them.
 pub fn identities(given: &Given) -> Vec<Identity> {
-    let with = |mark: &'static str| given.files.iter().chain(&given.variables).filter(move |it| it.1.contains(mark));
+    let with = |mark: &'static str| given.files.iter().chain(&given.variables).filter(move |source| source.1.contains(mark));
     let mut all = Vec::new();
     for (name, key) in with("PRIVATE KEY-----") {
         let likeness = |other: &str| name.bytes().zip(other.bytes()).take_while(|(a, b)| a == b).count();
@@ -29,6 +29,6 @@ mod tests {
         let others = ["/a/ca.crt", "/a/tls.crt", "/b/cert.pem"].map(|path| format!("{path}=BEGIN CERTIFICATE-----"));
         let items: Vec<&str> = keys.iter().chain(&others).map(String::as_str).collect();
         let found = identities(&Given::from_items(Relation::Caller, &items));
-        assert_eq!(Vec::from_iter(found.iter().map(|it| it.origin.trim())), ["/a/tls.crt", "/b/cert.pem"]);
+        assert_eq!(Vec::from_iter(found.iter().map(|identity| identity.origin.trim())), ["/a/tls.crt", "/b/cert.pem"]);
     }
 }

@@ -16,7 +16,7 @@ pub struct Cli {
 
 /// `command` is one of [`CliScripts`](crate::driver::login::CliScripts).
 pub(super) fn new(command: &str, login: &Login, server: &Given) -> Cli {
-    let [user, database] = [&login.user, &login.database].map(|it| quoted(it.as_deref().unwrap_or_default()));
+    let [user, database] = [&login.user, &login.database].map(|value| quoted(value.as_deref().unwrap_or_default()));
     let mut lines = vec![format!("# asks {}", server.name), format!("user={user} database={database}")];
     let mut input = Vec::new();
     let password = login.password.as_deref().unwrap_or_default();
@@ -46,7 +46,7 @@ fn reference(value: &str, server: &Given) -> Option<String> {
     if value.is_empty() {
         return Some(String::new());
     }
-    let is_identifier = |name: &str| name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_');
+    let is_identifier = |name: &str| name.chars().all(|character| character.is_ascii_alphanumeric() || character == '_');
     let variable = server.variables.iter().find(|(name, known)| known == value && is_identifier(name));
     let of_file = || server.path_of(value).map(|path| format!("$(cat {})", quoted(path)));
     variable.map(|(name, _)| format!("${name}")).or_else(of_file)

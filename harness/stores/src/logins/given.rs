@@ -64,7 +64,7 @@ impl Given {
     /// The text with the values that it refers to. Unknown references stay.
     pub fn expanded(&self, text: &str) -> String {
         let value = |found: &Captures<'_>| {
-            let name = found.iter().skip(1).flatten().next().map_or("", |it| it.as_str());
+            let name = found.iter().skip(1).flatten().next().map_or("", |capture| capture.as_str());
             let known = self.variables.iter().chain(&self.files).find(|(known, _)| known == name);
             let known = known.filter(|(_, value)| value.len() <= LONGEST_VALUE);
             known.map_or(&found[0], |(_, value)| value.trim_end_matches('\n')).to_owned()
@@ -84,7 +84,7 @@ impl Given {
 
     /// Whether one of these is a label of a host name in its settings.
     pub fn mentions(&self, labels: &[&str]) -> bool {
-        let is_separator = |it: char| !it.is_ascii_alphanumeric() && it != '-';
+        let is_separator = |character: char| !character.is_ascii_alphanumeric() && character != '-';
         self.texts().iter().any(|(_, text)| text.split(is_separator).any(|word| labels.contains(&word)))
     }
 

@@ -26,7 +26,7 @@ use gauntlet_engine::ResultContext;
 /// # Errors
 /// The settings cannot be read.
 pub async fn current(ctx: &ResultContext, store: &Store) -> Result<Logins, Error> {
-    let Some((inferred, granted)) = store.inferred.as_ref().and_then(|it| Some((it, it.login.as_ref()?))) else {
+    let Some((inferred, granted)) = store.inferred.as_ref().and_then(|inferred| Some((inferred, inferred.login.as_ref()?))) else {
         let client = section::read(ctx, &store.workload).await?.into_iter().next().unwrap_or_default();
         return Ok(Logins { client, ..Logins::default() });
     };
@@ -34,7 +34,7 @@ pub async fn current(ctx: &ResultContext, store: &Store) -> Result<Logins, Error
     let client = candidates::renewed(&granted.client, &now);
     let observer = Some(candidates::renewed(&granted.observer, &now));
     let mut manager = None;
-    if let Some((part, granted)) = store.managers().iter().find_map(|it| Some((it, it.login.as_ref()?))) {
+    if let Some((part, granted)) = store.managers().iter().find_map(|manager| Some((manager, manager.login.as_ref()?))) {
         let now = Sources::read(ctx, store, &part.workload, &part.container).await?.candidates();
         manager = Some(candidates::renewed(&granted.observer, &now));
     }

@@ -63,8 +63,8 @@ pub fn line(workload: &str) -> String {
 /// The contract's logins for a workload, with the values that their Secrets have now.
 pub(super) async fn read(ctx: &ResultContext, workload: &str) -> Result<Vec<Login>, Error> {
     let deployment = ctx.deployment();
-    let namespace = deployment.workload(workload).map_or("default", |it| it.namespace.as_str());
-    let entries: Vec<&StoreLogin> = deployment.entries::<StoreLogin>().filter(|it| *it.workload == workload).collect();
+    let namespace = deployment.workload(workload).map_or("default", |entry| entry.namespace.as_str());
+    let entries: Vec<&StoreLogin> = deployment.entries::<StoreLogin>().filter(|entry| *entry.workload == workload).collect();
     let mut logins = Vec::new();
     for entry in entries {
         let mut login = Login { origin: ORIGIN.to_owned(), user: entry.user.clone(), ..Login::default() };

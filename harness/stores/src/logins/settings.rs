@@ -70,7 +70,7 @@ impl Setting {
             return None;
         }
         let name = name.trim_start_matches('-').to_lowercase();
-        let stem = |endings: &[&str]| endings.iter().find_map(|it| name.strip_suffix(it)).map(str::to_owned);
+        let stem = |endings: &[&str]| endings.iter().find_map(|ending| name.strip_suffix(ending)).map(str::to_owned);
         let (role, stem) = ENDINGS.iter().find_map(|(role, endings)| Some((*role, stem(endings)?)))?;
         let value = value.trim_end_matches('\n');
         (!SWITCHES.contains(&value) && !value.contains('\n')).then(|| Self { stem, role, value: value.to_owned() })
@@ -118,11 +118,11 @@ fn in_urls(origin: &str, text: &str) -> Vec<Found> {
     let decoded = |part: &str| (!part.is_empty()).then(|| percent_decode_str(part).decode_utf8_lossy().into_owned());
     let mut all = Vec::new();
     for url in text.lines().filter(|line| line.contains('@')).flat_map(|line| URL.captures_iter(line)) {
-        let login = url.get(2).or(url.get(3)).map_or("", |it| it.as_str());
+        let login = url.get(2).or(url.get(3)).map_or("", |capture| capture.as_str());
         let (user, password) = login.split_once(':').unwrap_or((login, ""));
         let [user, password, database] = [user, password, &url[4]].map(decoded);
         let login = Login { origin: origin.to_owned(), user, password, database, ..Login::default() };
-        all.push(Found { login, label: url.get(1).map_or("mysql", |it| it.as_str()).to_owned(), is_specific: true });
+        all.push(Found { login, label: url.get(1).map_or("mysql", |capture| capture.as_str()).to_owned(), is_specific: true });
     }
     all
 }
@@ -147,20 +147,20 @@ fn in_text(given: &Given, text: &str) -> Vec<Setting> {
 fn paired(origin: &str, settings: &[Setting]) -> Vec<Found> {
     let mut all = Vec::new();
     for (place, Setting { stem, role, value }) in settings.iter().enumerate() {
-        let is_user = |it: &&Setting| it.role == Role::User && it.stem == *stem;
+        let is_user = |setting: &&Setting| setting.role == Role::User && setting.stem == *stem;
         let around = [settings[..place].iter().rfind(is_user), settings[place..].iter().find(is_user)];
-        let mut users: Vec<Option<String>> = around.into_iter().flatten().map(|it| Some(it.value.clone())).collect();
+        let mut users: Vec<Option<String>> = around.into_iter().flatten().map(|setting| Some(setting.value.clone())).collect();
         match role {
             Role::Database => continue,
             Role::User => users = vec![Some(value.clone())],
             Role::Password if !users.is_empty() => {}
             Role::Password | Role::Token => users.push(None),
         }
-        let database = settings.iter().find(|it| it.role == Role::Database && stem.starts_with(&it.stem));
+        let database = settings.iter().find(|setting| setting.role == Role::Database && stem.starts_with(&setting.stem));
         let login = Login {
             origin: format!("{origin} {stem}"),
             password: (*role != Role::User).then(|| value.clone()),
-            database: database.map(|it| it.value.clone()),
+            database: database.map(|database| database.value.clone()),
             ..Login::default()
         };
         let is_specific = *role == Role::Token && !stem.is_empty();
@@ -180,7 +180,7 @@ mod tests {
     fn a_url_without_a_login_names_the_database_of_one() {
         let items = ["SOURCE_URL=jdbc:postgresql://db:5432/bills?ssl=true", "SOURCE_USER=app", "SOURCE_PASSWORD=safe"];
         let found = logins(&Given::from_items(Relation::Caller, &items));
-        let login = found.into_iter().map(|it| it.login).find(|it| it.password.is_some()).unwrap();
+        let login = found.into_iter().map(|found| found.login).find(|credentials| credentials.password.is_some()).unwrap();
         assert_eq!(login.database.as_deref(), Some("bills"));
     }
 
@@ -198,8 +198,8 @@ mod tests {
             &["W=s@fe", r#"/n.conf={"users": [{"password": "x", "user": "sys"}, {"password": $W, "user": "app"}]}"#],
         ] {
             let found = logins(&Given::from_items(Relation::Caller, items));
-            let mut pairs = found.iter().map(|it| (it.login.user.as_deref(), it.login.password.as_deref()));
-            assert!(pairs.any(|it| it == (Some("app"), Some("s@fe"))), "{items:?}");
+            let mut pairs = found.iter().map(|found| (found.login.user.as_deref(), found.login.password.as_deref()));
+            assert!(pairs.any(|pair| pair == (Some("app"), Some("s@fe"))), "{items:?}");
         }
     }
 

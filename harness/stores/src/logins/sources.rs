@@ -72,12 +72,12 @@ impl<'a> Sources<'a> {
         let manifests = Manifests::new(&objects);
         let pods = newest_pods(ctx);
         let mut all: Vec<_> = pods.iter().filter_map(|(name, pod)| Some((*name, Workload::from_pod(pod)?))).collect();
-        let idle = declared::workloads(&manifests).into_iter().filter(|it| pods.iter().all(|pod| pod.0 != it.name));
-        all.extend(idle.map(|it| (it.name, it)));
+        let idle = declared::workloads(&manifests).into_iter().filter(|workload| pods.iter().all(|pod| pod.0 != workload.name));
+        all.extend(idle.map(|workload| (workload.name, workload)));
         let own = all.iter().filter(|(name, _)| *name == workload);
-        let services: Vec<&Manifest> = own.flat_map(|(_, it)| manifests.services(it)).collect();
-        let replaced: Vec<String> = services.iter().flat_map(|it| replacement::hosts(&it.object)).collect();
-        let hosts: Vec<&str> = services.iter().map(|it| it.name()).chain(replaced.iter().map(String::as_str)).collect();
+        let services: Vec<&Manifest> = own.flat_map(|(_, workload)| manifests.services(workload)).collect();
+        let replaced: Vec<String> = services.iter().flat_map(|service| replacement::hosts(&service.object)).collect();
+        let hosts: Vec<&str> = services.iter().map(|service| service.name()).chain(replaced.iter().map(String::as_str)).collect();
         for (name, template) in &all {
             for spec in template.all_containers() {
                 let found = Container { manifests: &manifests, workload: template, spec };
@@ -120,15 +120,15 @@ impl<'a> Sources<'a> {
     pub fn candidates(&self) -> Candidates {
         let all: Vec<Given> = self.containers.iter().map(|(given, _)| given.clone()).collect();
         let found = candidates::find(self.rules, &self.first, &all);
-        let passwords = found.logins.iter().filter_map(|it| it.password.clone());
-        let secrets: BTreeSet<String> = passwords.chain(found.identities.iter().map(|it| it.key.clone())).collect();
+        let passwords = found.logins.iter().filter_map(|credentials| credentials.password.clone());
+        let secrets: BTreeSet<String> = passwords.chain(found.identities.iter().map(|identity| identity.key.clone())).collect();
         self.ctx.redactor.learn_values(secrets);
         found
     }
 
     /// One of the commands of [`LoginRules::cli`], with a login.
     pub fn cli(&self, command: &str, login: &Login) -> Cli {
-        let server = self.containers.iter().map(|(given, _)| given).find(|it| it.relation == Relation::Server);
+        let server = self.containers.iter().map(|(given, _)| given).find(|given| given.relation == Relation::Server);
         cli::new(command, login, server.unwrap_or(&Given::default()))
     }
 }
@@ -137,15 +137,15 @@ impl Running {
     fn new(container: &Container<'_>, given: &Given) -> Self {
         let pod = container.workload;
         let is_filled_later = |mount: &&Value| {
-            let mut volumes = list(pod.spec(), "volumes").filter(|it| it["name"] == mount["name"]);
-            volumes.any(|it| ["emptyDir", "csi", "persistentVolumeClaim"].iter().any(|kind| it[*kind].is_object()))
+            let mut volumes = list(pod.spec(), "volumes").filter(|volume| volume["name"] == mount["name"]);
+            volumes.any(|volume| ["emptyDir", "csi", "persistentVolumeClaim"].iter().any(|kind| volume[*kind].is_object()))
         };
         let mounts = list(container.spec, "volumeMounts").filter(is_filled_later);
-        let mut paths: BTreeSet<String> = mounts.filter_map(|it| it["mountPath"].as_str()).map(str::to_owned).collect();
+        let mut paths: BTreeSet<String> = mounts.filter_map(|mount| mount["mountPath"].as_str()).map(str::to_owned).collect();
         for (_, text) in given.texts() {
-            let words = text.split(|it: char| !it.is_ascii_alphanumeric() && !"/._-".contains(it));
-            let is_file = |it: &&str| it.starts_with('/') && !it.starts_with("//") && it.contains('.');
-            paths.extend(words.filter(is_file).filter(|it| !it.contains("/serviceaccount")).map(str::to_owned));
+            let words = text.split(|character: char| !character.is_ascii_alphanumeric() && !"/._-".contains(character));
+            let is_file = |word: &&str| word.starts_with('/') && !word.starts_with("//") && word.contains('.');
+            paths.extend(words.filter(is_file).filter(|word| !word.contains("/serviceaccount")).map(str::to_owned));
         }
         paths.retain(|path| given.file(path).is_none());
         let container = container.name().to_owned();
@@ -177,15 +177,15 @@ fn newest_pods(ctx: &ResultContext) -> Vec<(&str, Manifest)> {
 /// The deployed objects, with the Secrets and ConfigMaps that the cluster has now.
 async fn live_objects(ctx: &ResultContext) -> Result<Vec<Manifest>, Error> {
     let mut objects = ctx.deployed_objects().to_vec();
-    objects.retain(|it| it["kind"] != "Secret" && it["kind"] != "ConfigMap");
-    let namespaces: BTreeSet<&str> = ctx.deployment().workloads().map(|it| it.namespace.as_str()).collect();
+    objects.retain(|object| object["kind"] != "Secret" && object["kind"] != "ConfigMap");
+    let namespaces: BTreeSet<&str> = ctx.deployment().workloads().map(|workload| workload.namespace.as_str()).collect();
     let without_releases = ListParams::default().fields("type!=helm.sh/release.v1");
     for namespace in namespaces {
         let doing = || format!("cannot read the settings in {namespace}");
         let secrets = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace);
         let maps = Api::<ConfigMap>::namespaced(ctx.access().client.clone(), namespace);
-        objects.extend(secrets.list(&without_releases).await.with_context(doing)?.iter().map(|it| json!(it)));
-        objects.extend(maps.list(&ListParams::default()).await.with_context(doing)?.iter().map(|it| json!(it)));
+        objects.extend(secrets.list(&without_releases).await.with_context(doing)?.iter().map(|secret| json!(secret)));
+        objects.extend(maps.list(&ListParams::default()).await.with_context(doing)?.iter().map(|config_map| json!(config_map)));
     }
     Ok(Manifest::rendered(&objects))
 }

@@ -40,7 +40,7 @@ impl fmt::Display for Refused {
 
 /// The candidate with its best login, and a `cli` that uses it. That login may be unable to write: replicas need not.
 pub async fn log_in(ctx: &InspectionContext, candidate: &Store) -> Result<Result<Store, Finding>, Error> {
-    let container = candidate.inferred.as_ref().map_or("", |it| &it.container);
+    let container = candidate.inferred.as_ref().map_or("", |inferred| &inferred.container);
     let mut sources = Sources::read(ctx, candidate, &candidate.workload, container).await?;
     let tool = ToolPod::without_login(ctx, candidate).await?;
     let mut tried = attempt(ctx, &tool, candidate, &sources.candidates()).await;
@@ -103,7 +103,7 @@ async fn with_cli(
             let mut command: Vec<&str> = store.cli.iter().map(String::as_str).collect();
             command.extend(scripts.question);
             let printed = Members::new(ctx, &store)?.query(&pod, &command, ANSWERS_WITHIN).await;
-            if printed.is_ok_and(|it| it.contains(scripts.answer)) {
+            if printed.is_ok_and(|output| output.contains(scripts.answer)) {
                 return Ok(store);
             }
             first.get_or_insert(store);
@@ -114,8 +114,8 @@ async fn with_cli(
 
 /// Why a store cannot be used, with a hint if that may be due to its login.
 pub fn explained(why: Finding, store: &Store) -> Finding {
-    let login = store.inferred.as_ref().and_then(|it| it.login.as_ref());
-    if login.is_some_and(|it| it.refusal.is_some()) { with_line(why, store) } else { why }
+    let login = store.inferred.as_ref().and_then(|inferred| inferred.login.as_ref());
+    if login.is_some_and(|credentials| credentials.refusal.is_some()) { with_line(why, store) } else { why }
 }
 
 fn with_line(why: Finding, store: &Store) -> Finding {

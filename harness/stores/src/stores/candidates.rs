@@ -54,15 +54,15 @@ pub(super) fn all(ctx: &ResultContext) -> Result<Contract, Error> {
     let mut found = recognised(ctx, &manifests)?;
     found.sort_by_key(is_manager);
     for candidate in found {
-        let Some(workload) = manifests.workloads.iter().find(|it| it.name == candidate.workload.value) else {
+        let Some(workload) = manifests.workloads.iter().find(|workload| workload.name == candidate.workload.value) else {
             continue;
         };
         let is_new = match is_manager(&candidate) {
             true => {
-                !planned.listed_stores().any(|it| it.runs_in(workload.name))
-                    && contract.stores.iter().any(|it| it.is_inferred() && is_same_protocol(it, &candidate))
+                !planned.listed_stores().any(|store| store.runs_in(workload.name))
+                    && contract.stores.iter().any(|store| store.is_inferred() && is_same_protocol(store, &candidate))
             }
-            false => ctx.is_created(workload) && !planned.stores().any(|it| it.runs_in(workload.name)),
+            false => ctx.is_created(workload) && !planned.stores().any(|store| store.runs_in(workload.name)),
         };
         if is_new {
             add(ctx, &mut contract, candidate, workload, &manifests)?;
@@ -78,7 +78,7 @@ fn add<'a>(
     workload: &Workload<'a>,
     manifests: &Manifests<'a>,
 ) -> Result<(), Error> {
-    let is_added = contract.stores.iter().any(|it| it.is_inferred() && it.runs_in(workload.name));
+    let is_added = contract.stores.iter().any(|store| store.is_inferred() && store.runs_in(workload.name));
     if ctx.deployment().workload(workload.name).is_none() && !is_added {
         let entry = unlisted_entry(workload, manifests, &[SECTION]);
         contract.workloads.push(entry.map_err(|problem| Error::harness(problem.to_string()))?);
@@ -94,7 +94,7 @@ fn add<'a>(
 
 fn recognised(ctx: &ResultContext, manifests: &Manifests<'_>) -> Result<Vec<Store>, Error> {
     let mut contract = ctx.deployment().contract.clone();
-    infer_stores(&mut contract, manifests, &[SECTION]).map_err(|it| Error::harness(it.to_string()))?;
+    infer_stores(&mut contract, manifests, &[SECTION]).map_err(|problems| Error::harness(problems.to_string()))?;
     Ok(contract.stores)
 }
 
@@ -111,7 +111,7 @@ pub(super) fn remark_on_transient(ctx: &ResultContext) {
     let namespaces = &ctx.deployment().contract.prerequisites.namespaces;
     let is_server = |pod: &Pod| {
         let object = json!(pod);
-        let is_own = !ctx.access().is_shared || namespaces.iter().any(|it| object["metadata"]["namespace"] == it.value);
+        let is_own = !ctx.access().is_shared || namespaces.iter().any(|namespace| object["metadata"]["namespace"] == namespace.value);
         is_own
             && custom::has_custom_owner(&object)
             && custom::is_transient(&object)
@@ -150,11 +150,11 @@ async fn is_replaced(ctx: &ResultContext, store: &Store) -> Result<bool, Error> 
 async fn with_live_settings(ctx: &ResultContext, planned: &Store) -> Result<Option<Store>, Error> {
     let all = inferred::live_manifests(ctx, planned).await?;
     // During an upgrade, the planned store is that of the next release.
-    let stays = |endpoint: &str| ctx.next_release().is_err() || planned.endpoints.iter().any(|it| it.value == endpoint);
+    let stays = |endpoint: &str| ctx.next_release().is_err() || planned.endpoints.iter().any(|listed| listed.value == endpoint);
     let is_same = |store: &Store| {
         store.workload.value == planned.workload.value
             && is_manager(store) == is_manager(planned)
-            && store.endpoints.iter().all(|it| stays(it))
+            && store.endpoints.iter().all(|endpoint| stays(endpoint))
     };
     let found = recognised(ctx, &Manifests::new(&all))?.into_iter().find(is_same);
     Ok(found.map(|store| Store { name: planned.name.clone(), ..store }))

@@ -48,8 +48,8 @@ pub fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error
         let ctx = &ctx.with_contract(contract.clone());
         let suggested: Vec<Store> = contract.stores.extract_if(.., |store| store.is_inferred()).collect();
         let is_listed = |name: &str| suggested.iter().all(|store| store.name.value != name);
-        contract.objectives.failover.retain(|it| is_listed(&it.store));
-        contract.objectives.consensus.retain(|it| is_listed(&it.store));
+        contract.objectives.failover.retain(|objective| is_listed(&objective.store));
+        contract.objectives.consensus.retain(|objective| is_listed(&objective.store));
         let services = services(ctx, &suggested).await?;
         let (servers, mut unusable) = survey(ctx, suggested, &services).await?;
         let reached = proxies::find(ctx, &servers, &services).await?;
@@ -68,7 +68,7 @@ pub fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error
                     store.inferred.get_or_insert_default().stated_primary =
                         warnings::stated_primary(ctx, &store, &services);
                     store.inferred.get_or_insert_default().proxies = proxies::of_store(&reached, group, &store);
-                    let added = redundancy.map(|it| add_default_objective(&mut contract, &store.name, &it));
+                    let added = redundancy.map(|redundancy| add_default_objective(&mut contract, &store.name, &redundancy));
                     added.transpose().map_err(|problems| Error::harness(problems.to_string()))?;
                     contract.stores.push(store);
                 }
@@ -84,15 +84,15 @@ pub fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error
 /// Whether the servers follow a store that the contract lists as a single server.
 fn are_replicas(ctx: &InspectionContext, group: &[Server], listed: &Store, services: &[Service]) -> bool {
     let own = Members::new(ctx, listed).map(|members| members.pods());
-    let is_replica = |it: &Server| it.answer.role == Role::Replica && is_same_protocol(&it.store, listed);
-    ctx.deployment().listed_stores().any(|it| it.name == listed.name)
+    let is_replica = |server: &Server| server.answer.role == Role::Replica && is_same_protocol(&server.store, listed);
+    ctx.deployment().listed_stores().any(|other| other.name == listed.name)
         && group.iter().all(is_replica)
         && own.is_ok_and(|pods| pods.len() == 1 && joining::follows_another(group, &pods, services))
 }
 
 /// A replica may not say whom it follows.
 fn or_replica(why: Unusable, store: &Store, usable: &[Store]) -> Unusable {
-    let has_primary = usable.iter().any(|it| is_same_protocol(it, store));
+    let has_primary = usable.iter().any(|other| is_same_protocol(other, store));
     match why {
         Unusable::Untestable(why) if has_primary && why.is::<StoreReadOnly>() => Unusable::Replica(why),
         other => other,
@@ -173,7 +173,7 @@ async fn logged_in(ctx: &InspectionContext, candidate: Store) -> Result<Result<S
     let survey = driver::for_store(&candidate).survey();
     let members = Members::new(ctx, &candidate)?;
     for pod in inferred::pods(ctx, &candidate) {
-        if !survey.replicas_share_logins() || !survey.ask(members, &pod).await.is_ok_and(|it| it.role == Role::Replica)
+        if !survey.replicas_share_logins() || !survey.ask(members, &pod).await.is_ok_and(|answer| answer.role == Role::Replica)
         {
             return Ok(Err(Unusable::Untestable(why)));
         }
@@ -188,10 +188,10 @@ fn with_addresses(ctx: &InspectionContext, mut candidate: Store, services: &[Ser
     if candidate.endpoints.is_empty() {
         let port = candidate.port.value;
         let pods = inferred::pods(ctx, &candidate);
-        let own = pods.iter().filter_map(|it| addresses::by_name(it, port, &near).or(addresses::by_ip(it, port)));
+        let own = pods.iter().filter_map(|pod| addresses::by_name(pod, port, &near).or(addresses::by_ip(pod, port)));
         candidate.endpoints = own.map(Located::nowhere).collect();
     }
-    candidate.inferred.get_or_insert_default().services = near.iter().map(|it| json!(it)).collect();
+    candidate.inferred.get_or_insert_default().services = near.iter().map(|service| json!(service)).collect();
     candidate
 }
 
@@ -232,7 +232,7 @@ async fn confirmed(
 fn silent_manager(ctx: &InspectionContext, group: &[Server], silent: &[(Store, Unusable)]) -> Option<Finding> {
     let has = |role: Role| group.iter().any(|server| server.answer.role == role);
     let own = &group.first().filter(|_| has(Role::Replica) && !has(Role::Manager))?.store;
-    let is_near = |it: &Store| is_same_protocol(it, own) && namespace(ctx, it) == namespace(ctx, own);
+    let is_near = |store: &Store| is_same_protocol(store, own) && namespace(ctx, store) == namespace(ctx, own);
     silent.iter().find_map(|(store, why)| match why {
         Unusable::Untestable(why) if is_manager(store) && is_near(store) => {
             Some(ManagerSilent { workload: store.workload.value.clone(), why: why.clone() }.into())

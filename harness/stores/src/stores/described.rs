@@ -46,7 +46,7 @@ pub(super) async fn by_agent(members: Members<'_>, pod: &Pod) -> Result<Answer, 
     let store = members.store;
     let named = store.endpoints.iter().find(|endpoint| members.pod_at(endpoint) == Some(pod.name_any()));
     let named = named.filter(|_| !store.kind.is_indirect);
-    let address = named.map(|it| it.value.clone()).or_else(|| addresses::by_ip(pod, store.port.value));
+    let address = named.map(|endpoint| endpoint.value.clone()).or_else(|| addresses::by_ip(pod, store.port.value));
     let address = address.ok_or("it has no address")?;
     let tool = ToolPod::client(members.ctx, &Client::Store(store)).await.map_err(|error| error.message)?;
     let Described { is_replica, is_manager, peers, facts, .. } =

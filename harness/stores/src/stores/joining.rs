@@ -29,7 +29,7 @@ pub(super) fn groups(mut servers: Vec<Server>, services: &[Service]) -> Vec<Vec<
     let mut groups = Vec::new();
     while !servers.is_empty() {
         let mut group = vec![servers.remove(0)];
-        while let Some(next) = servers.iter().position(|it| group.iter().any(|known| belong_together(known, it))) {
+        while let Some(next) = servers.iter().position(|server| group.iter().any(|known| belong_together(known, server))) {
             group.push(servers.remove(next));
         }
         groups.push(group);
@@ -49,10 +49,10 @@ pub(super) fn with_strays(mut groups: Vec<Vec<Server>>, pods: &[Arc<Pod>], servi
     };
     let strays: Vec<Vec<Server>> = groups.extract_if(.., |group| group.iter().all(is_stray)).collect();
     for stray in strays {
-        let is_primary = |it: &Server| {
-            it.answer.role == Role::Primary
-                && it.pod.namespace() == stray[0].pod.namespace()
-                && is_same_protocol(&it.store, &stray[0].store)
+        let is_primary = |server: &Server| {
+            server.answer.role == Role::Primary
+                && server.pod.namespace() == stray[0].pod.namespace()
+                && is_same_protocol(&server.store, &stray[0].store)
         };
         let meant: Vec<usize> = (0..groups.len()).filter(|place| groups[*place].iter().any(is_primary)).collect();
         match meant[..] {
@@ -87,7 +87,7 @@ pub(super) fn own_services(group: &[Server], pods: &[Arc<Pod>], services: &[Serv
         }
         Some(own)
     };
-    let near = services.iter().filter(|service| group.iter().any(|it| it.pod.namespace() == service.namespace()));
+    let near = services.iter().filter(|service| group.iter().any(|server| server.pod.namespace() == service.namespace()));
     near.filter_map(own).collect()
 }
 
@@ -104,9 +104,9 @@ pub(super) fn joined(group: &Group<'_>) -> Store {
     signs.is_cache |= group.is_cache();
     signs.is_manager = false;
     signs.obstacle = None;
-    let further = || group.servers.iter().copied().filter(|it| it.store.name.value != store.name.value);
-    signs.managers = parts(further().filter(|it| it.answer.role == Role::Manager));
-    store.others = parts(further().filter(|it| it.answer.role != Role::Manager));
+    let further = || group.servers.iter().copied().filter(|server| server.store.name.value != store.name.value);
+    signs.managers = parts(further().filter(|server| server.answer.role == Role::Manager));
+    store.others = parts(further().filter(|server| server.answer.role != Role::Manager));
     store
 }
 
@@ -116,10 +116,10 @@ pub(super) fn parts<'a>(servers: impl IntoIterator<Item = &'a Server>) -> Vec<Pa
     for Server { store, .. } in servers {
         let part = Part {
             workload: store.workload.value.clone(),
-            container: store.inferred.as_ref().map(|it| it.container.clone()).unwrap_or_default(),
+            container: store.inferred.as_ref().map(|inferred| inferred.container.clone()).unwrap_or_default(),
             port: store.port.value,
             cli: store.cli.clone(),
-            login: store.inferred.as_ref().and_then(|it| it.login.clone()),
+            login: store.inferred.as_ref().and_then(|inferred| inferred.login.clone()),
         };
         if !parts.contains(&part) {
             parts.push(part);
@@ -133,7 +133,7 @@ pub(super) fn describe(servers: &[Server], services: &[Service]) -> Result<(Stor
     let group = sorted(servers, services);
     let first = group.first();
     if first.answer.role != Role::Primary {
-        let followed = first.answer.peers.first().map(|it| UnknownPrimary { address: it.clone() }.into());
+        let followed = first.answer.peers.first().map(|peer| UnknownPrimary { address: peer.clone() }.into());
         return Err(Unusable::Untestable(followed.unwrap_or_else(|| StoreReadOnly.into())));
     }
     let Shape { kind, endpoints, redundancy } = driver::for_store(&first.store).survey().describe(&group)?;
@@ -181,7 +181,7 @@ mod tests {
         let pods: Vec<Arc<Pod>> = servers.iter().map(|server| server.pod.clone()).collect();
         let text = |group: Vec<Server>| match describe(&group, &own_services(&group, &pods, &services)) {
             Ok((store, _)) => {
-                store.workloads().chain(store.endpoints.iter().map(|it| it.as_str())).collect::<Vec<_>>().join(" ")
+                store.workloads().chain(store.endpoints.iter().map(|endpoint| endpoint.as_str())).collect::<Vec<_>>().join(" ")
             }
             Err(why) => why.to_string(),
         };

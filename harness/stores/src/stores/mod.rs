@@ -73,7 +73,7 @@ impl From<Kind> for StoreKind {
 fn recognise(server: &Container<'_>) -> Vec<Candidate> {
     let kinds = [redis::recognise, nats::recognise, etcd::recognise, postgres::recognise, mysql::recognise];
     let mut candidates: Vec<Candidate> = kinds.into_iter().filter_map(|recognise| recognise(server)).collect();
-    for candidate in candidates.iter_mut().filter(|it| it.redundancy.is_none()) {
+    for candidate in candidates.iter_mut().filter(|candidate| candidate.redundancy.is_none()) {
         if let Some(primary) = primary_elsewhere(server) {
             candidate.doubt = Some(format!("it replicates {primary}, with which a run tests it"));
         }

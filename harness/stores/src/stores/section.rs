@@ -43,7 +43,7 @@ fn validate(validation: &mut Validation<'_>) {
         let name = &store.name.value;
         sizes(store, validation);
         driver.validate(store, validation);
-        for objective in contract.objectives.consensus.iter().filter(|it| it.store.value == *name && !driver.votes()) {
+        for objective in contract.objectives.consensus.iter().filter(|objective| objective.store.value == *name && !driver.votes()) {
             validation.add(&objective.store, format!("store `{name}` does not use consensus"));
         }
     }
@@ -53,7 +53,7 @@ fn validate(validation: &mut Validation<'_>) {
 fn sizes(store: &Store, validation: &mut Validation<'_>) {
     let contract = validation.contract;
     let deployments =
-        validation.overlay_names(&store.overlays).into_iter().filter_map(|it| contract.deployment(Some(it)));
+        validation.overlay_names(&store.overlays).into_iter().filter_map(|overlay| contract.deployment(Some(overlay)));
     for deployment in deployments {
         let members = deployment.workload(&store.workload.value).map(|workload| deployment.replicas(workload));
         if let Some(problem) = members.and_then(|members| driver::for_store(store).size_problem(members)) {

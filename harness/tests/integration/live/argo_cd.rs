@@ -33,14 +33,14 @@ type Fields = BTreeSet<String>;
 
 fn add_fields(path: &str, value: &Value, fields: &mut Fields) {
     let children: BTreeMap<String, &Value> = match value {
-        Value::Object(map) => map.iter().map(|(key, it)| (key.clone(), it)).collect(),
-        Value::Array(items) => items.iter().enumerate().map(|(at, it)| (at.to_string(), it)).collect(),
+        Value::Object(map) => map.iter().map(|(key, child)| (key.clone(), child)).collect(),
+        Value::Array(items) => items.iter().enumerate().map(|(at, child)| (at.to_string(), child)).collect(),
         _ => BTreeMap::new(),
     };
     if children.is_empty() {
         fields.insert(format!("{path} = {value}"));
     }
-    for (key, child) in children.iter().filter(|(key, _)| !TRACKING.iter().chain(&OF_CLUSTER).any(|it| it == key)) {
+    for (key, child) in children.iter().filter(|(key, _)| !TRACKING.iter().chain(&OF_CLUSTER).any(|ignored| ignored == key)) {
         add_fields(&format!("{path}/{key}"), child, fields);
     }
 }
@@ -56,7 +56,7 @@ fn is_of_repository(object: &Value) -> bool {
 
 fn fields(objects: &[Value]) -> Fields {
     let mut fields = Fields::new();
-    objects.iter().filter(|it| is_of_repository(it)).for_each(|it| add_fields(&name_of(it), it, &mut fields));
+    objects.iter().filter(|object| is_of_repository(object)).for_each(|object| add_fields(&name_of(object), object, &mut fields));
     fields
 }
 
@@ -90,8 +90,8 @@ fn assert_order(objects: &[Value]) {
         ("Event shop/live-check.", "/metadata/creationTimestamp"),
     ];
     let times = steps.map(|(name, field)| {
-        let named = objects.iter().filter(|it| name_of(it).starts_with(name));
-        named.filter_map(|it| it.pointer(field)?.as_str()).min().expect(name)
+        let named = objects.iter().filter(|object| name_of(object).starts_with(name));
+        named.filter_map(|object| object.pointer(field)?.as_str()).min().expect(name)
     });
     assert!(times.is_sorted(), "{steps:?}: {times:?}");
 }
@@ -121,7 +121,7 @@ fn argo_cd_syncs_what_gauntlet_resolves_and_that_passes_the_default_run() {
     let says = ["judged too: Deployment shop/live-web", "pod.kill passed", "drain.nodes passed"];
     let ended = place.gauntlet(&run);
     assert_says(&ended, 0, &says);
-    let mut coverage = ended.stdout.lines().chain(ended.stderr.lines()).filter(|it| it.starts_with("  live-web "));
+    let mut coverage = ended.stdout.lines().chain(ended.stderr.lines()).filter(|line| line.starts_with("  live-web "));
     assert!(coverage.any(|line| line.contains("probes") && line.contains("kill-pods")), "{}", ended.stdout);
 }
 

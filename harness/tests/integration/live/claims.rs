@@ -79,7 +79,7 @@ fn results(only: &str) -> (i32, Vec<String>) {
 
 fn assert_has(found: &[String], expected: &[&str]) {
     for expected in expected {
-        assert!(found.iter().any(|it| it == expected), "{expected:?} is not in {found:#?}");
+        assert!(found.iter().any(|line| line == expected), "{expected:?} is not in {found:#?}");
     }
 }
 

@@ -77,18 +77,18 @@ impl RecordsClient {
         let server_chooses_ids =
             self.config.write.id.is_some() || self.program.as_ref().is_some_and(Program::chooses_keys);
         let mut all: Vec<Pending> =
-            history.attempts.iter().filter_map(|it| Pending::from_attempt(it, server_chooses_ids)).collect();
+            history.attempts.iter().filter_map(|attempt| Pending::from_attempt(attempt, server_chooses_ids)).collect();
         let count = all.len();
         let Inherited { records, seen_us } = self.inherited.get().cloned().unwrap_or_default();
         all.extend(records.into_iter().map(|record| Pending::new(record, true)));
         let (last_error, shared) = tokio::join!(self.read_all(&mut all), self.settle_shared(recorder, &mut history));
         shared?;
-        let unread = all.iter().filter(|it| it.found.is_none()).count();
+        let unread = all.iter().filter(|pending| pending.found.is_none()).count();
         for Pending { record: Record { id, value }, found, .. } in all.split_off(count) {
             let Some(found) = found else { continue };
             recorder.observe(Observation::EarlierRecord { id, value, seen_us, found })?;
         }
-        self.earlier.add(all.iter().filter(|it| it.is_acknowledged && it.is_settled()).map(|it| it.record.clone()));
+        self.earlier.add(all.iter().filter(|pending| pending.is_acknowledged && pending.is_settled()).map(|pending| pending.record.clone()));
         for Pending { record, found, missed, .. } in all {
             // Another pod may have answered the next attempt, which does not take the first answer back.
             if let Some(missed) = missed.filter(|missed| Some(missed) != found.as_ref()) {
@@ -115,9 +115,9 @@ impl RecordsClient {
         let mut changed = Instant::now();
         let mut last_error = "no response".to_owned();
         loop {
-            let open: Vec<&mut Pending> = all.iter_mut().filter(|it| !it.is_settled()).collect();
+            let open: Vec<&mut Pending> = all.iter_mut().filter(|pending| !pending.is_settled()).collect();
             let reads: Vec<_> =
-                open.into_iter().map(|it| async { (self.read(&it.record, ConnectionMode::New).await, it) }).collect();
+                open.into_iter().map(|pending| async { (self.read(&pending.record, ConnectionMode::New).await, pending) }).collect();
             let mut reads = stream::iter(reads).buffer_unordered(CONCURRENCY);
             let mut answered = changed;
             while let Ok(Some((read, pending))) = timeout_at(answered + self.verify_timeout, reads.next()).await {
@@ -134,7 +134,7 @@ impl RecordsClient {
                 }
             }
             drop(reads);
-            let is_all_read = all.iter().all(|it| it.found.is_some());
+            let is_all_read = all.iter().all(|pending| pending.found.is_some());
             let patience = if is_all_read { self.visible_within + LAGS_AT_MOST } else { self.verify_timeout };
             if all.iter().all(Pending::is_settled) || changed.elapsed() >= patience {
                 return last_error;
@@ -148,7 +148,7 @@ impl RecordsClient {
         let mut changed = Instant::now();
         let mut open = unsettled(history);
         while !open.is_empty() {
-            let reads: Vec<_> = open.iter().map(|it| self.observe_shared(it)).collect();
+            let reads: Vec<_> = open.iter().map(|pending| self.observe_shared(pending)).collect();
             let mut reads = stream::iter(reads).buffer_unordered(CONCURRENCY);
             let mut answered = Instant::now();
             while let Ok(Some(read)) = timeout_at(answered + self.verify_timeout, reads.next()).await {
@@ -159,7 +159,7 @@ impl RecordsClient {
             }
             drop(reads);
             let before = std::mem::replace(&mut open, unsettled(history));
-            let is_all_read = open.iter().all(|it| it.is_read);
+            let is_all_read = open.iter().all(|pending| pending.is_read);
             let patience = if is_all_read { self.visible_within + LAGS_AT_MOST } else { self.verify_timeout };
             if before != open {
                 changed = Instant::now();
@@ -208,7 +208,7 @@ impl RecordsClient {
         }
         for _ in 0..MOST_LISTS {
             let earlier = std::mem::replace(&mut listed, list().await?);
-            if records.iter().all(|it| earlier.mentions.get(&it.value) == listed.mentions.get(&it.value)) {
+            if records.iter().all(|record| earlier.mentions.get(&record.value) == listed.mentions.get(&record.value)) {
                 return Ok(listed);
             }
         }
@@ -249,7 +249,7 @@ impl RecordsClient {
         let found: Vec<(u32, String)> = stream::iter(searches).buffered(CONCURRENCY).try_collect().await?;
         let last = found.last().map(|(_, exchange)| exchange.clone()).unwrap_or_default();
         let listed = records.iter().zip(found).filter(|(_, (mentions, _))| *mentions > echoes);
-        Ok(Listed { mentions: listed.map(|(it, (mentions, _))| (it.value.clone(), mentions - echoes)).collect(), last })
+        Ok(Listed { mentions: listed.map(|(record, (mentions, _))| (record.value.clone(), mentions - echoes)).collect(), last })
     }
 
     async fn search_one(&self, list: &Request, record: Record) -> Result<(u32, String), Failure> {

@@ -166,7 +166,7 @@ impl RecordsClient {
         let number = recorder.invoke(READER, &OperationGroup::reads(&self.config.name), operation)?;
         let read = self.read(&record, ConnectionMode::New).await;
         recorder
-            .complete(number, read.map_or_else(|it| it.completion, |found| Completion::ok(Reply::ReadRecord { found })))
+            .complete(number, read.map_or_else(|failure| failure.completion, |found| Completion::ok(Reply::ReadRecord { found })))
     }
 }
 

@@ -171,7 +171,7 @@ async fn races_fail_no_request_and_show_stale_reads_lost_updates_and_deleted_rec
             "delete": {"post": format!("SITEnotes/{{id}}/{delete}")}});
         let history = history(changes, |_| {}, 120).await.unwrap();
         let report = shared::check(&history, Consistency::Linearizable);
-        let found = [&report.stale, &report.lost_updates, &report.undeleted].map(|it| !it.anomalies.is_empty());
+        let found = [&report.stale, &report.lost_updates, &report.undeleted].map(|check| !check.anomalies.is_empty());
         assert_eq!((found, report.anomalies().is_empty()), (expected, expected == [false; 3]), "{update}: {report:?}");
         assert!(history.attempts.iter().all(Attempt::is_ok) && report.deleted > 0 && report.insufficient.is_empty());
     }

@@ -159,9 +159,9 @@ impl EtcdLink {
     /// `ETCD_ENDPOINTS` is unset or invalid.
     pub fn from_env(timeout: Duration) -> Result<Self> {
         let endpoints = required("ETCD_ENDPOINTS")?;
-        let endpoints: Vec<String> = endpoints.split(',').map(|it| it.trim_end_matches('/').to_owned()).collect();
+        let endpoints: Vec<String> = endpoints.split(',').map(|endpoint| endpoint.trim_end_matches('/').to_owned()).collect();
         ensure!(
-            endpoints.iter().all(|it| it.starts_with("http://")),
+            endpoints.iter().all(|endpoint| endpoint.starts_with("http://")),
             "ETCD_ENDPOINTS must be URLs such as http://etcd-0:2379"
         );
         let mut login = login::client()?;

@@ -25,7 +25,7 @@ pub async fn seed(cycle: u32) -> Result<()> {
     for (name, cycle) in databases.iter().zip(cycle..) {
         connection.query_drop(format!("USE {}", quoted(name))).await?;
         match fill_database(&mut connection, cycle).await {
-            Err(error) if matches!(error.downcast_ref(), Some(Error::Server(it)) if DENIED.contains(&it.code)) => {}
+            Err(error) if matches!(error.downcast_ref(), Some(Error::Server(refusal)) if DENIED.contains(&refusal.code)) => {}
             written => written.with_context(|| format!("{name} cannot be written"))?,
         }
     }

@@ -31,7 +31,7 @@ async fn streams(js: &jetstream::Context) -> Result<Vec<Stream>> {
 fn takes_dataset(config: &Config) -> bool {
     let limits = [config.max_messages, config.max_messages_per_subject, config.max_consumers.into()];
     let is_special = config.sealed || config.no_ack || config.allow_rollup || config.subjects.is_empty();
-    let is_tight = limits.iter().any(|it| (1..1000).contains(it)) || (1..1024).contains(&config.max_message_size);
+    let is_tight = limits.iter().any(|limit| (1..1000).contains(limit)) || (1..1024).contains(&config.max_message_size);
     config.retention == RetentionPolicy::Limits && !is_special && !is_tight
 }
 

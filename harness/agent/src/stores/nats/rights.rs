@@ -20,9 +20,9 @@ impl Trial for LoginTrial {
     async fn attempt(&self, server: SocketAddr, mut login: Login, prefixes: &[String]) -> Result<Rights, Refusal> {
         let settings = NatsSettings { servers: vec![format!("nats://{server}")], tls: None, replicas: 1 };
         let (inboxes, subjects): (Vec<String>, Vec<String>) =
-            prefixes.iter().cloned().partition(|it| it.to_uppercase().contains("INBOX"));
+            prefixes.iter().cloned().partition(|prefix| prefix.to_uppercase().contains("INBOX"));
         let mut all = vec![None];
-        all.extend(inboxes.iter().filter(|it| *it != "_INBOX.").map(|it| Some(it.trim_end_matches('.').to_owned())));
+        all.extend(inboxes.iter().filter(|inbox| *inbox != "_INBOX.").map(|inbox| Some(inbox.trim_end_matches('.').to_owned())));
         let mut writes = Ok(());
         for inbox in all {
             login.inbox = inbox;
@@ -90,7 +90,7 @@ async fn may_publish(client: &Client, subject: String) -> Result<()> {
     let is_allowed = tokio::select! {
         Some(_) = echo.next() => true,
         answer = timeout(ANSWERS_WITHIN, client.request(subject.clone(), "".into())) => {
-            answer.is_ok_and(|it| it.err().is_none_or(|error| error.kind() == RequestErrorKind::NoResponders))
+            answer.is_ok_and(|response| response.err().is_none_or(|error| error.kind() == RequestErrorKind::NoResponders))
         }
     };
     ensure!(is_allowed, "the user may not publish to {subject}");

@@ -25,8 +25,8 @@ pub async fn describe(address: &str) -> Result<Value> {
 
 async fn sentinel(connection: &mut MultiplexedConnection) -> Result<Value> {
     let watched: Vec<HashMap<String, String>> = ask(connection, "SENTINEL MASTERS").await?;
-    let peers: Vec<&String> = watched.iter().filter_map(|it| it.get("ip")).collect();
-    let most = |name: &str| watched.iter().filter_map(|it| it.get(name)?.parse::<u64>().ok()).max();
+    let peers: Vec<&String> = watched.iter().filter_map(|fields| fields.get("ip")).collect();
+    let most = |name: &str| watched.iter().filter_map(|fields| fields.get(name)?.parse::<u64>().ok()).max();
     let timeout_ms = most("down-after-milliseconds");
     Ok(json!({"is_manager": true, "peers": peers, "quorum": most("quorum"), "timeout_ms": timeout_ms}))
 }
@@ -37,7 +37,7 @@ async fn server(connection: &mut MultiplexedConnection, info: &BTreeMap<&str, &s
     let nodes: String = if is_cluster { ask(connection, "CLUSTER NODES").await? } else { String::new() };
     let is_synced = setting(connection, "appendfsync").await.as_deref() != Some("no");
     let saves = setting(connection, "save").await.is_some_and(|points| !points.is_empty());
-    let timeout_ms = setting(connection, "cluster-node-timeout").await.and_then(|it| it.parse::<u64>().ok());
+    let timeout_ms = setting(connection, "cluster-node-timeout").await.and_then(|timeout| timeout.parse::<u64>().ok());
     // Sentinels find each other on this channel of the servers that they watch.
     let subscribed = ask::<(String, u64)>(connection, "PUBSUB NUMSUB __sentinel__:hello").await;
     Ok(json!({

@@ -39,7 +39,7 @@ impl Trial for LoginTrial {
 }
 
 fn refusal(error: anyhow::Error) -> Refusal {
-    let is_answer = |it: &RedisError| it.kind() == ErrorKind::AuthenticationFailed || it.code().is_some();
+    let is_answer = |error: &RedisError| error.kind() == ErrorKind::AuthenticationFailed || error.code().is_some();
     if error.downcast_ref().is_some_and(is_answer) { Refusal::Login(error) } else { Refusal::Connection(error) }
 }
 

@@ -31,7 +31,7 @@ pub(super) async fn admitted(
         let doing = || format!("cannot look for {}", name_of(&object));
         let refused = |why: &str| Error::input(format!("the chart {} has {}, {why}", chart.name, name_of(&object)));
         let kind = resolve(&kinds, &object).ok();
-        let is_namespaced = kind.as_ref().is_some_and(|(_, it)| it.scope == Scope::Namespaced);
+        let is_namespaced = kind.as_ref().is_some_and(|(_, capabilities)| capabilities.scope == Scope::Namespaced);
         let namespace = object["metadata"]["namespace"].as_str().unwrap_or(chart.namespace());
         if access.is_shared
             && is_namespaced
@@ -39,7 +39,7 @@ pub(super) async fn admitted(
         {
             return Err(refused("whose namespace is not this run's"));
         }
-        let is_confirmed = chart.objects.iter().chain(&chart.later_hooks).any(|it| name_of(it) == name_of(&object));
+        let is_confirmed = chart.objects.iter().chain(&chart.later_hooks).any(|rendered| name_of(rendered) == name_of(&object));
         if access.is_shared && !is_namespaced && !is_confirmed {
             return Err(refused("which was not confirmed, since `helm template` does not show it")
                 .hint("turn it off in the values, or use a cluster of the run's own"));

@@ -101,17 +101,17 @@ async fn package(helm: &Confined, chart: &Path) -> Result<Vec<u8>, Error> {
 
 /// The chart's lock file; null if it has none.
 fn lock(chart: &Path) -> Result<Value, Error> {
-    let file = ["Chart.lock", "requirements.lock"].map(|name| chart.join(name)).into_iter().find(|it| it.is_file());
+    let file = ["Chart.lock", "requirements.lock"].map(|name| chart.join(name)).into_iter().find(|path| path.is_file());
     let Some(file) = file else { return Ok(Value::Null) };
-    yaml::parse(&file.display().to_string(), &text_of(&file)?).map_err(|it| Error::input(it.to_string()))
+    yaml::parse(&file.display().to_string(), &text_of(&file)?).map_err(|error| Error::input(error.to_string()))
 }
 
 /// The dependencies with these comma-separated names, each once, in the versions that the lock has for them.
 fn wanted(metadata: &Value, lock: &Value, names: &str) -> Vec<Value> {
     let mut wanted = Vec::new();
-    for declared in list(metadata, "dependencies").filter(|it| names.split(',').any(|name| it["name"] == name.trim())) {
+    for declared in list(metadata, "dependencies").filter(|dependency| names.split(',').any(|name| dependency["name"] == name.trim())) {
         let version =
-            &list(lock, "dependencies").find(|it| it["name"] == declared["name"]).unwrap_or(declared)["version"];
+            &list(lock, "dependencies").find(|dependency| dependency["name"] == declared["name"]).unwrap_or(declared)["version"];
         let dependency = json!({"name": declared["name"], "repository": declared["repository"], "version": version});
         if !wanted.contains(&dependency) {
             wanted.push(dependency);

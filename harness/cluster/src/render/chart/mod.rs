@@ -127,7 +127,7 @@ impl Package {
         with_default_namespace(all, self.namespace.as_deref())
             .into_iter()
             .skip(self.definitions.len())
-            .map(|it| it.object)
+            .map(|manifest| manifest.object)
             .collect()
     }
 
@@ -167,12 +167,12 @@ impl Package {
     /// Records the objects of the documents, and leaves in those only the ones that are installed.
     fn sort(&mut self, documents: &mut [Document]) {
         let selected_objects = |is_template: bool| -> Vec<Value> {
-            documents.iter().filter(|it| it.is_template() == is_template).flat_map(|it| it.objects.clone()).collect()
+            documents.iter().filter(|document| document.is_template() == is_template).flat_map(|document| document.objects.clone()).collect()
         };
         self.definitions = selected_objects(false);
         let objects = self.placed(selected_objects(true)).into_iter().filter(|object| object["kind"] != "Namespace");
         (self.objects, self.later_hooks) = objects.partition(hooks::is_installed);
-        documents.iter_mut().filter(|it| it.is_template()).for_each(|it| it.objects.retain(hooks::is_installed));
+        documents.iter_mut().filter(|document| document.is_template()).for_each(|document| document.objects.retain(hooks::is_installed));
     }
 }
 
@@ -380,7 +380,7 @@ mod tests {
         assert_eq!(names(&chart.definitions), ["CustomResourceDefinition one", "CustomResourceDefinition two"]);
         assert_eq!(names(&chart.objects), ["Job shop/three"]);
         assert_eq!(names(&chart.later_hooks), ["Job other/four"]);
-        assert_eq!(found.iter().flat_map(|it| &it.objects).count(), 4);
+        assert_eq!(found.iter().flat_map(|document| &document.objects).count(), 4);
     }
 
     #[test]

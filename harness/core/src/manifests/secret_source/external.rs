@@ -26,7 +26,7 @@ fn source<'a>(manifest: &'a Manifest, spec: &'a Value, namespace: &'a str, name:
         return None;
     }
     let name = text(&target["name"]).unwrap_or(name);
-    let extracted = list(spec, "dataFrom").filter_map(|it| text(&it["extract"]["key"])).last();
+    let extracted = list(spec, "dataFrom").filter_map(|source| text(&source["extract"]["key"])).last();
     let source = SecretSource {
         namespace,
         name,
@@ -63,12 +63,12 @@ fn with_template(mut source: SecretSource<'_>) -> SecretSource<'_> {
 /// The namespaces of the manifests that a ClusterExternalSecret names or selects.
 fn namespaces<'a>(manifests: &Manifests<'a>, spec: &Value) -> BTreeSet<&'a str> {
     let is_meant = |name: &&str| {
-        let declared = manifests.by_kind("Namespace").filter(|it| it.name() == *name);
-        let labels = declared.flat_map(|it| entries(&it.object["metadata"]["labels"]));
+        let declared = manifests.by_kind("Namespace").filter(|namespace| namespace.name() == *name);
+        let labels = declared.flat_map(|namespace| entries(&namespace.object["metadata"]["labels"]));
         let labels = labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
         let labels: BTreeMap<&str, &str> = labels.chain([("kubernetes.io/metadata.name", *name)]).collect();
         let mut selectors = list(spec, "namespaceSelectors").chain([&spec["namespaceSelector"]]);
-        list(spec, "namespaces").any(|it| it == *name) || selectors.any(|it| it.is_object() && selects(it, &labels))
+        list(spec, "namespaces").any(|listed| listed == *name) || selectors.any(|selector| selector.is_object() && selects(selector, &labels))
     };
     manifests.namespaces().into_iter().filter(is_meant).collect()
 }
@@ -83,12 +83,12 @@ pub(super) fn is_self_contained(manifests: &Manifests<'_>, manifest: &Manifest) 
         }
         let named = entry["sourceRef"].get("storeRef").unwrap_or(&spec["secretStoreRef"]);
         let stores = manifests.by_kind(text(&named["kind"]).unwrap_or("SecretStore"));
-        let mut providers = stores.filter(|it| named["name"] == it.name()).map(|it| &it.object["spec"]["provider"]);
+        let mut providers = stores.filter(|store| named["name"] == store.name()).map(|store| &store.object["spec"]["provider"]);
         providers.any(|provider| provider["fake"].is_object())
     };
     manifest.kind() == "ExternalSecret"
         && list(spec, "data").chain(list(spec, "dataFrom")).all(is_local)
-        && !absent::resources(manifests).into_iter().any(|it| std::ptr::eq(it, manifest))
+        && !absent::resources(manifests).into_iter().any(|absent| std::ptr::eq(absent, manifest))
 }
 
 fn text(value: &Value) -> Option<&str> {

@@ -76,7 +76,7 @@ pub fn sources<'a>(manifests: &Manifests<'a>) -> Vec<SecretSource<'a>> {
             source.merge(SecretSource::from_secret(secret));
         }
     }
-    all.into_values().map(|it| SecretSource { is_complete: it.is_complete && !it.is_addition, ..it }).collect()
+    all.into_values().map(|source| SecretSource { is_complete: source.is_complete && !source.is_addition, ..source }).collect()
 }
 
 impl<'a> SecretSource<'a> {
@@ -118,7 +118,7 @@ impl<'a> SecretSource<'a> {
         source.is_complete = spec["data"].is_null();
         source.is_addition = [&manifest.object, source.template]
             .iter()
-            .any(|it| it["metadata"]["annotations"]["sealedsecrets.bitnami.com/patch"] == "true");
+            .any(|object| object["metadata"]["annotations"]["sealedsecrets.bitnami.com/patch"] == "true");
         source
     }
 

@@ -62,7 +62,7 @@ impl Entry {
     }
 
     pub fn link_target(&self) -> Option<PathBuf> {
-        self.record("linkpath").or(self.header.link_name_bytes().as_deref()).map(|it| OsStr::from_bytes(it).into())
+        self.record("linkpath").or(self.header.link_name_bytes().as_deref()).map(|target| OsStr::from_bytes(target).into())
     }
 
     pub fn kind(&self) -> EntryType {
@@ -90,7 +90,7 @@ impl Entry {
     }
 
     fn record(&self, key: &str) -> Option<&[u8]> {
-        self.records.iter().rfind(|record| record.0 == key).map(|record| &record.1[..]).filter(|it| !it.is_empty())
+        self.records.iter().rfind(|record| record.0 == key).map(|record| &record.1[..]).filter(|value| !value.is_empty())
     }
 }
 
@@ -113,7 +113,7 @@ fn read_header(stream: &mut impl Read) -> io::Result<Option<Header>> {
     blank.as_old_mut().cksum.fill(b' ');
     let sum = |value: fn(&u8) -> i64| blank.as_bytes().iter().map(value).sum::<i64>();
     // Some writers add the bytes up as signed numbers.
-    let is_sum = |stated: i64| stated == sum(|it| (*it).into()) || stated == sum(|it| it.cast_signed().into());
+    let is_sum = |stated: i64| stated == sum(|byte| (*byte).into()) || stated == sum(|byte| byte.cast_signed().into());
     match length == BLOCK && header.cksum().is_ok_and(|stated| is_sum(stated.into())) {
         true => Ok(Some(header)),
         false => Err(io::Error::other("it is not a tar stream, or a header of it is damaged")),

@@ -54,7 +54,7 @@ pub async fn find(name: &str) -> Result<Option<Local>, Failure> {
         let asked = tokio::time::timeout(ANSWERS_WITHIN, asked).await.map_err(Failure::unusable(&doing))?;
         let Some(output) = asked.ok().filter(|output| output.status.success()) else { continue };
         let all: Vec<Inspected> = serde_json::from_slice(&output.stdout).map_err(Failure::unusable(&doing))?;
-        if let Some(found) = all.into_iter().find(|it| is_this_machine(&it.os, &it.architecture)) {
+        if let Some(found) = all.into_iter().find(|image| is_this_machine(&image.os, &image.architecture)) {
             let image = Image {
                 digest: format!("sha256:{}", found.id.trim_start_matches("sha256:")),
                 origin: Origin::Engine(program.to_owned()),

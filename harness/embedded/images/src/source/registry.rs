@@ -111,7 +111,7 @@ fn failed(host: &str) -> impl Fn(embedded_transfer::Failure) -> Failure {
 async fn client(host: &str, authorities: &[PathBuf], notify: Notify) -> Result<Client, Failure> {
     let directories =
         AUTHORITIES.iter().flat_map(|directory| Path::new(directory).join(host).read_dir()).flatten().flatten();
-    let installed = directories.map(|entry| entry.path()).filter(|path| path.extension().is_some_and(|it| it == "crt"));
+    let installed = directories.map(|entry| entry.path()).filter(|path| path.extension().is_some_and(|extension| extension == "crt"));
     let mut trusted = Vec::new();
     for path in installed.chain(authorities.iter().cloned()) {
         let doing = format!("cannot read {}", path.display());
@@ -143,7 +143,7 @@ impl Denial {
         if self.errors.is_empty() || self.status == 401 {
             return format!("HTTP status {}", self.status);
         }
-        let words = self.errors.iter().map(|it| it.message.as_str()).collect::<Vec<_>>().join("; ");
+        let words = self.errors.iter().map(|error| error.message.as_str()).collect::<Vec<_>>().join("; ");
         let words = match login {
             RegistryAuth::Basic(_, password) if !password.is_empty() => words.replace(password, "…"),
             _ => words,
@@ -169,7 +169,7 @@ impl Repository {
             let errors = serde_json::from_slice::<OciEnvelope>(&document).map_or(vec![], |envelope| envelope.errors);
             return Ok(Err(Denial { status, errors }));
         }
-        let stated = stated.as_ref().and_then(|it| it.to_str().ok()).filter(|it| digest::digits(it).is_ok());
+        let stated = stated.as_ref().and_then(|header| header.to_str().ok()).filter(|stated| digest::digits(stated).is_ok());
         if let Some(expected) = Some(version).filter(|version| version.contains(':')).or(stated) {
             let checked = digest::check(expected, &digest::sha256(&document));
             checked.map_err(Failure::unusable(format!("{host} sent a wrong manifest")))?;
@@ -213,7 +213,7 @@ mod tests {
 
     #[test]
     fn mirrors_of_its_own_registry_are_asked_first() {
-        let mirrors = ["a.example=cache:5000/a", "b.example=other"].map(|it| it.parse().unwrap()).into();
+        let mirrors = ["a.example=cache:5000/a", "b.example=other"].map(|mirror| mirror.parse().unwrap()).into();
         let found = places(&"a.example/shop/web:1".parse().unwrap(), &Settings { mirrors, ..Settings::default() });
         assert_eq!(
             found.iter().map(Reference::whole).collect::<Vec<_>>(),

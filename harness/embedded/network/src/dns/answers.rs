@@ -133,7 +133,7 @@ impl Answers {
     /// The DNS name of the Service that replaces a host.
     fn replacement(&self, host: &str) -> Option<String> {
         let services = self.store.list(&SERVICES, None);
-        let covering = services.iter().filter_map(|it| Some((closeness(it, host)?, it)));
+        let covering = services.iter().filter_map(|service| Some((closeness(service, host)?, service)));
         let (_, service) = covering.max_by_key(|(closeness, _)| *closeness)?;
         Some(format!("{}.{}.svc.{CLUSTER_DOMAIN}", object::name(service), object::namespace(service)))
     }
@@ -226,7 +226,7 @@ mod tests {
         store.add(&SERVICES, "ns", json!({"metadata": {"name": "db"}, "spec": alias}));
         for (name, expected) in [("db.example", true), ("a.db.example", true), (NAME, true), ("adb.example", false)] {
             let (answer, _) = answers.lookup("10.244.1.2".parse().unwrap(), name, RecordType::A);
-            assert_eq!(answer.answers.iter().any(|it| it.data == Data::A([10, 96, 0, 20].into())), expected, "{name}");
+            assert_eq!(answer.answers.iter().any(|answer| answer.data == Data::A([10, 96, 0, 20].into())), expected, "{name}");
         }
     }
 

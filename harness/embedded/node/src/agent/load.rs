@@ -31,7 +31,7 @@ impl Load {
         let is_meant = object::namespace(pod) == self.namespace && selector::carries(&labels, &self.labels);
         let percent = if resource == "cpu" { self.percent } else { self.memory_percent? };
         let mut containers = list_at(pod, "/spec/containers").iter().chain(list_at(pod, "/spec/initContainers"));
-        let container = containers.find(|it| str_at(it, "/name") == container)?;
+        let container = containers.find(|spec| str_at(spec, "/name") == container)?;
         let request = Quantity::from_json(container["resources"]["requests"].get(resource)?)?;
         is_meant.then_some(request.milli().unsigned_abs() * u128::from(percent) / 100)
     }

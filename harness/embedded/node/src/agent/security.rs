@@ -38,10 +38,10 @@ pub fn user(pod: &Value, container: &Value, image_user: &str, accounts: &Account
         });
     }
     let uid =
-        number.or(account.map(|it| it.uid)).ok_or_else(|| format!("the image has no user {user} in /etc/passwd"))?;
+        number.or(account.map(|account| account.uid)).ok_or_else(|| format!("the image has no user {user} in /etc/passwd"))?;
     let of_image =
         group.map(|group| accounts.group(group).ok_or_else(|| format!("the image has no group {group} in /etc/group")));
-    let gid = id("runAsGroup").map(Ok).or(of_image).transpose()?.or(account.map(|it| it.gid)).unwrap_or(0);
+    let gid = id("runAsGroup").map(Ok).or(of_image).transpose()?.or(account.map(|account| account.gid)).unwrap_or(0);
     let supplemental = object::list_at(pod, "/spec/securityContext/supplementalGroups").iter();
     let all = supplemental.chain(pod.pointer("/spec/securityContext/fsGroup"));
     let mut additional_gids: Vec<u32> =
@@ -137,7 +137,7 @@ mod tests {
             match (user(&pod(context), &json!({"name": "c"}), image, &accounts), expected) {
                 (Err(found), Err(expected)) => assert!(found.contains(expected), "{found}"),
                 (found, expected) => {
-                    assert_eq!(found.map(|it| (it.uid, it.gid, it.additional_gids)).ok(), expected.ok())
+                    assert_eq!(found.map(|user| (user.uid, user.gid, user.additional_gids)).ok(), expected.ok())
                 }
             }
         }

@@ -87,7 +87,7 @@ mod tests {
         }
         std::os::unix::fs::symlink(at("settings"), at("layer/link")).unwrap();
         let files = list(bundle.path(), at("layer")).unwrap();
-        let files: Vec<_> = files.iter().map(|it| (&*it.mount, &*it.path, it.is_new)).collect();
+        let files: Vec<_> = files.iter().map(|file| (&*file.mount, &*file.path, file.is_new)).collect();
         assert_eq!(files, [("/claim", "/claim/seed", false), ("/", "/data/a b", true)]);
     }
 }

@@ -151,7 +151,7 @@ impl Intervals {
     pub(super) fn hindrances(&self, key: &str) -> Vec<TimeWindow> {
         let untargeted = self.faults.iter().filter(|fault| fault.targets.is_empty() && fault.window.to_us != OPEN);
         let mut windows: Vec<TimeWindow> = untargeted.map(|fault| fault.window).collect();
-        let hits = self.faults.iter().flat_map(|fault| fault.targets.iter().map(|it| (it, fault.effective_us)));
+        let hits = self.faults.iter().flat_map(|fault| fault.targets.iter().map(|target| (target, fault.effective_us)));
         for (target, effective_us) in hits.chain(self.stops.iter().map(|stop| (stop, stop.window.from_us))) {
             let over_us = if target.impact.is_replacement() { effective_us } else { target.window.to_us };
             let back_us = self.complete_again(&target.key(), over_us).filter(|_| target.key() != key);

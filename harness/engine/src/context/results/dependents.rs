@@ -33,13 +33,13 @@ impl ResultContext {
     fn workloads_behind(&self, subject: &Subject) -> Vec<Peer> {
         let absent = &self.release.system.absent_operators;
         let snapshot = self.view().snapshot();
-        let of_manifests = absent.dependents().keys().map(|it| WorkloadRef::new(&it.kind, &it.namespace, &it.name));
+        let of_manifests = absent.dependents().keys().map(|dependent| WorkloadRef::new(&dependent.kind, &dependent.namespace, &dependent.name));
         let all = self.workloads.iter().cloned().chain(of_manifests);
         let peer = |WorkloadRef { kind, namespace, name, .. }| Peer { kind, namespace, name };
         match subject {
-            Subject::Workload(name) => all.filter(|it| it.name == *name).map(peer).collect(),
+            Subject::Workload(name) => all.filter(|workload| workload.name == *name).map(peer).collect(),
             Subject::Pod(name) => {
-                all.filter(|it| it.pods(&snapshot).any(|pod| pod.name_any() == *name)).map(peer).collect()
+                all.filter(|workload| workload.pods(&snapshot).any(|pod| pod.name_any() == *name)).map(peer).collect()
             }
             Subject::Client(name) => {
                 let endpoints = self.endpoints.iter().filter(|endpoint| endpoint.name == *name);

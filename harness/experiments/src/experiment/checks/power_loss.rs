@@ -167,7 +167,7 @@ fn record_absent_volumes(ctx: &ScenarioContext) {
         };
         let pods = ready::pods_of(workload, &snapshot);
         let mut volumes = pods.iter().flat_map(|pod| pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten()));
-        if !pods.is_empty() && volumes.all(|it| it.persistent_volume_claim.is_none() && it.host_path.is_none()) {
+        if !pods.is_empty() && volumes.all(|volume| volume.persistent_volume_claim.is_none() && volume.host_path.is_none()) {
             let check = ctx.check(ACKNOWLEDGED_WRITES, promise.as_str()).about(Subject::store(&store.name.value));
             ctx.record_absent(check, NoDurableStoreVolumes);
         }
@@ -301,7 +301,7 @@ mod tests {
         ];
         let snapshot = Snapshot { pods, ..Snapshot::default() };
         let found = on_disks(deployment, &snapshot);
-        let found: Vec<(&str, u64)> = found.iter().map(|it| (it.name(), it.may_lose.as_secs())).collect();
+        let found: Vec<(&str, u64)> = found.iter().map(|store| (store.name(), store.may_lose.as_secs())).collect();
         assert_eq!(found, [("nats", 2)]);
     }
 

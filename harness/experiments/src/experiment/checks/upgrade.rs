@@ -26,9 +26,9 @@ pub async fn release_accepted(ctx: &ScenarioContext, promise: &str) -> Result<bo
     let release = ctx.next_release()?;
     ctx.prepare_release(release).await?;
     let refusals = ctx.release_refusals(release).await?;
-    let explained = |it: Refusal| {
-        let message = immutable::explained(&it, ctx.deployed_objects(), &release.objects);
-        (it.object, message.unwrap_or(it.message))
+    let explained = |refusal: Refusal| {
+        let message = immutable::explained(&refusal, ctx.deployed_objects(), &release.objects);
+        (refusal.object, message.unwrap_or(refusal.message))
     };
     let messages: BTreeMap<String, String> = refusals.into_iter().map(explained).collect();
     if messages.is_empty() {
@@ -85,10 +85,10 @@ async fn check_stores(turn: &Turn<'_>, changed: &[String]) -> Result<(), Error> 
 async fn check_immutable_fields(turn: &Turn<'_>, previous: &[Value]) -> Result<(), Error> {
     let ctx = turn.stage.ctx;
     let release = ctx.next_release()?;
-    let updated = release.objects.iter().filter(|it| !sync::is_hook(it));
+    let updated = release.objects.iter().filter(|object| !sync::is_hook(object));
     let updated: Vec<Value> = updated.cloned().collect();
     let refusals = apply::refusals(ctx.access(), &ctx.run, updated).await?;
-    let explained = |it: &Refusal| Some((it.object.clone(), immutable::explained(it, previous, &release.objects)?));
+    let explained = |refusal: &Refusal| Some((refusal.object.clone(), immutable::explained(refusal, previous, &release.objects)?));
     let messages: BTreeMap<String, String> = refusals.iter().filter_map(explained).collect();
     if !messages.is_empty() {
         ctx.check_step(&turn.check(MANIFESTS_ACCEPTED), Err(NotAccepted { messages }.into()));

@@ -164,8 +164,8 @@ fn wants_zones(pod: &Pod) -> bool {
     let Some(spec) = &pod.spec else { return false };
     let mut constraints = spec.topology_spread_constraints.iter().flatten();
     let apart = spec.affinity.as_ref().and_then(|affinity| affinity.pod_anti_affinity.as_ref());
-    let firmly = apart.iter().flat_map(|it| it.required_during_scheduling_ignored_during_execution.iter().flatten());
-    let rather = apart.iter().flat_map(|it| it.preferred_during_scheduling_ignored_during_execution.iter().flatten());
+    let firmly = apart.iter().flat_map(|anti_affinity| anti_affinity.required_during_scheduling_ignored_during_execution.iter().flatten());
+    let rather = apart.iter().flat_map(|anti_affinity| anti_affinity.preferred_during_scheduling_ignored_during_execution.iter().flatten());
     let mut terms = firmly.chain(rather.map(|weighted| &weighted.pod_affinity_term));
     constraints.any(|constraint| constraint.topology_key == ZONE) || terms.any(|term| term.topology_key == ZONE)
 }
@@ -189,7 +189,7 @@ mod tests {
             (&[], None),
         ] {
             let expected =
-                expected.map(|all| all.into_iter().map(|it| it.into_iter().map(str::to_owned).collect()).collect());
+                expected.map(|all| all.into_iter().map(|names| names.into_iter().map(str::to_owned).collect()).collect());
             assert_eq!(groups(&zones_of(nodes)), expected, "{nodes:?}");
         }
     }

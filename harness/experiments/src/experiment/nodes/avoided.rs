@@ -65,15 +65,15 @@ impl AfterNotice {
 
     /// Checks that hardly any request failed to Services that had a ready pod all the time.
     pub fn check(&self, ctx: &ScenarioContext, histories: &Histories, situation: &Situation) {
-        let kept_a_pod = |it| ctx.longest_without_pods(it, self.window).is_some_and(|gap| gap.to_us == gap.from_us);
-        for endpoint in self.endpoints.iter().filter(|it| kept_a_pod(it)) {
+        let kept_a_pod = |endpoint| ctx.longest_without_pods(endpoint, self.window).is_some_and(|gap| gap.to_us == gap.from_us);
+        for endpoint in self.endpoints.iter().filter(|endpoint| kept_a_pod(endpoint)) {
             let objective = ctx.deployment().serving(endpoint);
             let may_be_away =
-                objective.and_then(|it| it.unavailable_at_most).is_some_and(|limit| limit.0 >= NOTICED_AFTER);
+                objective.and_then(|objective| objective.unavailable_at_most).is_some_and(|limit| limit.0 >= NOTICED_AFTER);
             if may_be_away {
                 continue;
             }
-            let promise = objective.and_then(|it| it.promise.as_ref()).map_or(expectation::SERVES.id, |it| it.as_str());
+            let promise = objective.and_then(|objective| objective.promise.as_ref()).map_or(expectation::SERVES.id, |promise| promise.as_str());
             let check =
                 ctx.check(FEW_REQUESTS_FAIL, promise).when(situation.clone()).about(Subject::client(&endpoint.name));
             let rate = endpoint.requests_per_second;
@@ -102,7 +102,7 @@ impl LostPodsAvoided {
         let is_too_much = is_too_much(failed, of)?;
         let finding =
             Finding::from(FailedRequests { failed, of, limit_percent: FAILED_PERCENT as f64, in_short_bursts: false });
-        let median_failure = attempts.iter().filter(|it| !it.is_ok()).nth(failed as usize / 2);
+        let median_failure = attempts.iter().filter(|attempt| !attempt.is_ok()).nth(failed as usize / 2);
         let amid_us = median_failure.map_or(0, |attempt| attempt.invoked.wall_us);
         let example = typical_failure(attempts.iter().copied());
         Some(match why_late(attempts, self.rate).filter(|_| is_too_much) {
@@ -135,7 +135,7 @@ fn spread(endpoints: &[Endpoint], objects: &[Value], snapshot: &Snapshot, nodes:
     let is_lost = |pod: &Pod| node_of(pod).is_some_and(|node| nodes.contains(node));
     let is_headless = |endpoint: &Endpoint| {
         let mut services = objects.iter().filter(|object| object["kind"] == "Service");
-        services.any(|it| it["metadata"]["name"] == endpoint.service.as_str() && it["spec"]["clusterIP"] == "None")
+        services.any(|service| service["metadata"]["name"] == endpoint.service.as_str() && service["spec"]["clusterIP"] == "None")
     };
     let is_spread = |endpoint: &&Endpoint| {
         let pods = || snapshot.pods.iter().filter(|pod| is_behind(endpoint, pod));

@@ -91,7 +91,7 @@ impl FurtherEviction {
 /// A ready pod outside of the lost nodes, if the promised PDB allows no further eviction.
 fn protected(pods: &[Arc<Pod>], lost: &[String], allows: Disruption) -> Option<String> {
     let wanted: Vec<_> =
-        pods.iter().filter(|it| it.metadata.deletion_timestamp.is_none() && !is_finished(it)).collect();
+        pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none() && !is_finished(pod)).collect();
     let is_left = |pod: &Pod| is_ready(pod) && node_of(pod).is_some_and(|node| !lost.contains(node));
     let left: Vec<_> = wanted.iter().filter(|pod| is_left(pod)).collect();
     let [all, missing] = [wanted.len(), wanted.len() - left.len()].map(|pods| u32::try_from(pods).unwrap_or(u32::MAX));

@@ -97,7 +97,7 @@ fn replacement(
         (Some(node), _) if !lost.contains(node) => Ok(Replacement::Moved(node.clone())),
         (Some(node), _) => Ok(Replacement::KeptOtherwise(format!("its replacement tolerates the lost node {node}"))),
         (None, Ok(_)) => Ok(Replacement::KeptByVolume),
-        (None, Err(why)) if conditions.any(|it| it.type_ == "PodScheduled") => {
+        (None, Err(why)) if conditions.any(|condition| condition.type_ == "PodScheduled") => {
             Ok(Replacement::KeptOtherwise(format!("its replacement has no node for another reason: {why}")))
         }
         (None, Err(_)) => Err("it is pending".to_owned()),

@@ -100,14 +100,14 @@ pub fn rolling(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> Turns {
 fn in_order(ctx: &ScenarioContext, workloads: Vec<WorkloadRef>, snapshot: &Snapshot) -> [Vec<WorkloadRef>; 2] {
     let deployment = ctx.deployment();
     let has_real_requests = !Client::for_application(deployment).is_empty()
-        || deployment.endpoints().any(|it| it.url.as_ref().is_some_and(|url| url.starts_with("http")));
+        || deployment.endpoints().any(|endpoint| endpoint.url.as_ref().is_some_and(|url| url.starts_with("http")));
     let may_be_down = |workload: &WorkloadRef| {
         let object = snapshot
             .deployments
             .iter()
-            .find(|it| it.namespace().as_ref() == Some(&workload.namespace) && it.name_any() == workload.name);
+            .find(|deployment| deployment.namespace().as_ref() == Some(&workload.namespace) && deployment.name_any() == workload.name);
         workload.kind == "StatefulSet"
-            || object.and_then(|it| it.spec.as_ref()?.strategy.as_ref()?.type_.as_deref()) == Some("Recreate")
+            || object.and_then(|deployment| deployment.spec.as_ref()?.strategy.as_ref()?.type_.as_deref()) == Some("Recreate")
             || deployment.stores().any(|store| store.involves(&workload.name))
     };
     let (later, first) = workloads.into_iter().partition(|workload| has_real_requests && may_be_down(workload));

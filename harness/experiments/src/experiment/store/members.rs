@@ -82,7 +82,7 @@ impl StoreChecks<'_> {
         turn: &Turn<'_>,
         samples: &mut Vec<Sample>,
     ) -> Infallible {
-        let can_show = turn.aim.before.loaded().flat_map(|group| &group.members).any(|it| it.started.is_some());
+        let can_show = turn.aim.before.loaded().flat_map(|group| &group.members).any(|member| member.started.is_some());
         while can_show && turn.has(StepCheck::OnePrimary) {
             samples.push(self.question(stage).without(turn.aim.silent()).sample().await);
             tokio::time::sleep(SAMPLE_INTERVAL).await;

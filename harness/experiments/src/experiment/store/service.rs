@@ -40,7 +40,7 @@ impl<'a> StoreChecks<'a> {
     fn dependents(&self) -> Vec<(&'a str, Duration)> {
         let deployment = self.ctx().deployment();
         let clients = Client::for_data(deployment);
-        let limits = deployment.consensus(self.client()).into_iter().flat_map(|it| &it.unavailable_at_most);
+        let limits = deployment.consensus(self.client()).into_iter().flat_map(|objective| &objective.unavailable_at_most);
         let present = limits.filter(|limit| clients.iter().any(|client| client.name() == limit.of.value));
         present.map(|limit| (limit.of.as_str(), limit.window.0)).collect()
     }
@@ -194,7 +194,7 @@ fn in_effect(turn: &Turn<'_>) -> TimeWindow {
 /// The operations on the shards whose primary was lost; `None` if there are none. A client knows a shard by the
 /// `host:port` of its first primary.
 fn lost_shards(histories: &Histories, client: &str, turn: &Turn<'_>) -> Option<Vec<OperationGroup>> {
-    let hit = turn.aim.before.groups.iter().filter(|it| it.primaries().iter().any(|pod| turn.aim.lost.contains(pod)));
+    let hit = turn.aim.before.groups.iter().filter(|group| group.primaries().iter().any(|pod| turn.aim.lost.contains(pod)));
     let hosts = hit.flat_map(|group| if let Holds::Shard { hosts, .. } = &group.holds { &hosts[..] } else { &[] });
     let hosts: Vec<&String> = hosts.collect();
     let is_lost =

@@ -22,7 +22,7 @@ fn random(dice: &mut Dice, reads: u64) -> (History, String) {
         let reply = Reply::Values { values: values(dice.pick(states)) };
         attempts.push(dice.answered(on_record(Step::Read), reply));
     }
-    attempts.retain(|it| it.invoked.mono_us > 0);
+    attempts.retain(|attempt| attempt.invoked.mono_us > 0);
     attempts.insert(0, attempt(on_record(Step::Create { value: "a".into() }), 0, Some(0), Outcome::Ok, None));
     let last = dice.pick(states);
     let observations = vec![Observation::Shared { record: "a".into(), values: values(last) }];
@@ -35,7 +35,7 @@ fn is_explained(history: &History, last: &str) -> bool {
         let Operation::Shared { step, .. } = &attempt.op else { return None };
         match (step, &attempt.reply) {
             (Step::Read, Some(Reply::Values { values })) => Some(values.concat()).filter(|found| found == state),
-            (Step::Append { value }, _) => Some("abc".matches(|it| state.contains(it) || value.contains(it)).collect()),
+            (Step::Append { value }, _) => Some("abc".matches(|letter| state.contains(letter) || value.contains(letter)).collect()),
             (Step::Replace { previous, .. }, _) if previous != state => None,
             _ => Some(step.value().cloned().unwrap_or_default()),
         }

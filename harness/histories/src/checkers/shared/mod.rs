@@ -127,12 +127,12 @@ impl Report {
                 self.lost.add(acked_us, Anomaly::Lost { what: what.clone(), acked_us, found: None });
             }
             (_, Some((_, read)))
-                if !read.found.is_empty() && life.changes.iter().any(|it| deletes_before(it, &read)) =>
+                if !read.found.is_empty() && life.changes.iter().any(|change| deletes_before(change, &read)) =>
             {
-                let race = life.changes.iter().copied().filter(|it| !matches!(it.step, Step::Create { .. }));
+                let race = life.changes.iter().copied().filter(|change| !matches!(change.step, Step::Create { .. }));
                 contradict(&mut self.undeleted, what, AnomalyKind::Undeleted, race.chain([read]).collect());
             }
-            (Some((change, read)), _) if life.changes.iter().any(|it| it.step.is_cumulative()) => {
+            (Some((change, read)), _) if life.changes.iter().any(|change| change.step.is_cumulative()) => {
                 contradict(&mut self.lost_updates, what, AnomalyKind::LostUpdate, vec![change, read]);
             }
             (_, Some((change, read))) => contradict(&mut self.stale, what, AnomalyKind::StaleRead, vec![change, read]),

@@ -59,12 +59,12 @@ pub fn has_route(deployment: Deployment<'_>) -> bool {
 
 /// The contract's entries for objects of a kind, optionally filtered by namespace and name.
 fn promised<'a>(deployment: Deployment<'a>, kind: &str, object: Option<(&str, &str)>) -> Vec<&'a ObjectFields> {
-    let is_it = |it: &&ObjectFields| {
+    let is_it = |fields: &&ObjectFields| {
         let is_meant = |(namespace, name): (&str, &str)| {
-            it.name.as_deref().is_none_or(|its| its == name)
-                && it.namespace.as_ref().is_none_or(|its| its.value == namespace)
+            fields.name.as_deref().is_none_or(|its| its == name)
+                && fields.namespace.as_ref().is_none_or(|its| its.value == namespace)
         };
-        it.kind.value == kind && !it.absent && object.is_none_or(is_meant)
+        fields.kind.value == kind && !fields.absent && object.is_none_or(is_meant)
     };
     deployment.objects().filter(is_it).collect()
 }
@@ -133,7 +133,7 @@ fn object_check(
     name: CheckKind,
     usual: Expectation,
 ) -> Check {
-    let promise = promised(ctx.deployment(), kind, Some(object)).first().map_or(usual.id, |it| it.promise.as_str());
+    let promise = promised(ctx.deployment(), kind, Some(object)).first().map_or(usual.id, |entry| entry.promise.as_str());
     ctx.check(name, promise).when(Situation::NoFault).about(subject.clone())
 }
 
@@ -184,7 +184,7 @@ impl IngressRoute<'_> {
         let entries = promised(self.ctx.deployment(), ROUTE, Some(self.owner));
         let rules = entries
             .into_iter()
-            .flat_map(|it| [&it.has, &it.exactly])
+            .flat_map(|entry| [&entry.has, &entry.exactly])
             .flat_map(|fields| list(&fields["spec"], "routes"));
         let listed = rules.flat_map(|rule| table::middlewares_of(self.owner.0, rule));
         let own = self.rules.iter().flat_map(|rule| &rule.middlewares).cloned();
@@ -193,10 +193,10 @@ impl IngressRoute<'_> {
 
     async fn middleware(&self, namespace: &str, name: &str, first: &Route, answering: &[&Route]) {
         let entries = promised(self.ctx.deployment(), MIDDLEWARE, Some((namespace, name)));
-        let entries = entries.into_iter().flat_map(|it| [&it.has, &it.exactly]);
+        let entries = entries.into_iter().flat_map(|entry| [&entry.has, &entry.exactly]);
         let promised = entries.map(|fields| &fields["spec"]).find(|spec| spec.is_object()).unwrap_or(&Value::Null);
         let deployed = self.manifests.find(MIDDLEWARE, namespace, name);
-        let deployed = deployed.map_or(&Value::Null, |it| &it.object["spec"]);
+        let deployed = deployed.map_or(&Value::Null, |manifest| &manifest.object["spec"]);
         let check = |check: CheckKind| {
             object_check(self.ctx, (MIDDLEWARE, (namespace, name)), &self.subject, check, expectation::INGRESS_SETTINGS)
         };

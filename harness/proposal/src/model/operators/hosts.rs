@@ -23,8 +23,8 @@ pub(super) fn in_settings(
         texts.extend(container.files().into_iter().filter_map(|(_, file)| file.text));
     }
     for used in workload.secrets() {
-        let own = sources.iter().filter(|it| (it.namespace, it.name) == (workload.namespace, used.name));
-        for (key, parts) in own.flat_map(|it| &it.keys).filter(|(key, _)| used.key.is_none_or(|it| it == *key)) {
+        let own = sources.iter().filter(|source| (source.namespace, source.name) == (workload.namespace, used.name));
+        for (key, parts) in own.flat_map(|source| &source.keys).filter(|(key, _)| used.key.is_none_or(|wanted| wanted == *key)) {
             let plain = parts.iter().map(|part| if let Part::Plain(text) = part { text.as_str() } else { "_" });
             texts.push(format!("{key}={}", String::from_iter(plain)));
         }
@@ -38,7 +38,7 @@ fn in_line(line: &str) -> Vec<String> {
     let words: Vec<&str> = words.filter(|word| !["", ":"].contains(word)).collect();
     let host = |(at, word): (usize, &&str)| {
         let address = Address::parse(word)?;
-        let before = words[..at].last().map(|it| it.trim_end_matches(':').to_lowercase()).unwrap_or_default();
+        let before = words[..at].last().map(|word| word.trim_end_matches(':').to_lowercase()).unwrap_or_default();
         let is_host = address.port_or_default().is_some()
             || address::is_qualified(address.host)
             || BEFORE_HOSTS.iter().any(|ending| before.ends_with(ending))

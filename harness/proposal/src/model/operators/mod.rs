@@ -60,21 +60,21 @@ pub struct AbsentOperators {
 impl AbsentOperators {
     pub(super) fn new(written: Deployment<'_>, known: &Manifests<'_>) -> Self {
         // Gauntlet itself runs the pods of a contract's Rollouts.
-        let is_run = |it: &Manifest| {
-            written.contract.origin.lists_prerequisites && pod_template::spec_path(&it.object).is_some()
+        let is_run = |manifest: &Manifest| {
+            written.contract.origin.lists_prerequisites && pod_template::spec_path(&manifest.object).is_some()
         };
-        let resources = absent::resources(known).into_iter().filter(|it| !is_run(it)).filter_map(Resource::new);
+        let resources = absent::resources(known).into_iter().filter(|resource| !is_run(resource)).filter_map(Resource::new);
         let mut absent = Self { resources: resources.collect(), ..Self::default() };
         if absent.is_empty() {
             return absent;
         }
         absent.manifests = known.all.iter().copied().cloned().collect();
         let sources = secret_source::sources(known);
-        let mut given: BTreeSet<[&str; 3]> = sources.iter().map(|it| ["Secret", it.namespace, it.name]).collect();
-        given.extend(known.all.iter().map(|it| [it.kind(), it.namespace(), it.name()]));
+        let mut given: BTreeSet<[&str; 3]> = sources.iter().map(|source| ["Secret", source.namespace, source.name]).collect();
+        given.extend(known.all.iter().map(|manifest| [manifest.kind(), manifest.namespace(), manifest.name()]));
         let requests = known.by_kind("Certificate");
         given.extend(
-            requests.filter_map(|it| Some(["Secret", it.namespace(), it.object["spec"]["secretName"].as_str()?])),
+            requests.filter_map(|request| Some(["Secret", request.namespace(), request.object["spec"]["secretName"].as_str()?])),
         );
         for workload in declared::workloads(known) {
             let peer = Peer::from_manifest(workload.manifest);
@@ -147,12 +147,12 @@ impl AbsentOperators {
 
     /// The resource whose operator creates a Service, or what a Service of the manifests leads to.
     fn server(&self, known: &Manifests<'_>, name: ServiceName<'_>) -> Option<&Resource> {
-        let of_name = |it: ServiceName<'_>| self.creator("Service", it.namespace, it.service);
-        let Some(service) = known.by_kind("Service").find(|it| is(it, name)) else { return of_name(name) };
+        let of_name = |name: ServiceName<'_>| self.creator("Service", name.namespace, name.service);
+        let Some(service) = known.by_kind("Service").find(|service| is(service, name)) else { return of_name(name) };
         let spec = &service.object["spec"];
         if let Some(host) = spec["externalName"].as_str().filter(|host| address::is_qualified(host)) {
             let names = address::service_names(host, name.namespace).into_iter();
-            return names.filter(|it| !known.has("Service", it.namespace, it.service)).find_map(of_name);
+            return names.filter(|name| !known.has("Service", name.namespace, name.service)).find_map(of_name);
         }
         let mut labels = spec["selector"].as_object()?.values();
         labels.find_map(|value| self.creator("Pod", name.namespace, value.as_str()?))
@@ -163,7 +163,7 @@ impl AbsentOperators {
 fn used_objects<'a>(workload: &Workload<'a>) -> Vec<(&'a str, &'a str)> {
     let account = Some(service_account(workload.spec())).filter(|name| *name != "default");
     let drivers = list(workload.spec(), "volumes").filter_map(|volume| volume["csi"]["driver"].as_str());
-    let mut used: Vec<(&str, &str)> = workload.needs().into_iter().map(|it| (it.kind, it.name)).collect();
+    let mut used: Vec<(&str, &str)> = workload.needs().into_iter().map(|need| (need.kind, need.name)).collect();
     used.extend(account.map(|name| ("ServiceAccount", name)));
     used.extend(drivers.map(|name| ("CSIDriver", name)));
     used
@@ -176,10 +176,10 @@ fn services<'a>(known: &Manifests<'_>, from: &'a Peer, to: &'a Peer) -> Vec<Serv
         "Service" => vec![ServiceName { pod: None, service: &to.name, namespace: &to.namespace }],
         _ => vec![],
     };
-    let exists = |namespace: &str| known.all.iter().any(|it| it.namespace() == namespace);
+    let exists = |namespace: &str| known.all.iter().any(|manifest| manifest.namespace() == namespace);
     // In `web.shop`, the second label is a namespace rather than a Service.
-    let is_namespace = |it: &ServiceName<'_>| to.name.ends_with(it.service) && it.pod.is_some() && exists(it.service);
-    names.retain(|it| address::is_qualified(&to.name) || (exists(it.namespace) && !is_namespace(it)));
+    let is_namespace = |name: &ServiceName<'_>| to.name.ends_with(name.service) && name.pod.is_some() && exists(name.service);
+    names.retain(|name| address::is_qualified(&to.name) || (exists(name.namespace) && !is_namespace(name)));
     names
 }
 

@@ -67,7 +67,7 @@ fn states(value: &Value, field: &str, name: &str) -> bool {
     const ENDINGS: [&str; 4] = ["name", "secret", "service", "configmap"];
     match value {
         Value::Array(items) => items.iter().any(|item| states(item, field, name)),
-        Value::Object(fields) => !fields.contains_key("key") && fields.iter().any(|(key, it)| states(it, key, name)),
+        Value::Object(fields) => !fields.contains_key("key") && fields.iter().any(|(key, child)| states(child, key, name)),
         text => *text == *name && ENDINGS.iter().any(|ending| field.to_lowercase().ends_with(ending)),
     }
 }

@@ -21,7 +21,7 @@ fn absent(text: &str) -> AbsentOperators {
 }
 
 fn needs(dependents: &Dependents) -> String {
-    Vec::from_iter(dependents.values().map(|it| it.needs.as_str())).join(", ")
+    Vec::from_iter(dependents.values().map(|dependent| dependent.needs.as_str())).join(", ")
 }
 
 #[test]

@@ -38,7 +38,7 @@ impl Member {
 
     /// Its role and health, given the leader that a majority follows.
     fn beside(&self, elected: Option<&Self>) -> status::Member {
-        let health = match (&self.error, elected.filter(|it| it.cluster == self.cluster && it.id == self.leader)) {
+        let health = match (&self.error, elected.filter(|leader| leader.cluster == self.cluster && leader.id == self.leader)) {
             (Some(why), _) => return status::Member::silent(self.pod(), why),
             (None, None) => Health::Detached("it follows no leader that has a majority".to_owned()),
             (None, Some(leader)) if self.revision + IN_FLIGHT < leader.revision => {
@@ -63,7 +63,7 @@ impl EtcdStatus {
     fn elected(&self) -> Option<String> {
         let answering = || self.members.iter().filter(|member| member.error.is_none());
         let has_majority =
-            |it: &&Member| answering().filter(|other| other.leader == it.id).count() * 2 > self.members.len();
+            |member: &&Member| answering().filter(|other| other.leader == member.id).count() * 2 > self.members.len();
         answering().find(has_majority).map(|leader| leader.pod().to_owned())
     }
 
@@ -72,13 +72,13 @@ impl EtcdStatus {
     /// # Errors
     /// Why they are not one cluster with a leader.
     pub fn leader(&self, members: u32) -> Result<String, String> {
-        if let Some((member, why)) = self.members.iter().find_map(|it| Some((it, it.error.as_ref()?))) {
+        if let Some((member, why)) = self.members.iter().find_map(|member| Some((member, member.error.as_ref()?))) {
             return Err(format!("{} does not answer: {why}", member.pod()));
         }
         let distinct = |of: fn(&Member) -> &str| self.members.iter().map(of).collect::<BTreeSet<&str>>();
-        let clusters = distinct(|it| &it.cluster);
-        let ids = distinct(|it| &it.id);
-        let leaders = distinct(|it| &it.leader);
+        let clusters = distinct(|member| &member.cluster);
+        let ids = distinct(|member| &member.id);
+        let leaders = distinct(|member| &member.leader);
         if clusters.len() > 1 {
             return Err(format!("they are {} clusters", clusters.len()));
         }

@@ -16,7 +16,7 @@ impl LoginRules for Etcd {
 
     /// `etcdctl` takes `USER:PASSWORD` for a user.
     fn completed(&self, mut login: Login) -> Vec<Login> {
-        if let Some((user, password)) = login.user.clone().as_deref().and_then(|it| it.split_once(':')) {
+        if let Some((user, password)) = login.user.clone().as_deref().and_then(|user| user.split_once(':')) {
             login.user = Some(user.to_owned());
             login.password = Some(password.to_owned());
         }

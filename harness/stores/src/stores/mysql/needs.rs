@@ -15,7 +15,7 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
     Some(Needs {
         program: "MySQL",
         peer_ports: Vec::from_iter(match is_galera {
-            true => stated.value("base_port").map_or(Some(GALERA), |it| it.parse().ok()),
+            true => stated.value("base_port").map_or(Some(GALERA), |port| port.parse().ok()),
             false => Some(port),
         }),
         siblings: if is_galera { Siblings::Voting } else { Siblings::Unrelated },

@@ -11,14 +11,14 @@ impl LoginRules for Rules {
     }
 
     fn stated(&self, text: &str) -> Candidates {
-        let words = || text.split(|it: char| it.is_whitespace() || "\"',;[]{}=".contains(it));
+        let words = || text.split(|character: char| character.is_whitespace() || "\"',;[]{}=".contains(character));
         let seeds = words().filter(|word| is_nkey_seed(word));
         let seeds = seeds.map(|seed| if text.contains("BEGIN NATS USER JWT") { text } else { seed });
         let logins = words().filter_map(token).chain(seeds);
         let patterns = words().filter(|word| word.ends_with(".>") && !word.starts_with('$'));
         Candidates {
-            logins: logins.map(|it| Login { password: Some(it.to_owned()), ..Login::default() }).collect(),
-            prefixes: patterns.map(|it| it.trim_end_matches('>').replace('*', "gauntlet")).collect(),
+            logins: logins.map(|token| Login { password: Some(token.to_owned()), ..Login::default() }).collect(),
+            prefixes: patterns.map(|pattern| pattern.trim_end_matches('>').replace('*', "gauntlet")).collect(),
             identities: vec![],
         }
     }
@@ -43,7 +43,7 @@ mod tests {
         let seed = format!("SU{}", "A".repeat(56));
         let file = format!("-----BEGIN NATS USER JWT-----\ney\n{seed}\n");
         for [text, expected] in [["nats://a:b@bus,tls://word@bus", "word"], [seed.as_str(); 2], [file.as_str(); 2]] {
-            let passwords = Vec::from_iter(Rules.stated(text).logins.into_iter().filter_map(|it| it.password));
+            let passwords = Vec::from_iter(Rules.stated(text).logins.into_iter().filter_map(|credentials| credentials.password));
             assert_eq!(passwords, [expected]);
         }
     }

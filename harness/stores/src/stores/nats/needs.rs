@@ -29,7 +29,7 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
         directory: stated
             .directory("store_dir|sd", "/tmp/nats")
             .filter(|_| has_streams)
-            .map(|it| streams_directory(&it)),
+            .map(|directory| streams_directory(&directory)),
     })
 }
 
@@ -42,7 +42,7 @@ fn lame_duck(server: &Container<'_>, stated: &Stated) -> Option<Duration> {
     let lifecycle = server.spec["lifecycle"].to_string();
     let is_asked = ["ldm", "USR2"].iter().any(|signal| lifecycle.contains(signal));
     // The default holds unless a file in a Secret has the setting.
-    let elsewhere = server.option("lame_duck_duration").and_then(|it| it.text);
+    let elsewhere = server.option("lame_duck_duration").and_then(|setting| setting.text);
     let time = stated.value("lame_duck_duration").or(elsewhere.as_deref()).unwrap_or("2m");
-    HumanDuration::parse(time).map(|it| it.0).filter(|_| is_asked)
+    HumanDuration::parse(time).map(|duration| duration.0).filter(|_| is_asked)
 }

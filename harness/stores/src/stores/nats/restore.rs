@@ -51,7 +51,7 @@ impl Restores for Snapshots {
         server.contents().await?;
         match server.run(Image::Agent, &[PROGRAM, "agent", "nats", "account", "restore", "/work/dump"]).await {
             Ok(()) => server.contents().await,
-            Err(NotRestored::Unknown(why)) if DAMAGE.iter().any(|it| why.contains(it)) => {
+            Err(NotRestored::Unknown(why)) if DAMAGE.iter().any(|symptom| why.contains(symptom)) => {
                 Err(NotRestored::Damaged(why))
             }
             Err(other) => Err(other),
@@ -61,7 +61,7 @@ impl Restores for Snapshots {
 
 /// The settings and the state of a stream, which lie beside its archive.
 fn description(bytes: &[u8]) -> Option<Value> {
-    serde_json::from_slice(bytes).ok().filter(|it: &Value| it["config"]["name"].is_string() && it["state"].is_object())
+    serde_json::from_slice(bytes).ok().filter(|info: &Value| info["config"]["name"].is_string() && info["state"].is_object())
 }
 
 /// Resets the settings that need the stream's cluster or disk, or would remove messages before they are read.

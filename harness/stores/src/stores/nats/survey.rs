@@ -64,7 +64,7 @@ impl Survey for JetStream {
         if group.is_cache() {
             return Err(Unusable::Untestable(StoreWithoutPvc.into()));
         }
-        let is_peer = |it: &Facts| it.has_jetstream && it.cluster.is_some() && it.cluster == first.cluster;
+        let is_peer = |facts: &Facts| facts.has_jetstream && facts.cluster.is_some() && facts.cluster == first.cluster;
         if servers > 1 && !all.iter().all(is_peer) {
             return Err(Unusable::Untestable(NotOneCluster.into()));
         }

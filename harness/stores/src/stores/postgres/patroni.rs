@@ -40,7 +40,7 @@ fn is_of_primary(service: &Manifest, workload: &Workload<'_>, container: &Value)
     let spec = &service.object["spec"];
     let sends = || list(spec, "ports").any(|port| workload.port(target_port(port)).is_some());
     let Some(selector) = spec["selector"].as_object().filter(|selector| !selector.is_empty()) else {
-        let mut scopes = list(container, "env").filter(|it| SCOPES.iter().any(|name| it["name"] == *name));
+        let mut scopes = list(container, "env").filter(|variable| SCOPES.iter().any(|name| variable["name"] == *name));
         return spec["type"] != "ExternalName" && scopes.any(|scope| scope["value"] == service.name());
     };
     let labels = workload.labels();

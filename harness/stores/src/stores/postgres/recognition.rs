@@ -29,7 +29,7 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     let database = setting(server, DATABASES, &mut candidate).unwrap_or_else(|| user.clone());
     candidate.kind = json!({"postgres": {"database": database, "user": user}});
     candidate.password = password(server);
-    let method = server.variable(&["POSTGRES_HOST_AUTH_METHOD"]).and_then(|it| it.text);
+    let method = server.variable(&["POSTGRES_HOST_AUTH_METHOD"]).and_then(|setting| setting.text);
     if candidate.password.is_none() && method.as_deref() != Some("trust") {
         candidate.doubt = Some(no_password(PASSWORDS[0]));
     }

@@ -66,7 +66,7 @@ impl Restores for Postgres {
 /// Removes the files of a directory, and returns them in another one.
 fn take(files: &mut Files, directory: &str, into: &str) -> Files {
     let (taken, rest): (Files, Files) =
-        std::mem::take(files).into_iter().partition(|(it, _)| it.starts_with(directory));
+        std::mem::take(files).into_iter().partition(|(path, _)| path.starts_with(directory));
     *files = rest;
     taken.into_iter().map(|(path, bytes)| (format!("{into}/{}", &path[directory.len()..]), bytes)).collect()
 }

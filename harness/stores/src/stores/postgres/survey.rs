@@ -77,10 +77,10 @@ fn answer(printed: &str, pod: &Pod) -> Answer {
         return Answer { role: Role::Primary, peers: vec![], links: None, facts };
     }
     let hosts = printed.lines().filter_map(|line| line.strip_prefix("follows "));
-    let mut peers: Vec<String> = hosts.flat_map(|it| it.split(',')).map(str::to_owned).collect();
+    let mut peers: Vec<String> = hosts.flat_map(|host| host.split(',')).map(str::to_owned).collect();
     if peers.is_empty() {
-        let variables = pod.spec.iter().flat_map(|spec| &spec.containers).flat_map(|it| it.env.iter().flatten());
-        peers.extend(variables.filter(|it| it.name.ends_with("HOST")).filter_map(|it| it.value.clone()));
+        let variables = pod.spec.iter().flat_map(|spec| &spec.containers).flat_map(|container| container.env.iter().flatten());
+        peers.extend(variables.filter(|variable| variable.name.ends_with("HOST")).filter_map(|variable| variable.value.clone()));
     }
     Answer { role: Role::Replica, peers, links: None, facts }
 }
@@ -89,15 +89,15 @@ fn answer(printed: &str, pod: &Pod) -> Answer {
 /// the pooler in front of it.
 fn following_primary(group: &Group<'_>) -> Option<String> {
     let store = &group.first().store;
-    let has_siblings = group.servers.iter().skip(1).any(|it| it.store.name.value == store.name.value);
+    let has_siblings = group.servers.iter().skip(1).any(|server| server.store.name.value == store.name.value);
     if has_siblings && store.inferred.as_ref().is_some_and(|signs| signs.obstacle.is_none()) {
-        return store.endpoints.first().map(|it| it.value.clone());
+        return store.endpoints.first().map(|endpoint| endpoint.value.clone());
     }
     let is_fixed = |service: &Service| {
         let selector = service.spec.as_ref().and_then(|spec| spec.selector.as_ref());
         selector.is_some_and(|labels| OF_ONE_POD.iter().any(|label| labels.contains_key(*label)))
     };
-    let services: Vec<Service> = group.services.iter().filter(|it| !is_fixed(it)).cloned().collect();
+    let services: Vec<Service> = group.services.iter().filter(|service| !is_fixed(service)).cloned().collect();
     Group { servers: group.servers.clone(), services: &services }.service(&[group.first()])
 }
 

@@ -23,7 +23,7 @@ impl LoginRules for Rules {
         for line in text.lines().filter(|line| !line.trim_start().starts_with('#')) {
             add_line(line, &mut found);
         }
-        found.logins.retain(|it| !it.password.as_ref().is_some_and(|it| it.is_empty() || it.starts_with('$')));
+        found.logins.retain(|credentials| !credentials.password.as_ref().is_some_and(|password| password.is_empty() || password.starts_with('$')));
         found
     }
 
@@ -99,7 +99,7 @@ mod tests {
             ("redis-cli sentinel set orders auth-pass word", None, Some("word"), &[]),
         ] {
             let found = Rules.stated(text);
-            let logins: Vec<_> = found.logins.iter().map(|it| (it.user.as_deref(), it.password.as_deref())).collect();
+            let logins: Vec<_> = found.logins.iter().map(|credentials| (credentials.user.as_deref(), credentials.password.as_deref())).collect();
             assert_eq!(logins, [(user, password)], "{text}");
             assert_eq!(found.prefixes, prefixes, "{text}");
         }

@@ -26,7 +26,7 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
     let is_on = |names| stated.value(names) == Some("yes");
     let is_cluster = is_on("cluster-enabled") || stated.value("REDIS_NODES|VALKEY_NODES").is_some();
     // A server with both ports may have its peers on either one.
-    let secure = stated.value("tls-port").and_then(|it| it.parse::<u16>().ok());
+    let secure = stated.value("tls-port").and_then(|port| port.parse::<u16>().ok());
     let port_for = |setting| {
         let is_listed = |secure: &u16| container_ports(server.spec).any(|(_, port)| port == *secure);
         secure.filter(is_listed).filter(|_| is_on(setting)).unwrap_or(port)
@@ -35,8 +35,8 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
         None | Some("0") => port_for("tls-cluster").checked_add(BUS_OFFSET),
         Some(bus) => bus.parse().ok(),
     };
-    let is_watched = Container::all(server.manifests, server.workload).any(|it| is_sentinel(&it));
-    let timeout = stated.value("shutdown-timeout").and_then(|it| it.parse().ok());
+    let is_watched = Container::all(server.manifests, server.workload).any(|container| is_sentinel(&container));
+    let timeout = stated.value("shutdown-timeout").and_then(|timeout| timeout.parse().ok());
     Some(Needs {
         program: "Redis",
         peer_ports: [port_for("tls-replication")].into_iter().chain(bus.filter(|_| is_cluster)).collect(),
@@ -55,7 +55,7 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
 
 /// `dir` is relative to the working directory, which a script may change.
 fn directory(server: &Container<'_>, stated: &Stated) -> Option<String> {
-    let dir = stated.directory("dir", ".").filter(|it| it.starts_with('/') || !server.starts(&["cd"]))?;
+    let dir = stated.directory("dir", ".").filter(|directory| directory.starts_with('/') || !server.starts(&["cd"]))?;
     let usual = usual_directory(server, "/data", &["/bitnami/redis/data", "/bitnami/valkey/data"]);
     let directory: PathBuf =
         Path::new(server.spec["workingDir"].as_str().unwrap_or(usual)).join(dir).components().collect();

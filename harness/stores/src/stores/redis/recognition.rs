@@ -39,9 +39,9 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     let sentinel = sentinel_of(server);
     let is_read = Stated::from_server(server).has("cluster-enabled");
     if (is("cluster-enabled", "yes") && is_read) || server.variable(&["REDIS_NODES", "VALKEY_NODES"]).is_some() {
-        let timeout_ms = directive("cluster-node-timeout").and_then(|it| it.parse().ok()).unwrap_or(NODE_TIMEOUT_MS);
+        let timeout_ms = directive("cluster-node-timeout").and_then(|timeout| timeout.parse().ok()).unwrap_or(NODE_TIMEOUT_MS);
         as_cluster(server, &mut candidate, append_only, timeout_ms);
-    } else if let Some(sentinel) = sentinel.filter(|it| pods > 1 || it.workload.name != server.workload.name) {
+    } else if let Some(sentinel) = sentinel.filter(|sentinel| pods > 1 || sentinel.workload.name != server.workload.name) {
         with_sentinel(&sentinel, &mut candidate, append_only, pods.saturating_sub(1));
     } else if pods > 1 {
         // Nothing changes the roles, and by convention the first pod is the primary.
@@ -74,8 +74,8 @@ fn as_cluster(server: &Container<'_>, candidate: &mut Candidate, append_only: bo
     let Container { manifests, workload, .. } = *server;
     let jobs = manifests.workloads.iter().filter(|job| job.kind == "Job" && job.namespace == workload.namespace);
     let mut jobs = jobs.map(|job| (job.name, Settings::from_workload(manifests, job)));
-    let job = jobs.find(|(_, it)| it.text.contains("cluster create") && it.text.contains(workload.name));
-    let stated = job.as_ref().and_then(|(_, it)| it.word_after("cluster-replicas")?.parse::<u16>().ok());
+    let job = jobs.find(|(_, script)| script.text.contains("cluster create") && script.text.contains(workload.name));
+    let stated = job.as_ref().and_then(|(_, script)| script.word_after("cluster-replicas")?.parse::<u16>().ok());
     let pods = workload.replicas();
     let replicas = u64::from(stated.unwrap_or(1));
     let primaries = pods / (replicas + 1);
@@ -106,7 +106,7 @@ pub(super) fn cluster_failover(timeout_ms: u64) -> Redundancy {
 }
 
 fn with_sentinel(sentinel: &Container<'_>, candidate: &mut Candidate, append_only: bool, replicas: u64) {
-    let endpoints = SENTINEL.candidate(sentinel).map(|it| members(sentinel, it.port).unwrap_or(it.endpoints));
+    let endpoints = SENTINEL.candidate(sentinel).map(|candidate| members(sentinel, candidate.port).unwrap_or(candidate.endpoints));
     candidate.kind = json!({"redis-sentinel": {"replicas": replicas, "appendOnly": append_only}});
     candidate.endpoints = endpoints.unwrap_or_default();
     candidate.is_indirect = true;
@@ -133,21 +133,21 @@ pub(super) fn is_sentinel(container: &Container<'_>) -> bool {
 /// The Sentinel in the server's pod, or else one in a workload without a server whose settings name the server.
 pub(super) fn sentinel_of<'a>(server: &Container<'a>) -> Option<Container<'a>> {
     let Container { manifests, workload, .. } = *server;
-    let hosts: Vec<&str> = manifests.services(workload).map(|it| it.name()).collect();
+    let hosts: Vec<&str> = manifests.services(workload).map(|service| service.name()).collect();
     let others = manifests.workloads.iter().filter(|other| {
         let has_server =
-            || Container::all(manifests, other).any(|it| !is_sentinel(&it) && SERVER.candidate(&it).is_some());
+            || Container::all(manifests, other).any(|container| !is_sentinel(&container) && SERVER.candidate(&container).is_some());
         let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '-';
         let names_it =
             || Settings::from_workload(manifests, other).text.split(is_separator).any(|word| hosts.contains(&word));
         other.namespace == workload.namespace && other.is_serving() && !has_server() && names_it()
     });
-    [workload].into_iter().chain(others).flat_map(|it| Container::all(manifests, it)).find(is_sentinel)
+    [workload].into_iter().chain(others).flat_map(|workload| Container::all(manifests, workload)).find(is_sentinel)
 }
 
 pub(super) fn password(server: &Container<'_>) -> Option<ConfigValue> {
     let of_variable = || server.variable(&["REDIS_PASSWORD", "VALKEY_PASSWORD", "REDISCLI_AUTH", "AUTH"]);
-    server.option("requirepass").or_else(of_variable).filter(|it| it.text.as_deref() != Some(""))
+    server.option("requirepass").or_else(of_variable).filter(|password| password.text.as_deref() != Some(""))
 }
 
 /// The container reads the password itself, so that no command has it.
@@ -155,7 +155,7 @@ fn cli(server: &Container<'_>, candidate: &Candidate) -> Vec<String> {
     let is_valkey = server.starts(&["valkey-server"]) || server.image() == "valkey";
     let program = if is_valkey { "valkey-cli" } else { "redis-cli" };
     let port = candidate.port.to_string();
-    let script = candidate.password.as_ref().map(|it| format!(r#"REDISCLI_AUTH={} exec "$0" "$@""#, it.shell));
+    let script = candidate.password.as_ref().map(|password| format!(r#"REDISCLI_AUTH={} exec "$0" "$@""#, password.shell));
     let shell = script.iter().flat_map(|script| ["sh", "-c", script.as_str()]);
     shell.chain([program, "-p", &port]).map(str::to_owned).collect()
 }

@@ -101,8 +101,8 @@ impl Sentinels<'_> {
     fn stated(&self) -> Option<Part> {
         let all = Manifest::rendered(self.0.ctx.deployed_objects());
         let manifests = Manifests::new(&all);
-        let mut near = manifests.workloads.iter().filter(|it| it.namespace == self.0.namespace());
-        let workload = near.find(|it| self.0.store.runs_in(it.name))?;
+        let mut near = manifests.workloads.iter().filter(|workload| workload.namespace == self.0.namespace());
+        let workload = near.find(|workload| self.0.store.runs_in(workload.name))?;
         let sentinel = sentinel_of(&Container::all(&manifests, workload).next()?)?;
         let candidate = recognise(&sentinel)?;
         Some(Part {
@@ -117,7 +117,7 @@ impl Sentinels<'_> {
     /// The name of each one's pod, with its container.
     fn each(&self) -> Vec<(String, Part)> {
         let of_part =
-            |part: Part| self.0.pods_of(&part.workload).into_iter().map(move |it| (it.name_any(), part.clone()));
+            |part: Part| self.0.pods_of(&part.workload).into_iter().map(move |pod| (pod.name_any(), part.clone()));
         self.parts().into_iter().flat_map(of_part).collect()
     }
 

@@ -75,7 +75,7 @@ fn cluster(group: &Group<'_>, view: &Topology, facts: &Facts) -> Result<Shape, U
     let primaries = count(view.primaries().count().max(1));
     let replicas_per_primary = (count(group.servers.len()) / primaries).saturating_sub(1);
     // The server may not read what its manifests state, so that can only prolong the budget.
-    let stated = driver::downcast::<Cluster>(&group.first().store).map_or(0, |it| it.node_timeout_ms);
+    let stated = driver::downcast::<Cluster>(&group.first().store).map_or(0, |cluster| cluster.node_timeout_ms);
     let node_timeout_ms = facts.timeout_ms.unwrap_or(stated.max(NODE_TIMEOUT_MS));
     Ok(Shape {
         kind: bind(Cluster { primaries, replicas_per_primary, node_timeout_ms, append_only: facts.append_only }),
@@ -85,8 +85,8 @@ fn cluster(group: &Group<'_>, view: &Topology, facts: &Facts) -> Result<Shape, U
 }
 
 fn watched(group: &Group<'_>, sentinels: &[&Server], replicas: u32, append_only: bool) -> Result<Shape, Unusable> {
-    let facts: Vec<Facts> = sentinels.iter().map(|it| it.facts()).collect::<Result<_, _>>()?;
-    let down_after = facts.iter().filter_map(|it| it.timeout_ms).max().map(Duration::from_millis);
+    let facts: Vec<Facts> = sentinels.iter().map(|sentinel| sentinel.facts()).collect::<Result<_, _>>()?;
+    let down_after = facts.iter().filter_map(|facts| facts.timeout_ms).max().map(Duration::from_millis);
     Ok(Shape {
         kind: bind(Sentinel { replicas, append_only, down_after }),
         endpoints: group.endpoints(sentinels),

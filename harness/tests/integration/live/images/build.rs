@@ -35,7 +35,7 @@ impl Layer {
         let base = Self::default().file("bin/busybox", &std::fs::read(program.unwrap()).unwrap());
         let commands = ["sh", "cat", "grep", "httpd", "id", "nc", "sleep", "test", "touch"];
         let base =
-            commands.iter().fold(base, |it, name| it.link(EntryType::Symlink, &format!("bin/{name}"), "busybox"));
+            commands.iter().fold(base, |layer, name| layer.link(EntryType::Symlink, &format!("bin/{name}"), "busybox"));
         base.file("etc/passwd", b"app:x:1234:4321::/home/app:/bin/sh\n").file("etc/group", b"audio:x:29:app\n")
     }
 
@@ -83,12 +83,12 @@ impl Image {
             let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::none());
             encoder.write_all(&layer.0).and_then(|()| encoder.finish()).unwrap()
         };
-        let root = json!({"type": "layers", "diff_ids": layers.iter().map(|it| digest(&it.0)).collect::<Vec<_>>()});
+        let root = json!({"type": "layers", "diff_ids": layers.iter().map(|layer| digest(&layer.0)).collect::<Vec<_>>()});
         let config = json!({"architecture": ARCHITECTURE, "os": "linux", "config": config, "rootfs": root});
         let blobs: Vec<_> =
             [config.to_string().into_bytes()].into_iter().chain(layers.iter().map(compressed)).collect();
         let layers: Vec<_> =
-            blobs[1..].iter().map(|it| descriptor("application/vnd.oci.image.layer.v1.tar+gzip", it)).collect();
+            blobs[1..].iter().map(|blob| descriptor("application/vnd.oci.image.layer.v1.tar+gzip", blob)).collect();
         let config = descriptor("application/vnd.oci.image.config.v1+json", &blobs[0]);
         let manifest = json!({"schemaVersion": 2, "mediaType": MANIFEST, "config": config, "layers": layers});
         Self { manifest: manifest.to_string().into_bytes(), blobs }

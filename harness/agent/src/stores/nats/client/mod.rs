@@ -79,7 +79,7 @@ pub fn new(config: &Config) -> Result<Arc<dyn Client>> {
     if let Some(servers) = own.core_servers {
         return Ok(Arc::new(DeliveryClient::new(settings, servers, own.subject, config)));
     }
-    settings.servers.sort_by_key(|server| own.order.iter().position(|it| it == server));
+    settings.servers.sort_by_key(|server| own.order.iter().position(|listed| listed == server));
     Ok(Arc::new(NatsClient {
         settings,
         config: own,

@@ -46,7 +46,7 @@ mod tests {
             let pod = serde_json::from_value(json!({"metadata": {"name": "db-0"}, "spec": spec, "status": status}));
             addresses.observe(&Snapshot { pods: vec![Arc::new(pod.unwrap())], ..Snapshot::default() }, at_us);
         }
-        let seen: Vec<_> = addresses.0.iter().map(|it| (it.since_us, it.address.as_deref())).collect();
+        let seen: Vec<_> = addresses.0.iter().map(|change| (change.since_us, change.address.as_deref())).collect();
         assert_eq!(seen, [(0, Some("a")), (2, None), (3, Some("b"))]);
     }
 }

@@ -120,7 +120,7 @@ impl InspectionContext {
         let snapshot = self.view().snapshot();
         let mut changes = self.repeated_warnings(&snapshot);
         for (workload, ready) in
-            self.workloads.iter().zip(self.noticed.ready_pods.iter()).filter(|(it, _)| it.is_serving())
+            self.workloads.iter().zip(self.noticed.ready_pods.iter()).filter(|(workload, _)| workload.is_serving())
         {
             changes.extend(self.moved(workload, ready, &snapshot));
             if !is_looked_at {

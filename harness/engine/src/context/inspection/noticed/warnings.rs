@@ -111,9 +111,9 @@ impl Warnings {
         since: Timestamp,
     ) -> BTreeMap<String, Repeated> {
         let mut repeated: BTreeMap<String, Repeated> = BTreeMap::new();
-        let is_repeated = |it: &&Warning| {
-            let seen = it.seen.iter().filter(|at| **at >= since).count();
-            it.count >= IN_ALL && seen >= if it.is_of_probe { SEEN_OF_PROBES } else { SEEN }
+        let is_repeated = |warning: &&Warning| {
+            let seen = warning.seen.iter().filter(|at| **at >= since).count();
+            warning.count >= IN_ALL && seen >= if warning.is_of_probe { SEEN_OF_PROBES } else { SEEN }
         };
         for warning in self.0.values().filter(is_repeated) {
             let is_pod = warning.kind == "Pod";

@@ -24,7 +24,7 @@ findings! {
     WritesFailed { errors: usize, timeouts: usize, example: Option<String> } = "writes-failed"
         => format!(
             "{errors} got an error, {timeouts} no answer in time{}",
-            example.as_ref().map_or(String::new(), |it| format!(": {it}"))
+            example.as_ref().map_or(String::new(), |example| format!(": {example}"))
         );
 }
 

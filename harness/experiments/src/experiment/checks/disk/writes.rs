@@ -17,13 +17,13 @@ impl Failures {
         let attempts =
             history.attempts.iter().filter(|attempt| attempt.op.is_write() && attempt.invoked.wall_us >= since_us);
         let failed =
-            attempts.filter(|it| !it.is_ok()).filter_map(|it| Some((it.completed?.mono_us - it.invoked.mono_us, it)));
+            attempts.filter(|attempt| !attempt.is_ok()).filter_map(|attempt| Some((attempt.completed?.mono_us - attempt.invoked.mono_us, attempt)));
         let (errors, timeouts): (Vec<_>, Vec<_>) = failed.partition(|(took_us, _)| *took_us < error_within_us);
         let frequent = if timeouts.len() > errors.len() { &timeouts } else { &errors };
         Self {
             errors: errors.len(),
             timeouts: timeouts.len(),
-            example: frequent.first().and_then(|(_, it)| it.error.clone()),
+            example: frequent.first().and_then(|(_, attempt)| attempt.error.clone()),
         }
     }
 }

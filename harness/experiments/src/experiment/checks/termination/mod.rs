@@ -74,8 +74,8 @@ impl<'a> Member<'a> {
         }
         let members = endpoint::members(ctx.deployed_objects(), std::slice::from_ref(service)).pop()?;
         let ready =
-            snapshot.pods.iter().filter(|it| is_ready(it) && it.namespace().as_ref() == Some(&service.namespace));
-        let pod = ready.filter(|it| selector::carries(it.labels(), &service.labels)).max_by_key(|it| it.name_any())?;
+            snapshot.pods.iter().filter(|pod| is_ready(pod) && pod.namespace().as_ref() == Some(&service.namespace));
+        let pod = ready.filter(|pod| selector::carries(pod.labels(), &service.labels)).max_by_key(|pod| pod.name_any())?;
         let address = pod.status.as_ref()?.pod_ip.clone()?;
         let socket = SocketAddr::new(address.parse().ok()?, port_of(pod, &members.port)?.try_into().ok()?);
         let (scheme, rest) = service.url.split_once("://")?;
@@ -99,7 +99,7 @@ async fn check_requests(
     moments: Moments<'_>,
 ) -> Result<(), Stop> {
     let members: Vec<Member<'_>> =
-        ctx.endpoints.iter().filter_map(|it| Member::for_endpoint(ctx, it, before)).collect();
+        ctx.endpoints.iter().filter_map(|endpoint| Member::for_endpoint(ctx, endpoint, before)).collect();
     if members.is_empty() {
         return moments.recovered().await.map(drop);
     }
@@ -108,7 +108,7 @@ async fn check_requests(
     moments.recovered().await?;
     let histories = fleet.finish_without_series().await?;
     for Member { service, pod, direct } in members {
-        let Some(begun_us) = terminations.borrow().for_pod(&pod).map(|it| it.begun_us) else { continue };
+        let Some(begun_us) = terminations.borrow().for_pod(&pod).map(|termination| termination.begun_us) else { continue };
         let check = ctx.check(SERVES_WHILE_TERMINATING, allowance::promise(ctx, service, &Situation::Restarted));
         let check = check.about(Subject::client(&service.name)).when(Situation::Restarted);
         let input =
@@ -125,11 +125,11 @@ async fn check_ends(ctx: &ScenarioContext, before: &Snapshot, mut terminations: 
     let workload_ends = |workload: &WorkloadRef, seen: &Terminations| -> Vec<Termination> {
         workload.pods(before).filter(|pod| has_program(pod)).filter_map(|pod| seen.for_pod(pod).cloned()).collect()
     };
-    let workloads: Vec<&WorkloadRef> = ctx.workloads.iter().filter(|it| it.is_serving()).collect();
+    let workloads: Vec<&WorkloadRef> = ctx.workloads.iter().filter(|workload| workload.is_serving()).collect();
     let are_decided = |seen: &Terminations| {
         workloads
             .iter()
-            .map(|it| workload_ends(it, seen))
+            .map(|workload| workload_ends(workload, seen))
             .all(|pods| pods.is_empty() || pods.iter().any(Termination::has_ended))
     };
     // Pods that still run afterwards are reported as not judged.

@@ -77,7 +77,7 @@ impl Termination {
 
     fn was_killed(&self, container: &Container) -> bool {
         let status = running::statuses(&self.pod).iter().find(|status| status.name == container.name);
-        let killed_at = status.and_then(end).filter(|it| it.exit_code == KILLED).and_then(|it| it.finished_at.as_ref());
+        let killed_at = status.and_then(end).filter(|end| end.exit_code == KILLED).and_then(|end| end.finished_at.as_ref());
         self.grace_seconds == 0 || killed_at.is_some_and(|at| at.0.as_second() >= self.deadline - 1)
     }
 }
@@ -112,9 +112,9 @@ impl Shutdowns {
 
 /// `None` if no pod has begun to terminate.
 fn judge(check: &Check, pods: &[Termination]) -> Option<CheckResult> {
-    let killed = pods.iter().find_map(|it| {
-        let container = it.pod.spec.as_ref()?.containers.iter().find(|own| it.was_killed(own))?;
-        Some(KilledAfterGrace { pod: it.pod.name_any(), container: container.name.clone(), seconds: it.grace_seconds })
+    let killed = pods.iter().find_map(|ending| {
+        let container = ending.pod.spec.as_ref()?.containers.iter().find(|own| ending.was_killed(own))?;
+        Some(KilledAfterGrace { pod: ending.pod.name_any(), container: container.name.clone(), seconds: ending.grace_seconds })
     });
     Some(match killed {
         Some(killed) => check.warning(Finding::from(killed).hint(HANDLE_SIGTERM)),

@@ -64,13 +64,13 @@ impl DirectRequests {
 /// The last request that ended well before `begun_us` is the control.
 fn judge(check: &Check, pod: &str, attempts: &[&Attempt], begun_us: u64) -> CheckResult {
     let ended_before = |attempt: &Attempt, us: u64| attempt.completed.is_some_and(|at| at.wall_us < us);
-    let routed = attempts.iter().copied().filter(|it| it.invoked.wall_us < begun_us + ROUTED_FOR_US);
+    let routed = attempts.iter().copied().filter(|attempt| attempt.invoked.wall_us < begun_us + ROUTED_FOR_US);
     let (control, late): (Vec<&Attempt>, Vec<&Attempt>) =
-        routed.partition(|it| ended_before(it, begun_us.saturating_sub(SEEN_LATE_US)));
+        routed.partition(|attempt| ended_before(attempt, begun_us.saturating_sub(SEEN_LATE_US)));
     let pod = pod.to_owned();
-    let requests = late.iter().filter(|it| !ended_before(it, begun_us)).count();
-    let is_controlled = control.last().is_some_and(|it| it.is_ok());
-    match late.iter().find(|it| !it.is_ok()) {
+    let requests = late.iter().filter(|attempt| !ended_before(attempt, begun_us)).count();
+    let is_controlled = control.last().is_some_and(|attempt| attempt.is_ok());
+    match late.iter().find(|attempt| !attempt.is_ok()) {
         Some(failed) if is_controlled => {
             let was_refused = failed.outcome == Outcome::Refused;
             let error = failed.error.clone().unwrap_or_default();
