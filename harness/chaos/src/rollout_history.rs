@@ -45,8 +45,8 @@ pub async fn roll_back(access: &Access, namespace: &str, name: &str) -> Result<O
 fn revisions<'a>(deployment: &Deployment, sets: impl IntoIterator<Item = &'a ReplicaSet>) -> Vec<&'a ReplicaSet> {
     let revision = |set: &ReplicaSet| set.annotations().get(REVISION).and_then(|number| number.parse::<i64>().ok());
     let uid = deployment.uid();
-    let is_its = |set: &&ReplicaSet| set.owner_references().iter().any(|owner| Some(&owner.uid) == uid.as_ref());
-    let mut sets: Vec<&ReplicaSet> = sets.into_iter().filter(is_its).filter(|set| revision(set).is_some()).collect();
+    let is_owned = |set: &&ReplicaSet| set.owner_references().iter().any(|owner| Some(&owner.uid) == uid.as_ref());
+    let mut sets: Vec<&ReplicaSet> = sets.into_iter().filter(is_owned).filter(|set| revision(set).is_some()).collect();
     sets.sort_by_key(|set| std::cmp::Reverse(revision(set)));
     sets
 }

@@ -225,10 +225,10 @@ pub fn services_answer(ctx: &InspectionContext, histories: &Histories) -> Vec<En
     let manifests = Manifest::rendered(ctx.deployed_objects());
     let closed = gauntlet_lint::closed_ports(&Manifests::new(&manifests));
     let closed_port = |endpoint: &Endpoint| {
-        let is_its =
+        let is_endpoint_service =
             |service: &Manifest| (service.namespace(), service.name()) == (&endpoint.namespace, &endpoint.service);
         let port = endpoint.port().filter(|_| !endpoint.is_outside());
-        port.filter(|port| closed.iter().any(|(service, closed)| is_its(service) && closed == port))
+        port.filter(|port| closed.iter().any(|(service, closed)| is_endpoint_service(service) && closed == port))
     };
     stayed.filter(|endpoint| answers(ctx, histories, endpoint, closed_port(endpoint))).cloned().collect()
 }

@@ -211,10 +211,10 @@ fn listen(container: &mut Value, ports: &[u16], jobs: &[JobPart], context: Conta
     // An image runs in several workloads, and in each it answers on the ports that it has there.
     let declared: Vec<u16> = container_ports(container).map(|(_, port)| port).collect();
     // A port that only a probe or a Service names is a mistake where both the container and the contract list others.
-    let is_its =
+    let is_own_port =
         |port: &u16| declared.is_empty() || ports.is_empty() || declared.contains(port) || ports.contains(port);
     let ports: Vec<u16> = match context.named {
-        Some(named) if !named.is_empty() => named.iter().copied().filter(is_its).collect(),
+        Some(named) if !named.is_empty() => named.iter().copied().filter(is_own_port).collect(),
         _ => ports.to_vec(),
     };
     let free: Vec<u16> = ports.into_iter().filter(|port| context.ends || context.taken.insert(*port)).collect();

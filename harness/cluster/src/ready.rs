@@ -117,8 +117,8 @@ pub fn pods_of(workload: &contract::workload::WorkloadEntry, snapshot: &Snapshot
     let runs = |pod: &Pod| is_run_by(pod, workload.kind.as_str(), (&workload.namespace.value, &workload.name.value));
     let is_free = |pod: &Pod| pod.owner_references().is_empty() && workload.kind.as_str() != "Pod";
     // Between a CronJob and its pods there is a Job of any name.
-    let is_its = |pod: &Arc<Pod>| !workload.kind.is_serving() || is_free(pod) || runs(pod);
-    let pods = snapshot.pods.iter().filter(|pod| pod.namespace() == namespace && carries(pod) && is_its(pod));
+    let is_own_pod = |pod: &Arc<Pod>| !workload.kind.is_serving() || is_free(pod) || runs(pod);
+    let pods = snapshot.pods.iter().filter(|pod| pod.namespace() == namespace && carries(pod) && is_own_pod(pod));
     pods.cloned().collect()
 }
 

@@ -172,7 +172,7 @@ pub fn with_jwks(mut objects: Vec<Value>, deployment: Deployment<'_>, published:
 /// The ConfigMaps of these objects that have `published`, as `NAMESPACE/NAME`.
 pub fn changed(objects: &[Value], published: &str) -> Vec<String> {
     let quoted = Value::from(published).to_string();
-    let has_it = |object: &&Value| {
+    let mentions_address = |object: &&Value| {
         let mut texts = object["data"].as_object().into_iter().flatten().filter_map(|(_, text)| text.as_str());
         object["kind"] == "ConfigMap" && texts.any(|text| text.contains(&quoted))
     };
@@ -180,7 +180,7 @@ pub fn changed(objects: &[Value], published: &str) -> Vec<String> {
         let part = |key: &str| object["metadata"][key].as_str().unwrap_or("default").to_owned();
         format!("{}/{}", part("namespace"), part("name"))
     };
-    objects.iter().filter(has_it).map(name).collect()
+    objects.iter().filter(mentions_address).map(name).collect()
 }
 
 fn texts(object: &mut Value) -> impl Iterator<Item = &mut Value> {
@@ -201,14 +201,14 @@ const LOCAL: &str = "local_jwks";
 
 /// Replaces the address by the inline keys. Returns the number of replacements.
 fn replace(value: &mut Value, address: &str, published: &str) -> usize {
-    let is_it = value[REMOTE]["http_uri"]["uri"] == address;
+    let has_address = value[REMOTE]["http_uri"]["uri"] == address;
     match value {
         Value::Object(fields) => {
-            if is_it {
+            if has_address {
                 fields.remove(REMOTE);
                 fields.insert(LOCAL.to_owned(), json!({"inline_string": published}));
             }
-            usize::from(is_it) + fields.values_mut().map(|value| replace(value, address, published)).sum::<usize>()
+            usize::from(has_address) + fields.values_mut().map(|value| replace(value, address, published)).sum::<usize>()
         }
         Value::Array(items) => items.iter_mut().map(|value| replace(value, address, published)).sum(),
         _ => 0,

@@ -99,9 +99,9 @@ fn assumed(objects: &[Value]) -> Vec<Value> {
 fn for_any_network(service: &Value) -> Value {
     let mut service = service.clone();
     let Some(spec) = service.get_mut("spec").and_then(Value::as_object_mut) else { return service };
-    let names = |spec: &Map<String, Value>, key: &str, is_it: fn(&str) -> bool| {
+    let names = |spec: &Map<String, Value>, key: &str, is_wanted: fn(&str) -> bool| {
         let values = spec.get(key).map(|value| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice));
-        values.unwrap_or_default().iter().filter_map(Value::as_str).any(is_it)
+        values.unwrap_or_default().iter().filter_map(Value::as_str).any(is_wanted)
     };
     for key in ["clusterIP", "clusterIPs"] {
         if names(spec, key, |address| address.parse::<IpAddr>().is_ok()) {

@@ -27,7 +27,7 @@ pub fn objects<'a>(deployment: Deployment<'_>, manifests: &Manifests<'a>, entry:
     let kind = entry.kind.as_str();
     let named: Vec<_> = manifests.by_kind(kind).filter(|manifest| entry.refers_to(kind, manifest.namespace(), manifest.name())).collect();
     let Some(name) = entry.name.as_deref().filter(|_| named.is_empty() && !entry.absent) else { return named };
-    let does_its_job = |found: &&Manifest| {
+    let serves_purpose = |found: &&Manifest| {
         let naming = |name| {
             deployment.objects().filter(move |entry| entry.name.is_some() && entry.refers_to(kind, found.namespace(), name))
         };
@@ -48,7 +48,7 @@ pub fn objects<'a>(deployment: Deployment<'_>, manifests: &Manifests<'a>, entry:
         };
         has_same_target && entry.refers_to(kind, found.namespace(), name) && naming(found.name()).next().is_none()
     };
-    manifests.by_kind(kind).filter(does_its_job).collect()
+    manifests.by_kind(kind).filter(serves_purpose).collect()
 }
 
 /// The Ingresses of an entry. Its host selects among several of its name. Without one of its name, they are those that
@@ -75,8 +75,8 @@ pub fn ingresses<'a>(manifests: &Manifests<'a>, entry: &Ingress) -> Vec<&'a Mani
 /// The rules that get the requests for a host: those that name it, or else those with a wildcard. All without a host.
 pub(super) fn rules_for<'a>(ingress: &'a Manifest, host: Option<&str>) -> Vec<&'a Value> {
     let with = |fits: fn(&str, &str) -> bool| {
-        let is_it = |rule: &&Value| host.is_none_or(|host| fits(rule["host"].as_str().unwrap_or_default(), host));
-        list(&ingress.object["spec"], "rules").filter(is_it).collect::<Vec<_>>()
+        let is_for_host = |rule: &&Value| host.is_none_or(|host| fits(rule["host"].as_str().unwrap_or_default(), host));
+        list(&ingress.object["spec"], "rules").filter(is_for_host).collect::<Vec<_>>()
     };
     let named = with(str::eq_ignore_ascii_case);
     if named.is_empty() { with(dns::matches_host) } else { named }

@@ -74,8 +74,8 @@ impl<'a> Matching<'a> {
         }
         let mut rest = found.iter();
         expected.iter().all(|expected| {
-            let is_it = |found| self.matches(path, expected, found);
-            if self.ordered { rest.any(is_it) } else { found.iter().any(is_it) }
+            let is_match = |found| self.matches(path, expected, found);
+            if self.ordered { rest.any(is_match) } else { found.iter().any(is_match) }
         })
     }
 

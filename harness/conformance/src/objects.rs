@@ -129,9 +129,9 @@ fn with_volume_names(expected: &Value, matching: Matching<'_>) -> Value {
     for volume in effective::items(pod, "/volumes") {
         let mut source = volume.as_object().cloned().unwrap_or_default();
         let Some(name) = source.remove("name").filter(|_| !source.is_empty()) else { continue };
-        let is_it =
+        let has_source =
             |volume: &&Value| source.iter().all(|(key, of)| volume[key].is_object() && matching.matches(key, of, &volume[key]));
-        let Some(same) = list(found, "volumes").filter(is_it).min_by_key(|volume| volume["name"] != name) else { continue };
+        let Some(same) = list(found, "volumes").filter(has_source).min_by_key(|volume| volume["name"] != name) else { continue };
         volume["name"] = same["name"].clone();
         names.push((name, &same["name"]));
     }

@@ -29,15 +29,15 @@ fn check_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
     let mut results = Vec::new();
     for found in &context.manifests.workloads {
-        let is_it = |entry: &&WorkloadEntry| (entry.namespace.as_str(), entry.name.as_str()) == (found.namespace, found.name);
-        if deployment.listed_workloads().any(|workload| is_it(&workload)) {
+        let has_same_name = |entry: &&WorkloadEntry| (entry.namespace.as_str(), entry.name.as_str()) == (found.namespace, found.name);
+        if deployment.listed_workloads().any(|workload| has_same_name(&workload)) {
             continue;
         }
         let is_promised = |entry: &&WorkloadEntry| {
             let promise = entry.promise.as_ref();
             promise.is_some_and(|promise| deployment.promises().any(|known| known.id.value == promise.value))
         };
-        let mut elsewhere = deployment.contract.workloads.iter().filter(is_it);
+        let mut elsewhere = deployment.contract.workloads.iter().filter(has_same_name);
         let Some(listed) = elsewhere.find(|entry| entry.kind.as_str() == found.kind && is_promised(entry)) else { continue };
         let overlays: Vec<String> = listed.overlays.iter().map(|overlay| overlay.value.clone()).collect();
         let deployed = format!("in {}", deployment.overlay_name);
@@ -97,11 +97,11 @@ pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
 
 /// A difference where the manifests have fewer replicas than promised. `None` where they lack the workload.
 fn fewer_replicas(context: &Context<'_>, promised: &WorkloadEntry) -> Option<Comparison> {
-    let is_it = |found: &&Workload<'_>| {
+    let is_promised_workload = |found: &&Workload<'_>| {
         (found.namespace, found.name, found.kind)
             == (promised.namespace.as_str(), promised.name.as_str(), promised.kind.as_str())
     };
-    let found = context.manifests.workloads.iter().find(is_it)?;
+    let found = context.manifests.workloads.iter().find(is_promised_workload)?;
     let expected = u64::from(context.deployment.replicas(promised));
     let replicas = found.initial_replicas();
     let mut comparison = Comparison::default();

@@ -633,8 +633,8 @@ pub type Pair<'a> = (Option<&'a CheckResult>, Option<&'a CheckResult>);
 /// first; the remaining interchangeable subjects pair in order.
 pub fn pairs<'a>(old: &'a [CheckResult], new: &'a [CheckResult]) -> Vec<Pair<'a>> {
     let mut left: Vec<&CheckResult> = old.iter().collect();
-    let mut take = |is_it: &dyn Fn(&Check) -> bool| {
-        let place = left.iter().position(|result| is_it(&result.check))?;
+    let mut take = |is_wanted: &dyn Fn(&Check) -> bool| {
+        let place = left.iter().position(|result| is_wanted(&result.check))?;
         Some(left.remove(place))
     };
     let exact: Vec<Option<&CheckResult>> = new.iter().map(|result| take(&|check| *check == result.check)).collect();

@@ -32,8 +32,8 @@ pub(crate) fn remove(directory: &Path) -> io::Result<()> {
 
 /// The directory of the PersistentVolume with this name.
 pub(crate) fn find(root: &Path, volume: &str) -> io::Result<PathBuf> {
-    let is_its = |entry: &fs::DirEntry| entry.file_name().to_string_lossy().split('_').next() == Some(volume);
-    let found = fs::read_dir(root)?.flatten().find(is_its);
+    let is_of_volume = |entry: &fs::DirEntry| entry.file_name().to_string_lossy().split('_').next() == Some(volume);
+    let found = fs::read_dir(root)?.flatten().find(is_of_volume);
     found.map(|entry| entry.path()).ok_or_else(|| io::Error::other("this cluster has not provisioned it"))
 }
 

@@ -134,15 +134,15 @@ impl<'a> Scene<'a> {
     /// The clients that can write to the workload, by name.
     fn writers(&self, workload: &Workload<'a>) -> BTreeMap<&'a str, Requests> {
         let deployment = self.deployment;
-        let is_it = |name: &str| {
+        let is_this_workload = |name: &str| {
             name == workload.name
                 && deployment.workload(name).is_some_and(|entry| entry.namespace.value == workload.namespace)
         };
-        let stores = deployment.stores().filter(|store| store.workloads().any(is_it));
-        let pipelines = deployment.pipelines().filter(|pipeline| is_it(&pipeline.workload.value));
+        let stores = deployment.stores().filter(|store| store.workloads().any(is_this_workload));
+        let pipelines = deployment.pipelines().filter(|pipeline| is_this_workload(&pipeline.workload.value));
         let records =
             deployment.records().filter(|records| records.requests().any(|request| self.serves(workload, request.host())));
-        let own = deployment.entries::<OwnClient>().filter(|client| is_it(&client.workload.value));
+        let own = deployment.entries::<OwnClient>().filter(|client| is_this_workload(&client.workload.value));
         stores
             .map(|store| (store.name.as_str(), Requests::Writes))
             .chain(pipelines.map(|pipeline| (pipeline.name.as_str(), Requests::Jobs)))

@@ -154,9 +154,9 @@ fn is_among(workload: &WorkloadRef, others: &[WorkloadRef]) -> bool {
 }
 
 fn shows(snapshot: &Snapshot, live: &ObjectMeta) -> bool {
-    let is_it = |seen: &ObjectMeta| seen.uid == live.uid && seen.generation >= live.generation;
-    snapshot.deployments.iter().any(|deployment| is_it(&deployment.metadata))
-        || snapshot.stateful_sets.iter().any(|stateful_set| is_it(&stateful_set.metadata))
-        || snapshot.daemon_sets.iter().any(|daemon_set| is_it(&daemon_set.metadata))
-        || snapshot.jobs.iter().any(|job| is_it(&job.metadata))
+    let is_up_to_date = |seen: &ObjectMeta| seen.uid == live.uid && seen.generation >= live.generation;
+    snapshot.deployments.iter().any(|deployment| is_up_to_date(&deployment.metadata))
+        || snapshot.stateful_sets.iter().any(|stateful_set| is_up_to_date(&stateful_set.metadata))
+        || snapshot.daemon_sets.iter().any(|daemon_set| is_up_to_date(&daemon_set.metadata))
+        || snapshot.jobs.iter().any(|job| is_up_to_date(&job.metadata))
 }

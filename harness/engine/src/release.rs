@@ -237,8 +237,8 @@ pub(crate) fn post_rendered(
     };
     let others: Vec<&Value> = system.known_objects().iter().filter(|known| !chart.objects.contains(known)).collect();
     let replaced = |object: Value| {
-        let is_it = |other: &&Value| other["apiVersion"] == object["apiVersion"] && name_of(other) == name_of(&object);
-        others.iter().copied().find(is_it).filter(|_| hooks::is_installed(&object)).cloned().unwrap_or(object)
+        let is_same_object = |other: &&Value| other["apiVersion"] == object["apiVersion"] && name_of(other) == name_of(&object);
+        others.iter().copied().find(is_same_object).filter(|_| hooks::is_installed(&object)).cloned().unwrap_or(object)
     };
     adapted(provider, objects.into_iter().filter(|object| !is_left_out(object)).map(replaced).collect(), system)
 }

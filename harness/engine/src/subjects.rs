@@ -105,11 +105,11 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, 
     let has_no_plan_left = scenario.plan(ctx.deployment()).is_err();
     for (store, unusable) in ctx.unusable_stores() {
         let subject = Subject::store(&store.name.value);
-        let is_for_it = |plan: &Plan<'_>| match &plan.subject {
+        let is_for_subject = |plan: &Plan<'_>| match &plan.subject {
             Some(planned @ Subject::Store(_)) => *planned == subject,
             _ => has_no_plan_left,
         };
-        let had_plan = plans.iter().any(|plan| is_for_it(plan) && (plan.obstacle().is_none() || plan.is_untestable))
+        let had_plan = plans.iter().any(|plan| is_for_subject(plan) && (plan.obstacle().is_none() || plan.is_untestable))
             || might_be_subject(scenario, ctx, store);
         let was_met =
             ctx.deployment().workloads_of(store).into_iter().any(|entry| {

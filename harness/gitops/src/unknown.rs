@@ -42,8 +42,8 @@ impl Unknown {
     }
 
     pub fn affects(&self, manifest: &Manifest) -> bool {
-        let is_it = |[kind, name]: &[String; 2]| kind == manifest.kind() && name == manifest.name();
-        self.objects.as_ref().is_none_or(|objects| objects.iter().any(is_it))
+        let is_manifest = |[kind, name]: &[String; 2]| kind == manifest.kind() && name == manifest.name();
+        self.objects.as_ref().is_none_or(|objects| objects.iter().any(is_manifest))
     }
 
     /// Whether it can be the cause of a mistake with this message, in an object that it [affects](Self::affects).

@@ -21,10 +21,10 @@ pub(super) fn unused(lint: &Lint<'_, '_>, account: &Manifest) -> Vec<(Expectatio
         return vec![];
     }
     // A long-lived token is for a client outside of the cluster.
-    let is_its_token = |secret: &Manifest| {
+    let is_account_token = |secret: &Manifest| {
         secret.object["metadata"]["annotations"]["kubernetes.io/service-account.name"] == account.name()
     };
-    if lint.manifests.by_kind("Secret").any(is_its_token) {
+    if lint.manifests.by_kind("Secret").any(is_account_token) {
         return vec![];
     }
     let is_meant = |workload: &&Workload<'_>| {

@@ -45,13 +45,13 @@ impl<'a> Lint<'a, '_> {
     /// A port that neither the pods nor their ConfigMaps mention, while no Service uses the one that seems meant:
     /// their only one, or one with the name or the number of the Service's port.
     fn other_port(&self, spec: &Value, selected: &[&Workload<'a>], port: u16) -> Option<Problem> {
-        let knows_it = |workload: &&Workload<'a>| {
+        let mentions_port = |workload: &&Workload<'a>| {
             let needs = workload.needs();
             let mut maps =
                 self.manifests.by_kind("ConfigMap").filter(|map| needs.iter().any(|need| need.name == map.name()));
             mentions(workload.spec(), port) || maps.any(|map| mentions(&map.object["data"], port))
         };
-        let workload = selected.first().filter(|_| !selected.iter().any(knows_it))?;
+        let workload = selected.first().filter(|_| !selected.iter().any(mentions_port))?;
         let sent = self.manifests.sent_ports(workload);
         let own = list(spec, "ports").find(|service_port| *target_port(service_port) == port)?;
         let listed = workload.listed_ports();

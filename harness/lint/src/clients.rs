@@ -14,11 +14,11 @@ impl<'a> Lint<'a, '_> {
     /// An object that forwards to the Service or has its address, such as `Ingress web`. `port` is one of its ports.
     pub(super) fn client(&self, service: &Manifest, port: Option<&Value>) -> Option<String> {
         let calls = |workload: &&Workload<'a>| {
-            let is_it = |mention: &Mention| {
+            let is_call_to_service = |mention: &Mention| {
                 is_name_of(service, &mention.host, workload.namespace)
                     && port.is_none_or(|port| mention.port.is_some_and(|called| port["port"] == called))
             };
-            self.calls_at_start(workload).iter().chain(&mentions::in_workload(self.manifests, workload)).any(is_it)
+            self.calls_at_start(workload).iter().chain(&mentions::in_workload(self.manifests, workload)).any(is_call_to_service)
         };
         let caller = || self.running().find(calls).map(|workload| format!("{} {}", workload.kind, workload.name));
         self.forwarder(service, port).or_else(caller)
@@ -46,12 +46,12 @@ fn refers(value: &Value, namespace: &str, service: &Manifest, port: Option<&Valu
         _ => return false,
     };
     let host = value["name"].as_str().or(value["host"].as_str());
-    let is_it = host.is_some_and(|host| is_name_of(service, host, value["namespace"].as_str().unwrap_or(namespace)));
+    let names_service = host.is_some_and(|host| is_name_of(service, host, value["namespace"].as_str().unwrap_or(namespace)));
     let has_port = |port: &Value| match &value["port"] {
         Value::Null => port["port"] == 443,
         stated => [stated, &stated["number"], &stated["name"]]
             .iter()
             .any(|value| !value.is_null() && [&port["port"], &port["name"]].contains(value)),
     };
-    (is_it && port.is_none_or(has_port)) || fields.values().any(|field| refers(field, namespace, service, port))
+    (names_service && port.is_none_or(has_port)) || fields.values().any(|field| refers(field, namespace, service, port))
 }

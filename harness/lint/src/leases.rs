@@ -107,8 +107,8 @@ fn settings(container: &Container<'_>) -> Vec<Setting> {
 fn bindings<'a>(lint: &Lint<'a, '_>, workload: &Workload<'_>, account: &str) -> Vec<&'a Manifest> {
     let mut found = rights::bindings(lint.manifests, workload.namespace, account);
     if workload.manifest.stated_namespace().is_none() {
-        let names_it = |binding: &&Manifest| list(&binding.object, "subjects").any(|subject| subject["name"] == account);
-        found.extend(lint.manifests.all.iter().copied().filter(names_it));
+        let names_account = |binding: &&Manifest| list(&binding.object, "subjects").any(|subject| subject["name"] == account);
+        found.extend(lint.manifests.all.iter().copied().filter(names_account));
     }
     found
 }

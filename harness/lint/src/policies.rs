@@ -285,8 +285,8 @@ impl<'a> Lint<'a, '_> {
     fn may_change_pods(&self, pods: &Pods<'_>) -> bool {
         let account = service_account(pods.spec);
         let bindings = self.manifests.by_kind("RoleBinding").chain(self.manifests.by_kind("ClusterRoleBinding"));
-        let is_its = |subject: &Value| subject["kind"] == "ServiceAccount" && subject["name"] == account;
-        let bound = bindings.filter(|binding| list(&binding.object, "subjects").any(is_its));
+        let is_account = |subject: &Value| subject["kind"] == "ServiceAccount" && subject["name"] == account;
+        let bound = bindings.filter(|binding| list(&binding.object, "subjects").any(is_account));
         bound.map(|binding| &binding.object["roleRef"]).any(|bound| {
             let roles = self.manifests.all.iter().filter(|role| bound["kind"] == role.kind() && bound["name"] == role.name());
             let mut rules = roles.flat_map(|role| super::rules_for(role, &["*", "patch", "update"], &["*", "pods"]));
@@ -341,11 +341,11 @@ fn unknown_names<'r>(rule: &'r Value, pods: &[&Pods<'_>]) -> Vec<&'r str> {
 /// Whether a rule allows any ingress to the pods on a port.
 pub(super) fn admits(rule: &Value, pods: &Pods<'_>, number: u64, wanted: &str) -> bool {
     let ports: Vec<&Value> = list(rule, "ports").collect();
-    let is_it = |port: &&Value| {
+    let is_wanted_port = |port: &&Value| {
         let range = pods.port(&port["port"]).map(|first| first..=port["endPort"].as_u64().unwrap_or(first));
         protocol(port) == wanted && (port["port"].is_null() || range.is_some_and(|range| range.contains(&number)))
     };
-    ports.is_empty() || ports.iter().any(is_it)
+    ports.is_empty() || ports.iter().any(is_wanted_port)
 }
 
 #[cfg(test)]

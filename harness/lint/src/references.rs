@@ -104,9 +104,9 @@ impl<'a> Lint<'a, '_> {
                 && !self.manifests.has("ServiceAccount", secret.namespace(), name)
         });
         let problem = account.map(|name| self.missing(secret, Reference::Token, "ServiceAccount", name));
-        let needs_it =
+        let needs_secret =
             |workload: &Workload<'a>| workload.namespace == secret.namespace() && workload.secrets().any(|need| need.name == secret.name());
-        Vec::from_iter(problem.map(|problem| (REFERS, problem.mistake_if(self.running().any(needs_it)))))
+        Vec::from_iter(problem.map(|problem| (REFERS, problem.mistake_if(self.running().any(needs_secret)))))
     }
 
     /// A binding's Role must exist in its namespace. ClusterRoles usually come from elsewhere.

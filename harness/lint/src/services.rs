@@ -132,11 +132,11 @@ impl<'a> Lint<'a, '_> {
             let problem = Problem::new(name, NoEndpoints { service: name.to_owned() });
             problem.unless(creator("Endpoints").or_else(|| creator("EndpointSlice")))
         });
-        let is_it = |known: &Value| match port["name"].as_str() {
+        let is_wanted_port = |known: &Value| match port["name"].as_str() {
             Some(name) => known["name"] == name,
             None => known["port"] == port["number"],
         };
-        if list(spec, "ports").any(is_it) || bare.as_ref().is_some_and(Problem::is_certain) {
+        if list(spec, "ports").any(is_wanted_port) || bare.as_ref().is_some_and(Problem::is_certain) {
             return bare;
         }
         let port = port["name"].as_str().map_or_else(|| port["number"].to_string(), str::to_owned);
@@ -146,10 +146,10 @@ impl<'a> Lint<'a, '_> {
     /// Whether a Service without a selector has manually defined endpoints.
     fn has_endpoints(&self, service: &Manifest) -> bool {
         const SERVICE: &str = "kubernetes.io/service-name";
-        let is_its = |slice: &Manifest| {
+        let is_of_service = |slice: &Manifest| {
             slice.namespace() == service.namespace() && slice.object["metadata"]["labels"][SERVICE] == service.name()
         };
         self.manifests.has("Endpoints", service.namespace(), service.name())
-            || self.manifests.by_kind("EndpointSlice").any(is_its)
+            || self.manifests.by_kind("EndpointSlice").any(is_of_service)
     }
 }

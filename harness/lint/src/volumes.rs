@@ -134,10 +134,10 @@ pub(super) fn must_spread(workload: &Workload<'_>) -> bool {
 /// Whether a PVC can be mounted on one node only. Pre-provisioned volumes may be network file systems, which all
 /// nodes can mount.
 fn is_for_one_node(pvc: &Value) -> bool {
-    let is_made_for_it =
+    let is_provisioned =
         pvc["volumeName"].is_null() && pvc["selector"].is_null() && pvc["storageClassName"] != "";
     let has_modes = list(pvc, "accessModes").next().is_some();
-    is_made_for_it && has_modes && list(pvc, "accessModes").all(|mode| mode == "ReadWriteOnce")
+    is_provisioned && has_modes && list(pvc, "accessModes").all(|mode| mode == "ReadWriteOnce")
 }
 
 /// The paths in a volume of this ConfigMap.

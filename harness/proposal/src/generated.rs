@@ -46,11 +46,11 @@ pub fn setting(name: &str) -> String {
 pub fn form(manifests: &Manifests<'_>, (namespace, secret): (&str, &str), key: &str) -> SecretValue {
     let workloads = declared::workloads(manifests).into_iter().filter(|workload| workload.namespace == namespace);
     let variables = workloads.flat_map(|workload| workload.all_containers()).flat_map(|container| list(container, "env"));
-    let holds_it = |variable: &&Value| {
+    let holds_key = |variable: &&Value| {
         let source = &variable["valueFrom"]["secretKeyRef"];
         source["name"] == secret && source["key"] == key
     };
-    let names: Vec<&str> = variables.filter(holds_it).filter_map(|variable| variable["name"].as_str()).chain([key]).collect();
+    let names: Vec<&str> = variables.filter(holds_key).filter_map(|variable| variable["name"].as_str()).chain([key]).collect();
     let host = |port: u16| {
         let mut services = manifests.by_kind("Service").filter(|service| service.namespace() == namespace);
         let found = services.find(|service| list(&service.object["spec"], "ports").any(|service_port| service_port["port"] == port));

@@ -118,12 +118,12 @@ fn used_secrets<'a>(manifests: &Manifests<'a>) -> Uses<'a> {
 
 /// Secrets that a PostgreSQL server reads whole and that must hold its password, since nothing else does.
 fn with_postgres_password<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Vec<NamespacedName<'a>> {
-    let lacks_it = |container: &&Value| {
+    let lacks_password = |container: &&Value| {
         container["image"].as_str().is_some_and(|image| short_name(image) == "postgres")
             && !list(container, "env").any(|variable| variable["name"] == POSTGRES_PASSWORD)
             && !manifests.environment(workload.namespace, container).contains_key(POSTGRES_PASSWORD)
     };
-    let sources = workload.containers().filter(lacks_it).flat_map(|container| list(container, "envFrom"));
+    let sources = workload.containers().filter(lacks_password).flat_map(|container| list(container, "envFrom"));
     sources.filter_map(|source| Some((workload.namespace, source["secretRef"]["name"].as_str()?))).collect()
 }
 

@@ -162,8 +162,8 @@ pub fn remove_replaced(contract: &mut Contract, manifests: &Manifests<'_>) {
     for workload in &manifests.workloads {
         let store = recognise(manifests, workload).map(|found| found.container);
         if workload.containers().filter(|container| stores::protocol(container).is_some()).chain(store).any(&is_replaced) {
-            let is_its = |name: &str| manifests.services(workload).any(|service| service.name() == name);
-            contract.endpoints.retain(|endpoint| !(endpoint.is_inferred && endpoint.service().is_some_and(is_its)));
+            let is_own_service = |name: &str| manifests.services(workload).any(|service| service.name() == name);
+            contract.endpoints.retain(|endpoint| !(endpoint.is_inferred && endpoint.service().is_some_and(is_own_service)));
         }
     }
 }

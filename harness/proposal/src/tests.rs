@@ -522,9 +522,9 @@ fn hooks_dropped_by_stubs_are_reported() {
              spec: {{containers: [{{name: x, image: shop/web, lifecycle: {hooks}}}]}}}}}}}}\n"
         );
         let remarks = with_stubs(&text).1;
-        let is_it =
+        let is_about_hooks =
             |finding: &Finding| matches!(finding.read(), Some(HiddenByStubs { with_hooks, .. }) if *with_hooks == ["web"]);
-        assert_eq!(remarks.iter().any(is_it), is_reported, "{hooks}: {remarks:?}");
+        assert_eq!(remarks.iter().any(is_about_hooks), is_reported, "{hooks}: {remarks:?}");
     }
 }
 
@@ -545,9 +545,9 @@ fn server_sidecar_in_a_job_is_reported() {
     ] {
         let output = remarks(beside);
         let proxy = JobSidecar { job: "report".into(), container: "proxy".into() };
-        let is_it =
+        let is_about_sidecar =
             |finding: &Finding| matches!(finding.read(), Some(HiddenByStubs { sidecars, .. }) if sidecars.contains(&proxy));
-        assert_eq!(output.iter().any(is_it), is_reported, "{beside}: {output:?}");
+        assert_eq!(output.iter().any(is_about_sidecar), is_reported, "{beside}: {output:?}");
     }
 }
 

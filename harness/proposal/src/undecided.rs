@@ -46,9 +46,9 @@ pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
         let name = image::without_tag(container["image"].as_str().unwrap_or_default());
         images.iter().find(|image| pattern::matches(&image.name.value, name)).is_some_and(|image| image.stub().is_some())
     };
-    let workloads_where = |is_it: &dyn Fn(&Workload<'_>, &Value) -> bool| {
-        let has_it = |workload: &&Workload<'_>| workload.containers().any(|container| is_replaced(container) && is_it(workload, container));
-        known.workloads.iter().filter(has_it).map(|workload| workload.name.to_owned()).collect::<Vec<String>>()
+    let workloads_where = |is_wanted: &dyn Fn(&Workload<'_>, &Value) -> bool| {
+        let has_matching_stub = |workload: &&Workload<'_>| workload.containers().any(|container| is_replaced(container) && is_wanted(workload, container));
+        known.workloads.iter().filter(has_matching_stub).map(|workload| workload.name.to_owned()).collect::<Vec<String>>()
     };
     let by_command =
         |_: &Workload<'_>, container: &Value| PROBES.iter().any(|probe| !container[probe]["exec"].is_null());

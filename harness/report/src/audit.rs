@@ -108,13 +108,13 @@ pub fn matrix(all: &[Audited]) -> String {
     }
     let width = scenarios.keys().map(|name| name.len()).max().unwrap_or(0).max("scenario".len());
     let mut text = format!("{:width$}  killed  by another  survived  unclear  healthy\n", "scenario");
-    for (scenario, of_it) in scenarios {
+    for (scenario, of_scenario) in scenarios {
         let count = |grade, of_mutants| {
-            of_it.iter().filter(|one| one.grade == grade && one.mutant.is_some() == of_mutants).count()
+            of_scenario.iter().filter(|one| one.grade == grade && one.mutant.is_some() == of_mutants).count()
         };
         let [killed, by_another, survived, unclear] =
             [Grade::Killed, Grade::KilledByAnother, Grade::Survived, Grade::Unclear].map(|grade| count(grade, true));
-        let runs = of_it.iter().filter(|one| one.mutant.is_none() && one.grade != Grade::Skipped).count();
+        let runs = of_scenario.iter().filter(|one| one.mutant.is_none() && one.grade != Grade::Skipped).count();
         let healthy = match (runs, count(Grade::FalseAlarm, false)) {
             (0, _) => "not run".to_owned(),
             (_, 0) => format!("{} of {runs} passed", count(Grade::Passed, false)),

@@ -107,12 +107,12 @@ fn without_check<'a>(run: &'a RunModel, id: &str) -> NotJudged<'a> {
         let program = promised.absent_program.as_deref();
         return program.map_or(NotJudged::NoEntry, |program| NotJudged::NeedsProgram { program });
     }
-    let judges_it = |name: &str| judges.contains(unnumbered(name));
-    let planned: BTreeSet<&str> = header.scenarios.iter().map(String::as_str).filter(|name| judges_it(name)).collect();
+    let is_judge = |name: &str| judges.contains(unnumbered(name));
+    let planned: BTreeSet<&str> = header.scenarios.iter().map(String::as_str).filter(|name| is_judge(name)).collect();
     if planned.is_empty() {
         return NotJudged::NotSelected { scenarios: judges.iter().map(String::as_str).collect() };
     }
-    let ended: Vec<&ScenarioOutcome> = run.outcomes.iter().filter(|outcome| judges_it(&outcome.scenario)).collect();
+    let ended: Vec<&ScenarioOutcome> = run.outcomes.iter().filter(|outcome| is_judge(&outcome.scenario)).collect();
     let named = |is_meant: &dyn Fn(&Verdict) -> bool| -> BTreeSet<&'a str> {
         let meant = ended.iter().filter(|outcome| is_meant(&outcome.verdict));
         meant.map(|outcome| outcome.scenario.as_str()).collect()

@@ -189,8 +189,8 @@ impl Verifier {
         now: UnixTime,
     ) -> Result<(), Error> {
         if let ServerCertificate::OneOf(known) = expected {
-            let is_it = |pem: &String| CertificateDer::from_pem_slice(pem.as_bytes()).is_ok_and(|certificate| certificate == *shown);
-            if !known.iter().any(is_it) {
+            let is_shown = |pem: &String| CertificateDer::from_pem_slice(pem.as_bytes()).is_ok_and(|certificate| certificate == *shown);
+            if !known.iter().any(is_shown) {
                 return Err(refusal(
                     "the certificate is not that of the Secret which the deployment names for this host",
                 ));

@@ -244,8 +244,8 @@ impl<'a> Trial<'a> {
 
     /// Where stubs run in place of the application, creates the parts of a store that the Job asks for in vain.
     pub async fn supply(&self, source: &Source<'_>) -> Result<(), Error> {
-        let is_its_store = self.candidate.stores().iter().any(|store| store.name.value == source.name());
-        if !(source.restores.supplies_parts() && is_its_store && self.has_stubs()) {
+        let is_candidate_store = self.candidate.stores().iter().any(|store| store.name.value == source.name());
+        if !(source.restores.supplies_parts() && is_candidate_store && self.has_stubs()) {
             return Ok(());
         }
         let mut parts = source.supply(&["--begin"]).await?;

@@ -25,8 +25,8 @@ pub async fn of_job(ctx: &InspectionContext, pod: &Pod, stores: &[Members<'_>], 
     for members in stores {
         let live = driver::for_store(members.store).restores().live_files();
         for volume in volumes.iter().filter(|volume| members.mounts(volume)) {
-            let is_on_it = |path: &str| path.split('/').next() == volume["name"].as_str();
-            files.retain(|path, _| !(is_on_it(path) && live.iter().any(|end| path.ends_with(end))));
+            let is_on_volume = |path: &str| path.split('/').next() == volume["name"].as_str();
+            files.retain(|path, _| !(is_on_volume(path) && live.iter().any(|end| path.ends_with(end))));
         }
     }
     Ok(files)

@@ -226,9 +226,9 @@ impl Part<'_> {
 
 /// An inconclusive finding if a busy machine explains the failed requests in `window`.
 fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> Option<Finding> {
-    let is_its = is_request_to(endpoint);
+    let is_to_endpoint = is_request_to(endpoint);
     let in_time =
-        |attempt: &&Attempt| is_its(attempt) && (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us);
+        |attempt: &&Attempt| is_to_endpoint(attempt) && (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us);
     let attempts: Vec<&Attempt> = histories.get(SERVICES)?.attempts.iter().filter(in_time).collect();
     why_late(attempts, endpoint.requests_per_second)
 }

@@ -200,13 +200,13 @@ fn acts_on(policy: &Value, end: ConnectionEnd) -> bool {
 
 /// Whether a policy port matches the destination port, by number, range or name.
 fn is_port(wanted: &Value, to: &End, port: u16, protocol: Protocol) -> bool {
-    let is_it = match &wanted["port"] {
+    let is_wanted_port = match &wanted["port"] {
         Value::String(name) => to.pod.as_ref().is_some_and(|pod| pod.ports.get(name) == Some(&port)),
         first => first
             .as_u64()
             .is_none_or(|first| (first..=wanted["endPort"].as_u64().unwrap_or(first)).contains(&u64::from(port))),
     };
-    is_it && wanted["protocol"].as_str().unwrap_or("TCP").eq_ignore_ascii_case(&protocol.to_string())
+    is_wanted_port && wanted["protocol"].as_str().unwrap_or("TCP").eq_ignore_ascii_case(&protocol.to_string())
 }
 
 /// Whether an address lies in `address/length`.

@@ -189,8 +189,8 @@ impl<'a> Deployment<'a> {
     /// The contract's entry for an endpoint, if it has one.
     pub fn serving(self, endpoint: &Endpoint) -> Option<&'a Serving> {
         let is_named = |serving: &&Serving| serving.name.as_ref().is_some_and(|name| name.value == endpoint.name);
-        let is_its = |serving: &&Serving| serving.is_of_service() && serving.service() == Some(&endpoint.service);
-        self.endpoints().find(is_named).or_else(|| self.endpoints().find(is_its))
+        let is_for_service = |serving: &&Serving| serving.is_of_service() && serving.service() == Some(&endpoint.service);
+        self.endpoints().find(is_named).or_else(|| self.endpoints().find(is_for_service))
     }
 
     /// The consensus objective of the named store, if it has one.

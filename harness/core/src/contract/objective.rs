@@ -392,8 +392,8 @@ pub fn with_request_settings<'a>(
     objectives: impl IntoIterator<Item = &'a Serving>,
 ) -> Vec<Endpoint> {
     for objective in objectives {
-        let is_it = |endpoint: &&mut Endpoint| Some(endpoint.service.as_str()) == objective.service();
-        let Some(endpoint) = endpoints.iter_mut().find(is_it) else { continue };
+        let is_for_service = |endpoint: &&mut Endpoint| Some(endpoint.service.as_str()) == objective.service();
+        let Some(endpoint) = endpoints.iter_mut().find(is_for_service) else { continue };
         let own = Endpoint {
             url: objective.url.as_ref().map_or_else(|| endpoint.url.clone(), |url| url.value.clone()),
             expect: objective.expect,

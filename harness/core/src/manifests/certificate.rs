@@ -30,8 +30,8 @@ pub fn secrets_of_ingress<'a>(ingress: &'a Value, host: &str) -> Vec<&'a str> {
 
 /// The entries of an Ingress's `tls` that name a host, exactly or with a wildcard.
 pub fn entries_naming<'a>(ingress: &'a Value, host: &str) -> Vec<&'a Value> {
-    let names_it = |entry: &&Value| list(entry, "hosts").filter_map(Value::as_str).any(|name| covers(name, host));
-    list(&ingress["spec"], "tls").filter(names_it).collect()
+    let names_host = |entry: &&Value| list(entry, "hosts").filter_map(Value::as_str).any(|name| covers(name, host));
+    list(&ingress["spec"], "tls").filter(names_host).collect()
 }
 
 /// Whether a pattern matches a host, exactly or with `*` in place of its leading labels.

@@ -26,8 +26,8 @@ pub fn is_settings(manifests: &Manifests<'_>, resource: &Manifest) -> bool {
         return true;
     }
     let mut definitions = manifests.by_kind("CustomResourceDefinition").map(|definition| &definition.object["spec"]);
-    let is_its = |spec: &&Value| spec["group"] == resource.group() && spec["names"]["kind"] == resource.kind();
-    let Some(definition) = definitions.find(is_its) else { return false };
+    let defines_resource = |spec: &&Value| spec["group"] == resource.group() && spec["names"]["kind"] == resource.kind();
+    let Some(definition) = definitions.find(defines_resource) else { return false };
     let plural = definition["names"]["plural"].as_str().unwrap_or_default();
     if entitled(manifests, &["get", "list", "watch"], &[plural]).is_empty() {
         return false;

@@ -85,10 +85,10 @@ pub fn is_for(created: &Manifest, custom: &Manifest) -> bool {
     let is_marked = names.any(|name| name == custom.name());
     let is_near = custom.stated_namespace().is_none_or(|namespace| namespace == created.namespace());
     let is_named = format!("-{}-", created.name()).contains(&format!("-{}-", custom.name()));
-    let is_it = |owner: &Value| owner["kind"] == custom.kind() && owner["name"] == custom.name();
+    let is_custom_resource = |owner: &Value| owner["kind"] == custom.kind() && owner["name"] == custom.name();
     let has_sibling_as_owner = owners(&created.object).any(|owner| owner["kind"] == custom.kind());
     match has_sibling_as_owner {
-        true => is_near && owners(&created.object).any(is_it),
+        true => is_near && owners(&created.object).any(is_custom_resource),
         false => is_marked || (is_near && is_named),
     }
 }

@@ -138,13 +138,13 @@ pub fn headless(objects: &[Value]) -> Vec<Members> {
 pub fn members(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Members> {
     let mut found: Vec<Members> = Vec::new();
     for endpoint in endpoints.iter().filter(|endpoint| !endpoint.is_outside() && !endpoint.is_headless) {
-        let is_its = |object: &&Value| {
+        let is_endpoint_service = |object: &&Value| {
             let metadata = &object["metadata"];
             object["kind"] == "Service"
                 && metadata["name"] == endpoint.service.as_str()
                 && metadata["namespace"].as_str().unwrap_or("default") == endpoint.namespace
         };
-        let Some(spec) = objects.iter().find(is_its).map(|service| &service["spec"]) else { continue };
+        let Some(spec) = objects.iter().find(is_endpoint_service).map(|service| &service["spec"]) else { continue };
         let mut ports = list(spec, "ports").filter(|port| is_tcp(port));
         let labels = spec["selector"].as_object().into_iter().flatten();
         let members = ports.find(|port| port["port"].as_u64() == endpoint.port()).map(|port| Members {
@@ -270,9 +270,9 @@ pub fn further_ports(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Endpoint>
     let to_endpoints = |service: &Value| {
         let metadata = &service["metadata"];
         let namespace = metadata["namespace"].as_str().unwrap_or("default");
-        let is_its = |endpoint: &&Endpoint| metadata["name"] == endpoint.service.as_str() && namespace == endpoint.namespace;
+        let is_of_service = |endpoint: &&Endpoint| metadata["name"] == endpoint.service.as_str() && namespace == endpoint.namespace;
         let own: Vec<&Endpoint> =
-            endpoints.iter().filter(is_its).filter(|endpoint| !endpoint.is_outside() && !endpoint.is_headless).collect();
+            endpoints.iter().filter(is_of_service).filter(|endpoint| !endpoint.is_outside() && !endpoint.is_headless).collect();
         let is_asked =
             |port: u64| own.iter().any(|endpoint| endpoint.url.split(['/', ' ']).any(|part| part.ends_with(&format!(":{port}"))));
         let ports =

@@ -190,8 +190,8 @@ fn line_in_patch(text: &str, field: &Field) -> Option<usize> {
     let lines: Vec<&str> = text.lines().collect();
     let has = |line: &str, key| values(line, key).any(|written| written == value);
     let sets = |at: &usize| {
-        let is_its_path = values(lines[*at], "path").any(|path| path.rsplit('/').next() == Some(key));
-        has(lines[*at], key) || (is_its_path && lines[*at..].iter().take(2).any(|line| has(line, "value")))
+        let is_key_path = values(lines[*at], "path").any(|path| path.rsplit('/').next() == Some(key));
+        has(lines[*at], key) || (is_key_path && lines[*at..].iter().take(2).any(|line| has(line, "value")))
     };
     (0..lines.len()).find(sets).map(|at| at + 1)
 }

@@ -122,14 +122,14 @@ fn restricts_egress(policy: &Value) -> bool {
 
 /// Whether the spec of a policy opens the port of a Service for some address outside of the cluster.
 fn lets_out(policy: &Value, port: &Value) -> bool {
-    let is_it = |allowed: &Value| {
+    let allows_port = |allowed: &Value| {
         let last = allowed["endPort"].as_u64().or(allowed["port"].as_u64());
         let has_number = allowed["port"].is_null() || (allowed["port"].as_u64()..=last).contains(&port["port"].as_u64());
         has_number && protocol(allowed) == protocol(port)
     };
     let opens = |rule: &Value| {
         (list(rule, "to").next().is_none() || list(rule, "to").any(|peer| peer["ipBlock"].is_object()))
-            && (list(rule, "ports").next().is_none() || list(rule, "ports").any(is_it))
+            && (list(rule, "ports").next().is_none() || list(rule, "ports").any(allows_port))
     };
     restricts_egress(policy) && list(policy, "egress").any(opens)
 }

@@ -91,9 +91,9 @@ pub fn role<'a>(manifests: &Manifests<'a>, binding: &Manifest) -> Option<&'a Val
     let named = &binding.object["roleRef"];
     let kind = named["kind"].as_str()?;
     let name = named["name"].as_str()?;
-    let is_it =
+    let is_bound_role =
         |role: &&Manifest| role.name() == name && (kind == "ClusterRole" || role.namespace() == binding.namespace());
-    let found = manifests.by_kind(kind).find(is_it)?;
+    let found = manifests.by_kind(kind).find(is_bound_role)?;
     // The rules of an aggregated role come from other roles.
     found.object["aggregationRule"].is_null().then_some(&found.object)
 }

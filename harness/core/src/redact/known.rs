@@ -86,8 +86,8 @@ impl Known {
         let within: Vec<Vec<u8>> = learned.secrets.iter().flat_map(|entry| more.within(&entry.value)).collect();
         let values = learned.secrets.into_iter().map(|entry| entry.value).chain(candidate_values).chain(within);
         let parts = values.flat_map(|value| forms::parts(&value));
-        let worth_it = parts.filter(|part| length(part) >= SHORTEST && !is_public(&plain(part)));
-        let fresh: Vec<String> = worth_it.flat_map(|part| forms::forms(&part)).collect();
+        let worth_redacting = parts.filter(|part| length(part) >= SHORTEST && !is_public(&plain(part)));
+        let fresh: Vec<String> = worth_redacting.flat_map(|part| forms::forms(&part)).collect();
         more.forms.extend(fresh);
         if more.forms.len() > self.forms.len() {
             more.public = public_finder(public);

@@ -44,14 +44,14 @@ impl Process {
     }
 
     fn fit(&self, name: &str) -> Option<Fit> {
-        let is_it = |path: &str| path == name || path.rsplit('/').next() == Some(name);
+        let is_named_program = |path: &str| path == name || path.rsplit('/').next() == Some(name);
         let (first, others) = self.arguments.split_first()?;
         // Servers replace their arguments with a title, such as `nginx: master process`.
-        if self.name == name || first.split([' ', ':']).next().is_some_and(is_it) {
+        if self.name == name || first.split([' ', ':']).next().is_some_and(is_named_program) {
             return Some(Fit::Program);
         }
         let script = others.iter().find(|argument| !argument.starts_with('-'))?;
-        (!script.contains(char::is_whitespace) && is_it(script)).then_some(Fit::Script)
+        (!script.contains(char::is_whitespace) && is_named_program(script)).then_some(Fit::Script)
     }
 }
 

@@ -29,14 +29,14 @@ fn route_entry_points(host: &str, gateways: &[Value], route: &Value) -> Vec<Entr
         return vec![];
     }
     let way = |parent: &Value| {
-        let is_it = |gateway: &&Value| {
+        let is_parent = |gateway: &&Value| {
             gateway["metadata"]["name"] == parent["name"] && namespace(gateway) == namespace_of(parent, route)
         };
-        let gateway = gateways.iter().find(is_it)?;
+        let gateway = gateways.iter().find(is_parent)?;
         // A route without hostnames inherits those of the listeners.
-        let is_for_it = !names.is_empty() || listeners(host, gateway, &parent["sectionName"]).next().is_some();
+        let is_for_host = !names.is_empty() || listeners(host, gateway, &parent["sectionName"]).next().is_some();
         let way = gateway_entry_point(host, gateway, &parent["sectionName"]);
-        is_for_it.then(|| EntryPoint { denied: way.denied.clone().or_else(|| denial(route, parent)), ..way })
+        is_for_host.then(|| EntryPoint { denied: way.denied.clone().or_else(|| denial(route, parent)), ..way })
     };
     let parents =
         list(&route["spec"], "parentRefs").filter(|parent| parent["kind"].as_str().is_none_or(|kind| kind == "Gateway"));
@@ -58,22 +58,22 @@ fn gateway_entry_point(host: &str, gateway: &Value, section: &Value) -> EntryPoi
 
 /// The listeners that match a host, restricted to `section` if it is set.
 fn listeners<'a>(host: &str, gateway: &'a Value, section: &Value) -> impl Iterator<Item = &'a Value> {
-    let is_for_it = move |listener: &&Value| {
+    let is_for_host = move |listener: &&Value| {
         (section.is_null() || listener["name"] == *section)
             && covers(listener["hostname"].as_str().unwrap_or("*"), host)
     };
-    list(&gateway["spec"], "listeners").filter(is_for_it)
+    list(&gateway["spec"], "listeners").filter(is_for_host)
 }
 
 /// Why the controller rejected the route for that parent.
 fn denial(route: &Value, parent: &Value) -> Option<String> {
-    let is_it = |status: &&Value| {
+    let is_about_parent = |status: &&Value| {
         let about = &status["parentRef"];
         about["name"] == parent["name"]
             && about["sectionName"] == parent["sectionName"]
             && namespace_of(about, route) == namespace_of(parent, route)
     };
-    let conditions = list(&route["status"], "parents").filter(is_it).flat_map(|status| list(status, "conditions"));
+    let conditions = list(&route["status"], "parents").filter(is_about_parent).flat_map(|status| list(status, "conditions"));
     refused(conditions, &["Accepted"]).map(|why| format!("{} {why}", named(route)))
 }
 

@@ -33,14 +33,14 @@ pub fn only_late(events: &[Event], pods: &[Arc<Pod>], since: Timestamp, now: Tim
 
 fn late(events: &[Event], pod: &Pod, since: Timestamp, now: Timestamp) -> Option<Late> {
     let timeout = longest_timeout(pod);
-    let is_its = |event: &&Event| {
+    let is_about_pod = |event: &&Event| {
         let about = &event.involved_object;
         about.kind.as_deref() == Some("Pod") && about.name == pod.metadata.name && about.namespace == pod.namespace()
     };
     let mut times = Vec::new();
     let mut killed = 0;
     let mut is_backing_off = false;
-    for event in events.iter().filter(is_its) {
+    for event in events.iter().filter(is_about_pod) {
         let Some((first, last)) = times_of(event).filter(|(_, last)| *last >= since) else { continue };
         let message = event.message.as_deref().unwrap_or_default();
         match event.reason.as_deref() {

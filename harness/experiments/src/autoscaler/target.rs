@@ -128,11 +128,11 @@ impl Target {
         let deployment = ctx.deployment();
         let all = Manifest::rendered(ctx.deployed_objects());
         let manifests = Manifests::new(&all);
-        let is_it = |entry: &&ObjectFields| {
+        let names_autoscaler = |entry: &&ObjectFields| {
             let found = identity::objects(deployment, &manifests, entry);
             found.iter().any(|manifest| manifest.name() == self.autoscaler && manifest.namespace() == self.scaled.namespace)
         };
-        deployment.objects().filter(is_it).find_map(|entry| Some((entry.promise.as_str(), entry.scaling_rules(direction)?)))
+        deployment.objects().filter(names_autoscaler).find_map(|entry| Some((entry.promise.as_str(), entry.scaling_rules(direction)?)))
     }
 
     /// Waits until the autoscaler has pod metrics.

@@ -180,11 +180,11 @@ fn also_counted(workload: &WorkloadEntry, snapshot: &Snapshot) -> Vec<Arc<Pod>> 
 
 /// The promise that a pod breaks by existing: the contract lists its workload only for other overlays.
 fn broken_by<'a>(pod: &Arc<Pod>, deployment: Deployment<'a>, snapshot: &Snapshot) -> Option<&'a Ref> {
-    let has_it = |workload: &&WorkloadEntry| ready::pods_of(workload, snapshot).contains(pod);
-    if deployment.listed_workloads().any(|workload| has_it(&workload)) {
+    let owns_pod = |workload: &&WorkloadEntry| ready::pods_of(workload, snapshot).contains(pod);
+    if deployment.listed_workloads().any(|workload| owns_pod(&workload)) {
         return None;
     }
-    let mut promises = deployment.contract.workloads.iter().filter(has_it).filter_map(|workload| workload.promise.as_ref());
+    let mut promises = deployment.contract.workloads.iter().filter(owns_pod).filter_map(|workload| workload.promise.as_ref());
     promises.find(|promise| deployment.promises().any(|known| known.id.value == promise.value))
 }
 

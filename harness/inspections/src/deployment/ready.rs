@@ -384,7 +384,7 @@ fn pods_of_services(objects: &[Value], endpoints: &[Endpoint], snapshot: &Snapsh
 
 /// An endpoint for each ready pod of a Service.
 fn reached(members: &Members, snapshot: &Snapshot) -> Vec<Endpoint> {
-    let is_its = |pod: &&Arc<Pod>| {
+    let is_member = |pod: &&Arc<Pod>| {
         pod.namespace().as_ref() == Some(&members.namespace) && selector::carries(pod.labels(), &members.labels)
     };
     let endpoint = |pod: &Arc<Pod>| {
@@ -402,7 +402,7 @@ fn reached(members: &Members, snapshot: &Snapshot) -> Vec<Endpoint> {
             ..Endpoint::default()
         })
     };
-    snapshot.pods.iter().filter(|pod| is_ready(pod)).filter(is_its).filter_map(endpoint).collect()
+    snapshot.pods.iter().filter(|pod| is_ready(pod)).filter(is_member).filter_map(endpoint).collect()
 }
 
 impl Ready {
@@ -588,10 +588,10 @@ impl<'a> Watched<'a> {
     /// Pods that were restarted, lost their readiness or are among those with `failed` liveness probes.
     fn disturbed(&self, failed: &ProbeFailures) -> BTreeSet<String> {
         let restarted = running::pods(&restarts::restarts(&self.first, &self.last)).into_iter();
-        let is_its = |(namespace, pod): &&(String, String)| {
+        let was_ready = |(namespace, pod): &&(String, String)| {
             *namespace == self.workload.namespace && self.were_ready.contains(pod)
         };
-        let failed = failed.keys().filter(is_its).map(|(_, pod)| pod.clone());
+        let failed = failed.keys().filter(was_ready).map(|(_, pod)| pod.clone());
         restarted.chain(failed).chain(self.lost.iter().cloned()).collect()
     }
 

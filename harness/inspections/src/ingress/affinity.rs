@@ -66,11 +66,11 @@ fn behind(manifests: &Manifests<'_>, route: &Route, pods: &[Arc<Pod>]) -> Option
     let number: u64 = number.parse().ok()?;
     let target = target_port(list(&service.object["spec"], "ports").find(|port| port["port"] == number)?);
     let selector = service.object["spec"]["selector"].as_object()?;
-    let is_its = |pod: &&Arc<Pod>| {
+    let is_selected_pod = |pod: &&Arc<Pod>| {
         let has = |(label, value): (&String, &Value)| pod.labels().get(label).map(String::as_str) == value.as_str();
         pod.namespace().as_ref() == Some(&route.namespace) && is_ready(pod) && selector.iter().all(has)
     };
-    Some(pods.iter().filter(is_its).filter_map(|pod| address(pod, target)).collect())
+    Some(pods.iter().filter(is_selected_pod).filter_map(|pod| address(pod, target)).collect())
 }
 
 fn address(pod: &Pod, target: &Value) -> Option<String> {

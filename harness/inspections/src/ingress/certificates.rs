@@ -63,8 +63,8 @@ fn ingress_hosts(ingress: &Manifest) -> Vec<Host> {
     let names = list(spec, "rules").filter_map(|rule| rule["host"].as_str()).filter(|name| !name.is_empty());
     let secret = |entry: &Value| entry["secretName"].as_str().map(str::to_owned);
     let host = |name: &str| {
-        let is_it = |host: &Value| host.as_str().is_some_and(|host| host.eq_ignore_ascii_case(name));
-        let own = list(spec, "tls").find(|entry| list(entry, "hosts").any(is_it));
+        let is_named_host = |host: &Value| host.as_str().is_some_and(|host| host.eq_ignore_ascii_case(name));
+        let own = list(spec, "tls").find(|entry| list(entry, "hosts").any(is_named_host));
         Host {
             ingress: ingress.name().to_owned(),
             namespace: ingress.namespace().to_owned(),

@@ -104,8 +104,8 @@ fn example(origin: &str) -> String {
 
 /// What is wrong with the answer to a preflight from that origin.
 pub fn mistake(wanted: &Annotations, (origin, is_meant): (&str, bool), answer: &Response) -> Option<Finding> {
-    let is_its = |allowed: &&String| *allowed == "*" || allowed.eq_ignore_ascii_case(origin);
-    match answer.allow_origin.as_ref().filter(is_its) {
+    let allows_origin = |allowed: &&String| *allowed == "*" || allowed.eq_ignore_ascii_case(origin);
+    match answer.allow_origin.as_ref().filter(allows_origin) {
         None if is_meant => {
             let allowed = answer.allow_origin.clone();
             return Some(Finding::from(OriginRefused { origin: origin.to_owned(), allowed }));

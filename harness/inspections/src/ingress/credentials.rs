@@ -33,8 +33,8 @@ pub async fn deny_without(ctx: &ResultContext, routes: &mut [Route]) {
             }
         };
         let keys = found.map(|secret| secret.data.unwrap_or_default().into_keys().collect::<BTreeSet<String>>());
-        let is_its = |route: &&mut Route| route.namespace == namespace && route.secret.as_ref() == Some(&name);
-        for route in routes.iter_mut().filter(is_its) {
+        let uses_secret = |route: &&mut Route| route.namespace == namespace && route.secret.as_ref() == Some(&name);
+        for route in routes.iter_mut().filter(uses_secret) {
             if let Some(why) = denial(&route.annotations, &name, keys.as_ref()) {
                 route.backend = Err(why);
             }

@@ -120,8 +120,8 @@ fn ingress_routes(manifests: &Manifests<'_>, ingress: &Manifest) -> Vec<Route> {
 
 /// An entry of `tls` without hosts is for all.
 fn has_certificate(spec: &Value, host: &Value) -> bool {
-    let is_it = |name: &Value| name.as_str().zip(host.as_str()).is_some_and(|(a, b)| dns::matches_host(a, b));
-    list(spec, "tls").any(|entry| list(entry, "hosts").next().is_none() || list(entry, "hosts").any(is_it))
+    let matches_host = |name: &Value| name.as_str().zip(host.as_str()).is_some_and(|(a, b)| dns::matches_host(a, b));
+    list(spec, "tls").any(|entry| list(entry, "hosts").next().is_none() || list(entry, "hosts").any(matches_host))
 }
 
 pub fn service_of<'a>(manifests: &Manifests<'a>, namespace: &str, backend: &Value) -> Option<&'a Manifest> {

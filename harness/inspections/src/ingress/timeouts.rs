@@ -33,9 +33,9 @@ pub fn mistakes<'a>(wanted: &Annotations, setting: impl Fn(&str) -> Option<&'a s
     let differing = named(wanted).filter_map(|(name, directive, value)| {
         let found = setting(directive);
         // A wildcard also matches an absent directive.
-        let is_it =
+        let is_match =
             found.map_or(value == "*", |found| pattern::matches(value, found.strip_suffix('s').unwrap_or(found)));
-        (!is_it).then(|| {
+        (!is_match).then(|| {
             Finding::from(OtherTimeout {
                 annotation: name.to_owned(),
                 wanted: value.to_owned(),

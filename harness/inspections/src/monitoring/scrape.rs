@@ -194,10 +194,10 @@ impl Judge<'_> {
         for metric in &self.monitoring.metrics {
             let look = async || {
                 let names = prometheus.get(Side::Live, "label/__name__/values").await?;
-                let is_it = |name: &Value| name.as_str().is_some_and(|name| is_of(name, &metric.name));
+                let names_metric = |name: &Value| name.as_str().is_some_and(|name| is_of(name, &metric.name));
                 names
                     .as_array()
-                    .is_some_and(|names| names.iter().any(is_it))
+                    .is_some_and(|names| names.iter().any(names_metric))
                     .then_some(())
                     .ok_or_else(|| "no series".to_owned())
             };

@@ -84,8 +84,8 @@ struct Times {
 
 impl Times {
     fn new(alert: &Alert, rules: &Value) -> Self {
-        let is_it = |rule: &Value| rule["alert"] == alert.name.as_str();
-        let group = list(rules, "groups").find(|group| list(group, "rules").any(is_it));
+        let is_alert_rule = |rule: &Value| rule["alert"] == alert.name.as_str();
+        let group = list(rules, "groups").find(|group| list(group, "rules").any(is_alert_rule));
         let interval = group.and_then(|group| seconds(group["interval"].as_str()?));
         let evaluated_every = interval.unwrap_or(EVALUATED_EVERY).max(SAMPLED_EVERY);
         let lasting = alert.lasting.0.as_secs();

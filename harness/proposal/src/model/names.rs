@@ -164,11 +164,11 @@ impl<'a> Names<'a> {
         secrets.retain(|secret| namespace.is_none_or(|wanted| wanted == secret.namespace));
         let named: Vec<&Secret<'_>> = secrets.iter().filter(|secret| secret.name == name).collect();
         // Add-ons create Secrets for kinds such as SealedSecret, ExternalSecret and Certificate.
-        let asks_for_it = |manifest: &Manifest| {
+        let asks_for_secret = |manifest: &Manifest| {
             let spec = &manifest.object["spec"];
             manifest.name() == name || spec["secretName"] == name || spec["target"]["name"] == name
         };
-        if self.manifests.undefined().any(asks_for_it) || self.may_be_created("Secret", namespace, name) {
+        if self.manifests.undefined().any(asks_for_secret) || self.may_be_created("Secret", namespace, name) {
             return None;
         }
         if named.is_empty() {
@@ -207,8 +207,8 @@ impl<'a> Names<'a> {
 
     fn services(&self, host: &str) -> Vec<&'a Manifest> {
         let Some((name, namespace)) = dns::service_of(host) else { return vec![] };
-        let is_it = |manifest: &&Manifest| manifest.name() == name && namespace.is_none_or(|wanted| wanted == manifest.namespace());
-        self.manifests.by_kind("Service").filter(is_it).collect()
+        let is_named_object = |manifest: &&Manifest| manifest.name() == name && namespace.is_none_or(|wanted| wanted == manifest.namespace());
+        self.manifests.by_kind("Service").filter(is_named_object).collect()
     }
 
     fn is_ingress_host(&self, host: &str) -> bool {

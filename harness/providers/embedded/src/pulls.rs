@@ -54,8 +54,8 @@ impl RequiredImages {
 fn pull_secrets(object: &Value, objects: &[Value]) -> Vec<String> {
     let Some(spec) = spec_path(object).and_then(|path| object.pointer(path)) else { return vec![] };
     let find = |kind: &str, name: &str| {
-        let is_it = |candidate: &&Value| candidate["kind"] == kind && candidate["metadata"]["name"] == name;
-        objects.iter().filter(is_it).find(|candidate| candidate["metadata"]["namespace"] == object["metadata"]["namespace"])
+        let is_named_object = |candidate: &&Value| candidate["kind"] == kind && candidate["metadata"]["name"] == name;
+        objects.iter().filter(is_named_object).find(|candidate| candidate["metadata"]["namespace"] == object["metadata"]["namespace"])
     };
     let account = find("ServiceAccount", service_account(spec));
     let holder = account.filter(|_| list(spec, "imagePullSecrets").next().is_none()).unwrap_or(spec);

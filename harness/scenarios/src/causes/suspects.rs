@@ -33,9 +33,9 @@ impl<'a> Broken<'a> {
             // An endpoint for one pod or port has the Service's name first.
             let endpoint = failure.endpoints.iter().find(|endpoint| endpoint.name == *name);
             let name = endpoint.map_or_else(|| name.split([' ', ':']).next().unwrap_or(name), |endpoint| &endpoint.service);
-            let is_it =
+            let is_named_service =
                 |manifest: &&Manifest| manifest.name() == name && endpoint.is_none_or(|own| own.namespace == manifest.namespace());
-            broken.service = manifests.by_kind("Service").find(is_it);
+            broken.service = manifests.by_kind("Service").find(is_named_service);
         }
         broken.workloads = manifests.workloads.iter().copied().filter(|workload| broken.is_about(workload)).collect();
         broken

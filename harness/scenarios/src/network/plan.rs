@@ -347,12 +347,12 @@ mod tests {
     }
 
     fn expected(plan: &Plan, from: &str, to: &str, port: u16) -> String {
-        let is_it = |cell: &&Planned| {
+        let is_wanted_cell = |cell: &&Planned| {
             let source = &plan.sources[cell.source];
             let destination = &plan.destinations[cell.destination];
             source.name == from && destination.name == to && cell.port == port
         };
-        plan.cells.iter().find(is_it).map_or("no such cell".to_owned(), |cell| cell.expected.word().to_owned())
+        plan.cells.iter().find(is_wanted_cell).map_or("no such cell".to_owned(), |cell| cell.expected.word().to_owned())
     }
 
     #[test]

@@ -40,13 +40,13 @@ pub fn find(manifests: &Manifests<'_>) -> Vec<ServicePort> {
 
 /// A policy for several workloads may name the port for another one.
 fn is_only_for_service<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, port: u16) -> bool {
-    let names_it = |policy: &&Manifest| {
+    let names_port = |policy: &&Manifest| {
         let rules = list(&policy.object["spec"], "ingress");
         selects(policy, workload) && rules.flat_map(|rule| list(rule, "ports")).any(|named| named["port"] == port)
     };
-    let has_it = |other: &&Workload<'a>| manifests.ports(other).iter().any(|(_, own)| *own == port);
-    let policies: Vec<&Manifest> = manifests.by_kind("NetworkPolicy").filter(names_it).collect();
-    let mut listeners = manifests.workloads.iter().filter(has_it);
+    let has_port = |other: &&Workload<'a>| manifests.ports(other).iter().any(|(_, own)| *own == port);
+    let policies: Vec<&Manifest> = manifests.by_kind("NetworkPolicy").filter(names_port).collect();
+    let mut listeners = manifests.workloads.iter().filter(has_port);
     !policies.is_empty() && !listeners.any(|other| policies.iter().any(|policy| selects(policy, other)))
 }
 

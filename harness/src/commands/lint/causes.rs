@@ -15,12 +15,12 @@ pub fn merged(mut found: Vec<Located>) -> Vec<Located> {
     found.sort_by(|a, b| (&a.file, a.line).cmp(&(&b.file, b.line)));
     let mut causes: Vec<Located> = Vec::new();
     for next in found {
-        let is_it = |located: &&mut Located| {
+        let is_same_finding = |located: &&mut Located| {
             is_same_cause(located, &next)
                 && (&located.accepted, located.problem.is_warning) == (&next.accepted, next.problem.is_warning)
                 && next.applications.iter().all(|name| !located.applications.contains(name))
         };
-        let Some(cause) = causes.iter_mut().find(is_it) else {
+        let Some(cause) = causes.iter_mut().find(is_same_finding) else {
             causes.push(next);
             continue;
         };

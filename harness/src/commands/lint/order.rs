@@ -22,8 +22,8 @@ pub fn mistakes<'a>(entry: &'a Entry, cluster: &[&'a Entry]) -> Vec<Mistake<'a>>
     let application = &entry.application;
     let mut found = Vec::new();
     let mut add = |Deadlock { workload, object, .. }: Deadlock<'a>, finding: gauntlet_core::Finding| {
-        let has_it = |entry: &&&Entry| deadlock::between(own, entry.manifests()).iter().any(|deadlock| deadlock.object == object);
-        if cluster.iter().filter(has_it).count() == 1 {
+        let has_deadlock = |entry: &&&Entry| deadlock::between(own, entry.manifests()).iter().any(|deadlock| deadlock.object == object);
+        if cluster.iter().filter(has_deadlock).count() == 1 {
             found.push(Mistake { breaks: STARTS, manifest: workload.manifest, problem: Problem::new(object, finding) });
         }
     };

@@ -62,9 +62,9 @@ fn may_follow_from_unknown(entry: &Entry, Mistake { manifest, problem, .. }: &Mi
 
 fn has(entry: &Entry, mistake: &Mistake<'_>) -> bool {
     let id = twins::identity(mistake.manifest);
-    let is_it =
+    let is_same_object =
         |own: &Manifest| if id.is_some() { twins::identity(own) == id } else { own.object == mistake.manifest.object };
-    entry.manifests().iter().any(is_it)
+    entry.manifests().iter().any(is_same_object)
 }
 
 /// The definitions that are known as they are applied. A controller takes over the objects that it is set up from.

@@ -102,8 +102,8 @@ fn awaited(nodes: &mut [Node], index: usize, order: &mut Order, is_whole: bool) 
 /// The application of a declaration that is in the same cluster as that of `index`.
 fn find(nodes: &[Node], index: usize, reference: &Reference) -> Option<usize> {
     let home = |index: usize| &nodes[nodes[index].parent.unwrap_or(index)].place;
-    let is_it = |at: &usize| nodes[*at].application.declaration.iter().any(|declaration| Reference::to(declaration) == *reference);
-    let named = (0..nodes.len()).filter(is_it).filter(|other| home(*other).may_supply(home(index)));
+    let is_referenced = |at: &usize| nodes[*at].application.declaration.iter().any(|declaration| Reference::to(declaration) == *reference);
+    let named = (0..nodes.len()).filter(is_referenced).filter(|other| home(*other).may_supply(home(index)));
     named.min_by_key(|other| home(*other) != home(index))
 }
 

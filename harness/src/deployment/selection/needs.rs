@@ -86,12 +86,12 @@ pub fn suppliers(all: &[Application]) -> Vec<Vec<Supplier>> {
 
 /// The sibling that may supply an object which is in no manifest: by an operator, or by what was not read.
 fn likely(all: &[Application], siblings: &[usize], wanted: &Reference) -> Option<usize> {
-    let first = |is_it: &dyn Fn(&Application) -> bool| siblings.iter().copied().find(|at| is_it(&all[*at]));
+    let first = |is_wanted: &dyn Fn(&Application) -> bool| siblings.iter().copied().find(|at| is_wanted(&all[*at]));
     let is_unread = |application: &Application| application.content.is_err() && application.namespace.as_ref() == Some(&wanted.namespace);
-    let is_its_resource = |manifest: &Manifest| {
+    let is_wanted_resource = |manifest: &Manifest| {
         manifest.namespace() == wanted.namespace && wanted.is_named_after(manifest) && !gauntlet_gitops::is_of_controller(manifest)
     };
-    first(&|application| custom::active(manifests_of(application), false).into_iter().any(is_its_resource))
+    first(&|application| custom::active(manifests_of(application), false).into_iter().any(is_wanted_resource))
         .or_else(|| first(&|application| is_unread(application) && application.declaration.iter().any(|declaration| wanted.is_named_after(declaration))))
         // Other Secrets are generated.
         .or_else(|| first(&is_unread).filter(|_| wanted.kind != "Secret"))
@@ -149,9 +149,9 @@ fn of_pods(workload: &Workload<'_>, whole: &Manifests<'_>, calls: &Graph) -> Vec
     let account = service_account(workload.spec());
     let mut found = vec![Reference::new("ServiceAccount", namespace, account)];
     found.extend(workload.needs().iter().map(|need| Reference::new(need.kind, namespace, need.name)));
-    let names_it = |binding: &&Manifest| list(&binding.object, "subjects").any(|subject| subject["name"] == account);
+    let names_account = |binding: &&Manifest| list(&binding.object, "subjects").any(|subject| subject["name"] == account);
     found
-        .extend(rights::bindings(whole, namespace, account).into_iter().filter(names_it).map(Reference::from_manifest));
+        .extend(rights::bindings(whole, namespace, account).into_iter().filter(names_account).map(Reference::from_manifest));
     let caller = Peer::from_manifest(workload.manifest);
     for peer in calls.edges().iter().filter(|edge| edge.from == caller).map(|edge| &edge.to) {
         if *peer == Peer::host(&peer.name) {

@@ -185,10 +185,10 @@ pub fn may_appear(deployment: Deployment<'_>) -> bool {
 pub fn may_be_replicated(deployment: Deployment<'_>, protocol: Option<&str>) -> bool {
     let candidates = || deployment.stores().filter(|store| store.is_inferred());
     let has_several = |protocol: &str| {
-        let speaks_it = |store: &&Store| super::for_store(store).protocol() == protocol;
+        let speaks_protocol = |store: &&Store| super::for_store(store).protocol() == protocol;
         let members = |store: &Store| u64::from(tolerance::members(deployment, store));
-        let may_follow_listed = deployment.listed_stores().filter(speaks_it).any(|store| members(store) == 1);
-        candidates().filter(speaks_it).map(members).sum::<u64>() + u64::from(may_follow_listed) > 1
+        let may_follow_listed = deployment.listed_stores().filter(speaks_protocol).any(|store| members(store) == 1);
+        candidates().filter(speaks_protocol).map(members).sum::<u64>() + u64::from(may_follow_listed) > 1
     };
     may_appear(deployment) || candidates().any(|candidate| has_several(protocol.unwrap_or(super::for_store(candidate).protocol())))
 }

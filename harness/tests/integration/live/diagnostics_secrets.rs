@@ -53,8 +53,8 @@ fn no_planted_secret_is_in_the_run_directory_or_output() {
     let read = |path: &PathBuf| String::from_utf8_lossy(&std::fs::read(path).unwrap()).into_owned();
     let mut outputs: Vec<(String, String)> = all.iter().map(|path| (path.display().to_string(), read(path))).collect();
     for (file, marker) in MARKERS {
-        let has_it = |(path, text): &(String, String)| path.contains(file) && text.contains(marker);
-        assert!(outputs.iter().any(has_it), "{marker:?} is in no file {file}: {:?}\n{}", all, ended.stderr);
+        let has_marker = |(path, text): &(String, String)| path.contains(file) && text.contains(marker);
+        assert!(outputs.iter().any(has_marker), "{marker:?} is in no file {file}: {:?}\n{}", all, ended.stderr);
     }
     for file in [
         "index.html",

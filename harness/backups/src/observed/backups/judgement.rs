@@ -102,9 +102,9 @@ impl<'a> Observed<'a> {
         let restores = restores::all(source, &self.trials, &before.inventory.extensions).await;
         for Restore { trial, dump, contents } in restores {
             let origin = contents.as_ref().ok().map(|contents| copies.add(contents, before, &others));
-            let is_its_store = others.is_empty() || self.trials[trial].candidate.calls(source.members.store);
+            let is_called_store = others.is_empty() || self.trials[trial].candidate.calls(source.members.store);
             let shown = &mut shown[trial];
-            if origin == Some(Origin::ThisStore) || (origin == Some(Origin::Empty) && is_its_store) {
+            if origin == Some(Origin::ThisStore) || (origin == Some(Origin::Empty) && is_called_store) {
                 shown.saves.insert(source.name().to_owned());
             }
             shown.has_unseen_data |= origin == Some(Origin::Unseen);

@@ -83,8 +83,8 @@ impl StatusCheck {
         let Some((primary, written)) = earlier.and_then(|primary| Some((primary, primary.position.as_ref()?))) else {
             return Some(self.unknown("the position of the primary was read only once"));
         };
-        let has_it = |member: &&Member| member.position.as_ref().is_some_and(|own| own.has_reached(written));
-        let behind = group.replicas().find(|member| !has_it(member))?;
+        let has_reached_write = |member: &&Member| member.position.as_ref().is_some_and(|own| own.has_reached(written));
+        let behind = group.replicas().find(|member| !has_reached_write(member))?;
         Some(self.late(format!("{} has not received the writes to {}", behind.pod, primary.pod)))
     }
 

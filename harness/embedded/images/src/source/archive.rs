@@ -128,12 +128,12 @@ impl Archive {
 
     /// The image with this digest, or else with this name and tag.
     fn listed(&self, wanted: &Reference) -> Option<&Listed> {
-        let is_it = |image: &&Listed| match (wanted.digest(), &image.parts) {
+        let is_wanted_image = |image: &&Listed| match (wanted.digest(), &image.parts) {
             (Some(wanted), Parts::Manifest(digest)) => wanted == digest,
             (Some(_), Parts::Saved(_)) => false,
             (None, _) => image.names.iter().any(|name| is_name_of(name, wanted)),
         };
-        self.images.iter().find(is_it)
+        self.images.iter().find(is_wanted_image)
     }
 
     /// The first image, of which an archive always has one.

@@ -164,10 +164,10 @@ impl Answers {
         let address = client.to_string();
         let pods = self.store.list(&PODS, None);
         let has_ended = |pod: &Object| matches!(str_at(pod, "/status/phase"), "Succeeded" | "Failed");
-        let is_it = |pod: &Object| {
+        let has_address = |pod: &Object| {
             str_at(pod, "/status/podIP") == address && !bool_at(pod, "/spec/hostNetwork") && !has_ended(pod)
         };
-        pods.into_iter().find(is_it)
+        pods.into_iter().find(has_address)
     }
 }
 

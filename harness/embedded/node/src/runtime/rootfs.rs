@@ -204,9 +204,9 @@ mod tests {
             let dir = dir.path().join(uid.to_string());
             build(&dir, &User { uid, gid: 7, ..User::default() }, &[]).unwrap();
             let passwd = fs::read_to_string(dir.join("etc/passwd")).unwrap();
-            let of_it: Vec<&str> =
+            let with_uid: Vec<&str> =
                 passwd.lines().filter(|line| line.split(':').nth(2) == Some(&uid.to_string())).collect();
-            assert_eq!(of_it.len(), 1, "{passwd}");
+            assert_eq!(with_uid.len(), 1, "{passwd}");
         }
     }
 

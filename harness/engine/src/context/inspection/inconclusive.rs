@@ -25,8 +25,8 @@ impl InspectionContext {
             return result;
         }
         let snapshot = self.view().snapshot();
-        let is_its = |pod: &&Arc<Pod>| pod.namespace().as_deref() == Some(namespace) && pods.contains(&pod.name_any());
-        let present: Vec<Arc<Pod>> = snapshot.pods.iter().filter(is_its).cloned().collect();
+        let is_named_pod = |pod: &&Arc<Pod>| pod.namespace().as_deref() == Some(namespace) && pods.contains(&pod.name_any());
+        let present: Vec<Arc<Pod>> = snapshot.pods.iter().filter(is_named_pod).cloned().collect();
         // The cause cannot be determined for a deleted pod.
         if present.len() < pods.len() {
             return result;

@@ -25,8 +25,8 @@ const ONE_OF_SEVERAL_WITHIN: Duration = Duration::from_secs(10);
 pub(super) async fn send(ctx: &ScenarioContext, http: &Http, patience: Patience) -> Result<Ending, Error> {
     let within = if patience.retries { patience.timeout.min(ONE_OF_SEVERAL_WITHIN) } else { patience.timeout };
     let namespace_of = |name: &str| {
-        let is_it = |object: &&Value| object["kind"] == "Service" && object["metadata"]["name"] == name;
-        let service = ctx.deployed_objects().iter().find(is_it);
+        let is_named_service = |object: &&Value| object["kind"] == "Service" && object["metadata"]["name"] == name;
+        let service = ctx.deployed_objects().iter().find(is_named_service);
         service.and_then(|service| service["metadata"]["namespace"].as_str()).unwrap_or(default_namespace(ctx))
     };
     let mut request = request(http, namespace_of, within);

@@ -32,8 +32,8 @@ impl Instance {
 
     fn from_workload(workload: &Workload<'_>) -> Option<Self> {
         let image = |container: &Value| container["image"].as_str().unwrap_or_default().to_owned();
-        let is_it = |container: &&Value| program(&image(container)) == "traefik";
-        let container = workload.containers().find(is_it)?;
+        let is_traefik = |container: &&Value| program(&image(container)) == "traefik";
+        let container = workload.containers().find(is_traefik)?;
         let words: Vec<String> = arguments(container).map(str::to_lowercase).collect();
         let crosses = "--providers.kubernetescrd.allowcrossnamespace";
         let entry_point = |word: &String| word.strip_prefix("--entrypoints.")?.split('.').next().map(str::to_owned);

@@ -59,14 +59,14 @@ pub fn has_route(deployment: Deployment<'_>) -> bool {
 
 /// The contract's entries for objects of a kind, optionally filtered by namespace and name.
 fn promised<'a>(deployment: Deployment<'a>, kind: &str, object: Option<(&str, &str)>) -> Vec<&'a ObjectFields> {
-    let is_it = |fields: &&ObjectFields| {
+    let is_about_object = |fields: &&ObjectFields| {
         let is_meant = |(namespace, name): (&str, &str)| {
-            fields.name.as_deref().is_none_or(|its| its == name)
-                && fields.namespace.as_ref().is_none_or(|its| its.value == namespace)
+            fields.name.as_deref().is_none_or(|stated| stated == name)
+                && fields.namespace.as_ref().is_none_or(|stated| stated.value == namespace)
         };
         fields.kind.value == kind && !fields.absent && object.is_none_or(is_meant)
     };
-    deployment.objects().filter(is_it).collect()
+    deployment.objects().filter(is_about_object).collect()
 }
 
 /// Judges all IngressRoutes. Returns whether there were any to request.

@@ -186,8 +186,8 @@ impl Reader<'_> {
     fn middleware(&mut self, from: &str, reference: &Value, depth: u8) -> Result<Vec<String>, RuleStatus> {
         let name = reference["name"].as_str().unwrap_or_default();
         let namespace = self.namespace(from, reference)?;
-        let is_it = |manifest: &&Manifest| (manifest.namespace(), manifest.name()) == (namespace, name) && self.instance.knows(manifest);
-        let found = self.manifests.by_kind("Middleware").find(is_it).filter(|_| depth < MAX_DEPTH);
+        let is_named_object = |manifest: &&Manifest| (manifest.namespace(), manifest.name()) == (namespace, name) && self.instance.knows(manifest);
+        let found = self.manifests.by_kind("Middleware").find(is_named_object).filter(|_| depth < MAX_DEPTH);
         let found =
             found.ok_or_else(|| RuleStatus::Refused(format!("there is no Middleware {name} in {namespace}")))?;
         if let Some(chain) = found.object["spec"].get("chain") {
@@ -255,8 +255,8 @@ impl Reader<'_> {
     }
 
     fn traefik_service(&mut self, namespace: &str, name: &str, depth: u8) -> Result<(String, String), RuleStatus> {
-        let is_it = |manifest: &&Manifest| (manifest.namespace(), manifest.name()) == (namespace, name) && self.instance.knows(manifest);
-        let found = self.manifests.by_kind("TraefikService").find(is_it).filter(|_| depth < MAX_DEPTH);
+        let is_named_object = |manifest: &&Manifest| (manifest.namespace(), manifest.name()) == (namespace, name) && self.instance.knows(manifest);
+        let found = self.manifests.by_kind("TraefikService").find(is_named_object).filter(|_| depth < MAX_DEPTH);
         let found =
             found.ok_or_else(|| RuleStatus::Refused(format!("there is no TraefikService {name} in {namespace}")))?;
         let spec = &found.object["spec"];

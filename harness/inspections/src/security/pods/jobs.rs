@@ -89,10 +89,10 @@ impl<'a> IdlePod<'a> {
 
     fn find(&self, snapshot: &Snapshot) -> Option<Arc<Pod>> {
         let metadata = &self.object["metadata"];
-        let is_it = |pod: &&Arc<Pod>| {
+        let is_same_pod = |pod: &&Arc<Pod>| {
             metadata["name"] == pod.name_any().as_str() && metadata["namespace"].as_str() == pod.namespace().as_deref()
         };
-        snapshot.pods.iter().find(is_it).cloned()
+        snapshot.pods.iter().find(is_same_pod).cloned()
     }
 }
 

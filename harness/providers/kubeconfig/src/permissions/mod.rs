@@ -144,8 +144,8 @@ fn crd_needs(is_served: bool) -> Vec<Need> {
 /// Group and plural of a kind, where this is its definition.
 fn defined(definition: &Value, gvk: &GroupVersionKind) -> Option<(String, String)> {
     let spec = &definition["spec"];
-    let is_it = spec["group"] == gvk.group.as_str() && spec["names"]["kind"] == gvk.kind.as_str();
-    let plural = spec["names"]["plural"].as_str().filter(|_| is_it)?;
+    let defines_kind = spec["group"] == gvk.group.as_str() && spec["names"]["kind"] == gvk.kind.as_str();
+    let plural = spec["names"]["plural"].as_str().filter(|_| defines_kind)?;
     Some((gvk.group.clone(), plural.to_owned()))
 }
 

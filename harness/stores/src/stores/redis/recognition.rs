@@ -138,9 +138,9 @@ pub(super) fn sentinel_of<'a>(server: &Container<'a>) -> Option<Container<'a>> {
         let has_server =
             || Container::all(manifests, other).any(|container| !is_sentinel(&container) && SERVER.candidate(&container).is_some());
         let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '-';
-        let names_it =
+        let names_host =
             || Settings::from_workload(manifests, other).text.split(is_separator).any(|word| hosts.contains(&word));
-        other.namespace == workload.namespace && other.is_serving() && !has_server() && names_it()
+        other.namespace == workload.namespace && other.is_serving() && !has_server() && names_host()
     });
     [workload].into_iter().chain(others).flat_map(|workload| Container::all(manifests, workload)).find(is_sentinel)
 }

@@ -44,7 +44,7 @@ impl Warning {
             ("ReplicaSet", "Deployment") => {
                 self.name.rsplit_once('-').is_some_and(|(name, hash)| name == workload.name && is_template_hash(hash))
             }
-            (kind, its_kind) => kind == its_kind && self.name == workload.name,
+            (kind, workload_kind) => kind == workload_kind && self.name == workload.name,
         }
     }
 }
@@ -117,15 +117,15 @@ impl Warnings {
         };
         for warning in self.0.values().filter(is_repeated) {
             let is_pod = warning.kind == "Pod";
-            let has_it = |workload: &&WorkloadRef| {
+            let owns_pod = |workload: &&WorkloadRef| {
                 let mut pods = workload.pods(snapshot);
                 pods.any(|pod| pod.namespace().as_ref() == Some(&warning.namespace) && pod.name_any() == warning.name)
             };
             let is_in_same_namespace = |workload: &WorkloadRef| workload.namespace == warning.namespace;
-            let is_its_controller =
+            let is_pod_controller =
                 |workload: &&WorkloadRef| is_in_same_namespace(workload) && warning.is_about(workload);
             let workload =
-                if is_pod { workloads.iter().find(has_it) } else { workloads.iter().find(is_its_controller) };
+                if is_pod { workloads.iter().find(owns_pod) } else { workloads.iter().find(is_pod_controller) };
             let whose = match workload {
                 Some(workload) => workload.name.clone(),
                 // A deleted pod, or an object that is not part of the deployment.
