@@ -1,4 +1,4 @@
-//! Layout that rustfmt does not enforce: the width of comments and macros, and one value for each `let`.
+//! Layout that rustfmt does not enforce: the width of comments and macros, one value for each `let`, and no `it`.
 
 use std::ops::Range;
 
@@ -108,6 +108,19 @@ fn after_parentheses(code: &str) -> Option<&str> {
     None
 }
 
+/// The numbers of the lines that have a variable named `it`, such as the parameter of a closure.
+fn lines_with_it(code: &str) -> Vec<usize> {
+    let is_in_name = |character: char| character.is_alphanumeric() || character == '_';
+    let starts = tokens(code).map(|token| token.span.start);
+    let mut found: Vec<usize> = starts
+        .filter(|start| code[*start..].strip_prefix("it").is_some_and(|rest| !rest.starts_with(is_in_name)))
+        .filter(|start| !code[..*start].ends_with(is_in_name))
+        .map(|start| code[..start].matches('\n').count() + 1)
+        .collect();
+    found.dedup();
+    found
+}
+
 /// The places in all Rust sources that break a rule, as `file:line`.
 fn violations(rule: fn(&str) -> Vec<usize>) -> Vec<String> {
     let mut found = Vec::new();
@@ -130,6 +143,11 @@ fn no_line_exceeds_the_width() {
 fn no_let_binds_a_tuple_literal() {
     let found = violations(tuple_lets);
     assert!(found.is_empty(), "write one `let` for each value:\n{}", found.join("\n"));
+}
+
+fn no_variable_is_named_it() {
+    let found = violations(lines_with_it);
+    assert!(found.is_empty(), "replace `it` with a noun, such as `pod`:\n{}", found.join("\n"));
 }
 
 fn only_what_cannot_be_broken_may_be_wide() {
@@ -166,11 +184,25 @@ fn tuple_literals_are_told_from_other_values() {
     }
 }
 
+fn the_name_it_is_told_from_other_words() {
+    for (code, expected) in [
+        ("pods.any(|it| it.is_ready())", &[1][..]),
+        ("\nassert!(pods.any(|(_, it)| true));", &[2]),
+        ("pods.iter().map(|item| item.limit + is_it)", &[]),
+        ("// |it| it", &[]),
+        ("\"|it| it\"", &[]),
+    ] {
+        assert_eq!(lines_with_it(code), expected, "{code}");
+    }
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         no_line_exceeds_the_width,
         no_let_binds_a_tuple_literal,
+        no_variable_is_named_it,
         only_what_cannot_be_broken_may_be_wide,
         tuple_literals_are_told_from_other_values,
+        the_name_it_is_told_from_other_words,
     ]
 }
