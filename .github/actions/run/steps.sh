@@ -25,7 +25,7 @@ architecture() {
   esac
 }
 
-# Sets `as_root` to what precedes a command for this cluster. The environment has the logins for registries, and sudo
+# Sets `as_root` to what precedes a command for this cluster. The environment has the credentials for registries, and sudo
 # would replace PATH. Without passwordless sudo, an embedded cluster is that of an ordinary user.
 choose_user() {
   as_root=()

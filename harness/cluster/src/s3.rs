@@ -37,7 +37,7 @@ pub fn may_be_used_by_cron_job(objects: &[Value]) -> bool {
 }
 
 #[derive(Clone)]
-pub struct Login {
+pub struct Credentials {
     pub key: String,
     pub secret: String,
     pub region: String,
@@ -59,7 +59,7 @@ pub struct Server {
     pub namespace: String,
     pub pod: String,
     pub port: u16,
-    pub login: Login,
+    pub credentials: Credentials,
 }
 
 impl Server {
@@ -113,7 +113,7 @@ impl Server {
     /// `query` is encoded and sorted.
     async fn get(&self, access: &Access, path: &str, query: &str) -> Result<Vec<u8>, Error> {
         let path = format!("/{}", utf8_percent_encode(path, IN_PATH));
-        let request = self.login.request(&path, query, Timestamp::now());
+        let request = self.credentials.request(&path, query, Timestamp::now());
         let mut response = forward::send(access, self.port(), request, ANSWERS_WITHIN).await?;
         if response.status != 200 {
             return Err(Error::harness(format!("{} answers {} for {path}", self.port(), response.status)));
@@ -129,7 +129,7 @@ impl Server {
     }
 }
 
-impl Login {
+impl Credentials {
     /// A GET request with a signature of version 4, for the host that port forwarding names.
     fn request(&self, path: &str, query: &str, now: Timestamp) -> http::request::Builder {
         const SIGNED: &str = "host;x-amz-content-sha256;x-amz-date";

@@ -23,7 +23,7 @@
 //! - [`address`], [`connections`]: addresses in settings, and the graph of who calls whom
 //! - [`matrix`]: expected and observed network connectivity
 //! - [`event`]: the events of a run, the only input of reports
-//! - [`login`]: how a client logs in to a store
+//! - [`credentials`]: how a client logs in to a store
 //! - [`node_agent`]: requests and responses of the node agent
 //! - [`ingress_probe`]: what the agent reports of a proxy
 //! - [`database_migration`]: requests and responses of the stub that migrates a database schema
@@ -69,7 +69,7 @@ pub mod expectation;
 pub mod ingress_probe;
 pub mod interval;
 pub mod inventory;
-pub mod login;
+pub mod credentials;
 pub mod manifests;
 pub mod matrix;
 pub mod names;

@@ -32,7 +32,7 @@ impl Confirmed {
             for part in &store.others {
                 let mut own = Store { cli: part.cli.clone(), ..store.clone() };
                 own.workload.value.clone_from(&part.workload);
-                own.inferred.get_or_insert_default().login.clone_from(&part.login);
+                own.inferred.get_or_insert_default().credentials.clone_from(&part.credentials);
                 contract.stores.push(own);
             }
         }

@@ -58,7 +58,7 @@ impl Collector {
         Self { emitter, redactor, system, directory, reported: Arc::default(), versions, confirmed }
     }
 
-    /// The collector for one cluster, whose stores are asked with their logins once they are confirmed.
+    /// The collector for one cluster, whose stores are asked with their credentials once they are confirmed.
     pub(crate) fn with_stores(&self, confirmed: &Arc<OnceCell<Confirmed>>) -> Self {
         Self { confirmed: confirmed.clone(), ..self.clone() }
     }

@@ -70,7 +70,7 @@ impl Identity {
     }
 }
 
-/// Host and path of a URL, which are the same for HTTPS and SSH. It has no login, so messages may show it.
+/// Host and path of a URL, which are the same for HTTPS and SSH. It has no credentials, so messages may show it.
 pub(crate) fn address(url: &str) -> String {
     let (rest, separator) = url.split_once("://").map_or((url, ':'), |(_, rest)| (rest, '/'));
     let rest = rest.rsplit_once('@').map_or(rest, |(_, rest)| rest);

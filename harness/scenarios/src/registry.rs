@@ -12,7 +12,7 @@ use gauntlet_experiments::built_in::{self, BuiltIn};
 use gauntlet_experiments::custom;
 use gauntlet_inspections::{deployment, ingress, monitoring, security};
 use gauntlet_stores::inventory::section::DataDeclaration;
-use gauntlet_stores::logins::section::StoreLogin;
+use gauntlet_stores::credentials::section::StoreCredentials;
 use gauntlet_stores::stores;
 use gauntlet_stores::volumes::section::VolumePromise;
 use std::path::Path;
@@ -56,7 +56,7 @@ pub fn of_system(directory: &Path) -> Result<Vec<&'static dyn Scenario>, Error> 
 pub fn sections() -> Vec<Section> {
     let mut sections = vec![
         stores::SECTION,
-        Section::new::<StoreLogin>(),
+        Section::new::<StoreCredentials>(),
         Section::new::<DataDeclaration>(),
         Section::new::<OwnClient>(),
         Section::new::<VolumePromise>(),

@@ -2,14 +2,14 @@
 //!
 //! - [`driver`]: what scenarios know of a kind of store; [`stores`]: the kinds
 //! - [`inventory`]: what the application has in a store
-//! - [`logins`]: the logins and certificates with which a deployment uses its stores
+//! - [`credentials`]: the credentials and certificates with which a deployment uses its stores
 //! - [`clients`]: what a client is, and its pod
 //! - [`volumes`]: the promises about volumes, and PVCs to test them with
 
 pub mod clients;
 pub mod driver;
 pub mod inventory;
-pub mod logins;
+pub mod credentials;
 pub mod stores;
 pub mod volumes;
 

@@ -247,8 +247,8 @@ impl Api {
             built = built.timeout(PATIENCE);
         }
         let basic = self.config.basic_auth.as_ref().filter(has_values).filter(|_| !headers.contains_key(AUTHORIZATION));
-        if let Some(login) = basic.map(|login| fill(login, &values)) {
-            let (user, password) = login.split_once(':').unwrap_or((&login, ""));
+        if let Some(credentials) = basic.map(|credentials| fill(credentials, &values)) {
+            let (user, password) = credentials.split_once(':').unwrap_or((&credentials, ""));
             built = built.basic_auth(user, Some(password));
         }
         Ok(body.into_iter().fold(built.headers(headers), |built, (_, body)| built.body(body)))

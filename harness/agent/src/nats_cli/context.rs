@@ -83,10 +83,10 @@ impl Connection {
         let tls = self.ca.as_ref().map(|ca| TlsFiles { ca: ca.into(), identity });
         let servers = self.url.as_deref().unwrap_or("nats://127.0.0.1:4222").split(',');
         let settings = NatsSettings { servers: servers.map(|server| server.trim().to_owned()).collect(), tls, replicas: 1 };
-        settings.connect_with("nats", self.login()?).await
+        settings.connect_with("nats", self.credentials()?).await
     }
 
-    fn login(self) -> Result<ConnectOptions> {
+    fn credentials(self) -> Result<ConnectOptions> {
         let read = |file: &str| fs::read_to_string(file).with_context(|| format!("{file} could not be read"));
         let options = ConnectOptions::new();
         let of_url = self.url.as_deref().map(credentials_in).unwrap_or_default();
@@ -105,10 +105,10 @@ impl Connection {
 /// The credentials before the `@` in the first server URL.
 fn credentials_in(url: &str) -> Connection {
     let first = url.split(',').next().unwrap_or(url);
-    let Some((login, _)) = first.split_once("://").map_or(first, |(_, rest)| rest).rsplit_once('@') else {
+    let Some((credentials, _)) = first.split_once("://").map_or(first, |(_, rest)| rest).rsplit_once('@') else {
         return Connection::default();
     };
-    let (user, password) = login.split_once(':').map_or((login, None), |(user, password)| (user, Some(password.to_owned())));
+    let (user, password) = credentials.split_once(':').map_or((credentials, None), |(user, password)| (user, Some(password.to_owned())));
     Connection { user: Some(user.to_owned()), password, ..Connection::default() }
 }
 

@@ -50,7 +50,7 @@ const NOT_PASSED_ON: [&str; 9] = [
 pub struct GatewayArgs {
     #[arg(long)]
     port: u16,
-    /// The S3 server, which asks for no login.
+    /// The S3 server, which asks for no credentials.
     #[arg(long)]
     server: SocketAddr,
     /// A file with the access key IDs and secret keys to accept, one to a line.

@@ -2,13 +2,13 @@
 //!
 //! Each has a client (`agent client PROTOCOL`), and commands that print JSON (`agent store PROTOCOL COMMAND`).
 //! `fill`, `dump`, `wipe` and `probe` are those of the test dataset. Servers and credentials come from the variables
-//! that the store's own clients use, or from [`login`].
+//! that the store's own clients use, or from [`credentials`].
 //! `inventory` lists the application's own data.
 //! `seed` and `contents` are `fill` and `dump` for a backup of which nothing says what it holds.
 
 mod closed;
 pub mod etcd;
-pub mod login;
+pub mod credentials;
 pub mod mysql;
 pub mod nats;
 pub mod postgres;
@@ -30,7 +30,7 @@ pub struct InventoryArgs {
     samples: bool,
 }
 
-/// Each module has a `LoginTrial`, a `Command` and a function that runs it. Its row says how its client is made.
+/// Each module has a `CredentialsTrial`, a `Command` and a function that runs it. Its row says how its client is made.
 macro_rules! protocols {
     ($($variant:ident: $module:ident => $client:expr,)*) => {
         pub(crate) const PROTOCOLS: &[&str] = &[$(stringify!($module)),*];
@@ -38,15 +38,15 @@ macro_rules! protocols {
         #[derive(Subcommand)]
         pub(crate) enum Command {
             $(#[command(subcommand)] $variant($module::Command),)*
-            /// Try the logins of the input on a server, and print those with the most rights.
-            Login { protocol: String, server: SocketAddr },
+            /// Try the credentials of the input on a server, and print those with the most rights.
+            Credentials { protocol: String, server: SocketAddr },
         }
 
         pub(crate) async fn run(command: Command) -> Result<()> {
             match command {
                 $(Command::$variant(command) => $module::run(command).await,)*
-                Command::Login { protocol, server } => match protocol.as_str() {
-                    $(stringify!($module) => trial::run(&$module::LoginTrial, server).await,)*
+                Command::Credentials { protocol, server } => match protocol.as_str() {
+                    $(stringify!($module) => trial::run(&$module::CredentialsTrial, server).await,)*
                     _ => bail!("no protocol is called {protocol}"),
                 },
             }

@@ -1,11 +1,11 @@
-//! `agent store login`: tries the candidates of its input on one server, and prints those that may do the most.
+//! `agent store credentials`: tries the candidates of its input on one server, and prints those that may do the most.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use async_trait::async_trait;
-use gauntlet_core::login::{Candidates, Granted, Login, Tls};
+use gauntlet_core::credentials::{Candidates, Granted, Credentials, Tls};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout};
 
@@ -20,11 +20,11 @@ const ATTEMPT_WITHIN: Duration = Duration::from_secs(20);
 /// No attempt begins after this time.
 const BEGUN_WITHIN: Duration = Duration::from_secs(40);
 
-/// How one protocol tries a login.
+/// How one protocol tries credentials.
 #[async_trait]
 pub trait Trial: Sync {
     /// Leaves the server's data as it is. `prefixes` begins with the empty one.
-    async fn attempt(&self, server: SocketAddr, login: Login, prefixes: &[String]) -> Result<Rights, Refusal>;
+    async fn attempt(&self, server: SocketAddr, credentials: Credentials, prefixes: &[String]) -> Result<Rights, Refusal>;
 
     /// Whether servers greet a client before the handshake of TLS, unless they are told otherwise.
     fn may_shake_hands_first(&self) -> bool {
@@ -32,32 +32,32 @@ pub trait Trial: Sync {
     }
 }
 
-/// What a server allows a login that it accepts.
+/// What a server allows the credentials that it accepts.
 pub struct Rights {
     /// With the prefix that it needs.
-    pub login: Login,
+    pub credentials: Credentials,
     pub writes: Result<Extent>,
     pub asks: Result<Extent>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Extent {
-    /// Another login may be better.
+    /// Other credentials may be better.
     Partly,
     Fully,
 }
 
 impl Rights {
     /// Those of a server that answers every user's questions.
-    pub fn new(login: Login, writes: Result<()>) -> Self {
-        Self { login, writes: writes.map(|()| Extent::Fully), asks: Ok(Extent::Fully) }
+    pub fn new(credentials: Credentials, writes: Result<()>) -> Self {
+        Self { credentials, writes: writes.map(|()| Extent::Fully), asks: Ok(Extent::Fully) }
     }
 }
 
 pub enum Refusal {
     /// No other user would get further on such a connection.
     Connection(anyhow::Error),
-    Login(anyhow::Error),
+    Credentials(anyhow::Error),
 }
 
 impl From<anyhow::Error> for Refusal {
@@ -78,18 +78,18 @@ async fn search(trial: &dyn Trial, server: SocketAddr, candidates: &Candidates) 
     let until = Instant::now() + BEGUN_WITHIN;
     let prefixes = [vec![String::new()], candidates.prefixes.clone()].concat();
     let mut accepted = Vec::new();
-    let mut of_logins = Vec::new();
+    let mut of_credentials = Vec::new();
     let mut of_connections = Vec::new();
     'search: for tls in transports(trial, candidates) {
-        for login in candidates.logins.iter().take_while(|_| Instant::now() < until) {
-            let attempt = trial.attempt(server, Login { tls: tls.clone(), ..login.clone() }, &prefixes);
+        for credentials in candidates.credential_sets.iter().take_while(|_| Instant::now() < until) {
+            let attempt = trial.attempt(server, Credentials { tls: tls.clone(), ..credentials.clone() }, &prefixes);
             match timeout(ATTEMPT_WITHIN, attempt).await.unwrap_or_else(|_| Err(anyhow!("no answer in time").into())) {
                 Ok(rights @ Rights { writes: Ok(Extent::Fully), asks: Ok(Extent::Fully), .. }) => {
                     accepted = vec![rights];
                     break 'search;
                 }
                 Ok(rights) => accepted.push(rights),
-                Err(Refusal::Login(why)) => of_logins.push(why),
+                Err(Refusal::Credentials(why)) => of_credentials.push(why),
                 Err(Refusal::Connection(why)) => {
                     of_connections.push(why.context(if tls.is_some() { "with TLS" } else { "without TLS" }));
                     break;
@@ -100,7 +100,7 @@ async fn search(trial: &dyn Trial, server: SocketAddr, candidates: &Candidates) 
             break;
         }
     }
-    best(&accepted).unwrap_or_else(|| bail!(reasons(if of_logins.is_empty() { &of_connections } else { &of_logins })))
+    best(&accepted).unwrap_or_else(|| bail!(reasons(if of_credentials.is_empty() { &of_connections } else { &of_credentials })))
 }
 
 /// Without TLS, with it, and with each certificate.
@@ -122,7 +122,7 @@ fn best(accepted: &[Rights]) -> Option<Result<Granted>> {
         return Some(Err(anyhow!("{why:#}")));
     }
     let refusal = client.writes.as_ref().err().map(|why| format!("{why:#}"));
-    Some(Ok(Granted { client: client.login.clone(), observer: observer.login.clone(), refusal, cli_input: None }))
+    Some(Ok(Granted { client: client.credentials.clone(), observer: observer.credentials.clone(), refusal, cli_input: None }))
 }
 
 /// The first and the last.
@@ -141,20 +141,20 @@ mod tests {
 
     #[async_trait]
     impl Trial for Server {
-        async fn attempt(&self, _: SocketAddr, login: Login, _: &[String]) -> Result<Rights, Refusal> {
-            login.tls.as_ref().context("closed")?;
-            let (writes, asks) = match login.origin.as_str() {
+        async fn attempt(&self, _: SocketAddr, credentials: Credentials, _: &[String]) -> Result<Rights, Refusal> {
+            credentials.tls.as_ref().context("closed")?;
+            let (writes, asks) = match credentials.origin.as_str() {
                 "admin" => (Ok(Extent::Fully), Ok(Extent::Fully)),
                 "app" => (Ok(Extent::Partly), Err(anyhow!("may not ask"))),
                 "exporter" => (Err(anyhow!("may not write")), Ok(Extent::Partly)),
-                _ => return Err(Refusal::Login(anyhow!("wrong password"))),
+                _ => return Err(Refusal::Credentials(anyhow!("wrong password"))),
             };
-            Ok(Rights { login, writes, asks })
+            Ok(Rights { credentials, writes, asks })
         }
     }
 
     #[tokio::test]
-    async fn the_logins_with_the_most_rights_are_chosen() {
+    async fn the_credentials_with_the_most_rights_are_chosen() {
         for (origins, expected) in [
             ("old app admin exporter", "admin admin None"),
             ("exporter old app", "app exporter None"),
@@ -162,8 +162,8 @@ mod tests {
             ("app", "may not ask"),
             ("old older", "wrong password"),
         ] {
-            let logins = origins.split(' ').map(|origin| Login { origin: origin.to_owned(), ..Login::default() });
-            let candidates = Candidates { logins: logins.collect(), ..Candidates::default() };
+            let credential_sets = origins.split(' ').map(|origin| Credentials { origin: origin.to_owned(), ..Credentials::default() });
+            let candidates = Candidates { credential_sets: credential_sets.collect(), ..Candidates::default() };
             let found = match search(&Server, ([127, 0, 0, 1], 1).into(), &candidates).await {
                 Ok(chosen) => format!("{} {} {:?}", chosen.client.origin, chosen.observer.origin, chosen.refusal),
                 Err(why) => why.to_string(),

@@ -2,7 +2,7 @@
 
 use super::settings::{Settings, containers};
 use gauntlet_cluster::ready;
-use gauntlet_cluster::s3::{Login, Server};
+use gauntlet_cluster::s3::{Credentials, Server};
 use gauntlet_core::manifests::{Manifest, list, target_port};
 use gauntlet_core::{Capability, Error};
 use gauntlet_engine::ScenarioContext;
@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 const PAIRS: [(&str, &str); 3] =
     [("ROOT_USER", "ROOT_PASSWORD"), ("ACCESS_KEY_ID", "SECRET_ACCESS_KEY"), ("ACCESS_KEY", "SECRET_KEY")];
 
-/// The server behind a port of a Service, with the first login of its own or of the job that lists its objects.
+/// The server behind a port of a Service, with the first credentials of its own or of the job that lists its objects.
 pub async fn find(
     ctx: &ScenarioContext,
     service: &Manifest,
@@ -33,8 +33,8 @@ pub async fn find(
     let port = port.ok_or_else(|| lacks("port that the job calls"))?;
     let own = Settings::read(ctx, service.namespace(), &spec).await?;
     let mut refusal = lacks("access key in the variables of its pods or of the job");
-    for login in [logins(&own), logins(job)].concat() {
-        let server = Server { namespace: service.namespace().to_owned(), pod: pod.name_any(), port, login };
+    for credentials in [credential_sets(&own), credential_sets(job)].concat() {
+        let server = Server { namespace: service.namespace().to_owned(), pod: pod.name_any(), port, credentials };
         match server.objects(ctx.access()).await {
             Ok(_) => return Ok(server),
             Err(error) => refusal = error,
@@ -55,11 +55,11 @@ fn is_minio(spec: &Value) -> bool {
     has("image", "minio") && !has("command", "gateway") && !has("args", "gateway")
 }
 
-fn logins(Settings { variables, .. }: &Settings) -> Vec<Login> {
+fn credential_sets(Settings { variables, .. }: &Settings) -> Vec<Credentials> {
     let region = variables.iter().find(|(name, _)| name.contains("_REGION")).map_or("us-east-1", |(_, region)| region.as_str());
-    let login = |(name, key): (&String, &String)| {
+    let credentials = |(name, key): (&String, &String)| {
         let secret = |(own, other): &(&str, &str)| variables.get(&format!("{}{other}", name.strip_suffix(*own)?));
-        Some(Login { key: key.clone(), secret: PAIRS.iter().find_map(secret)?.clone(), region: region.to_owned() })
+        Some(Credentials { key: key.clone(), secret: PAIRS.iter().find_map(secret)?.clone(), region: region.to_owned() })
     };
-    variables.iter().filter_map(login).collect()
+    variables.iter().filter_map(credentials).collect()
 }

@@ -6,7 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL};
 use gauntlet_cluster::own_pods::{self, Namespaces};
-use gauntlet_cluster::s3::{Login, Server};
+use gauntlet_cluster::s3::{Credentials, Server};
 use gauntlet_cluster::traffic::{Diversion, diversion};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{apply, forward, namespaces, ownership, ready};
@@ -54,9 +54,9 @@ impl Stub {
     ) -> Result<Self, Error> {
         static STARTED: AtomicUsize = AtomicUsize::new(0);
         let name = format!("gauntlet-bucket-{}", STARTED.fetch_add(1, Ordering::Relaxed));
-        let login = Login { key: name.clone(), secret: name.clone(), region: "any".to_owned() };
+        let credentials = Credentials { key: name.clone(), secret: name.clone(), region: "any".to_owned() };
         keys.insert(name.clone());
-        let server = Server { namespace: ownership::name(&ctx.run, "buckets"), pod: name, port: GATEWAY_PORT, login };
+        let server = Server { namespace: ownership::name(&ctx.run, "buckets"), pod: name, port: GATEWAY_PORT, credentials };
         let hosts = endpoints.iter().map(|endpoint| endpoint.host.clone()).chain(OF_AWS.map(str::to_owned)).collect();
         let ports = endpoints.iter().filter_map(|endpoint| endpoint.port).chain([80, 443]).collect();
         let keys = json!({"apiVersion": "v1", "kind": "Secret",

@@ -4,7 +4,7 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::manifests::Manifests;
 use gauntlet_core::manifests::container::Container;
 use gauntlet_stores::driver::restore::Databases;
-use gauntlet_stores::logins::Given;
+use gauntlet_stores::credentials::Given;
 use regex::Regex;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;

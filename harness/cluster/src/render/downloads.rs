@@ -4,17 +4,17 @@ use super::NotRendered;
 use gauntlet_confinement::downloads::{VARIABLE, are_allowed};
 use gauntlet_core::{Error, Redactor};
 
-/// The error for a chart or a base, which `what` names. Logins and tokens in addresses are left out.
+/// The error for a chart or a base, which `what` names. Credentials and tokens in addresses are left out.
 pub(super) fn unavailable(what: &str, why: &str) -> NotRendered {
     let why = if are_allowed() { why } else { &format!("{VARIABLE}=never forbids it") };
-    let message = without_logins(&format!("{what} cannot be fetched: {why}"));
+    let message = without_credentials(&format!("{what} cannot be fetched: {why}"));
     NotRendered::Unavailable(Error::harness(Redactor::default().text(&message)))
 }
 
-fn without_logins(text: &str) -> String {
+fn without_credentials(text: &str) -> String {
     let parts = text.split("://").enumerate().map(|(at, part)| {
-        let login = part.split(['/', ' ']).next().and_then(|authority| authority.rfind('@')).filter(|_| at > 0);
-        login.map_or(part, |end| &part[end + 1..])
+        let credentials = part.split(['/', ' ']).next().and_then(|authority| authority.rfind('@')).filter(|_| at > 0);
+        credentials.map_or(part, |end| &part[end + 1..])
     });
     parts.collect::<Vec<&str>>().join("://")
 }
@@ -24,7 +24,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_is_named_without_its_login() {
+    fn an_address_is_named_without_its_credentials() {
         let error = Error::from(unavailable("https://me:hunter2@example.com/a@b", "no"));
         assert!(error.message.starts_with("https://example.com/a@b cannot be fetched: "), "{error}");
         let error = Error::from(unavailable("https://example.com/a?ref=v1&token=hunter2", "no"));

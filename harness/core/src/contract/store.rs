@@ -2,7 +2,7 @@
 
 use super::reference::{OverlayFilter, Ref};
 use crate::duration::HumanDuration;
-use crate::login::{self, Granted};
+use crate::credentials::{self, Granted};
 use crate::yaml::Located;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::IgnoredAny;
@@ -29,7 +29,7 @@ pub struct Store {
     /// The entry of `certificates` whose Secret clients use for TLS. It needs `tls.crt`, `tls.key` and `ca.crt`.
     #[serde(default)]
     pub client_tls: Option<Ref>,
-    /// The Secret key that holds the password: for etcd that of `root`, for NATS a token. `logins` names other users.
+    /// The Secret key that holds the password: for etcd that of `root`, for NATS a token. `credentials` names other users.
     #[serde(default)]
     pub password: Option<SecretKey>,
     /// The command that queries the store from a member's container; the query's arguments are appended. For PostgreSQL
@@ -68,7 +68,7 @@ pub struct Inferred {
     /// Whether it has no PVC for its data.
     pub is_cache: bool,
     /// What its servers have accepted.
-    pub login: Option<Arc<Granted>>,
+    pub credentials: Option<Arc<Granted>>,
     /// Why clients cannot use it, if the manifests show that.
     pub obstacle: Option<String>,
     /// Whether the candidate has no data, and only chooses the primary among other servers.
@@ -103,8 +103,8 @@ pub struct Part {
     pub port: u16,
     /// As [`Store::cli`].
     pub cli: Vec<String>,
-    /// As [`Inferred::login`].
-    pub login: Option<Arc<Granted>>,
+    /// As [`Inferred::credentials`].
+    pub credentials: Option<Arc<Granted>>,
 }
 
 impl Store {
@@ -135,11 +135,11 @@ impl Store {
 
     /// The variable and its secret value that a command needs, if it begins with a `cli` of this store.
     pub fn secret_for(&self, command: &[&str]) -> Option<(&'static str, &str)> {
-        let own = self.inferred.as_ref().map(|inferred| (&self.cli, &inferred.login));
-        let parts = self.others.iter().chain(self.managers()).map(|part| (&part.cli, &part.login));
+        let own = self.inferred.as_ref().map(|inferred| (&self.cli, &inferred.credentials));
+        let parts = self.others.iter().chain(self.managers()).map(|part| (&part.cli, &part.credentials));
         let mut all = own.into_iter().chain(parts);
         let (_, granted) = all.find(|(cli, _)| cli.iter().eq(command.iter().take(cli.len())))?;
-        Some((login::VARIABLE, granted.as_ref()?.cli_input.as_deref()?))
+        Some((credentials::VARIABLE, granted.as_ref()?.cli_input.as_deref()?))
     }
 
     pub fn is_inferred(&self) -> bool {

@@ -34,7 +34,7 @@ pub fn parts(value: &[u8]) -> Vec<Vec<u8>> {
     let Ok(text) = std::str::from_utf8(value) else { return parts };
     parts.push(text.trim().as_bytes().to_vec());
     for value in shape::values(text) {
-        parts.extend(login(&value));
+        parts.extend(credentials(&value));
         // A key in JSON.
         parts.extend(lines(&value.replace(r"\n", "\n")));
         parts.push(value.into_bytes());
@@ -57,7 +57,7 @@ fn lines(text: &str) -> Vec<Vec<u8>> {
 }
 
 /// The `user:password` pair decoded from an image registry's `auth` field, and the password alone.
-fn login(value: &str) -> Vec<Vec<u8>> {
+fn credentials(value: &str) -> Vec<Vec<u8>> {
     let decoded = crate::bytes::decode(value).ok().and_then(|bytes| String::from_utf8(bytes).ok());
     let Some(decoded) = decoded else { return vec![] };
     let password = decoded.split_once(':').map(|(_, password)| password.as_bytes().to_vec());

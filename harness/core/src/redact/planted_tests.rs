@@ -26,7 +26,7 @@ const ALONE: [(&str, &[&str]); 14] = [
     ("signed claims", &["eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiJzaG9wIn0.q1w2e3r4t5y6u7i8o9p0"]),
     ("a token of a service", &["tok_9aZk27QpLmVx3n", "SQzk41pLmVx3nRt_77-qa"]),
     ("a seed for one-time passwords", &["JBSWY3DPEHPK3PXP", "otpauth://totp/shop?secret=KRSXG5CTMVRXEZLU"]),
-    ("a login", &["robot:b7Xq91mfa"]),
+    ("credentials", &["robot:b7Xq91mfa"]),
     ("a hash of a password", &["$2y$10$N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy"]),
     ("a licence", &["ACME1-Q7RT9-KX42P-ZZ81M"]),
     ("a session key", &["\u{1}\u{7f}k9\u{2}Zq4\u{3}mW8\u{4}"]),
@@ -50,7 +50,7 @@ const DOCUMENTS: [(&str, &str); 22] = [
     ("XML", "<settings><server><id>shop</id><word>{}</word></server><add key=\"Db\" value=\"{}\"/></settings>"),
     ("a file of passwords", "db:5432:shop:shop:{}\n*:*:*:admin:{}\n"),
     (
-        "logins of curl",
+        "credentials of curl",
         "machine example.org login robot password {}\nmachine mail.example.org login robot password {}\n",
     ),
     ("a list of users", "\"shop\" \"{}\"\n\"admin\" \"{}\"\n"),
@@ -58,7 +58,7 @@ const DOCUMENTS: [(&str, &str); 22] = [
     ("settings of NATS", "authorization {\n  users: [{user: shop, password: \"{}\"}]\n}\n"),
     ("settings of WireGuard", "[Interface]\nPrivateKey = {}\n[Peer]\nPresharedKey = {}\n"),
     ("headers", "Authorization: ApiKey {}\nX-Shop: {}\n"),
-    ("a login of Kubernetes", "users:\n- name: shop\n  user:\n    token: {}\n    client-key-data: {}\n"),
+    ("credentials of Kubernetes", "users:\n- name: shop\n  user:\n    token: {}\n    client-key-data: {}\n"),
 ];
 
 fn planted() -> Vec<Planted> {
@@ -85,12 +85,12 @@ fn planted() -> Vec<Planted> {
     }
     let account = json!({"type": "service_account", "private_key": key("PRIVATE KEY")});
     all.push(Planted { kind: "an account of Google", value: account.to_string(), printed: lines() });
-    let login = STANDARD.encode("robot:x41pLmVx3nRt");
-    let registry = json!({"auths": {"registry": {"auth": login}}});
+    let credentials = STANDARD.encode("robot:x41pLmVx3nRt");
+    let registry = json!({"auths": {"registry": {"auth": credentials}}});
     all.push(Planted {
-        kind: "a login of a registry",
+        kind: "credentials of a registry",
         value: registry.to_string(),
-        printed: vec![login, "x41pLmVx3nRt".into()],
+        printed: vec![credentials, "x41pLmVx3nRt".into()],
     });
     all
 }

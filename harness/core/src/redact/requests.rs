@@ -12,7 +12,7 @@ use serde_json::Value;
 pub fn credentials(contract: &Contract) -> Vec<Candidate> {
     let mut found = Credentials::default();
     for records in &contract.records {
-        records.basic_auth.iter().for_each(|login| found.login(login));
+        records.basic_auth.iter().for_each(|basic_auth| found.basic_auth(basic_auth));
         records.headers.iter().for_each(|(name, value)| found.header(name, value));
         records.requests().for_each(|request| found.request(&request.value));
     }
@@ -46,12 +46,12 @@ impl Credentials {
     }
 
     /// `USER:PASSWORD`, or a key in place of the user. The pair is found even if the password alone is too short.
-    fn login(&mut self, login: &str) {
-        let (user, password) = login.split_once(':').unwrap_or((login, ""));
+    fn basic_auth(&mut self, basic_auth: &str) {
+        let (user, password) = basic_auth.split_once(':').unwrap_or((basic_auth, ""));
         let secret = if password.is_empty() { user } else { password };
         if placeholders(secret).next().is_none() {
             self.add(secret, true);
-            self.add_as_written(login, true);
+            self.add_as_written(basic_auth, true);
         }
     }
 
@@ -60,7 +60,7 @@ impl Credentials {
             ("authorization" | "proxy-authorization", Some((_, token))) => {
                 self.add(token, true);
                 let decoded = crate::bytes::decode(token).ok().and_then(|bytes| String::from_utf8(bytes).ok());
-                decoded.iter().for_each(|login| self.login(login));
+                decoded.iter().for_each(|basic_auth| self.basic_auth(basic_auth));
             }
             ("cookie", _) => {
                 let cookies = value.split(';').filter_map(|cookie| cookie.split_once('='));

@@ -31,7 +31,7 @@ impl Proxies {
         Self(Arc::new(names.filter_map(|name| Some((name, value(name).filter(|text| !text.is_empty())?))).collect()))
     }
 
-    /// The proxy for a pull or a download, with its login.
+    /// The proxy for a pull or a download, with its credentials.
     pub fn for_url(&self, url: &str) -> Option<Uri> {
         self.choose(&url.parse().ok()?, &ALL)
     }
@@ -97,12 +97,12 @@ fn is_exception(entry: &str) -> bool {
     }
 }
 
-/// The value of a variable with a scheme, and with the special characters of its login escaped.
+/// The value of a variable with a scheme, and with the special characters of its credentials escaped.
 fn proxy_url(value: &str) -> Option<Uri> {
     let (scheme, rest) = value.trim().split_once("://").unwrap_or(("http", value.trim()));
     let escaped = |part| percent_encode(&Vec::from_iter(percent_decode_str(part)), NON_ALPHANUMERIC).to_string();
     let rest = match rest.rsplit_once('@') {
-        Some((login, host)) => format!("{}@{host}", login.splitn(2, ':').map(escaped).collect::<Vec<_>>().join(":")),
+        Some((credentials, host)) => format!("{}@{host}", credentials.splitn(2, ':').map(escaped).collect::<Vec<_>>().join(":")),
         None => rest.to_owned(),
     };
     format!("{scheme}://{rest}").parse().ok()

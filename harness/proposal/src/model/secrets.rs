@@ -139,8 +139,8 @@ fn named_below(container: &Container<'_>, mount: &Value) -> Vec<String> {
     texts.extend(files.iter().filter_map(|(_, file)| file.text.clone()));
     let mut names: Vec<String> =
         texts.iter().flat_map(|text| text.split(directory.as_str()).skip(1)).map(name).collect();
-    let is_login = |name: &str| ["password", "secret", "token", "user", "username"].iter().any(|ending| name.ends_with(ending));
-    names.retain(|name| tls_key(name).is_some() || is_login(&name.to_lowercase()));
+    let is_credential = |name: &str| ["password", "secret", "token", "user", "username"].iter().any(|ending| name.ends_with(ending));
+    names.retain(|name| tls_key(name).is_some() || is_credential(&name.to_lowercase()));
     names.retain(|name| is_missing(&format!("{directory}{name}")));
     names
 }

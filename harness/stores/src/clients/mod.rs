@@ -2,7 +2,7 @@
 //!
 //! - [`client`]: the clients of a deployment
 //! - [`environment`]: a client's configuration
-//! - [`inferred`]: the login and the pods of a store that no contract names
+//! - [`inferred`]: the credentials and the pods of a store that no contract names
 //! - [`record_hosts`]: the Services and secrets of clients of records
 //! - [`own`]: the pod of a user's own client
 //! - [`pods`]: the Kubernetes objects of a client; [`admission`]: applies its policies

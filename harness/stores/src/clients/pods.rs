@@ -16,7 +16,7 @@ use std::sync::LazyLock;
 pub const CONTROL_PORT: u16 = 7070;
 
 /// The Secret with the variables with which the client of a store or of records logs in.
-const LOGIN: &str = "login";
+const CREDENTIALS: &str = "credentials";
 
 /// Moves a client's objects into a namespace of their own, adds that, and returns its name. In the system's namespace
 /// the pod would be subject to quotas and defaults. Equal objects get the same name, so that a client is started once,
@@ -34,8 +34,8 @@ pub fn add_namespace(run: &str, client: &Client<'_>, objects: &mut Vec<Value>) -
     name
 }
 
-pub fn login(variables: Value) -> Value {
-    json!({"apiVersion": "v1", "kind": "Secret", "stringData": variables, "metadata": {"name": LOGIN}})
+pub fn credentials(variables: Value) -> Value {
+    json!({"apiVersion": "v1", "kind": "Secret", "stringData": variables, "metadata": {"name": CREDENTIALS}})
 }
 
 pub fn name(client: &Client<'_>) -> String {
@@ -84,7 +84,7 @@ fn spec(deployment: Deployment<'_>, client: &Client<'_>, image: &str) -> Value {
     container["args"] = json!(["client", client.subcommand()]);
     container["env"] = environment(deployment, client).into();
     if client.store().is_some() || matches!(client, Client::Records(_)) {
-        container["envFrom"] = json!([{"secretRef": {"name": LOGIN}}]);
+        container["envFrom"] = json!([{"secretRef": {"name": CREDENTIALS}}]);
     }
     container["resources"] =
         json!({"requests": {"cpu": "50m", "memory": "32Mi"}, "limits": {"cpu": "500m", "memory": "256Mi"}});
@@ -157,7 +157,7 @@ mod tests {
     #[test]
     fn a_client_is_started_again_only_if_its_objects_have_changed() {
         let namespace =
-            |password: &str| add_namespace("run", &Client::Services, &mut vec![login(json!({"KEY": password}))]);
+            |password: &str| add_namespace("run", &Client::Services, &mut vec![credentials(json!({"KEY": password}))]);
         assert_eq!(namespace("old"), namespace("old"));
         assert_ne!(namespace("old"), namespace("new"));
     }

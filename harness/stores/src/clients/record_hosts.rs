@@ -81,7 +81,7 @@ fn service_of<'a>(host: &str, services: &[(&'a str, &'a str)]) -> Result<(&'a st
 ///
 /// # Errors
 /// A Secret cannot be read, or lacks its key.
-pub async fn login(
+pub async fn credentials(
     ctx: &DeploymentContext,
     records: &Records,
     namespace: &str,

@@ -10,7 +10,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{ownership, ready};
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, login};
+use gauntlet_core::{Error, credentials};
 use gauntlet_engine::InspectionContext;
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::api::{Api, DeleteParams};
@@ -41,7 +41,7 @@ impl<'a> ToolPod<'a> {
     ///
     /// # Errors
     /// The pod does not start.
-    pub async fn without_login(ctx: &'a InspectionContext, store: &Store) -> Result<Self, Error> {
+    pub async fn without_credentials(ctx: &'a InspectionContext, store: &Store) -> Result<Self, Error> {
         admission::admit(ctx, &[Client::Store(store)], vec![]).await?;
         Self::find_or_start(ctx, &Client::Services).await
     }
@@ -133,17 +133,17 @@ impl<'a> ToolPod<'a> {
     }
 }
 
-/// The Secrets that a client needs: its login, and copies of those of the system.
+/// The Secrets that a client needs: its credentials, and copies of those of the system.
 async fn secrets(ctx: &InspectionContext, client: &Client<'_>) -> Result<Vec<Value>, Error> {
     let mut objects = match client {
         Client::Store(store) | Client::Pinned(store, _) | Client::Proxied(store, _) => {
-            let logins = crate::logins::current(ctx, store).await?;
-            vec![pods::login(json!({login::VARIABLE: json!(logins).to_string()}))]
+            let credentials = crate::credentials::current(ctx, store).await?;
+            vec![pods::credentials(json!({credentials::VARIABLE: json!(credentials).to_string()}))]
         }
         Client::Records(records) => {
             let hosts = record_hosts::hosts(ctx, records).await?;
             let namespace = hosts.first().map_or("default", |host| &host.namespace);
-            vec![pods::login(json!(record_hosts::login(ctx, records, namespace).await?))]
+            vec![pods::credentials(json!(record_hosts::credentials(ctx, records, namespace).await?))]
         }
         Client::Own(client) => own::settings(ctx, client).await?,
         _ => vec![],

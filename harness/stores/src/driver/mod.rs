@@ -1,7 +1,7 @@
 //! What scenarios know of a kind of store: the [`Driver`] trait, which each directory of `stores` implements.
 //!
 //! - [`members`]: the pods of a store
-//! - [`client`]: how a client connects; [`login`]: where its logins are found
+//! - [`client`]: how a client connects; [`credentials`]: where its credentials are found
 //! - [`recognition`]: how its servers are found in manifests; [`proxies`]: how its proxies are
 //! - [`stated`]: the settings that manifests state for a server
 //! - [`survey`]: what running servers say of themselves; [`addresses`]: the pods that they mean
@@ -14,7 +14,7 @@
 
 pub mod addresses;
 pub mod client;
-pub mod login;
+pub mod credentials;
 pub mod members;
 pub mod placement;
 pub mod proxies;
@@ -76,7 +76,7 @@ pub trait Driver: Any + Send + Sync {
 
     fn test_data(&self) -> &dyn TestData;
 
-    fn login(&self) -> &dyn login::LoginRules;
+    fn credentials(&self) -> &dyn credentials::CredentialRules;
 
     /// Whether its client goes to addresses that servers name. The agent's `probe` then takes those of the members,
     /// and refuses others.

@@ -30,8 +30,8 @@ pub trait Survey: Sync {
     /// It does not answer yet.
     async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String>;
 
-    /// Whether a replica answers without a login, and has the users of its primary.
-    fn replicas_share_logins(&self) -> bool {
+    /// Whether a replica answers without credentials, and has the users of its primary.
+    fn replicas_share_credentials(&self) -> bool {
         false
     }
 

@@ -1,12 +1,12 @@
-//! Finds the login with which clients use a candidate's servers, by trying those of the deployment's own programs.
+//! Finds the credentials with which clients use a candidate's servers, by trying those of the deployment's own programs.
 
 use super::candidates::{ANSWERS_WITHIN, STARTS_WITHIN, is_manager};
 use crate::clients::inferred;
 use crate::clients::tool::ToolPod;
 use crate::driver::{self, Members, addresses};
-use crate::logins::{Sources, section};
+use crate::credentials::{Sources, section};
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::login::{Candidates, Granted};
+use gauntlet_core::credentials::{Candidates, Granted};
 use gauntlet_core::{Error, Finding, findings};
 use gauntlet_engine::InspectionContext;
 use kube::ResourceExt;
@@ -17,16 +17,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 findings! {
-    NoLogin { answer: String } = "no-login"
-        => format!("no login or certificate of its servers and their callers suffices: {answer}");
+    NoCredentials { answer: String } = "no-credentials"
+        => format!("no credentials or certificates of its servers and their callers suffice: {answer}");
     CertificateNotVerified { workload: String } = "certificate-not-verified"
         => format!("clients use TLS with {workload}; whether its callers trust its certificate is not tested");
 }
 
-/// Longer than the agent tries logins.
+/// Longer than the agent tries credentials.
 const TRIED_WITHIN: Duration = Duration::from_secs(75);
 
-/// Why no login suffices, and the best of those that were accepted.
+/// Why no credentials suffice, and the best of those that were accepted.
 struct Refused {
     why: String,
     best: Option<Box<Granted>>,
@@ -38,23 +38,23 @@ impl fmt::Display for Refused {
     }
 }
 
-/// The candidate with its best login, and a `cli` that uses it. That login may be unable to write: replicas need not.
+/// The candidate with its best credentials, and a `cli` that uses them. They may be unable to write: replicas need not.
 pub async fn log_in(ctx: &InspectionContext, candidate: &Store) -> Result<Result<Store, Finding>, Error> {
     let container = candidate.inferred.as_ref().map_or("", |inferred| &inferred.container);
     let mut sources = Sources::read(ctx, candidate, &candidate.workload, container).await?;
-    let tool = ToolPod::without_login(ctx, candidate).await?;
+    let tool = ToolPod::without_credentials(ctx, candidate).await?;
     let mut tried = attempt(ctx, &tool, candidate, &sources.candidates()).await;
     if tried.is_err() {
         sources.read_containers().await;
         let all = sources.candidates();
-        let what = format!("{} to accept a login", candidate.name.value);
+        let what = format!("{} to let a client log in", candidate.name.value);
         let polled = ctx.poll_until(&what, STARTS_WITHIN, || attempt(ctx, &tool, candidate, &all)).await;
         tried = polled.map_err(|late| late.last_seen);
     }
     let granted = match tried {
         Ok(granted) => granted,
         Err(Refused { best: Some(best), .. }) => *best,
-        Err(Refused { why, .. }) => return Ok(Err(with_line(NoLogin { answer: why }.into(), candidate))),
+        Err(Refused { why, .. }) => return Ok(Err(with_line(NoCredentials { answer: why }.into(), candidate))),
     };
     if granted.client.tls.is_some() {
         ctx.remark(CertificateNotVerified { workload: candidate.workload.value.clone() });
@@ -71,7 +71,7 @@ async fn attempt(
     let refused = |why: &str| Refused { why: causes(why), best: None };
     let server = inferred::pods(ctx, store).iter().find_map(|pod| addresses::by_ip(pod, store.port.value));
     let server = server.ok_or_else(|| refused("no pod has an address"))?;
-    let words = ["store", "login", driver::for_store(store).protocol(), &server];
+    let words = ["store", "credentials", driver::for_store(store).protocol(), &server];
     let input = json!(all).to_string();
     let printed = tool.exec_with_line(&words, &input, TRIED_WITHIN).await.map_err(|why| refused(&why))?;
     let granted: Granted = serde_json::from_str(&printed).map_err(|_| refused("the agent's answer is invalid"))?;
@@ -90,11 +90,11 @@ async fn with_cli(
 ) -> Result<Store, Error> {
     let with = |cli: Vec<String>, cli_input: Option<String>| {
         let mut store = Store { cli, ..candidate.clone() };
-        store.inferred.get_or_insert_default().login = Some(Arc::new(Granted { cli_input, ..granted.clone() }));
+        store.inferred.get_or_insert_default().credentials = Some(Arc::new(Granted { cli_input, ..granted.clone() }));
         store
     };
     let mut first = None;
-    let scripts = driver::for_store(candidate).login().cli(&granted.observer, candidate.port.value);
+    let scripts = driver::for_store(candidate).credentials().cli(&granted.observer, candidate.port.value);
     let pod = inferred::pods(ctx, candidate).first().map(|pod| pod.name_any());
     if let Some((scripts, pod)) = scripts.zip(pod) {
         for script in &scripts.commands {
@@ -112,15 +112,15 @@ async fn with_cli(
     Ok(first.unwrap_or_else(|| with(candidate.cli.clone(), None)))
 }
 
-/// Why a store cannot be used, with a hint if that may be due to its login.
+/// Why a store cannot be used, with a hint if that may be due to its credentials.
 pub fn explained(why: Finding, store: &Store) -> Finding {
-    let login = store.inferred.as_ref().and_then(|inferred| inferred.login.as_ref());
-    if login.is_some_and(|credentials| credentials.refusal.is_some()) { with_line(why, store) } else { why }
+    let credentials = store.inferred.as_ref().and_then(|inferred| inferred.credentials.as_ref());
+    if credentials.is_some_and(|credentials| credentials.refusal.is_some()) { with_line(why, store) } else { why }
 }
 
 fn with_line(why: Finding, store: &Store) -> Finding {
     let line = section::line(&store.workload);
-    why.hint(&format!("name a login in a contract, with the parts that it has: {line}"))
+    why.hint(&format!("name credentials in a contract, with the parts that they have: {line}"))
 }
 
 /// The causes in an error of the agent. Some clients repeat an error as its own cause.

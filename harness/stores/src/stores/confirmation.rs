@@ -164,7 +164,7 @@ async fn servers_of(
     Ok(Ok(servers))
 }
 
-/// The candidate with its login. Replicas need none if they have the users of their primary.
+/// The candidate with its credentials. Replicas need none if they have the users of their primary.
 async fn logged_in(ctx: &InspectionContext, candidate: Store) -> Result<Result<Store, Unusable>, Error> {
     let why = match log_in(ctx, &candidate).await? {
         Ok(store) => return Ok(Ok(store)),
@@ -173,7 +173,7 @@ async fn logged_in(ctx: &InspectionContext, candidate: Store) -> Result<Result<S
     let survey = driver::for_store(&candidate).survey();
     let members = Members::new(ctx, &candidate)?;
     for pod in inferred::pods(ctx, &candidate) {
-        if !survey.replicas_share_logins() || !survey.ask(members, &pod).await.is_ok_and(|answer| answer.role == Role::Replica)
+        if !survey.replicas_share_credentials() || !survey.ask(members, &pod).await.is_ok_and(|answer| answer.role == Role::Replica)
         {
             return Ok(Err(Unusable::Untestable(why)));
         }

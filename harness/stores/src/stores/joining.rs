@@ -119,7 +119,7 @@ pub(super) fn parts<'a>(servers: impl IntoIterator<Item = &'a Server>) -> Vec<Pa
             container: store.inferred.as_ref().map(|inferred| inferred.container.clone()).unwrap_or_default(),
             port: store.port.value,
             cli: store.cli.clone(),
-            login: store.inferred.as_ref().and_then(|inferred| inferred.login.clone()),
+            credentials: store.inferred.as_ref().and_then(|inferred| inferred.credentials.clone()),
         };
         if !parts.contains(&part) {
             parts.push(part);

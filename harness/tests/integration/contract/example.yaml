@@ -35,7 +35,7 @@ stores:
   - {name: db, kind: etcd, workload: db, port: 2379, endpoints: ["db-0.db.shop.svc:2379"]}
   - {name: carts, kind: {redis-sentinel: {replicas: 2, appendOnly: true}}, workload: carts, port: 6379, endpoints: ["carts.shop.svc:26379"]}
 
-logins:
+credentials:
   - {workload: carts, user: shop, password: {secret: carts-users, key: shop}, clientTls: carts-client, overlays: [production]}
 
 tokens:

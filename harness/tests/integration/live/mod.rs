@@ -11,7 +11,7 @@ mod existing_cluster;
 mod host_commands;
 mod images;
 mod init;
-mod logins;
+mod credentials;
 mod manifests;
 mod operators;
 mod ordinary_user;
@@ -41,7 +41,7 @@ pub fn tests() -> Vec<live_test::Test> {
         claims::tests(),
         coverage::tests(),
         drains::tests(),
-        logins::tests(),
+        credentials::tests(),
         manifests::tests(),
         outside::tests(),
         own_client::tests(),

@@ -6,7 +6,7 @@ use gauntlet_core::inventory::{Inventory, Kind};
 
 use super::dataset::connect;
 use super::link::{EVERYTHING, EtcdLink, Name, prefix_end};
-use crate::stores::login;
+use crate::stores::credentials;
 
 /// Keys that are listed one by one. Of the others, the server only tells how many each key space has.
 const LISTED: usize = 20_000;
@@ -16,7 +16,7 @@ const MOST_PAGES: usize = 300;
 
 pub async fn read() -> Result<Inventory> {
     let client = connect().await?;
-    let allowed = login::client()?.prefix;
+    let allowed = credentials::client()?.prefix;
     let end = if allowed.is_empty() { EVERYTHING.to_vec() } else { prefix_end(&allowed) };
     let mut from = if allowed.is_empty() { EVERYTHING.to_vec() } else { allowed.into_bytes() };
     let mut spaces = KeySpaces::default();

@@ -9,7 +9,7 @@ use anyhow::{Context, Result, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use futures::future::join_all;
-use gauntlet_core::login::Login;
+use gauntlet_core::credentials::Credentials;
 use gauntlet_core::manifests::list;
 use parking_lot::Mutex;
 use reqwest::Client;
@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 
 use crate::http_client;
 use crate::settings::{env, required};
-use crate::stores::login;
+use crate::stores::credentials;
 use crate::tls::TlsFiles;
 
 /// Number of keys per response.
@@ -147,7 +147,7 @@ pub struct EtcdLink {
     endpoints: Vec<String>,
     /// Replaces that of the endpoints.
     scheme: &'static str,
-    login: Login,
+    credentials: Credentials,
     /// By endpoint.
     tokens: Arc<Mutex<HashMap<String, String>>>,
 }
@@ -164,20 +164,20 @@ impl EtcdLink {
             endpoints.iter().all(|endpoint| endpoint.starts_with("http://")),
             "ETCD_ENDPOINTS must be URLs such as http://etcd-0:2379"
         );
-        let mut login = login::client()?;
-        login.password = login.password.or_else(|| env("ETCD_ROOT_PASSWORD"));
-        Self::new(endpoints, login, timeout)
+        let mut credentials = credentials::client()?;
+        credentials.password = credentials.password.or_else(|| env("ETCD_ROOT_PASSWORD"));
+        Self::new(endpoints, credentials, timeout)
     }
 
-    /// Uses TLS if the login or the variables `ETCD_TLS_*` say so.
-    pub(super) fn new(endpoints: Vec<String>, login: Login, timeout: Duration) -> Result<Self> {
-        let tls = login::tls(&login, TlsFiles::from_env("ETCD", env)?.as_ref())?;
+    /// Uses TLS if the credentials or the variables `ETCD_TLS_*` say so.
+    pub(super) fn new(endpoints: Vec<String>, credentials: Credentials, timeout: Duration) -> Result<Self> {
+        let tls = credentials::tls(&credentials, TlsFiles::from_env("ETCD", env)?.as_ref())?;
         let http = http_client::plain(|builder| match tls.clone() {
             Some(tls) => builder.timeout(timeout).tls_backend_preconfigured(tls),
             None => builder.timeout(timeout),
         })?;
         let scheme = if tls.is_some() { "https" } else { "http" };
-        Ok(Self { http, endpoints, scheme, login, tokens: Arc::default() })
+        Ok(Self { http, endpoints, scheme, credentials, tokens: Arc::default() })
     }
 
     fn endpoint(&self, member: usize) -> String {
@@ -193,9 +193,9 @@ impl EtcdLink {
     /// The token that a member gives for the password, if there is one.
     pub(super) async fn token(&self, member: usize) -> Result<Option<String>, Failure> {
         let known = self.tokens.lock().get(&self.endpoint(member)).cloned();
-        let Some(password) = self.login.password.as_ref().filter(|_| known.is_none()) else { return Ok(known) };
-        let login = json!({"name": self.login.user.as_deref().unwrap_or("root"), "password": password});
-        let answer = self.send(member, "auth/authenticate", &login, None).await;
+        let Some(password) = self.credentials.password.as_ref().filter(|_| known.is_none()) else { return Ok(known) };
+        let credentials = json!({"name": self.credentials.user.as_deref().unwrap_or("root"), "password": password});
+        let answer = self.send(member, "auth/authenticate", &credentials, None).await;
         let Authenticated { token } = answer.map_err(|why| Failure::Refused(format!("cannot log in: {why}")))?;
         self.tokens.lock().insert(self.endpoint(member), token.clone());
         Ok(Some(token))

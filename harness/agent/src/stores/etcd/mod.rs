@@ -12,7 +12,7 @@ use clap::Subcommand;
 use crate::output;
 
 pub(super) use client::EtcdClient as Client;
-pub(super) use rights::LoginTrial;
+pub(super) use rights::CredentialsTrial;
 
 #[derive(Subcommand)]
 pub enum Command {

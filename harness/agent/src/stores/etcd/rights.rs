@@ -1,24 +1,24 @@
-//! What a login may do in etcd.
+//! What credentials may do in etcd.
 
 use std::net::SocketAddr;
 
 use anyhow::Result;
 use async_trait::async_trait;
-use gauntlet_core::login::Login;
+use gauntlet_core::credentials::Credentials;
 
 use super::link::EtcdLink;
 use crate::stores::trial::{ANSWERS_WITHIN, Refusal, Rights, Trial};
 
-pub struct LoginTrial;
+pub struct CredentialsTrial;
 
 #[async_trait]
-impl Trial for LoginTrial {
-    async fn attempt(&self, server: SocketAddr, login: Login, _: &[String]) -> Result<Rights, Refusal> {
-        let link = EtcdLink::new(vec![format!("http://{server}")], login.clone(), ANSWERS_WITHIN)?;
+impl Trial for CredentialsTrial {
+    async fn attempt(&self, server: SocketAddr, credentials: Credentials, _: &[String]) -> Result<Rights, Refusal> {
+        let link = EtcdLink::new(vec![format!("http://{server}")], credentials.clone(), ANSWERS_WITHIN)?;
         link.reach(0).await?;
-        link.token(0).await.map_err(|failure| Refusal::Login(failure.into()))?;
+        link.token(0).await.map_err(|failure| Refusal::Credentials(failure.into()))?;
         // The key does not exist, so nothing changes.
         let writes = link.delete_key(0, "gauntlet-absent").await;
-        Ok(Rights::new(login, writes.map_err(anyhow::Error::new)))
+        Ok(Rights::new(credentials, writes.map_err(anyhow::Error::new)))
     }
 }

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use gauntlet_core::login::{Login, Tls};
+use gauntlet_core::credentials::{Credentials, Tls};
 use mysql_async::{ClientIdentity, Conn, Opts, OptsBuilder, SslOpts};
 use tokio::time::timeout;
 
 use crate::settings::{env, required};
-use crate::stores::login;
+use crate::stores::credentials;
 use crate::tls::TlsFiles;
 
 pub struct Server {
@@ -22,31 +22,31 @@ impl Server {
     pub fn from_env(connects_within: Duration) -> Result<Self> {
         let port = required("MYSQL_TCP_PORT")?;
         let port = port.parse().with_context(|| format!("MYSQL_TCP_PORT is {port:?}, which is not a port"))?;
-        let mut login = login::client()?;
-        login.user.get_or_insert(required("MYSQL_USER")?);
-        login.database.get_or_insert(required("MYSQL_DATABASE")?);
-        login.password = login.password.or_else(|| env("MYSQL_PWD"));
-        Self::new(required("MYSQL_HOST")?, port, login, connects_within)
+        let mut credentials = credentials::client()?;
+        credentials.user.get_or_insert(required("MYSQL_USER")?);
+        credentials.database.get_or_insert(required("MYSQL_DATABASE")?);
+        credentials.password = credentials.password.or_else(|| env("MYSQL_PWD"));
+        Self::new(required("MYSQL_HOST")?, port, credentials, connects_within)
     }
 
     /// # Errors
     /// The variables `MYSQL_TLS_*` are incomplete.
-    pub fn new(host: String, port: u16, login: Login, connects_within: Duration) -> Result<Self> {
+    pub fn new(host: String, port: u16, credentials: Credentials, connects_within: Duration) -> Result<Self> {
         let of_files = TlsFiles::from_env("MYSQL", env)?.map(verified);
         let options = OptsBuilder::default()
             .ip_or_hostname(host)
             .tcp_port(port)
-            .user(login.user)
-            .pass(login.password)
-            .db_name(login.database)
-            .ssl_opts(login.tls.map(unverified).or(of_files))
+            .user(credentials.user)
+            .pass(credentials.password)
+            .db_name(credentials.database)
+            .ssl_opts(credentials.tls.map(unverified).or(of_files))
             .prefer_socket(false)
             // A server may be configured otherwise, and would then acknowledge statements that are never committed.
             .init(vec!["SET autocommit = 1"]);
         Ok(Self { options: options.into(), connects_within })
     }
 
-    /// Another server, with the same login.
+    /// Another server, with the same credentials.
     pub fn at(self, host: &str, port: u16) -> Self {
         Self { options: OptsBuilder::from_opts(self.options).ip_or_hostname(host).tcp_port(port).into(), ..self }
     }

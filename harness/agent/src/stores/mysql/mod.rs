@@ -14,7 +14,7 @@ use clap::Subcommand;
 use crate::output;
 
 pub(super) use client::MysqlClient as Client;
-pub(super) use rights::LoginTrial;
+pub(super) use rights::CredentialsTrial;
 
 #[derive(Subcommand)]
 pub enum Command {

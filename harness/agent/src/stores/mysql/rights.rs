@@ -1,10 +1,10 @@
-//! What a login may do in MySQL or MariaDB.
+//! What credentials may do in MySQL or MariaDB.
 
 use std::net::SocketAddr;
 
 use anyhow::Result;
 use async_trait::async_trait;
-use gauntlet_core::login::Login;
+use gauntlet_core::credentials::Credentials;
 use mysql_async::Error;
 use mysql_async::prelude::Queryable;
 
@@ -17,20 +17,20 @@ const DROP: &str = "DROP TABLE gauntlet_absent";
 /// The codes with which access to a database or a table is denied.
 const DENIED: [u16; 2] = [1044, 1142];
 
-pub struct LoginTrial;
+pub struct CredentialsTrial;
 
 #[async_trait]
-impl Trial for LoginTrial {
-    async fn attempt(&self, server: SocketAddr, login: Login, _: &[String]) -> Result<Rights, Refusal> {
-        let server = Server::new(server.ip().to_string(), server.port(), login.clone(), ANSWERS_WITHIN)?;
+impl Trial for CredentialsTrial {
+    async fn attempt(&self, server: SocketAddr, credentials: Credentials, _: &[String]) -> Result<Rights, Refusal> {
+        let server = Server::new(server.ip().to_string(), server.port(), credentials.clone(), ANSWERS_WITHIN)?;
         let mut connection = server.connect().await.map_err(|error| match error.downcast_ref::<Error>() {
-            Some(Error::Server(_)) => Refusal::Login(error),
+            Some(Error::Server(_)) => Refusal::Credentials(error),
             _ => Refusal::Connection(error),
         })?;
         let writes = match connection.query_drop(DROP).await {
             Err(Error::Server(error)) if !DENIED.contains(&error.code) => Ok(()),
             other => other.map_err(anyhow::Error::new),
         };
-        Ok(Rights::new(login, writes))
+        Ok(Rights::new(credentials, writes))
     }
 }

@@ -11,7 +11,7 @@ use super::dataset::{CONSUMER, connect, fill_stream};
 use super::dump;
 use super::link::ensure_stream;
 use crate::output;
-use crate::stores::login::prefixed;
+use crate::stores::credentials::prefixed;
 
 /// Messages that are read of each stream, from the oldest on.
 const MAX_MESSAGES: usize = 5000;

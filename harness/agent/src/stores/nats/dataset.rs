@@ -17,7 +17,7 @@ use crate::dataset::bytes;
 use crate::lifecycle;
 use crate::output;
 use crate::settings::env;
-use crate::stores::login::prefixed;
+use crate::stores::credentials::prefixed;
 use crate::stores::nats::link::{NatsSettings, ensure_stream, stored};
 
 /// Messages of a cycle in each stream.

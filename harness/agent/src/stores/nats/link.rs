@@ -9,11 +9,11 @@ use async_nats::jetstream::publish::PublishAck;
 use async_nats::jetstream::stream::{Config, DiscardPolicy, RetentionPolicy, StorageType, Stream};
 use async_nats::jetstream::{self, ErrorCode};
 use async_nats::{Client, ConnectOptions, Event, ReconnectToServer, Server, ServerAddr, ServerInfo};
-use gauntlet_core::login::{Login, is_nkey_seed};
+use gauntlet_core::credentials::{Credentials, is_nkey_seed};
 use parking_lot::Mutex;
 
 use crate::settings::env;
-use crate::stores::login;
+use crate::stores::credentials;
 use crate::tls::TlsFiles;
 
 /// Rejects an acknowledgement with sequence 0: an earlier message with the same id is in flight and may never be
@@ -61,22 +61,22 @@ impl NatsSettings {
     /// # Errors
     /// The settings are invalid, or no server responds.
     pub async fn connect(&self, name: &str) -> Result<Client> {
-        let mut login = login::client()?;
-        login.password = login.password.or_else(|| env("GAUNTLET_NATS_PASSWORD"));
-        self.connect_with(name, options(&login)?).await
+        let mut credentials = credentials::client()?;
+        credentials.password = credentials.password.or_else(|| env("GAUNTLET_NATS_PASSWORD"));
+        self.connect_with(name, options(&credentials)?).await
     }
 
-    /// As [`Self::connect`], with the credentials that `login` has.
+    /// As [`Self::connect`], with these credentials.
     ///
     /// # Errors
     /// As [`Self::connect`], or the server rejects the credentials.
-    pub async fn connect_with(&self, name: &str, login: ConnectOptions) -> Result<Client> {
+    pub async fn connect_with(&self, name: &str, credentials: ConnectOptions) -> Result<Client> {
         let servers = self
             .servers
             .iter()
             .map(|server| server.parse::<ServerAddr>().with_context(|| format!("{server:?} is not a NATS address")))
             .collect::<Result<Vec<_>>>()?;
-        let mut options = login
+        let mut options = credentials
             .name(name)
             .connection_timeout(Duration::from_secs(5))
             .ping_interval(Duration::from_secs(2))
@@ -137,26 +137,26 @@ pub(super) async fn ensure_stream(js: &jetstream::Context, config: Config) -> Re
     })
 }
 
-/// The options with which a client presents a login.
-pub(super) fn options(login: &Login) -> Result<ConnectOptions> {
-    let mut options = match login.clone() {
-        Login { password: Some(file), .. } if file.contains("BEGIN NATS USER JWT") => {
-            ConnectOptions::with_credentials(&file).with_context(|| format!("{} has no credentials", login.origin))?
+/// The options with which a client presents credentials.
+pub(super) fn options(credentials: &Credentials) -> Result<ConnectOptions> {
+    let mut options = match credentials.clone() {
+        Credentials { password: Some(file), .. } if file.contains("BEGIN NATS USER JWT") => {
+            ConnectOptions::with_credentials(&file).with_context(|| format!("{} has no credentials", credentials.origin))?
         }
-        Login { password: Some(seed), .. } if is_nkey_seed(&seed) => ConnectOptions::with_nkey(seed),
-        Login { user: Some(user), password, .. } => {
+        Credentials { password: Some(seed), .. } if is_nkey_seed(&seed) => ConnectOptions::with_nkey(seed),
+        Credentials { user: Some(user), password, .. } => {
             ConnectOptions::with_user_and_password(user, password.unwrap_or_default())
         }
-        Login { password: Some(token), .. } => ConnectOptions::with_token(token),
+        Credentials { password: Some(token), .. } => ConnectOptions::with_token(token),
         _ => ConnectOptions::new(),
     };
-    if let Some(inbox) = &login.inbox {
+    if let Some(inbox) = &credentials.inbox {
         options = options.custom_inbox_prefix(inbox);
     }
-    if let Some(config) = login::tls(login, None)? {
+    if let Some(config) = credentials::tls(credentials, None)? {
         options = options.require_tls(true).tls_client_config(config);
     }
-    Ok(if login.tls.as_ref().is_some_and(|tls| tls.is_first) { options.tls_first() } else { options })
+    Ok(if credentials.tls.as_ref().is_some_and(|tls| tls.is_first) { options.tls_first() } else { options })
 }
 
 /// Chooses the server to reconnect to: the one after the last one tried. This skips the server that was just lost,

@@ -20,7 +20,7 @@ use clap::Subcommand;
 use crate::output;
 
 pub(super) use client::new as client;
-pub(super) use rights::LoginTrial;
+pub(super) use rights::CredentialsTrial;
 
 /// How long a server that has just restarted may answer with its pre-crash state: until heartbeats of the current
 /// leaders reach it, which are sent once a second (`hbInterval` in nats-server's `server/raft.go`). An answer is

@@ -13,7 +13,7 @@ use futures::{StreamExt, TryStreamExt};
 use serde_json::{Value, json};
 
 use crate::settings::env;
-use crate::stores::login;
+use crate::stores::credentials;
 use crate::stores::nats::link::{NatsSettings, options};
 use crate::tls::{self, unverified};
 
@@ -40,9 +40,9 @@ pub async fn describe(address: &str) -> Result<Value> {
     let one = NatsSettings { servers: vec![format!("nats://{address}")], ..NatsSettings::from_env(env)? };
     let info = one.connect("gauntlet-peers").await?.server_info();
     let mut answer = json!({"peers": info.connect_urls, "has_jetstream": info.jetstream, "cluster": info.cluster});
-    let login = login::client()?;
-    if let Some(settings) = &login.tls {
-        let checking = options(&login)?.tls_client_config(unverified::with_name_check(settings)?);
+    let credentials = credentials::client()?;
+    if let Some(settings) = &credentials.tls {
+        let checking = options(&credentials)?.tls_client_config(unverified::with_name_check(settings)?);
         let refusal = one.connect_with("gauntlet-peers", checking).await.err();
         answer["is_named"] = refusal.is_none().into();
         answer["other_names"] = json!(refusal.as_ref().and_then(tls::other_names));

@@ -1,4 +1,4 @@
-//! What a login may do in JetStream. Nothing is stored: it is not yet known whether the run has deployed all peers.
+//! What credentials may do in JetStream. Nothing is stored: it is not yet known whether the run has deployed all peers.
 
 use std::net::SocketAddr;
 
@@ -6,18 +6,18 @@ use anyhow::{Context, Result, anyhow, ensure};
 use async_nats::{Client, ConnectError, ConnectErrorKind, RequestErrorKind};
 use async_trait::async_trait;
 use futures::StreamExt;
-use gauntlet_core::login::Login;
+use gauntlet_core::credentials::Credentials;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use super::link::{NatsSettings, options};
 use crate::stores::trial::{ANSWERS_WITHIN, Refusal, Rights, Trial};
 
-pub struct LoginTrial;
+pub struct CredentialsTrial;
 
 #[async_trait]
-impl Trial for LoginTrial {
-    async fn attempt(&self, server: SocketAddr, mut login: Login, prefixes: &[String]) -> Result<Rights, Refusal> {
+impl Trial for CredentialsTrial {
+    async fn attempt(&self, server: SocketAddr, mut credentials: Credentials, prefixes: &[String]) -> Result<Rights, Refusal> {
         let settings = NatsSettings { servers: vec![format!("nats://{server}")], tls: None, replicas: 1 };
         let (inboxes, subjects): (Vec<String>, Vec<String>) =
             prefixes.iter().cloned().partition(|prefix| prefix.to_uppercase().contains("INBOX"));
@@ -25,20 +25,20 @@ impl Trial for LoginTrial {
         all.extend(inboxes.iter().filter(|inbox| *inbox != "_INBOX.").map(|inbox| Some(inbox.trim_end_matches('.').to_owned())));
         let mut writes = Ok(());
         for inbox in all {
-            login.inbox = inbox;
-            let options = options(&login).map_err(Refusal::Login)?;
+            credentials.inbox = inbox;
+            let options = options(&credentials).map_err(Refusal::Credentials)?;
             let client = settings.connect_with("gauntlet", options).await.map_err(refusal)?;
-            // No other login would find more.
+            // No other credentials would find more.
             if !client.server_info().jetstream {
                 break;
             }
             writes = has_jetstream(&client).await.context("JetStream does not serve this user");
             if writes.is_ok() {
-                writes = allowed(&client, &subjects).await.map(|prefix| login.prefix = prefix);
+                writes = allowed(&client, &subjects).await.map(|prefix| credentials.prefix = prefix);
                 break;
             }
         }
-        Ok(Rights::new(login, writes))
+        Ok(Rights::new(credentials, writes))
     }
 
     fn may_shake_hands_first(&self) -> bool {
@@ -49,7 +49,7 @@ impl Trial for LoginTrial {
 fn refusal(error: anyhow::Error) -> Refusal {
     match error.downcast_ref::<ConnectError>().map(ConnectError::kind) {
         Some(ConnectErrorKind::Authentication | ConnectErrorKind::AuthorizationViolation) => {
-            Refusal::Login(anyhow!("authorization violation"))
+            Refusal::Credentials(anyhow!("authorization violation"))
         }
         _ => Refusal::Connection(error),
     }

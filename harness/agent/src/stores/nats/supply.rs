@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::dataset::connect;
 use super::link::ensure_stream;
 use crate::output;
-use crate::stores::login::prefixed;
+use crate::stores::credentials::prefixed;
 
 const REQUESTS: &str = "GAUNTLET_REQUESTS";
 const STREAM_NOT_FOUND: u64 = 10059;

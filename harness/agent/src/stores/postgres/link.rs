@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use gauntlet_core::login::Login;
+use gauntlet_core::credentials::Credentials;
 use tokio_postgres::config::SslMode;
 use tokio_postgres::{Client, Config, NoTls};
 
 use super::tls::Rustls;
 use crate::settings::{env, required};
-use crate::stores::login;
+use crate::stores::credentials;
 
 /// Takes the server from `PGHOST`, `PGPORT`, `PGUSER`, `PGPASSWORD` and `PGDATABASE`.
 ///
@@ -33,20 +33,20 @@ pub(super) fn settings_at(host: &str, port: u16, connect_timeout: Duration) -> R
     if env("PG_TLS_CA").is_some() {
         config.ssl_mode(SslMode::Require);
     }
-    Ok(with_login(config, &login::client()?))
+    Ok(with_credentials(config, &credentials::client()?))
 }
 
-pub(super) fn with_login(mut config: Config, login: &Login) -> Config {
-    if let Some(user) = &login.user {
+pub(super) fn with_credentials(mut config: Config, credentials: &Credentials) -> Config {
+    if let Some(user) = &credentials.user {
         config.user(user);
     }
-    if let Some(password) = &login.password {
+    if let Some(password) = &credentials.password {
         config.password(password);
     }
-    if let Some(database) = &login.database {
+    if let Some(database) = &credentials.database {
         config.dbname(database);
     }
-    if login.tls.is_some() {
+    if credentials.tls.is_some() {
         config.ssl_mode(SslMode::Require);
     }
     config

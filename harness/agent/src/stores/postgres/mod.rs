@@ -16,7 +16,7 @@ use clap::Subcommand;
 use std::time::Duration;
 
 pub(super) use client::PostgresClient as Client;
-pub(super) use rights::LoginTrial;
+pub(super) use rights::CredentialsTrial;
 
 #[derive(Subcommand)]
 pub enum Command {

@@ -1,30 +1,30 @@
-//! What a login may do in PostgreSQL. A standby tells that too.
+//! What credentials may do in PostgreSQL. A standby tells that too.
 
 use std::net::SocketAddr;
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
-use gauntlet_core::login::Login;
+use gauntlet_core::credentials::Credentials;
 use tokio_postgres::Config;
 use tokio_postgres::error::SqlState;
 
 use super::dataset::rows;
-use super::link::{connect_with, with_cause, with_login};
+use super::link::{connect_with, with_cause, with_credentials};
 use super::tls::Rustls;
 use crate::stores::trial::{ANSWERS_WITHIN, Refusal, Rights, Trial};
 
 const MAY_CREATE: &str = "SELECT 1 WHERE has_schema_privilege(current_schema(), 'CREATE')";
 
-pub struct LoginTrial;
+pub struct CredentialsTrial;
 
 #[async_trait]
-impl Trial for LoginTrial {
-    async fn attempt(&self, server: SocketAddr, login: Login, _: &[String]) -> Result<Rights, Refusal> {
+impl Trial for CredentialsTrial {
+    async fn attempt(&self, server: SocketAddr, credentials: Credentials, _: &[String]) -> Result<Rights, Refusal> {
         let mut config = Config::new();
         config.host(server.ip().to_string()).port(server.port()).connect_timeout(ANSWERS_WITHIN);
-        let client = connect_with(&with_login(config, &login), Rustls(Some(login.clone()))).await.map_err(refusal)?;
+        let client = connect_with(&with_credentials(config, &credentials), Rustls(Some(credentials.clone()))).await.map_err(refusal)?;
         let writes = rows(&client, MAY_CREATE).await?.pop().map(drop).context("the user may not create a table");
-        Ok(Rights::new(login, writes))
+        Ok(Rights::new(credentials, writes))
     }
 }
 
@@ -33,5 +33,5 @@ fn refusal(error: tokio_postgres::Error) -> Refusal {
     let error = with_cause(error);
     // The client gives up by itself when it is asked for a password and has none.
     let lacks_password = error.to_string().contains("password missing");
-    if is_answer || lacks_password { Refusal::Login(error) } else { Refusal::Connection(error) }
+    if is_answer || lacks_password { Refusal::Credentials(error) } else { Refusal::Connection(error) }
 }

@@ -7,7 +7,7 @@ use std::task::{Context, Poll};
 
 use anyhow::Context as _;
 use futures::future::BoxFuture;
-use gauntlet_core::login::Login;
+use gauntlet_core::credentials::Credentials;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_postgres::Socket;
@@ -15,11 +15,11 @@ use tokio_postgres::tls::{ChannelBinding, MakeTlsConnect, TlsConnect, TlsStream}
 use tokio_rustls::TlsConnector;
 
 use crate::settings::env;
-use crate::stores::login;
+use crate::stores::credentials;
 use crate::tls::TlsFiles;
 
-/// The TLS of this login, by default the client's own, or else that of the files which `PG_TLS_*` name.
-pub struct Rustls(pub Option<Login>);
+/// The TLS of these credentials, by default the client's own, or else that of the files which `PG_TLS_*` name.
+pub struct Rustls(pub Option<Credentials>);
 
 pub struct Handshake(TlsConnector, ServerName<'static>);
 
@@ -31,8 +31,8 @@ impl MakeTlsConnect<Socket> for Rustls {
     type Error = anyhow::Error;
 
     fn make_tls_connect(&mut self, host: &str) -> anyhow::Result<Handshake> {
-        let login = self.0.clone().map_or_else(login::client, Ok)?;
-        let config = login::tls(&login, TlsFiles::from_env("PG", env)?.as_ref())?.context("PG_TLS_CA is not set")?;
+        let credentials = self.0.clone().map_or_else(credentials::client, Ok)?;
+        let config = credentials::tls(&credentials, TlsFiles::from_env("PG", env)?.as_ref())?.context("PG_TLS_CA is not set")?;
         Ok(Handshake(Arc::new(config).into(), host.to_owned().try_into()?))
     }
 }

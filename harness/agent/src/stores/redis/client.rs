@@ -61,7 +61,7 @@ impl RedisClient {
     pub fn new(config: &Config) -> Result<Self> {
         let mut own: RedisConfig = config.store()?;
         let settings = RedisSettings::from_env(env)?;
-        own.prefix.insert_str(0, &settings.logins.client.prefix);
+        own.prefix.insert_str(0, &settings.credentials.client.prefix);
         ensure!(
             own.wait_ms < config.op_timeout_ms,
             "store.wait_ms ({}) must be below op_timeout_ms ({}), or every WAIT that is not met times out",

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
-use gauntlet_core::login::{Login, Logins};
+use gauntlet_core::credentials::{Credentials, ClientCredentials};
 use redis::aio::{ConnectionLike, ConnectionManager, ConnectionManagerConfig, MultiplexedConnection};
 use redis::cluster::ClusterClientBuilder;
 use redis::cluster_async::ClusterConnection;
@@ -18,7 +18,7 @@ use rustls::pki_types::ServerName;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
-use crate::stores::login;
+use crate::stores::credentials;
 use crate::tls::{TlsFiles, unverified};
 
 /// `TCP_USER_TIMEOUT`: how long data may stay unacknowledged before the connection counts as broken. A node that loses
@@ -46,7 +46,7 @@ pub struct RedisSettings {
     pub password: Option<Secret>,
     pub tls: Option<TlsFiles>,
     /// For [`Self::open`].
-    pub logins: Logins,
+    pub credentials: ClientCredentials,
 }
 
 /// How long connecting, and waiting for one answer, may take.
@@ -76,7 +76,7 @@ impl RedisSettings {
             url: get("REDIS_URL").unwrap_or_else(|| "redis://redis:6379".into()),
             cluster: addresses("REDIS_CLUSTER_ADDRESSES"),
             sentinels: addresses("REDIS_SENTINEL_ADDRESSES"),
-            logins: login::from_env(&get)?,
+            credentials: credentials::from_env(&get)?,
             password: get("REDIS_PASSWORD").filter(|password| !password.is_empty()).map(Secret),
             tls: TlsFiles::from_env("REDIS", get)?,
         })
@@ -128,31 +128,31 @@ impl RedisSettings {
         client.context("the redis client could not be set up")
     }
 
-    /// Opens a connection of its own to one node, with a login that takes precedence over these settings.
+    /// Opens a connection of its own to one node, with credentials that take precedence over these settings.
     ///
     /// # Errors
-    /// Connecting failed or timed out, or the login was refused.
-    pub async fn open(&self, node: &str, login: &Login, timeouts: Timeouts) -> Result<MultiplexedConnection> {
+    /// Connecting failed or timed out, or the credentials were refused.
+    pub async fn open(&self, node: &str, credentials: &Credentials, timeouts: Timeouts) -> Result<MultiplexedConnection> {
         let config = AsyncConnectionConfig::new()
             .set_connection_timeout(Some(timeouts.connect))
             .set_response_timeout(Some(timeouts.response));
         // The crate's own timeout covers TCP only.
-        tokio::time::timeout(timeouts.connect, self.log_in(node, login, config))
+        tokio::time::timeout(timeouts.connect, self.log_in(node, credentials, config))
             .await
             .map_err(|_| anyhow!("{node} cannot be connected to within {:?}", timeouts.connect))?
             .with_context(|| format!("{node} cannot be connected to"))
     }
 
-    async fn log_in(&self, node: &str, login: &Login, config: AsyncConnectionConfig) -> Result<MultiplexedConnection> {
+    async fn log_in(&self, node: &str, credentials: &Credentials, config: AsyncConnectionConfig) -> Result<MultiplexedConnection> {
         let info = self.node(node)?;
         let mut user = info.redis_settings().clone();
-        if let Some(name) = &login.user {
+        if let Some(name) = &credentials.user {
             user = user.set_username(name);
         }
-        if let Some(password) = &login.password {
+        if let Some(password) = &credentials.password {
             user = user.set_password(password);
         }
-        let Some(tls) = &login.tls else {
+        let Some(tls) = &credentials.tls else {
             let client = self.client(info.set_redis_settings(user))?;
             return Ok(client.get_multiplexed_async_connection_with_config(&config).await?);
         };

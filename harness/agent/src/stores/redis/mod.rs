@@ -16,14 +16,14 @@ mod router;
 mod sentinel;
 
 use crate::output;
-use crate::stores::login::prefixed;
+use crate::stores::credentials::prefixed;
 use anyhow::Result;
 use clap::Subcommand;
 use gauntlet_core::dataset::keys::OWN;
 use std::time::Duration;
 
 pub(super) use client::RedisClient as Client;
-pub(super) use rights::LoginTrial;
+pub(super) use rights::CredentialsTrial;
 
 #[derive(Subcommand)]
 pub enum Command {
@@ -64,7 +64,7 @@ pub(super) async fn run(command: Command) -> Result<()> {
     match command {
         Command::Inventory(_) => output::json(&inventory::read().await?),
         Command::Fill { cycle } => dataset::fill(&prefixed(OWN.trim_end_matches(':'))?, cycle).await,
-        // Also after the prefix of another login.
+        // Also after the prefix of other credentials.
         Command::Dump { prefix } => dump::dump(&[vec![format!("*{OWN}")], prefix].concat()).await,
         Command::Wipe => dataset::wipe().await,
         Command::Describe { address } => output::json(&super::closed::or_closed(describe::describe(&address).await)?),

@@ -1,25 +1,25 @@
-//! What a login may do on a Redis or a Sentinel. Rights are checked before anything else, so a replica and a node that
+//! What credentials may do on a Redis or a Sentinel. Rights are checked before anything else, so a replica and a node that
 //! does not own the key tell them too.
 
 use std::net::SocketAddr;
 
 use anyhow::{Result, anyhow};
 use async_trait::async_trait;
-use gauntlet_core::login::Login;
+use gauntlet_core::credentials::Credentials;
 use redis::aio::MultiplexedConnection;
 use redis::{ErrorKind, RedisError};
 
 use super::link::{RedisSettings, Timeouts};
 use crate::stores::trial::{ANSWERS_WITHIN, Extent, Refusal, Rights, Trial};
 
-pub struct LoginTrial;
+pub struct CredentialsTrial;
 
 #[async_trait]
-impl Trial for LoginTrial {
-    async fn attempt(&self, server: SocketAddr, mut login: Login, prefixes: &[String]) -> Result<Rights, Refusal> {
+impl Trial for CredentialsTrial {
+    async fn attempt(&self, server: SocketAddr, mut credentials: Credentials, prefixes: &[String]) -> Result<Rights, Refusal> {
         let timeouts = Timeouts { connect: ANSWERS_WITHIN, response: ANSWERS_WITHIN };
         let settings = RedisSettings::from_env(|_| None)?;
-        let connection = &mut settings.open(&server.to_string(), &login, timeouts).await.map_err(refusal)?;
+        let connection = &mut settings.open(&server.to_string(), &credentials, timeouts).await.map_err(refusal)?;
         let asks =
             extent(connection, &["INFO server"], &["CONFIG GET dir", "CLUSTER NODES", "SENTINEL MASTERS"]).await?;
         let mut writes = Err(anyhow!("no key was tried"));
@@ -29,18 +29,18 @@ impl Trial for LoginTrial {
             let [set, get, delete] = [format!("SET {key} 1 XX"), format!("GET {key}"), format!("DEL {key}")];
             writes = extent(connection, &[&set, &get, &delete, "SCAN 0 COUNT 1"], &["WAIT 0 1"]).await?;
             if writes.is_ok() {
-                login.prefix.clone_from(prefix);
+                credentials.prefix.clone_from(prefix);
                 break;
             }
         }
-        let writes = writes.map(|extent| if login.prefix.is_empty() { extent } else { Extent::Partly });
-        Ok(Rights { login, writes, asks })
+        let writes = writes.map(|extent| if credentials.prefix.is_empty() { extent } else { Extent::Partly });
+        Ok(Rights { credentials, writes, asks })
     }
 }
 
 fn refusal(error: anyhow::Error) -> Refusal {
     let is_answer = |error: &RedisError| error.kind() == ErrorKind::AuthenticationFailed || error.code().is_some();
-    if error.downcast_ref().is_some_and(is_answer) { Refusal::Login(error) } else { Refusal::Connection(error) }
+    if error.downcast_ref().is_some_and(is_answer) { Refusal::Credentials(error) } else { Refusal::Connection(error) }
 }
 
 /// Whether the `needed` commands are allowed, and the `useful` ones too.

@@ -192,7 +192,7 @@ impl Router {
     /// # Errors
     /// Connecting failed or timed out. Nothing was sent.
     pub async fn connect(&self, node: &str) -> Result<MultiplexedConnection> {
-        self.settings.open(node, &self.settings.logins.client, self.timeouts).await
+        self.settings.open(node, &self.settings.credentials.client, self.timeouts).await
     }
 
     /// As [`Self::connect`], for `INFO` and `CONFIG`, which the user that writes is often denied.
@@ -200,13 +200,13 @@ impl Router {
     /// # Errors
     /// Connecting failed or timed out.
     pub async fn inspect(&self, node: &str) -> Result<MultiplexedConnection> {
-        let logins = &self.settings.logins;
-        self.settings.open(node, logins.observer.as_ref().unwrap_or(&logins.client), self.timeouts).await
+        let credentials = &self.settings.credentials;
+        self.settings.open(node, credentials.observer.as_ref().unwrap_or(&credentials.client), self.timeouts).await
     }
 
     /// What the keys that the user may write begin with.
     pub fn prefix(&self) -> &str {
-        &self.settings.logins.client.prefix
+        &self.settings.credentials.client.prefix
     }
 
     async fn query_slots(&self, node: &str) -> Result<SlotMap> {

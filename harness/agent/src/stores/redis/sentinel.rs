@@ -2,7 +2,7 @@
 
 use super::link::{RedisSettings, Secret, Timeouts};
 use anyhow::{Context, Result, bail};
-use gauntlet_core::login::Login;
+use gauntlet_core::credentials::Credentials;
 use std::collections::HashMap;
 
 /// One Sentinel's view.
@@ -19,10 +19,10 @@ pub struct Watched {
 pub async fn query(settings: &RedisSettings, sentinel: &str, timeouts: Timeouts) -> Result<Watched> {
     // Sentinels often have no password when their servers have one, and then refuse any.
     let anonymous = RedisSettings { password: None, ..settings.clone() };
-    let client = &settings.logins.client;
-    let guess = || Login { tls: client.tls.clone(), ..Login::default() };
-    let login = settings.logins.manager.clone().unwrap_or_else(guess);
-    let mut connection = anonymous.open(sentinel, &login, timeouts).await?;
+    let client = &settings.credentials.client;
+    let guess = || Credentials { tls: client.tls.clone(), ..Credentials::default() };
+    let credentials = settings.credentials.manager.clone().unwrap_or_else(guess);
+    let mut connection = anonymous.open(sentinel, &credentials, timeouts).await?;
     let question = redis::cmd("SENTINEL").arg("MASTERS").to_owned();
     let password = client.password.as_ref().or(settings.password.as_ref().map(|Secret(password)| password));
     let all: Vec<HashMap<String, String>> = match (question.query_async(&mut connection).await, password) {

@@ -1,4 +1,4 @@
-//! Logins for a registry: from the pull secrets of pods, and from the configuration of Docker and Podman.
+//! Credentials for a registry: from the pull secrets of pods, and from the configuration of Docker and Podman.
 
 use std::time::Duration;
 
@@ -6,8 +6,8 @@ use docker_credential::{CredentialRetrievalError, DockerCredential};
 use oci_client::secrets::RegistryAuth;
 use serde_json::{Value, json};
 
-/// The name under which `docker login` stores the login of Docker's default registry.
-const DEFAULT_LOGIN: (&str, &str) = ("docker.io", "https://index.docker.io/v1/");
+/// The name under which `docker login` stores the credentials of Docker's default registry.
+const DEFAULT_SERVER: (&str, &str) = ("docker.io", "https://index.docker.io/v1/");
 
 /// The user with which registries that issue identity tokens take one as a password.
 const TOKEN_USER: &str = "00000000-0000-0000-0000-000000000000";
@@ -16,23 +16,23 @@ const TOKEN_USER: &str = "00000000-0000-0000-0000-000000000000";
 const HELPER_ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 
 /// What to try, in this order.
-pub struct Logins {
+pub struct RegistryCredentials {
     pub all: Vec<RegistryAuth>,
-    /// Why the user's own login could not be read.
+    /// Why the user's own credentials could not be read.
     pub problem: Option<String>,
 }
 
 /// `secrets` are the contents of Secrets of the types `dockerconfigjson` and `dockercfg`.
-pub async fn logins(host: &str, secrets: &[String]) -> Logins {
-    let mut all: Vec<RegistryAuth> = secrets.iter().flat_map(|secret| secret_logins(host, secret)).collect();
-    let server = if host == DEFAULT_LOGIN.0 { DEFAULT_LOGIN.1 } else { host }.to_owned();
+pub async fn find(host: &str, secrets: &[String]) -> RegistryCredentials {
+    let mut all: Vec<RegistryAuth> = secrets.iter().flat_map(|secret| secret_credentials(host, secret)).collect();
+    let server = if host == DEFAULT_SERVER.0 { DEFAULT_SERVER.1 } else { host }.to_owned();
     let read = tokio::task::spawn_blocking(move || {
         docker_credential::get_credential(&server)
             .or_else(|error| docker_credential::get_podman_credential(&server).or(Err(error)))
     });
     let problem = match tokio::time::timeout(HELPER_ANSWERS_WITHIN, read).await {
         Ok(Ok(Ok(credential))) => {
-            all.push(login(credential));
+            all.push(credentials(credential));
             None
         }
         // Its output may have the secret.
@@ -47,16 +47,16 @@ pub async fn logins(host: &str, secrets: &[String]) -> Logins {
     };
     all.push(RegistryAuth::Anonymous);
     all.dedup();
-    Logins { all, problem }
+    RegistryCredentials { all, problem }
 }
 
-/// Only the logins in a Secret are read, as by a kubelet: one that names a helper must not start a program.
-fn secret_logins(host: &str, secret: &str) -> Vec<RegistryAuth> {
+/// Only the credentials in a Secret are read, as by a kubelet: one that names a helper must not start a program.
+fn secret_credentials(host: &str, secret: &str) -> Vec<RegistryAuth> {
     let Ok(config) = serde_json::from_str::<Value>(secret) else { return vec![] };
     let entries = config.get("auths").unwrap_or(&config).as_object().into_iter().flatten();
     let read = |(_, entry): (&String, &Value)| {
         let alone = json!({"auths": {"registry": entry}}).to_string();
-        docker_credential::get_credential_from_reader(alone.as_bytes(), "registry").ok().map(login)
+        docker_credential::get_credential_from_reader(alone.as_bytes(), "registry").ok().map(credentials)
     };
     entries.filter(|(key, _)| is_for(key, host)).filter_map(read).collect()
 }
@@ -64,13 +64,13 @@ fn secret_logins(host: &str, secret: &str) -> Vec<RegistryAuth> {
 /// Rule: kubernetes.io/docs/concepts/containers/images, "Interpretation of config.json".
 fn is_for(key: &str, host: &str) -> bool {
     let key = key.rsplit("://").next().and_then(|rest| rest.split('/').next()).unwrap_or(key);
-    let key = if ["index.docker.io", "registry-1.docker.io"].contains(&key) { DEFAULT_LOGIN.0 } else { key };
+    let key = if ["index.docker.io", "registry-1.docker.io"].contains(&key) { DEFAULT_SERVER.0 } else { key };
     let pattern: Vec<&str> = key.split('.').collect();
     let labels: Vec<&str> = host.split('.').collect();
     pattern.len() == labels.len() && pattern.iter().zip(labels).all(|(pattern, label)| ["*", label].contains(pattern))
 }
 
-fn login(credential: DockerCredential) -> RegistryAuth {
+fn credentials(credential: DockerCredential) -> RegistryAuth {
     match credential {
         DockerCredential::UsernamePassword(user, password) => RegistryAuth::Basic(user, password),
         DockerCredential::IdentityToken(token) => RegistryAuth::Basic(TOKEN_USER.to_owned(), token),
@@ -82,17 +82,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_secret_gives_its_logins_to_their_own_registries_and_starts_no_helper() {
-        let login = json!({"username": "me", "password": "secret"});
+    fn a_secret_gives_its_credentials_to_their_own_registries_and_starts_no_helper() {
+        let credentials = json!({"username": "me", "password": "secret"});
         for (secret, is_found) in [
-            (json!({"auths": {"eu.shop.example": login}}), true),
+            (json!({"auths": {"eu.shop.example": credentials}}), true),
             (json!({"auths": {"https://eu.shop.example/v1/": {"auth": "bWU6c2VjcmV0"}}}), true),
-            (json!({"*.shop.example": login}), true),
-            (json!({"auths": {"*.example": login, "eu.shop.example:5000": login}}), false),
+            (json!({"*.shop.example": credentials}), true),
+            (json!({"auths": {"*.example": credentials, "eu.shop.example:5000": credentials}}), false),
             (json!({"credsStore": "true", "credHelpers": {"eu.shop.example": "true"}}), false),
         ] {
             let expected = Vec::from_iter(is_found.then(|| RegistryAuth::Basic("me".to_owned(), "secret".to_owned())));
-            assert!(secret_logins("eu.shop.example", &secret.to_string()) == expected, "{secret}");
+            assert!(secret_credentials("eu.shop.example", &secret.to_string()) == expected, "{secret}");
         }
     }
 }

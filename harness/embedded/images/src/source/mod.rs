@@ -2,7 +2,7 @@
 //!
 //! - [`archive`]: files of `docker save`, and OCI layouts
 //! - [`engine`]: the local Docker or Podman
-//! - [`registry`]: registries and their mirrors; `credentials`: logins for them; `session`: their use
+//! - [`registry`]: registries and their mirrors; `credentials`: how to log in to them; `session`: their use
 //!
 //! Rules: github.com/opencontainers/image-spec, "Image Index", "Image Manifest" and "Image Configuration".
 

@@ -52,7 +52,7 @@ pub fn places(wanted: &Reference, settings: &Settings) -> Vec<Reference> {
     mirrors.chain([wanted.clone()]).collect()
 }
 
-/// Asks one registry for an image, with each login until one is accepted.
+/// Asks one registry for an image, with each set of credentials until one is accepted.
 pub async fn find(
     reference: &Reference,
     settings: &Settings,
@@ -65,11 +65,11 @@ pub async fn find(
     let client = client(host, &settings.authorities, notify).await?;
     let greeting = client.repeat(host, || client.get(&api, |request| request)).await.map_err(failed(host))?;
     let challenge = Challenge::from_response(&api, &greeting);
-    let logins = credentials::logins(host, secrets).await;
+    let candidates = credentials::find(host, secrets).await;
     let token = format!("the token for {reference}");
     let mut refusal = None;
-    for login in &logins.all {
-        let session = Session::new(client.clone(), &api, reference.repository(), login.clone());
+    for credentials in &candidates.all {
+        let session = Session::new(client.clone(), &api, reference.repository(), credentials.clone());
         if let Some(challenge) = &challenge
             && !client.repeat(&token, || session.log_in(challenge)).await.map_err(failed(host))?
         {
@@ -82,15 +82,15 @@ pub async fn find(
                 let offer = resolve(&repository, Origin::Registry(host.to_owned()), document).await?;
                 return Ok((repository, offer));
             }
-            Err(denial) if denial.is_refusal() => drop(refusal.get_or_insert(denial.words(login))),
-            // A registry may hide from a user without a login what it would show to the one that it has refused.
+            Err(denial) if denial.is_refusal() => drop(refusal.get_or_insert(denial.words(credentials))),
+            // A registry may hide from a user without credentials what it would show to the one that it has refused.
             Err(_) if refusal.is_some() => break,
             Err(denial) => return Err(repository.failure(&denial)),
         }
     }
     let tried =
-        if logins.all.len() > 1 { "refuses the credentials" } else { "wants a login, or has no such repository" };
-    let problem = logins.problem.map(|problem| format!(" (the login of this user: {problem})")).unwrap_or_default();
+        if candidates.all.len() > 1 { "refuses the credentials" } else { "wants credentials, or has no such repository" };
+    let problem = candidates.problem.map(|problem| format!(" (the credentials of this user: {problem})")).unwrap_or_default();
     Err(Failure::Unavailable(format!("{host} {tried}: {}{problem}", refusal.unwrap_or_default())))
 }
 
@@ -138,13 +138,13 @@ impl Denial {
     }
 
     /// On one line, and without the password.
-    fn words(&self, login: &RegistryAuth) -> String {
-        // A refused login may be quoted in any form.
+    fn words(&self, credentials: &RegistryAuth) -> String {
+        // Refused credentials may be quoted in any form.
         if self.errors.is_empty() || self.status == 401 {
             return format!("HTTP status {}", self.status);
         }
         let words = self.errors.iter().map(|error| error.message.as_str()).collect::<Vec<_>>().join("; ");
-        let words = match login {
+        let words = match credentials {
             RegistryAuth::Basic(_, password) if !password.is_empty() => words.replace(password, "…"),
             _ => words,
         };
@@ -179,7 +179,7 @@ impl Repository {
 
     fn failure(&self, denial: &Denial) -> Failure {
         let host = self.reference.registry();
-        let words = denial.words(&self.session.login);
+        let words = denial.words(&self.session.credentials);
         match denial.is_absence() {
             true => Failure::Missing(format!("{host} says: {words}")),
             false => Failure::Unavailable(format!("{host} does not serve it: {words}")),

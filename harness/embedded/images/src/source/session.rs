@@ -18,7 +18,7 @@ pub enum Challenge {
 }
 
 impl Challenge {
-    /// That of the answer to a request for `url`. A server to which a registry redirects gets no login.
+    /// That of the answer to a request for `url`. A server to which a registry redirects gets no credentials.
     pub fn from_response(url: &str, response: &Response) -> Option<Self> {
         Url::parse(url).ok().filter(|url| url.origin() == response.url().origin())?;
         let headers = response.headers().get_all(WWW_AUTHENTICATE).into_iter().filter_map(|header| header.to_str().ok());
@@ -39,7 +39,7 @@ fn token_service(header: &str) -> Option<Url> {
 
 pub struct Session {
     pub client: Client,
-    pub login: RegistryAuth,
+    pub credentials: RegistryAuth,
     /// The URL that ends with `/v2/`.
     api: String,
     repository: String,
@@ -48,15 +48,15 @@ pub struct Session {
 }
 
 impl Session {
-    pub fn new(client: Client, api: &str, repository: &str, login: RegistryAuth) -> Self {
+    pub fn new(client: Client, api: &str, repository: &str, credentials: RegistryAuth) -> Self {
         let granted = Mutex::new(RegistryAuth::Anonymous);
-        Self { client, login, api: api.to_owned(), repository: repository.to_owned(), granted }
+        Self { client, credentials, api: api.to_owned(), repository: repository.to_owned(), granted }
     }
 
     /// One attempt to meet a challenge. Returns `false` if the token service refuses.
     pub async fn log_in(&self, challenge: &Challenge) -> Result<bool, Failure> {
         let granted = match challenge {
-            Challenge::Password => Some(self.login.clone()),
+            Challenge::Password => Some(self.credentials.clone()),
             Challenge::Token(service) => self.token(service.clone()).await?.map(RegistryAuth::Bearer),
         };
         Ok(granted.map(|granted| *self.granted.lock() = granted).is_some())
@@ -64,7 +64,7 @@ impl Session {
 
     async fn token(&self, mut service: Url) -> Result<Option<String>, Failure> {
         service.query_pairs_mut().append_pair("scope", &format!("repository:{}:pull", self.repository));
-        let response = self.client.get(service.as_str(), |request| authorised(request, &self.login)).await?;
+        let response = self.client.get(service.as_str(), |request| authorised(request, &self.credentials)).await?;
         if !response.status().is_success() {
             return Ok(None);
         }
@@ -91,8 +91,8 @@ impl Session {
     }
 }
 
-fn authorised(request: RequestBuilder, login: &RegistryAuth) -> RequestBuilder {
-    match login {
+fn authorised(request: RequestBuilder, credentials: &RegistryAuth) -> RequestBuilder {
+    match credentials {
         RegistryAuth::Anonymous => request,
         RegistryAuth::Basic(user, password) => request.basic_auth(user, Some(password)),
         RegistryAuth::Bearer(token) => request.bearer_auth(token),

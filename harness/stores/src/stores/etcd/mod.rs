@@ -4,7 +4,7 @@
 //! - `status`: the same as the status of a store
 
 mod answers;
-mod login;
+mod credentials;
 mod needs;
 mod recognition;
 mod restore;
@@ -16,7 +16,7 @@ pub(super) use recognition::recognise;
 
 use crate::driver::Driver;
 use crate::driver::client::{ClientSpec, Connection};
-use crate::driver::login::LoginRules;
+use crate::driver::credentials::CredentialRules;
 use crate::driver::replicated::Replicated;
 use crate::driver::restore::Restores;
 use crate::driver::survey::Survey;
@@ -69,7 +69,7 @@ impl Driver for Etcd {
         self
     }
 
-    fn login(&self) -> &dyn LoginRules {
+    fn credentials(&self) -> &dyn CredentialRules {
         self
     }
 

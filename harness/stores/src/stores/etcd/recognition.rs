@@ -14,7 +14,7 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     let mut candidate = voting(server, SIGNS.candidate(server).filter(|_| !is_proxy)?);
     candidate.kind = "etcd".into();
     if server.option("cert-file").or_else(|| server.variable(&["ETCD_CERT_FILE", "ETCD_ROOT_PASSWORD"])).is_some() {
-        candidate.doubt = Some("it requires TLS or a login: add `clientTls` or `password`".to_owned());
+        candidate.doubt = Some("it requires TLS or credentials: add `clientTls` or `password`".to_owned());
     }
     Some(candidate)
 }

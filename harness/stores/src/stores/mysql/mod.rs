@@ -1,6 +1,6 @@
 //! MySQL and MariaDB.
 
-mod login;
+mod credentials;
 mod needs;
 mod recognition;
 mod restore;
@@ -11,7 +11,7 @@ pub(super) use recognition::recognise;
 
 use crate::driver::Driver;
 use crate::driver::client::{ClientSpec, Connection};
-use crate::driver::login::LoginRules;
+use crate::driver::credentials::CredentialRules;
 use crate::driver::restore::Restores;
 use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
@@ -82,7 +82,7 @@ impl Driver for Mysql {
         }
     }
 
-    fn login(&self) -> &dyn LoginRules {
+    fn credentials(&self) -> &dyn CredentialRules {
         self
     }
 

@@ -1,4 +1,4 @@
-//! Recognises MySQL and MariaDB in manifests, and finds their login.
+//! Recognises MySQL and MariaDB in manifests, and finds their credentials.
 
 use crate::driver::recognition::{ServerSignature, UNKNOWN_PRIMARY, no_password, setting};
 use gauntlet_core::contract::candidate::Candidate;

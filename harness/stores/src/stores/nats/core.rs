@@ -3,7 +3,7 @@
 use super::JetStream;
 use super::driver::{STATUS, connection};
 use crate::driver::client::{ClientSpec, Connection};
-use crate::driver::login::LoginRules;
+use crate::driver::credentials::CredentialRules;
 use crate::driver::restore::Restores;
 use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
@@ -52,8 +52,8 @@ impl Driver for CoreNats {
         ClientSpec { settings: Some(json!({"subject": subject, "core_servers": self.servers})), ..connection(to) }
     }
 
-    fn login(&self) -> &dyn LoginRules {
-        &super::login::Rules
+    fn credentials(&self) -> &dyn CredentialRules {
+        &super::credentials::Rules
     }
 
     fn survey(&self) -> &dyn Survey {

@@ -3,7 +3,7 @@
 use super::{DEFAULT_SYNC_INTERVAL, JetStream};
 use crate::driver::Driver;
 use crate::driver::client::{CONSUMER, ClientSpec, Connection};
-use crate::driver::login::LoginRules;
+use crate::driver::credentials::CredentialRules;
 use crate::driver::replicated::{LOST_QUORUM, Replicated};
 use crate::driver::restore::Restores;
 use crate::driver::setting::{SYNC_INTERVAL, Setting};
@@ -79,8 +79,8 @@ impl Driver for JetStream {
         spec
     }
 
-    fn login(&self) -> &dyn LoginRules {
-        &super::login::Rules
+    fn credentials(&self) -> &dyn CredentialRules {
+        &super::credentials::Rules
     }
 
     fn survey(&self) -> &dyn Survey {

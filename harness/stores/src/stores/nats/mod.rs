@@ -6,7 +6,7 @@
 
 mod core;
 mod driver;
-mod login;
+mod credentials;
 mod needs;
 mod peers;
 mod recognition;

@@ -3,7 +3,7 @@
 //! - `recognition`, `patroni`: finding it in manifests; `survey`: on a cluster
 //! - `servers`: querying the servers; `status`: their roles and positions
 
-mod login;
+mod credentials;
 mod needs;
 mod patroni;
 mod recognition;
@@ -17,7 +17,7 @@ pub(super) use recognition::recognise;
 
 use crate::driver::Driver;
 use crate::driver::client::{ClientSpec, Connection};
-use crate::driver::login::LoginRules;
+use crate::driver::credentials::CredentialRules;
 use crate::driver::replicated::Replicated;
 use crate::driver::restore::Restores;
 use crate::driver::survey::Survey;
@@ -88,7 +88,7 @@ impl Driver for Postgres {
         }
     }
 
-    fn login(&self) -> &dyn LoginRules {
+    fn credentials(&self) -> &dyn CredentialRules {
         self
     }
 

@@ -1,4 +1,4 @@
-//! Recognises PostgreSQL in manifests, and finds its login.
+//! Recognises PostgreSQL in manifests, and finds its credentials.
 
 use super::{POOLERS, patroni};
 use crate::driver::proxies::runs_any;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 pub const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 
-/// The superuser login that works in the PostgreSQL, Patroni and Spilo images.
+/// The superuser credentials that work in the PostgreSQL, Patroni and Spilo images.
 const PSQL: [&str; 5] = ["psql", "-U", "postgres", "-d", "postgres"];
 
 /// The servers of one store.

@@ -36,7 +36,7 @@ pub struct PostgresSurvey;
 
 #[async_trait]
 impl Survey for PostgresSurvey {
-    /// The container of a standby may have no login, and an image no shell. A server of which neither way tells
+    /// The container of a standby may have no credentials, and an image no shell. A server of which neither way tells
     /// anything counts as a primary, and then has to accept a write.
     async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
         let name = pod.name_any();
@@ -48,7 +48,7 @@ impl Survey for PostgresSurvey {
         Ok(Answer { links: has_answered.then(|| answer.peers.clone()), ..answer })
     }
 
-    fn replicas_share_logins(&self) -> bool {
+    fn replicas_share_credentials(&self) -> bool {
         true
     }
 

@@ -3,7 +3,7 @@
 use super::survey::RedisSurvey;
 use super::{Cluster, Sentinel, Single, settings};
 use crate::driver::client::{ClientSpec, Connection};
-use crate::driver::login::LoginRules;
+use crate::driver::credentials::CredentialRules;
 use crate::driver::replicated::Replicated;
 use crate::driver::restore::Restores;
 use crate::driver::setting::Setting;
@@ -57,8 +57,8 @@ macro_rules! common_methods {
             status.contains("aof_enabled:0").then_some("it writes no append-only file (INFO has aof_enabled:0)")
         }
 
-        fn login(&self) -> &dyn LoginRules {
-            &super::login::Rules
+        fn credentials(&self) -> &dyn CredentialRules {
+            &super::credentials::Rules
         }
 
         fn survey(&self) -> &dyn Survey {

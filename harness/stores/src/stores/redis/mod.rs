@@ -10,7 +10,7 @@
 mod cluster_status;
 mod driver;
 mod live;
-mod login;
+mod credentials;
 mod needs;
 mod recognition;
 mod restore;

@@ -110,7 +110,7 @@ impl Sentinels<'_> {
             container: sentinel.name().to_owned(),
             port: candidate.port,
             cli: candidate.cli,
-            login: None,
+            credentials: None,
         })
     }
 

@@ -9,22 +9,22 @@ use std::io::Write;
 use std::os::unix::fs::symlink;
 use std::sync::mpsc;
 
-/// A login at a proxy: in a variable, and in a request.
-const LOGIN: (&str, &str) = ("ann:a#b", "YW5uOmEjYg==");
+/// Credentials for a proxy: in a variable, and in a request.
+const CREDENTIALS: (&str, &str) = ("ann:a#b", "YW5uOmEjYg==");
 
 fn sleeper() -> Image {
     Image::from_layers(&[Layer::busybox()], json!({"Cmd": ["sleep", "600"]}))
 }
 
-/// The value of a variable for a proxy that leads to the registry and refuses tunnels, and the requests with its login.
+/// The value of a variable for a proxy that leads to the registry and refuses tunnels, and the requests with its credentials.
 fn proxy(registry: &Registry) -> (String, mpsc::Receiver<String>) {
     let (seen, requests) = mpsc::channel();
     let host = registry.front(move |head, response, client| {
-        if head.contains(LOGIN.1) && seen.send(head.lines().take(1).collect()).is_ok() {
+        if head.contains(CREDENTIALS.1) && seen.send(head.lines().take(1).collect()).is_ok() {
             let _ = client.write_all(if head.starts_with("CONNECT") { b"HTTP/1.1 407 No\r\n\r\n" } else { &response });
         }
     });
-    (format!("{}@{host}", LOGIN.0), requests)
+    (format!("{}@{host}", CREDENTIALS.0), requests)
 }
 
 fn pulls_use_the_proxy_and_the_local_cluster_does_not() {

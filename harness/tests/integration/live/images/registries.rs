@@ -1,4 +1,4 @@
-//! Pulls from registries: by every kind of name and login, and from ones that misbehave.
+//! Pulls from registries: by every kind of name and credentials, and from ones that misbehave.
 
 use super::build::{ARCHITECTURE, INDEX, Image, MANIFEST, descriptor, digest};
 use super::servers::Registry;
@@ -73,18 +73,18 @@ fn a_password_comes_from_a_pull_secret_or_from_docker_and_reaches_no_report() {
     let registry = Registry::start(&place, |config| config["auth"] = auth);
     let host = registry.host.as_str();
     let pulled = format!("from the registry {}", registry.host);
-    assert_says(&pull(&place, host, ":1"), 3, &["wants a login", "docker login", "--stubs"]);
+    assert_says(&pull(&place, host, ":1"), 3, &["wants credentials", "docker login", "--stubs"]);
 
     let mut objects = only_getting(&format!("{host}/shop/web:1"));
-    let login = json!({"auths": {host: {"auth": BASIC}}});
+    let credentials = json!({"auths": {host: {"auth": BASIC}}});
     objects[0]["spec"]["template"]["spec"]["imagePullSecrets"] = json!([{"name": "login"}]);
     objects.push(json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "login"},
-        "type": "kubernetes.io/dockerconfigjson", "stringData": {".dockerconfigjson": login.to_string()}}));
+        "type": "kubernetes.io/dockerconfigjson", "stringData": {".dockerconfigjson": credentials.to_string()}}));
     assert_says(&run(&place, &objects, &["--pull", "always", "--insecure-registry", host]), 3, &[&pulled]);
 
     configure_docker(&place, json!({"auths": {host: {"username": "ann", "password": "wrong"}}}));
     assert_says(&pull(&place, host, ":1"), 3, &["refuses the credentials"]);
-    configure_docker(&place, login);
+    configure_docker(&place, credentials);
     assert_says(&pull(&place, host, ":1"), 3, &[&pulled]);
 
     let helper = place.path("docker-credential-shop");

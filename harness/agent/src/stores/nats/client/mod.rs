@@ -26,7 +26,7 @@ use crate::client::recorder::{Completion, Recorder};
 use crate::client::{Client, Workers};
 use crate::lifecycle;
 use crate::settings::env;
-use crate::stores::login::prefixed;
+use crate::stores::credentials::prefixed;
 use crate::stores::nats::link::{NatsSettings, ensure_stream, stored};
 
 #[derive(Clone, Debug, Deserialize)]

@@ -1,4 +1,4 @@
-//! The logins that a contract supplies for stores.
+//! The credentials that a contract supplies for stores.
 
 use gauntlet_core::Error;
 use gauntlet_core::contract::model::ManifestName;
@@ -6,7 +6,7 @@ use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::{Entry, SectionEntry};
 use gauntlet_core::contract::store::SecretKey;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::login::{Identity, Login, Tls};
+use gauntlet_core::credentials::{Identity, Credentials, Tls};
 use gauntlet_engine::ResultContext;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
@@ -18,7 +18,7 @@ const ORIGIN: &str = "the contract";
 /// How clients log in to a store. Its Secrets are in the namespace of the workload.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct StoreLogin {
+pub struct StoreCredentials {
     /// The workload of the servers.
     pub workload: Ref,
     /// The user. Without it, the password is that of the default user, or for NATS a token.
@@ -35,12 +35,12 @@ pub struct StoreLogin {
     pub overlays: OverlayFilter,
 }
 
-impl SectionEntry for StoreLogin {
-    const KEY: &'static str = "logins";
-    const DESCRIPTION: &'static str = "Logins for stores, where those of their servers and callers do not suffice.";
+impl SectionEntry for StoreCredentials {
+    const KEY: &'static str = "credentials";
+    const DESCRIPTION: &'static str = "Credentials for stores, where those of their servers and callers do not suffice.";
 }
 
-impl Entry for StoreLogin {
+impl Entry for StoreCredentials {
     fn promise(&self) -> Option<&Ref> {
         None
     }
@@ -54,41 +54,41 @@ impl Entry for StoreLogin {
     }
 }
 
-/// The line of a contract that supplies a login for a workload.
+/// The line of a contract that supplies credentials for a workload.
 pub fn line(workload: &str) -> String {
     let parts = "user: <name>, password: {secret: <name>, key: <key>}, clientTls: <secret>";
-    format!("logins: [{{workload: {workload}, {parts}}}]")
+    format!("credentials: [{{workload: {workload}, {parts}}}]")
 }
 
-/// The contract's logins for a workload, with the values that their Secrets have now.
-pub(super) async fn read(ctx: &ResultContext, workload: &str) -> Result<Vec<Login>, Error> {
+/// The contract's credentials for a workload, with the values that their Secrets have now.
+pub(super) async fn read(ctx: &ResultContext, workload: &str) -> Result<Vec<Credentials>, Error> {
     let deployment = ctx.deployment();
     let namespace = deployment.workload(workload).map_or("default", |entry| entry.namespace.as_str());
-    let entries: Vec<&StoreLogin> = deployment.entries::<StoreLogin>().filter(|entry| *entry.workload == workload).collect();
-    let mut logins = Vec::new();
+    let entries: Vec<&StoreCredentials> = deployment.entries::<StoreCredentials>().filter(|entry| *entry.workload == workload).collect();
+    let mut credential_sets = Vec::new();
     for entry in entries {
-        let mut login = Login { origin: ORIGIN.to_owned(), user: entry.user.clone(), ..Login::default() };
+        let mut credentials = Credentials { origin: ORIGIN.to_owned(), user: entry.user.clone(), ..Credentials::default() };
         if let Some(SecretKey { secret, key, .. }) = &entry.password {
-            login.password = Some(value(ctx, namespace, secret, key).await?.trim_end_matches('\n').to_owned());
+            credentials.password = Some(value(ctx, namespace, secret, key).await?.trim_end_matches('\n').to_owned());
         }
         if let Some(secret) = &entry.client_tls {
             let certificate = value(ctx, namespace, secret, "tls.crt").await?;
             let key = value(ctx, namespace, secret, "tls.key").await?;
             let identity = Some(Identity { origin: ORIGIN.to_owned(), certificate, key });
-            login.tls = Some(Tls { identity, is_first: false });
+            credentials.tls = Some(Tls { identity, is_first: false });
         }
-        logins.push(login);
+        credential_sets.push(credentials);
     }
-    Ok(logins)
+    Ok(credential_sets)
 }
 
 async fn value(ctx: &ResultContext, namespace: &str, name: &str, key: &str) -> Result<String, Error> {
     let api = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace);
     let secret =
-        api.get(name).await.with_context(|| format!("cannot read {namespace}/{name}, which `logins` names"))?;
+        api.get(name).await.with_context(|| format!("cannot read {namespace}/{name}, which `credentials` names"))?;
     ctx.redactor.learn([&json!(secret)]);
     let text = secret.data.and_then(|mut data| String::from_utf8(data.remove(key)?.0).ok());
-    text.ok_or_else(|| Error::input(format!("{namespace}/{name} has no text under `{key}`, which `logins` needs")))
+    text.ok_or_else(|| Error::input(format!("{namespace}/{name} has no text under `{key}`, which `credentials` needs")))
 }
 
 #[cfg(test)]
@@ -101,8 +101,8 @@ mod tests {
     fn the_suggested_line_is_valid_and_survives_redaction() {
         let line = line("db");
         let text = format!("overlays: {{a: {{path: a}}}}\n{line}");
-        let contract = Contract::parse_with("c", &text, &[Section::new::<StoreLogin>()]).unwrap();
-        assert_eq!(contract.entries::<StoreLogin>()[0].workload.value, "db");
+        let contract = Contract::parse_with("c", &text, &[Section::new::<StoreCredentials>()]).unwrap();
+        assert_eq!(contract.entries::<StoreCredentials>()[0].workload.value, "db");
         assert_eq!(Redactor::default().text(&line), line);
     }
 }

@@ -3,7 +3,7 @@
 use super::cli::{self, Cli};
 use super::given::{Given, Relation};
 use super::{candidates, section};
-use crate::driver::{self, login::LoginRules};
+use crate::driver::{self, credentials::CredentialRules};
 use futures::future::join_all;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::ready;
@@ -11,7 +11,7 @@ use gauntlet_core::Error;
 use gauntlet_core::connections::declared;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::login::{Candidates, Login};
+use gauntlet_core::credentials::{Candidates, Credentials};
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, list, replacement};
@@ -36,12 +36,12 @@ done; done
 printf '\0environment\0'; tr '\0' '\n' < /proc/1/environ
 printf '\0command\0'; tr '\0' ' ' < /proc/1/cmdline"#;
 
-/// The places in which logins for one server may be.
+/// The places in which credentials for one server may be.
 pub struct Sources<'a> {
     ctx: &'a ResultContext,
-    rules: &'a dyn LoginRules,
+    rules: &'a dyn CredentialRules,
     /// Those of the contract, and the one that the server was set up with.
-    first: Vec<Login>,
+    first: Vec<Credentials>,
     /// Sorted by relation.
     containers: Vec<(Given, Option<Running>)>,
 }
@@ -67,7 +67,7 @@ impl<'a> Sources<'a> {
         container: &str,
     ) -> Result<Self, Error> {
         let first = section::read(ctx, workload).await?;
-        let mut sources = Self { ctx, rules: driver::for_store(store).login(), first, containers: vec![] };
+        let mut sources = Self { ctx, rules: driver::for_store(store).credentials(), first, containers: vec![] };
         let objects = live_objects(ctx).await?;
         let manifests = Manifests::new(&objects);
         let pods = newest_pods(ctx);
@@ -99,7 +99,7 @@ impl<'a> Sources<'a> {
         if given.relation == Relation::Server
             && let password @ Some(_) = self.rules.password(container)
         {
-            self.first.push(Login { origin: given.name.clone(), password, ..Login::default() });
+            self.first.push(Credentials { origin: given.name.clone(), password, ..Credentials::default() });
         }
         let is_read = container.workload.kind == "Pod" && given.relation != Relation::Other;
         let running = is_read.then(|| Running::new(container, &given));
@@ -120,16 +120,16 @@ impl<'a> Sources<'a> {
     pub fn candidates(&self) -> Candidates {
         let all: Vec<Given> = self.containers.iter().map(|(given, _)| given.clone()).collect();
         let found = candidates::find(self.rules, &self.first, &all);
-        let passwords = found.logins.iter().filter_map(|credentials| credentials.password.clone());
+        let passwords = found.credential_sets.iter().filter_map(|credentials| credentials.password.clone());
         let secrets: BTreeSet<String> = passwords.chain(found.identities.iter().map(|identity| identity.key.clone())).collect();
         self.ctx.redactor.learn_values(secrets);
         found
     }
 
-    /// One of the commands of [`LoginRules::cli`], with a login.
-    pub fn cli(&self, command: &str, login: &Login) -> Cli {
+    /// One of the commands of [`CredentialRules::cli`], with credentials.
+    pub fn cli(&self, command: &str, credentials: &Credentials) -> Cli {
         let server = self.containers.iter().map(|(given, _)| given).find(|given| given.relation == Relation::Server);
-        cli::new(command, login, server.unwrap_or(&Given::default()))
+        cli::new(command, credentials, server.unwrap_or(&Given::default()))
     }
 }
 
@@ -156,7 +156,7 @@ impl Running {
         let place = ContainerRef { namespace: &self.namespace, pod: &self.pod, container: &self.container };
         let mut command = vec!["sh", "-c", READ, "sh"];
         command.extend(self.paths.iter().map(String::as_str));
-        // A container that has ended, or has no shell, offers no further logins.
+        // A container that has ended, or has no shell, offers no further credentials.
         let Ok(output) = exec::exec(ctx.access(), place, &command, READ_WITHIN).await else { return };
         let parts: Vec<&str> = output.stdout.split('\0').skip(1).collect();
         given.files.extend(parts.chunks_exact(2).map(|file| (file[0].to_owned(), file[1].to_owned())));

@@ -3,14 +3,14 @@
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The variable in which the agent gets its [`Logins`], and a store's `cli` its [`Granted::cli_input`].
-pub const VARIABLE: &str = "GAUNTLET_LOGIN";
+/// The variable in which the agent gets its [`ClientCredentials`], and a store's `cli` its [`Granted::cli_input`].
+pub const VARIABLE: &str = "GAUNTLET_CREDENTIALS";
 
 /// One way to log in. The default is an anonymous connection without TLS.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Login {
-    /// Where it was found.
+pub struct Credentials {
+    /// Where they were found.
     pub origin: String,
     pub user: Option<String>,
     /// Without a user it is the default user's password. For NATS it is then a token, the seed of an nkey, or a
@@ -24,9 +24,9 @@ pub struct Login {
     pub tls: Option<Tls>,
 }
 
-impl fmt::Debug for Login {
+impl fmt::Debug for Credentials {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the login from {}", self.origin)
+        write!(f, "the credentials from {}", self.origin)
     }
 }
 
@@ -53,11 +53,11 @@ pub struct Identity {
     pub key: String,
 }
 
-/// What may be combined into a login that suffices, the most likely first.
+/// What may be combined into credentials that suffice, the most likely first.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Candidates {
-    pub logins: Vec<Login>,
+    pub credential_sets: Vec<Credentials>,
     pub identities: Vec<Identity>,
     /// Beginnings of the patterns to which the server restricts its users.
     pub prefixes: Vec<String>,
@@ -67,9 +67,9 @@ pub struct Candidates {
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Granted {
     /// For reads and writes.
-    pub client: Login,
+    pub client: Credentials,
     /// For questions about the server.
-    pub observer: Login,
+    pub observer: Credentials,
     /// Why even `client` may not write.
     pub refusal: Option<String>,
     /// One line with the secrets that the store's `cli` needs and its container lacks.
@@ -83,13 +83,13 @@ impl fmt::Debug for Granted {
     }
 }
 
-/// The logins of one client of a store.
+/// The credentials of one client of a store.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Logins {
-    pub client: Login,
-    /// For questions about the servers; by default that of the client.
-    pub observer: Option<Login>,
+pub struct ClientCredentials {
+    pub client: Credentials,
+    /// For questions about the servers; by default those of the client.
+    pub observer: Option<Credentials>,
     /// For the servers that manage a failover.
-    pub manager: Option<Login>,
+    pub manager: Option<Credentials>,
 }

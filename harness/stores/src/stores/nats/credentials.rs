@@ -1,11 +1,11 @@
-//! The logins of NATS: users, tokens, nkeys and credentials files.
+//! The credentials of NATS: users, tokens, nkeys and credentials files.
 
-use crate::driver::login::LoginRules;
-use gauntlet_core::login::{Candidates, Login, is_nkey_seed};
+use crate::driver::credentials::CredentialRules;
+use gauntlet_core::credentials::{Candidates, Credentials, is_nkey_seed};
 
 pub struct Rules;
 
-impl LoginRules for Rules {
+impl CredentialRules for Rules {
     fn names(&self) -> &'static [&'static str] {
         &["nats", "jetstream", "tls"]
     }
@@ -14,24 +14,24 @@ impl LoginRules for Rules {
         let words = || text.split(|character: char| character.is_whitespace() || "\"',;[]{}=".contains(character));
         let seeds = words().filter(|word| is_nkey_seed(word));
         let seeds = seeds.map(|seed| if text.contains("BEGIN NATS USER JWT") { text } else { seed });
-        let logins = words().filter_map(token).chain(seeds);
+        let credential_sets = words().filter_map(token).chain(seeds);
         let patterns = words().filter(|word| word.ends_with(".>") && !word.starts_with('$'));
         Candidates {
-            logins: logins.map(|token| Login { password: Some(token.to_owned()), ..Login::default() }).collect(),
+            credential_sets: credential_sets.map(|token| Credentials { password: Some(token.to_owned()), ..Credentials::default() }).collect(),
             prefixes: patterns.map(|pattern| pattern.trim_end_matches('>').replace('*', "gauntlet")).collect(),
             identities: vec![],
         }
     }
 
-    fn completed(&self, login: Login) -> Vec<Login> {
-        vec![Login { database: None, ..login }]
+    fn completed(&self, credentials: Credentials) -> Vec<Credentials> {
+        vec![Credentials { database: None, ..credentials }]
     }
 }
 
 /// In a URL, a name without a password is a token.
 fn token(url: &str) -> Option<&str> {
     let rest = url.strip_prefix("nats://").or_else(|| url.strip_prefix("tls://"))?;
-    Some(rest.split_once('@')?.0).filter(|login| !login.contains(':'))
+    Some(rest.split_once('@')?.0).filter(|credentials| !credentials.contains(':'))
 }
 
 #[cfg(test)]
@@ -43,7 +43,7 @@ mod tests {
         let seed = format!("SU{}", "A".repeat(56));
         let file = format!("-----BEGIN NATS USER JWT-----\ney\n{seed}\n");
         for [text, expected] in [["nats://a:b@bus,tls://word@bus", "word"], [seed.as_str(); 2], [file.as_str(); 2]] {
-            let passwords = Vec::from_iter(Rules.stated(text).logins.into_iter().filter_map(|credentials| credentials.password));
+            let passwords = Vec::from_iter(Rules.stated(text).credential_sets.into_iter().filter_map(|credentials| credentials.password));
             assert_eq!(passwords, [expected]);
         }
     }

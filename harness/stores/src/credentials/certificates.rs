@@ -1,7 +1,7 @@
 //! The certificates that a container has the keys of.
 
 use super::given::Given;
-use gauntlet_core::login::Identity;
+use gauntlet_core::credentials::Identity;
 
 /// Each key with the certificates whose names are most like its own. A server refuses the wrong ones among them.
 pub fn identities(given: &Given) -> Vec<Identity> {

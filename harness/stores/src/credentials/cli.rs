@@ -2,7 +2,7 @@
 //! it has itself, and gets the rest as input.
 
 use super::given::Given;
-use gauntlet_core::login::{Identity, Login, VARIABLE};
+use gauntlet_core::credentials::{Identity, Credentials, VARIABLE};
 
 /// The files of a certificate that the container lacks are pipes, since it may have nowhere to write.
 const PIPED: &str = r#"certificate=/proc/self/fd/3 key=/proc/self/fd/0
@@ -14,18 +14,18 @@ pub struct Cli {
     pub input: Option<String>,
 }
 
-/// `command` is one of [`CliScripts`](crate::driver::login::CliScripts).
-pub(super) fn new(command: &str, login: &Login, server: &Given) -> Cli {
-    let [user, database] = [&login.user, &login.database].map(|value| quoted(value.as_deref().unwrap_or_default()));
+/// `command` is one of [`CliScripts`](crate::driver::credentials::CliScripts).
+pub(super) fn new(command: &str, credentials: &Credentials, server: &Given) -> Cli {
+    let [user, database] = [&credentials.user, &credentials.database].map(|value| quoted(value.as_deref().unwrap_or_default()));
     let mut lines = vec![format!("# asks {}", server.name), format!("user={user} database={database}")];
     let mut input = Vec::new();
-    let password = login.password.as_deref().unwrap_or_default();
+    let password = credentials.password.as_deref().unwrap_or_default();
     match reference(password, server) {
         Some(word) => lines.push(format!("password={word}")),
         None => input.push(format!("password={}", quoted(password))),
     }
     let mut call = r#"ask "$@""#;
-    if let Some(Identity { certificate, key, .. }) = login.tls.as_ref().and_then(|tls| tls.identity.as_ref()) {
+    if let Some(Identity { certificate, key, .. }) = credentials.tls.as_ref().and_then(|tls| tls.identity.as_ref()) {
         if let Some((certificate, key)) = server.path_of(certificate).zip(server.path_of(key)) {
             lines.push(format!("certificate={} key={}", quoted(certificate), quoted(key)));
         } else {
@@ -60,17 +60,17 @@ fn quoted(text: &str) -> String {
 mod tests {
     use super::super::given::Relation;
     use super::*;
-    use gauntlet_core::login::Tls;
+    use gauntlet_core::credentials::Tls;
     use std::process::Command;
 
     #[test]
     fn a_command_gets_its_secrets_without_naming_them() {
         let identity = Identity { origin: String::new(), certificate: "a\nb\n".into(), key: "sesame\n".into() };
         let tls = Some(Tls { identity: Some(identity), is_first: false });
-        let login = Login { password: Some("it's $sesame".into()), tls, ..Login::default() };
+        let credentials = Credentials { password: Some("it's $sesame".into()), tls, ..Credentials::default() };
         for items in [&["WORD=it's $sesame"][..], &[]] {
             let server = Given::from_items(Relation::Server, items);
-            let cli = new(r#"echo "$password" "$@"; cat "$certificate" "$key""#, &login, &server);
+            let cli = new(r#"echo "$password" "$@"; cat "$certificate" "$key""#, &credentials, &server);
             assert!(!cli.words.concat().contains("sesame"));
             let mut command = Command::new(&cli.words[0]);
             command.args(&cli.words[1..]).arg("PING").envs(server.variables).env(VARIABLE, cli.input.unwrap());

@@ -1,15 +1,15 @@
-//! The logins of Redis and Sentinel: passwords, and the users of access control lists.
+//! The credentials of Redis and Sentinel: passwords, and the users of access control lists.
 
 use super::recognition;
-use crate::driver::login::{CliScripts, LoginRules};
-use gauntlet_core::login::{Candidates, Login};
+use crate::driver::credentials::{CliScripts, CredentialRules};
+use gauntlet_core::credentials::{Candidates, Credentials};
 use gauntlet_core::manifests::container::Container;
 
 const PROGRAM: &str = r#""$(command -v redis-cli || command -v valkey-cli || command -v keydb-cli || echo redis-cli)""#;
 
 pub struct Rules;
 
-impl LoginRules for Rules {
+impl CredentialRules for Rules {
     fn names(&self) -> &'static [&'static str] {
         &["redis", "valkey", "keydb", "sentinel"]
     }
@@ -23,21 +23,21 @@ impl LoginRules for Rules {
         for line in text.lines().filter(|line| !line.trim_start().starts_with('#')) {
             add_line(line, &mut found);
         }
-        found.logins.retain(|credentials| !credentials.password.as_ref().is_some_and(|password| password.is_empty() || password.starts_with('$')));
+        found.credential_sets.retain(|credentials| !credentials.password.as_ref().is_some_and(|password| password.is_empty() || password.starts_with('$')));
         found
     }
 
     /// A name without a password may be a user that takes any.
-    fn completed(&self, login: Login) -> Vec<Login> {
-        let password = login.password.clone().or_else(|| login.user.as_ref().map(|_| "any".to_owned()));
-        vec![Login { password, database: None, ..login }]
+    fn completed(&self, credentials: Credentials) -> Vec<Credentials> {
+        let password = credentials.password.clone().or_else(|| credentials.user.as_ref().map(|_| "any".to_owned()));
+        vec![Credentials { password, database: None, ..credentials }]
     }
 
-    fn cli(&self, login: &Login, port: u16) -> Option<CliScripts> {
+    fn cli(&self, credentials: &Credentials, port: u16) -> Option<CliScripts> {
         let password =
-            if login.password.is_some() { r#"export REDISCLI_AUTH="$password""# } else { "unset REDISCLI_AUTH" };
-        let user = if login.user.is_some() { r#"--user "$user""# } else { "" };
-        let tls = match login.tls.as_ref().map(|tls| &tls.identity) {
+            if credentials.password.is_some() { r#"export REDISCLI_AUTH="$password""# } else { "unset REDISCLI_AUTH" };
+        let user = if credentials.user.is_some() { r#"--user "$user""# } else { "" };
+        let tls = match credentials.tls.as_ref().map(|tls| &tls.identity) {
             Some(Some(_)) => r#"--tls --insecure --cert "$certificate" --key "$key""#,
             Some(None) => "--tls --insecure",
             None => "",
@@ -54,24 +54,24 @@ impl LoginRules for Rules {
 fn add_line(line: &str, found: &mut Candidates) {
     let line = line.replace(r"\n", " ");
     let words: Vec<&str> = line.split_whitespace().map(|word| word.trim_matches(['"', '\'', '\\', ';'])).collect();
-    let login = |user: Option<&str>, password: Option<&str>| Login {
+    let credentials = |user: Option<&str>, password: Option<&str>| Credentials {
         user: user.map(str::to_owned),
         password: password.map(str::to_owned),
-        ..Login::default()
+        ..Credentials::default()
     };
     let mut user = None;
     for (place, (before, &word)) in words.iter().zip(words.iter().skip(1)).enumerate() {
         match before.trim_start_matches("--").to_ascii_lowercase().as_str() {
             "user" | "setuser" => user = Some(word),
             "requirepass" | "masterauth" | "primaryauth" | "sentinel-pass" => {
-                found.logins.push(login(None, Some(word)))
+                found.credential_sets.push(credentials(None, Some(word)))
             }
             // The name of the primary comes first, except in `SENTINEL SET`.
-            "auth-pass" => found.logins.push(login(None, Some(words.get(place + 2).copied().unwrap_or(word)))),
-            "-a" if line.contains("-cli ") => found.logins.push(login(user, Some(word))),
+            "auth-pass" => found.credential_sets.push(credentials(None, Some(words.get(place + 2).copied().unwrap_or(word)))),
+            "-a" if line.contains("-cli ") => found.credential_sets.push(credentials(user, Some(word))),
             _ if user.is_none() => {}
-            _ if word == "nopass" || word.starts_with('#') => found.logins.push(login(user, None)),
-            _ if word.starts_with('>') => found.logins.push(login(user, Some(word.trim_start_matches('>')))),
+            _ if word == "nopass" || word.starts_with('#') => found.credential_sets.push(credentials(user, None)),
+            _ if word.starts_with('>') => found.credential_sets.push(credentials(user, Some(word.trim_start_matches('>')))),
             _ => found.prefixes.extend(prefix(word)),
         }
     }
@@ -99,8 +99,8 @@ mod tests {
             ("redis-cli sentinel set orders auth-pass word", None, Some("word"), &[]),
         ] {
             let found = Rules.stated(text);
-            let logins: Vec<_> = found.logins.iter().map(|credentials| (credentials.user.as_deref(), credentials.password.as_deref())).collect();
-            assert_eq!(logins, [(user, password)], "{text}");
+            let credential_sets: Vec<_> = found.credential_sets.iter().map(|credentials| (credentials.user.as_deref(), credentials.password.as_deref())).collect();
+            assert_eq!(credential_sets, [(user, password)], "{text}");
             assert_eq!(found.prefixes, prefixes, "{text}");
         }
     }

@@ -1,9 +1,9 @@
-//! Finds the logins and certificates with which a deployment's own programs use a store.
+//! Finds the credentials and certificates with which a deployment's own programs use a store.
 //!
 //! - `given`: the variables, arguments and files of a container; `sources`: reads them on a cluster
-//! - `settings`, `certificates`: the logins and the certificates in them; `candidates`: their order
+//! - `settings`, `certificates`: the credentials and the certificates in them; `candidates`: their order
 //! - [`cli`]: the command that asks a server from its own container
-//! - [`section`]: the logins that a contract supplies
+//! - [`section`]: the credentials that a contract supplies
 
 mod candidates;
 mod certificates;
@@ -18,25 +18,25 @@ pub use sources::Sources;
 
 use gauntlet_core::Error;
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::login::Logins;
+use gauntlet_core::credentials::ClientCredentials;
 use gauntlet_engine::ResultContext;
 
-/// The logins of a client that starts now. An upgrade may have changed their values since they were tried.
+/// The credentials of a client that starts now. An upgrade may have changed their values since they were tried.
 ///
 /// # Errors
 /// The settings cannot be read.
-pub async fn current(ctx: &ResultContext, store: &Store) -> Result<Logins, Error> {
-    let Some((inferred, granted)) = store.inferred.as_ref().and_then(|inferred| Some((inferred, inferred.login.as_ref()?))) else {
+pub async fn current(ctx: &ResultContext, store: &Store) -> Result<ClientCredentials, Error> {
+    let Some((inferred, granted)) = store.inferred.as_ref().and_then(|inferred| Some((inferred, inferred.credentials.as_ref()?))) else {
         let client = section::read(ctx, &store.workload).await?.into_iter().next().unwrap_or_default();
-        return Ok(Logins { client, ..Logins::default() });
+        return Ok(ClientCredentials { client, ..ClientCredentials::default() });
     };
     let now = Sources::read(ctx, store, &store.workload, &inferred.container).await?.candidates();
     let client = candidates::renewed(&granted.client, &now);
     let observer = Some(candidates::renewed(&granted.observer, &now));
     let mut manager = None;
-    if let Some((part, granted)) = store.managers().iter().find_map(|manager| Some((manager, manager.login.as_ref()?))) {
+    if let Some((part, granted)) = store.managers().iter().find_map(|manager| Some((manager, manager.credentials.as_ref()?))) {
         let now = Sources::read(ctx, store, &part.workload, &part.container).await?.candidates();
         manager = Some(candidates::renewed(&granted.observer, &now));
     }
-    Ok(Logins { client, observer, manager })
+    Ok(ClientCredentials { client, observer, manager })
 }

@@ -1,9 +1,9 @@
-//! What a kind of store knows about its logins.
+//! What a kind of store knows about its credentials.
 
-use gauntlet_core::login::{Candidates, Login};
+use gauntlet_core::credentials::{Candidates, Credentials};
 use gauntlet_core::manifests::container::Container;
 
-pub trait LoginRules: Sync {
+pub trait CredentialRules: Sync {
     /// What the schemes of its URLs, or a word in the names of its clients' settings, begin with.
     fn names(&self) -> &'static [&'static str];
 
@@ -17,18 +17,18 @@ pub trait LoginRules: Sync {
         Candidates::default()
     }
 
-    /// The logins that one may stand for which lacks a user or a database.
-    fn completed(&self, login: Login) -> Vec<Login> {
-        vec![login]
+    /// The complete credentials that may be meant by those which lack a user or a database.
+    fn completed(&self, credentials: Credentials) -> Vec<Credentials> {
+        vec![credentials]
     }
 
     /// How a server is asked from its own container, if scenarios do that.
-    fn cli(&self, _login: &Login, _port: u16) -> Option<CliScripts> {
+    fn cli(&self, _credentials: &Credentials, _port: u16) -> Option<CliScripts> {
         None
     }
 }
 
-/// Shell commands that pass their arguments on to a store's own client. They find the login in `$user`, `$password`
+/// Shell commands that pass their arguments on to a store's own client. They find the credentials in `$user`, `$password`
 /// and `$database`, and the paths of its files in `$certificate` and `$key`.
 pub struct CliScripts {
     /// The best first.

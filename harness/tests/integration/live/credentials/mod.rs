@@ -1,9 +1,9 @@
-//! Stores with TLS and users are tested with the logins of the deployment's own programs.
+//! Stores with TLS and users are tested with the credentials of the deployment's own programs.
 
 use crate::support::Place;
 use std::process::Command;
 
-const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/integration/live/logins");
+const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/integration/live/credentials");
 
 /// Parts of the passwords of the fixtures.
 const SECRETS: &str = "orchard|quince-meadow|made-up-[0-9]";
@@ -23,13 +23,13 @@ fn a_redis_is_used_with_the_certificate_and_the_restricted_user_of_its_caller() 
     assert_ends("", 0, &["writes lost (orders) 0", "clients use TLS with orders"]);
 }
 
-fn other_stores_are_used_with_generated_certificates_or_the_login_of_a_contract() {
+fn other_stores_are_used_with_generated_certificates_or_the_credentials_of_a_contract() {
     let says = ["TLS with events", "TLS with ledger", "TLS with locks", "TLS with users", "locked packaged writes"];
     assert_ends("others", 0, &says);
 }
 
-fn a_store_without_a_known_login_is_inconclusive() {
-    let says = ["locked is not tested: no login", "logins: [{workload: locked, user: <name>"];
+fn a_store_without_known_credentials_is_inconclusive() {
+    let says = ["locked is not tested: no credentials", "credentials: [{workload: locked, user: <name>"];
     assert_ends("others/deploy/locked.yaml", 3, &says);
 }
 
@@ -37,8 +37,8 @@ pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         a_redis_is_used_with_the_certificate_and_the_restricted_user_of_its_caller,
         #[slow]
-        other_stores_are_used_with_generated_certificates_or_the_login_of_a_contract,
+        other_stores_are_used_with_generated_certificates_or_the_credentials_of_a_contract,
         #[slow]
-        a_store_without_a_known_login_is_inconclusive,
+        a_store_without_known_credentials_is_inconclusive,
     ]
 }

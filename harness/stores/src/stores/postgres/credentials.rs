@@ -1,8 +1,8 @@
-//! The logins of PostgreSQL.
+//! The credentials of PostgreSQL.
 
 use super::{Postgres, recognition};
-use crate::driver::login::{CliScripts, LoginRules};
-use gauntlet_core::login::Login;
+use crate::driver::credentials::{CliScripts, CredentialRules};
+use gauntlet_core::credentials::Credentials;
 use gauntlet_core::manifests::container::Container;
 
 /// The usual superuser, and the database that every server has.
@@ -16,7 +16,7 @@ const PRIVATE_FILES: &str = r#"if [ -n "$key" ]; then
   certificate=$own/certificate key=$own/key
 fi"#;
 
-impl LoginRules for Postgres {
+impl CredentialRules for Postgres {
     fn names(&self) -> &'static [&'static str] {
         &["postgres", "pg", "patroni", "database", "datasource", "db"]
     }
@@ -26,20 +26,20 @@ impl LoginRules for Postgres {
     }
 
     /// The settings of a replica seldom name the database.
-    fn completed(&self, login: Login) -> Vec<Login> {
-        let user = login.user.as_deref().unwrap_or(&self.user);
-        let database = login.database.as_deref().unwrap_or(&self.database);
-        let pairs = [(user, database), (user, POSTGRES), (login.user.as_deref().unwrap_or(POSTGRES), database)];
-        let complete = |(user, database): (&str, &str)| Login {
+    fn completed(&self, credentials: Credentials) -> Vec<Credentials> {
+        let user = credentials.user.as_deref().unwrap_or(&self.user);
+        let database = credentials.database.as_deref().unwrap_or(&self.database);
+        let pairs = [(user, database), (user, POSTGRES), (credentials.user.as_deref().unwrap_or(POSTGRES), database)];
+        let complete = |(user, database): (&str, &str)| Credentials {
             user: Some(user.to_owned()),
             database: Some(database.to_owned()),
-            ..login.clone()
+            ..credentials.clone()
         };
         pairs.map(complete).into()
     }
 
     /// The superuser comes first, since it sees all of replication.
-    fn cli(&self, _: &Login, port: u16) -> Option<CliScripts> {
+    fn cli(&self, _: &Credentials, port: u16) -> Option<CliScripts> {
         let of_superuser = "${POSTGRES_POSTGRES_PASSWORD:-${POSTGRESQL_POSTGRES_PASSWORD:-$password}}";
         let ways = [
             (of_superuser, "-U postgres -d postgres"),

@@ -1,18 +1,18 @@
-//! The logins in a container's settings, whatever kind of store they are for: in URLs, and under telling names.
+//! The credentials in a container's settings, whatever kind of store they are for: in URLs, and under telling names.
 
 use super::given::Given;
-use gauntlet_core::login::Login;
+use gauntlet_core::credentials::Credentials;
 use percent_encoding::percent_decode_str;
 use regex::Regex;
 use std::sync::LazyLock;
 
-/// The scheme, the login and the first segment of the path. Go's client of MySQL has no scheme.
+/// The scheme, the credentials and the first segment of the path. Go's client of MySQL has no scheme.
 static URL: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"(?:([a-z0-9+]+)://([^[:space:]@"',]+)@|([^[:space:]@"'=]+)@tcp\()[^[:space:]/"',]*/?([[:word:]-]*)"#)
         .expect("it is valid")
 });
 
-/// The database of a URL that leaves its login to other settings, as those of JDBC do.
+/// The database of a URL that leaves its credentials to other settings, as those of JDBC do.
 static DATABASE_URL: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"(?:postgres|postgresql|mysql|mariadb)://[^[:space:]/@"']+/([[:word:]-]+)"#).expect("it is valid")
 });
@@ -47,9 +47,9 @@ const ENDINGS: [(Role, &[&str]); 4] = [
 /// Values under such names that are switches.
 const SWITCHES: [&str; 7] = ["", "yes", "no", "true", "false", "on", "off"];
 
-/// A login, which may lack its user or its password.
+/// Credentials, which may lack their user or their password.
 pub struct Found {
-    pub login: Login,
+    pub credentials: Credentials,
     /// The scheme of its URL, or the name of its setting.
     pub label: String,
     /// Whether it is for another program unless its label says otherwise, as URLs and most tokens are.
@@ -77,7 +77,7 @@ impl Setting {
     }
 }
 
-pub fn logins(given: &Given) -> Vec<Found> {
+pub fn credential_sets(given: &Given) -> Vec<Found> {
     let whole =
         given.variables.iter().chain(&given.files).filter_map(|(name, value)| match name.strip_suffix("_FILE") {
             Some(name) => Setting::new(name, given.file(value)?),
@@ -103,9 +103,9 @@ fn databases_of_urls(given: &Given) -> Vec<String> {
 
 /// A user without a database is first tried with each of these.
 fn with_databases(found: Found, databases: &[String]) -> Vec<Found> {
-    let is_open = found.login.user.is_some() && found.login.database.is_none();
+    let is_open = found.credentials.user.is_some() && found.credentials.database.is_none();
     let with = |database: &String| Found {
-        login: Login { database: Some(database.clone()), ..found.login.clone() },
+        credentials: Credentials { database: Some(database.clone()), ..found.credentials.clone() },
         label: found.label.clone(),
         is_specific: found.is_specific,
     };
@@ -118,11 +118,11 @@ fn in_urls(origin: &str, text: &str) -> Vec<Found> {
     let decoded = |part: &str| (!part.is_empty()).then(|| percent_decode_str(part).decode_utf8_lossy().into_owned());
     let mut all = Vec::new();
     for url in text.lines().filter(|line| line.contains('@')).flat_map(|line| URL.captures_iter(line)) {
-        let login = url.get(2).or(url.get(3)).map_or("", |capture| capture.as_str());
-        let (user, password) = login.split_once(':').unwrap_or((login, ""));
+        let credentials = url.get(2).or(url.get(3)).map_or("", |capture| capture.as_str());
+        let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
         let [user, password, database] = [user, password, &url[4]].map(decoded);
-        let login = Login { origin: origin.to_owned(), user, password, database, ..Login::default() };
-        all.push(Found { login, label: url.get(1).map_or("mysql", |capture| capture.as_str()).to_owned(), is_specific: true });
+        let credentials = Credentials { origin: origin.to_owned(), user, password, database, ..Credentials::default() };
+        all.push(Found { credentials, label: url.get(1).map_or("mysql", |capture| capture.as_str()).to_owned(), is_specific: true });
     }
     all
 }
@@ -157,15 +157,15 @@ fn paired(origin: &str, settings: &[Setting]) -> Vec<Found> {
             Role::Password | Role::Token => users.push(None),
         }
         let database = settings.iter().find(|setting| setting.role == Role::Database && stem.starts_with(&setting.stem));
-        let login = Login {
+        let credentials = Credentials {
             origin: format!("{origin} {stem}"),
             password: (*role != Role::User).then(|| value.clone()),
             database: database.map(|database| database.value.clone()),
-            ..Login::default()
+            ..Credentials::default()
         };
         let is_specific = *role == Role::Token && !stem.is_empty();
         for user in users {
-            all.push(Found { login: Login { user, ..login.clone() }, label: stem.clone(), is_specific });
+            all.push(Found { credentials: Credentials { user, ..credentials.clone() }, label: stem.clone(), is_specific });
         }
     }
     all
@@ -177,15 +177,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_url_without_a_login_names_the_database_of_one() {
+    fn a_url_without_credentials_names_their_database() {
         let items = ["SOURCE_URL=jdbc:postgresql://db:5432/bills?ssl=true", "SOURCE_USER=app", "SOURCE_PASSWORD=safe"];
-        let found = logins(&Given::from_items(Relation::Caller, &items));
-        let login = found.into_iter().map(|found| found.login).find(|credentials| credentials.password.is_some()).unwrap();
-        assert_eq!(login.database.as_deref(), Some("bills"));
+        let found = credential_sets(&Given::from_items(Relation::Caller, &items));
+        let credentials = found.into_iter().map(|found| found.credentials).find(|credentials| credentials.password.is_some()).unwrap();
+        assert_eq!(credentials.database.as_deref(), Some("bills"));
     }
 
     #[test]
-    fn a_login_is_found_wherever_a_program_may_take_it() {
+    fn credentials_are_found_wherever_a_program_may_take_them() {
         for items in [
             &["CACHE_USERNAME=app", "MAIL_USER=other", "CACHE_PASSWORD=s@fe"][..],
             &["URL=rediss://app:s%40fe@cache:6379/0"],
@@ -197,8 +197,8 @@ mod tests {
             &["/app.yaml=cache:\n  username: app\n  password: 's@fe'\n"],
             &["W=s@fe", r#"/n.conf={"users": [{"password": "x", "user": "sys"}, {"password": $W, "user": "app"}]}"#],
         ] {
-            let found = logins(&Given::from_items(Relation::Caller, items));
-            let mut pairs = found.iter().map(|found| (found.login.user.as_deref(), found.login.password.as_deref()));
+            let found = credential_sets(&Given::from_items(Relation::Caller, items));
+            let mut pairs = found.iter().map(|found| (found.credentials.user.as_deref(), found.credentials.password.as_deref()));
             assert!(pairs.any(|pair| pair == (Some("app"), Some("s@fe"))), "{items:?}");
         }
     }
@@ -206,6 +206,6 @@ mod tests {
     #[test]
     fn prose_comments_hashes_and_switches_are_no_passwords() {
         let items = ["ALLOW_EMPTY_PASSWORD=yes", "/a=# password: old\necho the password expired\npassword: $2a$11$abc"];
-        assert!(logins(&Given::from_items(Relation::Server, &items)).is_empty());
+        assert!(credential_sets(&Given::from_items(Relation::Server, &items)).is_empty());
     }
 }

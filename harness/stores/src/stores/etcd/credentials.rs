@@ -1,0 +1,25 @@
+//! The credentials of etcd.
+
+use super::Etcd;
+use crate::driver::credentials::CredentialRules;
+use gauntlet_core::credentials::Credentials;
+use gauntlet_core::manifests::container::Container;
+
+impl CredentialRules for Etcd {
+    fn names(&self) -> &'static [&'static str] {
+        &["etcd"]
+    }
+
+    fn password(&self, server: &Container<'_>) -> Option<String> {
+        server.variable(&["ETCD_ROOT_PASSWORD"])?.text
+    }
+
+    /// `etcdctl` takes `USER:PASSWORD` for a user.
+    fn completed(&self, mut credentials: Credentials) -> Vec<Credentials> {
+        if let Some((user, password)) = credentials.user.clone().as_deref().and_then(|user| user.split_once(':')) {
+            credentials.user = Some(user.to_owned());
+            credentials.password = Some(password.to_owned());
+        }
+        vec![Credentials { database: None, ..credentials }]
+    }
+}

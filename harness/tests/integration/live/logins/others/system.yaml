@@ -1,3 +1,0 @@
-overlays: {others: {path: deploy}}
-packagedPrograms: true
-logins: [{workload: locked, user: admin, password: {secret: operators, key: admin}}]
