@@ -1,5 +1,5 @@
 //! Findings: everything that a run states about a deployment. What a check observed, the proof of a fault,
-//! a mistake in a manifest, a remark and the reason for a skip are all a code, its values and its message.
+//! a lint finding, a remark and the reason for a skip are all a code, its values and its message.
 //!
 //! Each kind of finding is declared with [`findings!`](crate::findings) beside the rule that makes it. Code compares
 //! codes and reads values, and never parses a message. Only findings that many rules make are declared here.

@@ -21,12 +21,12 @@ pub enum NotRead {
     /// It takes a program other than kustomize and Helm.
     OtherTool(Error),
     /// Its controller would fail too.
-    Mistake(Error),
+    Invalid(Error),
 }
 
 impl NotRead {
     pub fn error(&self) -> &Error {
-        let (Self::Unavailable(error) | Self::OtherTool(error) | Self::Mistake(error)) = self;
+        let (Self::Unavailable(error) | Self::OtherTool(error) | Self::Invalid(error)) = self;
         error
     }
 
@@ -39,7 +39,7 @@ impl NotRead {
 impl From<Error> for NotRead {
     fn from(error: Error) -> Self {
         match error.kind {
-            gauntlet_core::error::ErrorKind::Input => Self::Mistake(error),
+            gauntlet_core::error::ErrorKind::Input => Self::Invalid(error),
             gauntlet_core::error::ErrorKind::Harness => Self::Unavailable(error),
         }
     }
@@ -172,10 +172,10 @@ impl Resolution {
         self.created.as_ref().filter(|manifest| !manifest.name().is_empty())
     }
 
-    /// A failure is no mistake if an unknown setting may be its cause.
+    /// A failure is no error if an unknown setting may be its cause.
     pub fn unless_unknown_setting(&self, why: NotRead) -> NotRead {
         match why {
-            NotRead::Mistake(error) if self.unknowns.iter().any(Unknown::affects_all) => NotRead::Unavailable(error),
+            NotRead::Invalid(error) if self.unknowns.iter().any(Unknown::affects_all) => NotRead::Unavailable(error),
             why => why,
         }
     }
@@ -210,7 +210,7 @@ impl Resolution {
         Ok(())
     }
 
-    /// The directory of a source. That the checkout lacks it is no mistake if the real source may have it.
+    /// The directory of a source. That the checkout lacks it is no error if the real source may have it.
     pub(crate) fn directory(&self, checkout: &dyn Checkout, path: PathBuf) -> Result<PathBuf, NotRead> {
         if self.is_pinned && !checkout.exists(&path) {
             let error =

@@ -8,7 +8,7 @@ use serde_json::Value;
 /// Keys by which objects find each other. An unknown value below one of them can affect any object.
 const LINKS: [&str; 5] = ["labels", "selector", "matchLabels", "ports", "namespace"];
 
-/// Keys below which any text is valid, or is quoted by the mistake that it causes.
+/// Keys below which any text is valid, or is quoted by the finding that it causes.
 const TEXTS: [&str; 9] =
     ["value", "args", "command", "image", "annotations", "stringData", "host", "hosts", "hostnames"];
 
@@ -46,7 +46,7 @@ impl Unknown {
         self.objects.as_ref().is_none_or(|objects| objects.iter().any(is_manifest))
     }
 
-    /// Whether it can be the cause of a mistake with this message, in an object that it [affects](Self::affects).
+    /// Whether it can be the cause of a finding with this message, in an object that it [affects](Self::affects).
     pub fn may_cause(&self, message: &str) -> bool {
         !self.is_only_text || self.placeholder.as_ref().is_some_and(|placeholder| message.contains(placeholder))
     }
@@ -125,7 +125,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_value_in_a_text_causes_only_mistakes_that_quote_it() {
+    fn a_value_in_a_text_causes_only_findings_that_quote_it() {
         for (key, expected) in [("value", [true, false]), ("replicas", [true, true])] {
             let mut unknown = Unknown::of_value(String::new(), "A");
             unknown.narrow(&Manifest::rendered(&[json!({"spec": {key: "unknown-a"}})]));

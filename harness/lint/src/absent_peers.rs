@@ -21,7 +21,7 @@ findings! {
 
 const NAME: &str = "kubernetes.io/metadata.name";
 
-/// A warning, since other manifests may have the peers; a mistake if they are a misspelling of some in these.
+/// A warning, since other manifests may have the peers; an error if they are a misspelling of some in these.
 pub(super) fn admits_nobody(lint: &Lint<'_, '_>, policy: &Manifest) -> Vec<(Expectation, Problem)> {
     if lint.has_other_policies() {
         return vec![];
@@ -64,7 +64,7 @@ fn closed_by<'a>(lint: &Lint<'a, '_>, rule: &Value, pods: &Pods<'a>) -> Option<P
         let peers: Vec<String> = list(rule, "from").map(described).collect();
         let workload = format!("{} {}", pods.manifest.kind(), pods.manifest.name());
         let problem = Problem::new(peers.join(" "), AdmitsNobody { workload, port, peers });
-        problem.mistake_if(is_typo && matters).caused_by(pods.closed_port(port))
+        problem.error_if(is_typo && matters).caused_by(pods.closed_port(port))
     })
 }
 

@@ -1,11 +1,11 @@
 //! The ids of findings, by which `--accept` takes a single one.
 
-use super::Mistake;
+use super::LintFinding;
 use gauntlet_core::expectation::{ALL, Expectation};
 use gauntlet_core::{Error, suggest};
 use sha2::{Digest, Sha256};
 
-impl Mistake<'_> {
+impl LintFinding<'_> {
     /// `EXPECTATION:KIND/NAME:HASH`. The hash is of the object's identity, the rule and the affected part, so the id
     /// outlasts changes of files, lines and wording. It needs no quotes in a shell.
     pub fn id(&self) -> String {
@@ -71,7 +71,7 @@ mod tests {
     fn id(file: &str, namespace: &str, about: &str) -> String {
         let object = json!({"kind": "Role", "metadata": {"name": "a:b='c", "namespace": namespace}});
         let manifest = &Manifest { object, file: file.to_owned() };
-        Mistake { breaks: STARTS, manifest, problem: Problem::new(about, Finding::quote(file)) }.id()
+        LintFinding { breaks: STARTS, manifest, problem: Problem::new(about, Finding::quote(file)) }.id()
     }
 
     #[test]

@@ -7,7 +7,7 @@ use gauntlet_core::manifests::workload::Workload;
 use regex::{Regex, escape};
 
 impl<'a> Lint<'a, '_> {
-    /// A `serviceName` whose Service is missing. Many charts do this; it is a mistake only if the manifests use the
+    /// A `serviceName` whose Service is missing. Many charts do this; it is an error only if the manifests use the
     /// pods' DNS names.
     pub(super) fn governing_service(&self, set: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let governing = set.object["spec"]["serviceName"]

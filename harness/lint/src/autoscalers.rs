@@ -37,15 +37,15 @@ impl<'a> Lint<'a, '_> {
         if !["Deployment", "StatefulSet"].contains(&kind) {
             return vec![];
         }
-        if let Some(mistake) = unknown_target(&spec) {
-            return vec![(REFERS, Problem::new(kind, mistake))];
+        if let Some(finding) = unknown_target(&spec) {
+            return vec![(REFERS, Problem::new(kind, finding))];
         }
         let mut workloads = self.manifests.workloads.iter();
         let workload = workloads.find(|workload| (workload.kind, workload.namespace, workload.name) == (kind, namespace, name));
         let Some(workload) = workload else {
             let is_missing = !self.manifests.has(kind, namespace, name);
             let missing =
-                || self.missing(scaler, Reference::Scaling, kind, name).mistake_if(self.is_unscaled(scaler, name));
+                || self.missing(scaler, Reference::Scaling, kind, name).error_if(self.is_unscaled(scaler, name));
             return is_missing.then(|| (REFERS, missing())).into_iter().collect();
         };
         let mut found: Vec<(Expectation, Problem)> = self.rival(scaler, workload).into_iter().collect();
@@ -109,7 +109,7 @@ impl<'a> Lint<'a, '_> {
         let mut problems: Vec<Problem> = missing.map(problem).collect();
         problems.sort_unstable_by(Problem::order);
         problems.dedup();
-        let refused = refused_counts(scaled).map(|mistake| (SCALES, Problem::new("", mistake)));
+        let refused = refused_counts(scaled).map(|finding| (SCALES, Problem::new("", finding)));
         let zones = unknown_zones(scaled).into_iter().map(|problem| (SCALES, problem));
         problems.into_iter().map(|problem| (REFERS, problem)).chain(refused).chain(zones).collect()
     }

@@ -1,10 +1,10 @@
-//! Addresses that lead to no Service or port, and calls that NetworkPolicies block. They are mistakes if the call is
+//! Addresses that lead to no Service or port, and calls that NetworkPolicies block. They are errors if the call is
 //! certainly needed and certainly fails. Otherwise they are warnings: a program may never use a setting.
 
 use super::causes::Cause;
 use super::creators::Wanted;
 use super::startup::LOOKUP;
-use super::{Creator, Lint, Mistake, Problem, SET_BY_CONTROLLERS};
+use super::{Creator, Lint, LintFinding, Problem, SET_BY_CONTROLLERS};
 use gauntlet_core::connections::declared::{self, CallBlocked, NoPodName, NoService, NoServicePort};
 use gauntlet_core::connections::policies::{End, Policies};
 use gauntlet_core::connections::{Edge, Peer};
@@ -18,7 +18,7 @@ use gauntlet_core::matrix::{ConnectionEnd, Effect};
 use serde_json::Value;
 
 impl<'a> Lint<'a, '_> {
-    pub(super) fn calls(&self) -> Vec<Mistake<'a>> {
+    pub(super) fn calls(&self) -> Vec<LintFinding<'a>> {
         let graph = declared::graph(self.manifests);
         let mut found = Vec::new();
         for caller in &self.workloads {
@@ -27,10 +27,10 @@ impl<'a> Lint<'a, '_> {
             let needed = self.failing_at_start(caller);
             let is_further = |edge: &&&Edge| !needed.iter().any(|other| (&other.to, other.port) == (&edge.to, edge.port));
             for edge in &needed {
-                let mistakes = edge.obstacles.iter().filter_map(|obstacle| self.failed_call(caller, edge, obstacle, true));
-                found.extend(mistakes.map(|mut mistake| {
-                    mistake.problem.kind.message += "; its pods need that to start";
-                    mistake
+                let findings = edge.obstacles.iter().filter_map(|obstacle| self.failed_call(caller, edge, obstacle, true));
+                found.extend(findings.map(|mut finding| {
+                    finding.problem.kind.message += "; its pods need that to start";
+                    finding
                 }));
             }
             for edge in edges.iter().filter(is_further) {
@@ -71,8 +71,8 @@ impl<'a> Lint<'a, '_> {
         edge: &Edge,
         obstacle: &Finding,
         is_needed: bool,
-    ) -> Option<Mistake<'a>> {
-        let mut problem = Problem::new(obstacle.values.get("call")?.as_str()?, obstacle.clone()).mistake_if(is_needed);
+    ) -> Option<LintFinding<'a>> {
+        let mut problem = Problem::new(obstacle.values.get("call")?.as_str()?, obstacle.clone()).error_if(is_needed);
         let mut breaks = REFERS;
         if let Some(NoService { service, namespace, .. }) = obstacle.read() {
             if self.creator(Wanted::named("Service", &namespace, &service)).is_some() {
@@ -86,7 +86,7 @@ impl<'a> Lint<'a, '_> {
             }
             breaks = ANSWERS;
             let is_certain = is_needed && self.is_denial_certain(caller, &edge.to);
-            problem = problem.mistake_if(is_certain).caused_by(self.denied(caller, &edge.to, edge.port, by));
+            problem = problem.error_if(is_certain).caused_by(self.denied(caller, &edge.to, edge.port, by));
         } else if obstacle.is::<NoPodName>() {
             let set = self.workloads.iter().find(|workload| obstacle.values.get("set").is_some_and(|set| set == workload.name))?;
             let service = set.manifest.object["spec"]["serviceName"].as_str().unwrap_or(set.name);
@@ -94,7 +94,7 @@ impl<'a> Lint<'a, '_> {
         } else if let Some(port) = edge.port {
             problem = problem.caused_by(Cause::Missing(format!("{} {port}", edge.to)));
         }
-        Some(Mistake { breaks, manifest: caller.manifest, problem })
+        Some(LintFinding { breaks, manifest: caller.manifest, problem })
     }
 
     /// Policies without any egress rule are the one cause of all that they block.
@@ -214,7 +214,7 @@ mod tests {
         let peers = object("v1", "Service", "peers", &format!("spec: {{clusterIP: None, {spec}}}"));
         let text = [workload("web", web), workload("db", ""), db, peers].concat() + more;
         let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", &text).unwrap());
-        let found = check(&manifests, &[], |_| None).mistakes.into_iter();
+        let found = check(&manifests, &[], |_| None).findings.into_iter();
         let own = found.filter(|finding| matches!((finding.manifest.kind(), finding.manifest.name()), (_, "web") | ("Service", "db")));
         own.map(|finding| finding.problem.kind.code).collect::<Vec<String>>().join(" ")
     }

@@ -1,6 +1,6 @@
 //! One cause is one finding: problems that the same change would mend are reported together.
 
-use super::Mistake;
+use super::LintFinding;
 use gauntlet_core::words;
 
 /// The most objects that a message lists.
@@ -17,27 +17,27 @@ pub(crate) enum Cause {
     Egress { rules: String, target: String },
 }
 
-/// Keeps the gravest finding of each cause, and names the objects of the others in its message. Mistakes against
+/// Keeps the gravest finding of each cause, and names the objects of the others in its message. Findings against
 /// different expectations stay apart, since a whole expectation can be accepted.
-pub fn one_per_cause(mistakes: Vec<Mistake<'_>>) -> Vec<Mistake<'_>> {
-    let mut numbered: Vec<(usize, Mistake<'_>)> = mistakes.into_iter().enumerate().collect();
+pub fn one_per_cause(findings: Vec<LintFinding<'_>>) -> Vec<LintFinding<'_>> {
+    let mut numbered: Vec<(usize, LintFinding<'_>)> = findings.into_iter().enumerate().collect();
     numbered.sort_by_key(|(_, finding)| finding.problem.is_warning);
-    let mut kept: Vec<(usize, Mistake<'_>, Vec<String>)> = Vec::new();
-    for (at, mistake) in numbered {
-        let Some((_, first, others)) = kept.iter_mut().find(|(_, first, _)| explains(first, &mistake)) else {
-            kept.push((at, mistake, vec![]));
+    let mut kept: Vec<(usize, LintFinding<'_>, Vec<String>)> = Vec::new();
+    for (at, finding) in numbered {
+        let Some((_, first, others)) = kept.iter_mut().find(|(_, first, _)| explains(first, &finding)) else {
+            kept.push((at, finding, vec![]));
             continue;
         };
-        let object = format!("{} {}", mistake.manifest.kind(), mistake.manifest.name());
-        if !std::ptr::eq(first.manifest, mistake.manifest) && !others.contains(&object) {
+        let object = format!("{} {}", finding.manifest.kind(), finding.manifest.name());
+        if !std::ptr::eq(first.manifest, finding.manifest) && !others.contains(&object) {
             others.push(object);
         }
     }
     kept.sort_by_key(|(at, ..)| *at);
-    kept.into_iter().map(|(_, mistake, others)| naming(mistake, others)).collect()
+    kept.into_iter().map(|(_, finding, others)| naming(finding, others)).collect()
 }
 
-fn explains(first: &Mistake<'_>, other: &Mistake<'_>) -> bool {
+fn explains(first: &LintFinding<'_>, other: &LintFinding<'_>) -> bool {
     let is_repeated = std::ptr::eq(first.manifest, other.manifest) && first.problem == other.problem;
     let has_cause = first.problem.cause.is_some() && first.problem.cause == other.problem.cause;
     (is_repeated || has_cause)
@@ -45,16 +45,16 @@ fn explains(first: &Mistake<'_>, other: &Mistake<'_>) -> bool {
         && (other.problem.is_warning || first.breaks == other.breaks)
 }
 
-fn naming(mut mistake: Mistake<'_>, mut others: Vec<String>) -> Mistake<'_> {
+fn naming(mut finding: LintFinding<'_>, mut others: Vec<String>) -> LintFinding<'_> {
     if others.is_empty() {
-        return mistake;
+        return finding;
     }
-    let finding = &mut mistake.problem.kind;
-    finding.values.insert("also".to_owned(), others.clone().into());
+    let kind = &mut finding.problem.kind;
+    kind.values.insert("also".to_owned(), others.clone().into());
     if others.len() > LISTED {
         let rest = others.split_off(LISTED);
         others.push(format!("{} more", rest.len()));
     }
-    finding.message += &format!("; the same cause affects {}", words::list(&others));
-    mistake
+    kind.message += &format!("; the same cause affects {}", words::list(&others));
+    finding
 }

@@ -2,7 +2,7 @@
 
 use super::causes::Cause;
 use super::creators::Wanted;
-use super::{Lint, Mistake, Problem};
+use super::{Lint, LintFinding, Problem};
 use gauntlet_core::expectation::STARTS;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::{Manifest, Manifests, is_of_kubernetes};
@@ -15,7 +15,7 @@ findings! {
 }
 
 /// Warnings about the manifests of a chart, which were rendered for this release with these values and defaults.
-pub fn unrendered_secrets<'a>(manifests: &'a [Manifest], release: &str, values: &Value) -> Vec<Mistake<'a>> {
+pub fn unrendered_secrets<'a>(manifests: &'a [Manifest], release: &str, values: &Value) -> Vec<LintFinding<'a>> {
     let manifests = Manifests::new(manifests);
     // A chart without any Secret leaves them to its users.
     if manifests.by_kind("Secret").next().is_none() {
@@ -34,7 +34,7 @@ pub fn unrendered_secrets<'a>(manifests: &'a [Manifest], release: &str, values: 
         for name in needed.filter(|name| name.starts_with(release) && !is_supplied(name)).collect::<BTreeSet<_>>() {
             let problem = Problem::warning(name, SecretNotRendered { name: name.to_owned() })
                 .caused_by(Cause::Missing(format!("Secret {name}")));
-            found.push(Mistake { breaks: STARTS, manifest: workload.manifest, problem });
+            found.push(LintFinding { breaks: STARTS, manifest: workload.manifest, problem });
         }
     }
     found

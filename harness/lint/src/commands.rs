@@ -1,4 +1,4 @@
-//! Mistakes in container commands: pods that wait forever at startup, and pods that are killed during shutdown.
+//! Errors in container commands: pods that wait forever at startup, and pods that are killed during shutdown.
 
 use super::{Lint, Problem, Reference, missing_port};
 use gauntlet_core::address::Address;

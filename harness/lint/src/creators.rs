@@ -188,7 +188,7 @@ pub(super) fn supplies(creator: &Creator) -> String {
 
 #[cfg(test)]
 mod tests {
-    use crate::{Mistake, check};
+    use crate::{LintFinding, check};
     use gauntlet_core::manifests::Manifest;
     use gauntlet_core::yaml;
 
@@ -202,12 +202,12 @@ spec: {template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web
 ";
     const PDB: &str = "PodDisruptionBudget";
 
-    /// The kinds of the objects that are not checked. The others must be mistakes.
+    /// The kinds of the objects that are not checked. The others must be errors.
     fn unchecked(text: &str) -> Vec<String> {
         let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", text).unwrap());
         let found = check(&manifests, &[], |_| None);
-        assert_eq!(found.mistakes.len() + found.unchecked.len(), 2, "{found:?}");
-        found.unchecked.iter().map(|finding: &Mistake<'_>| finding.manifest.kind().to_owned()).collect()
+        assert_eq!(found.findings.len() + found.unchecked.len(), 2, "{found:?}");
+        found.unchecked.iter().map(|finding: &LintFinding<'_>| finding.manifest.kind().to_owned()).collect()
     }
 
     fn role(namespace: &str, group: &str, resource: &str, verb: &str, subject: &str) -> String {

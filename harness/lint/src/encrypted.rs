@@ -1,6 +1,6 @@
-//! Objects that SOPS has encrypted. Each is listed as not checked, and no mistake follows from ciphertext.
+//! Objects that SOPS has encrypted. Each is listed as not checked, and no finding follows from ciphertext.
 
-use super::{Findings, Mistake, Problem};
+use super::{Findings, LintFinding, Problem};
 use gauntlet_core::expectation::ACCEPTED;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::{Manifest, sops};
@@ -13,12 +13,12 @@ findings! {
 pub(super) fn set_aside<'a>(manifests: &'a [Manifest], mut found: Findings<'a>) -> Findings<'a> {
     for manifest in manifests.iter().filter(|manifest| sops::has_ciphertext(&manifest.object)) {
         let problem = if sops::is_unreadable(&manifest.object) {
-            found.mistakes.retain(|mistake| !std::ptr::eq(mistake.manifest, manifest));
+            found.findings.retain(|finding| !std::ptr::eq(finding.manifest, manifest));
             Problem::new("sops", EncryptedFields)
         } else {
             Problem::new("sops", EncryptedValues)
         };
-        found.unchecked.push(Mistake { breaks: ACCEPTED, manifest, problem });
+        found.unchecked.push(LintFinding { breaks: ACCEPTED, manifest, problem });
     }
     found
 }
@@ -29,13 +29,13 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn only_an_unreadable_object_loses_its_mistakes() {
+    fn only_an_unreadable_object_loses_its_findings() {
         let hidden = "ENC[AES256_GCM,data:YQ==,iv:Yg==,tag:Yw==,type:str]";
-        for (account, mistakes, code) in [("missing", 1, "encrypted-values"), (hidden, 0, "encrypted-fields")] {
+        for (account, findings, code) in [("missing", 1, "encrypted-values"), (hidden, 0, "encrypted-fields")] {
             let spec = json!({"serviceAccountName": account, "containers": [{"env": [{"value": hidden}]}]});
             let all = Manifest::rendered(&[json!({"kind": "Pod", "metadata": {"name": "web"}, "spec": spec})]);
             let found = crate::check(&all, &[], |_| None);
-            assert_eq!((found.mistakes.len(), found.unchecked[0].problem.kind.code.as_str()), (mistakes, code));
+            assert_eq!((found.findings.len(), found.unchecked[0].problem.kind.code.as_str()), (findings, code));
         }
     }
 }

@@ -79,7 +79,7 @@ fn problem(lint: &Lint<'_, '_>, container: &Container<'_>, account: &str) -> Opt
     let has_other_lock = lock.is_none() && ["configmaps", "endpoints"].iter().any(|resource| may("update", "", resource));
     let setting = switch.name.clone();
     let finding = NoRightOnLeases { container: container.name().into(), setting, account: account.into(), verbs };
-    Some(Problem::new(container.name(), finding).mistake_if(!all.is_empty() && !has_other_lock))
+    Some(Problem::new(container.name(), finding).error_if(!all.is_empty() && !has_other_lock))
 }
 
 /// The switch in a mounted file, the variables and the options, in the order in which they override each other.

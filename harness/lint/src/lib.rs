@@ -1,4 +1,4 @@
-//! Mistakes in manifests that can be found without a cluster. Each breaks an [expectation](gauntlet_core::expectation)
+//! Lint findings: problems in manifests that show without a cluster. Each breaks an [expectation](gauntlet_core::expectation)
 //! of every deployment: there are no style rules. The caller supplies the validation of the API.
 //!
 //! A rule is a file with its findings, and a line in `rules`: see `docs/contributing/adding-a-lint-rule.md`.
@@ -69,7 +69,7 @@ use serde_json::Value;
 use servers::Server;
 use std::collections::BTreeMap;
 
-/// All rules, in the order of their mistakes: first those of each workload, then those of other objects.
+/// All rules, in the order of their findings: first those of each workload, then those of other objects.
 fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
     vec![
         Rule::Workloads(|_, workload| ports::probes(workload)),
@@ -120,8 +120,8 @@ fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
 findings! {
     RefusedByApi { message: String } = "refused-by-api" => message.clone();
     MissingName = "missing-name" => WITHOUT_NAME.to_owned();
-    Unchecked { mistake: Finding, creator: Creator } = "unchecked"
-        => format!("{mistake}, unless {}", supplies(creator));
+    Unchecked { finding: Finding, creator: Creator } = "unchecked"
+        => format!("{finding}, unless {}", supplies(creator));
     MissingObject { reference: Reference, object: String, namespace: Option<String> } = "missing-object" => {
         let place = namespace
             .as_ref()
@@ -132,10 +132,10 @@ findings! {
         => format!("{} port {port} of Service {service}, which has no such port", refers(reference));
 }
 
-/// A mistake in one object.
+/// A finding in one object.
 #[derive(Debug, Clone)]
-pub struct Mistake<'a> {
-    /// The expectation that the mistake breaks.
+pub struct LintFinding<'a> {
+    /// The expectation that the finding breaks.
     pub breaks: Expectation,
     pub manifest: &'a Manifest,
     pub problem: Problem,
@@ -162,8 +162,8 @@ impl Problem {
         Self { is_warning: true, ..Self::new(about, kind) }
     }
 
-    /// A mistake if the manifests show its effect, and otherwise a warning.
-    fn mistake_if(self, has_effect: bool) -> Self {
+    /// An error if the manifests show its effect, and otherwise a warning.
+    fn error_if(self, has_effect: bool) -> Self {
         Self { is_warning: !has_effect, ..self }
     }
 
@@ -175,7 +175,7 @@ impl Problem {
     /// The problem as one that cannot be checked, if there is a creator that may supply what is missing.
     fn unless(self, creator: Option<Creator>) -> Self {
         let Some(creator) = creator else { return self };
-        Self { kind: Finding::from(Unchecked { mistake: self.kind, creator }), ..self }
+        Self { kind: Finding::from(Unchecked { finding: self.kind, creator }), ..self }
     }
 
     fn order(&self, other: &Self) -> std::cmp::Ordering {
@@ -195,7 +195,7 @@ impl Problem {
         self.kind.values.get("namespace").filter(|_| self.kind.is::<MissingObject>())?.as_str()
     }
 
-    /// Whether both are the same kind of mistake, regardless of subject.
+    /// Whether both are the same kind of finding, regardless of subject.
     pub fn is_alike(&self, other: &Self) -> bool {
         self.kind.code == other.kind.code
     }
@@ -221,9 +221,9 @@ pub fn refusals(answers: &Answers) -> Refusals {
 #[derive(Debug)]
 pub struct Findings<'a> {
     /// Those that are certain, and warnings.
-    pub mistakes: Vec<Mistake<'a>>,
-    /// Mistakes only if nothing supplies what the manifests lack.
-    pub unchecked: Vec<Mistake<'a>>,
+    pub findings: Vec<LintFinding<'a>>,
+    /// Errors only if nothing supplies what the manifests lack.
+    pub unchecked: Vec<LintFinding<'a>>,
 }
 
 /// Everything that can be found without a cluster. `refused` is what an API server has refused of these manifests.
@@ -249,19 +249,19 @@ fn all_findings<'a>(
 ) -> Findings<'a> {
     let refused = refused.iter().filter_map(|(at, message)| {
         let problem = Problem::new(message, RefusedByApi { message: message.clone() });
-        Some(Mistake { breaks: ACCEPTED, manifest: manifests.get(*at)?, problem })
+        Some(LintFinding { breaks: ACCEPTED, manifest: manifests.get(*at)?, problem })
     });
     let all = refused.chain(by_rules(&Manifests::new(manifests), needs_of, unread));
-    let (mistakes, unchecked) = all.partition(|mistake| mistake.problem.is_checked());
-    encrypted::set_aside(manifests, Findings { mistakes, unchecked })
+    let (findings, unchecked) = all.partition(|finding| finding.problem.is_checked());
+    encrypted::set_aside(manifests, Findings { findings, unchecked })
 }
 
-/// The mistakes of [`check`] apart from warnings, what the API refuses, and what only a kind of store knows.
-pub fn mistakes<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
-    by_rules(manifests, |_| None, None).into_iter().filter(|mistake| mistake.problem.is_certain()).collect()
+/// The findings of [`check`] apart from warnings, what the API refuses, and what only a kind of store knows.
+pub fn errors<'a>(manifests: &Manifests<'a>) -> Vec<LintFinding<'a>> {
+    by_rules(manifests, |_| None, None).into_iter().filter(|finding| finding.problem.is_certain()).collect()
 }
 
-fn by_rules<'a>(manifests: &Manifests<'a>, needs_of: NeedsOf, unread: Option<&[Unread]>) -> Vec<Mistake<'a>> {
+fn by_rules<'a>(manifests: &Manifests<'a>, needs_of: NeedsOf, unread: Option<&[Unread]>) -> Vec<LintFinding<'a>> {
     let manifests = &siblings::with_namesakes(manifests).scaled_by_keda();
     let lint = Lint { servers: Server::all(manifests, needs_of), unread, ..Lint::new(manifests) };
     let rules = rules();
@@ -273,7 +273,7 @@ fn by_rules<'a>(manifests: &Manifests<'a>, needs_of: NeedsOf, unread: Option<&[U
         }
         found
     };
-    let mut all: Vec<Mistake<'a>> = manifests.workloads.iter().flat_map(of_workload).collect();
+    let mut all: Vec<LintFinding<'a>> = manifests.workloads.iter().flat_map(of_workload).collect();
     // Pods of CronJobs usually have no labels; only their references are checked.
     let unlabelled = manifests.unusable.iter().map(|(workload, _)| workload);
     all.extend(unlabelled.flat_map(|workload| lint.references(workload)));
@@ -282,16 +282,16 @@ fn by_rules<'a>(manifests: &Manifests<'a>, needs_of: NeedsOf, unread: Option<&[U
     // Those without a prefix either are refused by the API itself.
     all.extend(manifests.nameless.iter().copied().filter_map(|manifest| {
         let prefix = manifest.object["metadata"]["generateName"].as_str()?;
-        Some(Mistake { breaks: ACCEPTED, manifest, problem: Problem::new(prefix, MissingName) })
+        Some(LintFinding { breaks: ACCEPTED, manifest, problem: Problem::new(prefix, MissingName) })
     }));
     for rule in &rules {
         let Rule::Objects(kind, rule) = rule else { continue };
         all.extend(manifests.by_kind(kind).flat_map(|manifest| located(manifest, rule(&lint, manifest))));
     }
     all.extend(lint.calls());
-    for mistake in all.iter_mut().filter(|finding| finding.breaks != ACCEPTED) {
+    for finding in all.iter_mut().filter(|finding| finding.breaks != ACCEPTED) {
         let mut idle = lint.workloads.iter().filter(|workload| is_idle(workload));
-        mistake.problem.is_warning |= idle.any(|workload| std::ptr::eq(workload.manifest, mistake.manifest));
+        finding.problem.is_warning |= idle.any(|workload| std::ptr::eq(workload.manifest, finding.manifest));
     }
     all
 }
@@ -302,8 +302,8 @@ fn is_idle(workload: &Workload<'_>) -> bool {
         || (workload.stated_replicas() == 0 && workload.scaled_from.is_none())
 }
 
-fn located(manifest: &Manifest, problems: Vec<(Expectation, Problem)>) -> impl Iterator<Item = Mistake<'_>> {
-    problems.into_iter().map(move |(breaks, problem)| Mistake { breaks, manifest, problem })
+fn located(manifest: &Manifest, problems: Vec<(Expectation, Problem)>) -> impl Iterator<Item = LintFinding<'_>> {
+    problems.into_iter().map(move |(breaks, problem)| LintFinding { breaks, manifest, problem })
 }
 
 /// Whether something in the manifests may create an object that they lack.
@@ -318,7 +318,7 @@ pub fn closed_ports<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, u64)> {
     manifests.by_kind("Service").flat_map(service_ports).collect()
 }
 
-/// Services whose pods are blocked on all their ports by the manifests' NetworkPolicies, each with its mistake.
+/// Services whose pods are blocked on all their ports by the manifests' NetworkPolicies, each with its finding.
 pub fn closed_services<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, Finding)> {
     let lint = Lint::new(manifests);
     let closed = |service| Some((service, lint.closed(service).filter(Problem::is_certain)?.kind));

@@ -37,7 +37,7 @@ pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(Expectation, Prob
         let own = &workload.manifest.object["metadata"]["labels"];
         let follows_chart =
             own[label] == labels[label] && (own["app.kubernetes.io/managed-by"] == "Helm" || own["heritage"] == "Helm");
-        Some((UPGRADES, Problem::new(field, finding).mistake_if(follows_chart)))
+        Some((UPGRADES, Problem::new(field, finding).error_if(follows_chart)))
     });
     let mut problems: Vec<_> = problems.collect();
     problems.dedup();

@@ -1,5 +1,5 @@
 //! PVCs to which a container without root cannot write. A new disk belongs to root, while the directories that
-//! local provisioners hand out, like those of an embedded cluster, are open to all. So no run shows this mistake.
+//! local provisioners hand out, like those of an embedded cluster, are open to all. So no run shows this error.
 
 use super::{Lint, Problem};
 use gauntlet_core::expectation::{Expectation, STARTS};

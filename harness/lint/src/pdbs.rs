@@ -43,8 +43,8 @@ impl<'a> Lint<'a, '_> {
         });
         let mut found = Vec::new();
         for workload in workloads.iter().filter(|workload| workload.is_serving()) {
-            let mistake = without_quorum(self, workload, &workloads);
-            found.extend(mistake.map(|mistake| (SERVES, Problem::new(workload.name, mistake))));
+            let finding = without_quorum(self, workload, &workloads);
+            found.extend(finding.map(|finding| (SERVES, Problem::new(workload.name, finding))));
         }
         if replicas > 0 && allows_no_eviction(spec, replicas) {
             found.push((DRAINS, Problem::new("", NoEviction { pods: replicas })));
@@ -60,7 +60,7 @@ impl<'a> Lint<'a, '_> {
                 let workload = shared.name.to_owned();
                 let other = other.name().to_owned();
                 let problem = Problem::new(other.clone(), TwoPdbs { workload, other });
-                found.push((DRAINS, problem.mistake_if(shared.kind != "DaemonSet" && shared.initial_replicas() > 0)));
+                found.push((DRAINS, problem.error_if(shared.kind != "DaemonSet" && shared.initial_replicas() > 0)));
             }
         }
         found

@@ -85,8 +85,8 @@ impl<'a> Lint<'a, '_> {
             list(&service.object["spec"], "ports").filter_map(|port| {
                 let outside = port["port"].as_u64()?;
                 let inside = pods.iter().find_map(|pods| pods.port(&port["targetPort"]))?;
-                let is_mistake = outside != inside && admitted.contains(&outside) && !listed(outside);
-                (is_mistake && listed(inside) && !admitted.contains(&inside)).then(|| {
+                let is_error = outside != inside && admitted.contains(&outside) && !listed(outside);
+                (is_error && listed(inside) && !admitted.contains(&inside)).then(|| {
                     let service = service.name().to_owned();
                     let about = format!("{service} {outside}");
                     let problem = Problem::new(about, PortOfService { service, port: outside, reached_on: inside });
@@ -97,12 +97,12 @@ impl<'a> Lint<'a, '_> {
         mistaken.collect()
     }
 
-    /// The problem of a rule, as a mistake if one of these ports of Services stays closed.
+    /// The problem of a rule, as an error if one of these ports of Services stays closed.
     fn closing(&self, problem: Problem, pods: &[&Pods<'a>], ports: &[&Value]) -> Problem {
         let mut pairs = pods.iter().flat_map(|pods| ports.iter().map(move |port| (pods, port)));
         match pairs.find(|(pods, port)| self.blocks_port(pods, port)) {
             Some((pods, port)) => problem.caused_by(pods.closed_port(pods.port(target_port(port)))),
-            None => problem.mistake_if(false),
+            None => problem.error_if(false),
         }
     }
 
@@ -112,19 +112,19 @@ impl<'a> Lint<'a, '_> {
         let mut problems = Vec::new();
         if is_specific(&spec["podSelector"]) {
             let unknown = list(spec, "ingress").flat_map(|rule| unknown_names(rule, pods));
-            let mistake = |name: &str| Finding::from(MissingAdmittedPort { port: name.to_owned() });
+            let finding = |name: &str| Finding::from(MissingAdmittedPort { port: name.to_owned() });
             let creator = || self.creator_of_pods(policy, &spec["podSelector"]);
             let served = || pods.iter().flat_map(|pods| self.service_ports(pods)).collect::<Vec<&Value>>();
-            let problem = |name: &str| self.closing(Problem::new(name, mistake(name)), pods, &served());
+            let problem = |name: &str| self.closing(Problem::new(name, finding(name)), pods, &served());
             problems.extend(unknown.map(|name| problem(name).unless(creator())));
         }
         for rule in list(spec, "egress") {
             let Some((peers, creator)) = self.peers(policy.namespace(), rule) else { continue };
-            let mistake = |name: &str| Finding::from(MissingPeerPort { port: name.to_owned() });
+            let finding = |name: &str| Finding::from(MissingPeerPort { port: name.to_owned() });
             let unknown = unknown_names(rule, &peers).into_iter();
-            let problem = |name: &str| Problem::new(format!("egress {name}"), mistake(name)).unless(creator.clone());
+            let problem = |name: &str| Problem::new(format!("egress {name}"), finding(name)).unless(creator.clone());
             let allows_none = unknown.len() == list(rule, "ports").count();
-            problems.extend(unknown.map(|name| problem(name).mistake_if(allows_none)));
+            problems.extend(unknown.map(|name| problem(name).error_if(allows_none)));
         }
         problems.sort_unstable_by(Problem::order);
         problems.dedup();
@@ -151,7 +151,7 @@ impl<'a> Lint<'a, '_> {
         (!peers.is_empty()).then_some((peers, creator))
     }
 
-    /// A Service that policies block. If one of the policies has a mistake, only that is reported.
+    /// A Service that policies block. If one of the policies has an error, only that is reported.
     pub(super) fn admission(&self, service: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let selector = json!({"matchLabels": service.object["spec"]["selector"]});
         let pods = self.selected(service.namespace(), &selector);
@@ -169,11 +169,11 @@ impl<'a> Lint<'a, '_> {
         if let Some(problem) = self.closed(service) {
             // A further Service without clients, such as one for metrics, may be closed on purpose.
             let has_effect = self.service_ports(first).iter().all(is_blocked) || self.client(service, None).is_some();
-            return vec![(ANSWERS, problem.mistake_if(has_effect).caused_by(cause(blocked[0])))];
+            return vec![(ANSWERS, problem.error_if(has_effect).caused_by(cause(blocked[0])))];
         }
         let omitted = |port: &Value| {
             let problem = Problem::new(port["port"].to_string(), PortNotAdmitted { port: port["port"].as_u64()? });
-            Some((ANSWERS, problem.mistake_if(self.forwarder(service, Some(port)).is_some()).caused_by(cause(port))))
+            Some((ANSWERS, problem.error_if(self.forwarder(service, Some(port)).is_some()).caused_by(cause(port))))
         };
         blocked.into_iter().filter_map(omitted).collect()
     }

@@ -27,8 +27,8 @@ pub(super) fn probes(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
                 let probe = kind.to_owned();
                 let container = of.to_owned();
                 let port = name.to_owned();
-                let mistake = Finding::from(MissingProbedPort { probe, container, port });
-                found.push((STARTS, Problem::new(format!("{of} {kind}"), mistake)));
+                let finding = Finding::from(MissingProbedPort { probe, container, port });
+                found.push((STARTS, Problem::new(format!("{of} {kind}"), finding)));
             }
         }
     }
@@ -47,8 +47,8 @@ pub(super) fn hook_ports(workload: &Workload<'_>) -> Vec<(Expectation, Problem)>
                 let hook = kind.to_owned();
                 let container = of.to_owned();
                 let port = name.to_owned();
-                let mistake = Finding::from(MissingHookPort { hook, container, port });
-                found.push((breaks, Problem::new(format!("{of} {kind}"), mistake)));
+                let finding = Finding::from(MissingHookPort { hook, container, port });
+                found.push((breaks, Problem::new(format!("{of} {kind}"), finding)));
             }
         }
     }

@@ -61,7 +61,7 @@ impl<'a> Lint<'a, '_> {
             let most = amount(most)?;
             let job = self.largest_job(namespace, counted).filter(|_| wanted <= most * ROUNDING);
             let wanted = wanted + job.map_or(0.0, |(_, more)| more);
-            let mistake = || {
+            let finding = || {
                 Finding::from(ExceededQuota {
                     counted: counted.clone(),
                     allowed: plain(&spec["hard"][counted]),
@@ -69,7 +69,7 @@ impl<'a> Lint<'a, '_> {
                     job: job.map(|(name, _)| name.to_owned()),
                 })
             };
-            let exceeded = (wanted > most * ROUNDING).then(|| (STARTS, Problem::new(counted, mistake())));
+            let exceeded = (wanted > most * ROUNDING).then(|| (STARTS, Problem::new(counted, finding())));
             exceeded.or_else(|| self.blocked_rollout(namespace, counted, &spec["hard"][counted]))
         });
         hard().map(|(counted, _)| counted).filter_map(lacking).chain(exceeded).collect()
@@ -82,13 +82,13 @@ impl<'a> Lint<'a, '_> {
         let amounts = surging.filter_map(|workload| Some((workload.name, self.wanted_by_pod(workload, counted)?)));
         let (deployment, surge) = amounts.max_by(|one, other| one.1.total_cmp(&other.1))?;
         let wanted = self.wanted(namespace, counted)? + surge;
-        let mistake = Finding::from(NoRoomForSurge {
+        let finding = Finding::from(NoRoomForSurge {
             counted: counted.to_owned(),
             allowed: plain(most),
             wanted: rounded(wanted),
             deployment: deployment.to_owned(),
         });
-        (wanted > amount(most)? * ROUNDING).then(|| (RESTARTS, Problem::new(counted, mistake)))
+        (wanted > amount(most)? * ROUNDING).then(|| (RESTARTS, Problem::new(counted, finding)))
     }
 
     /// The total of a counted resource that the long-running pods of a namespace need.
@@ -144,13 +144,13 @@ impl<'a> Lint<'a, '_> {
                 let wanted = stated(container, "limits", resource)?;
                 let name = container["name"].as_str()?;
                 let limit = &container["resources"]["limits"][resource];
-                let mistake = Finding::from(ExceededLimit {
+                let finding = Finding::from(ExceededLimit {
                     resource: resource.to_owned(),
                     allowed: plain(most),
                     container: name.to_owned(),
                     limit: plain(limit),
                 });
-                let problem = Problem::new(format!("{name} {resource}"), mistake);
+                let problem = Problem::new(format!("{name} {resource}"), finding);
                 (wanted > amount(most)? * ROUNDING).then_some((STARTS, problem))
             })
         };

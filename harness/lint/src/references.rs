@@ -1,7 +1,7 @@
 //! Missing objects that pods, token Secrets and RoleBindings refer to.
 
 use super::causes::Cause;
-use super::{Lint, Mistake, Problem, Reference};
+use super::{Lint, LintFinding, Problem, Reference};
 use gauntlet_core::expectation::{Expectation, REFERS, STARTS};
 use gauntlet_core::manifests::pod_template::service_account;
 use gauntlet_core::manifests::secret_source::SecretSource;
@@ -32,7 +32,7 @@ const ACCOUNT_TOKEN_KEYS: (&str, [&str; 3]) = ("kubernetes.io/service-account-to
 impl<'a> Lint<'a, '_> {
     /// Missing objects that pods need to start. Secrets, StorageClasses and PriorityClasses usually come from
     /// elsewhere.
-    pub(super) fn references(&self, workload: &Workload<'a>) -> Vec<Mistake<'a>> {
+    pub(super) fn references(&self, workload: &Workload<'a>) -> Vec<LintFinding<'a>> {
         let mut problems = Vec::new();
         let templates = || list(&workload.manifest.object["spec"], "volumeClaimTemplates");
         let is_made = |name: &str| templates().any(|template| template["metadata"]["name"] == name);
@@ -68,8 +68,8 @@ impl<'a> Lint<'a, '_> {
         problems.extend(account.map(missing));
         problems.sort_unstable_by(Problem::order);
         problems.dedup();
-        let mistake = |problem| Mistake { breaks: STARTS, manifest: workload.manifest, problem };
-        problems.into_iter().map(mistake).collect()
+        let finding = |problem| LintFinding { breaks: STARTS, manifest: workload.manifest, problem };
+        problems.into_iter().map(finding).collect()
     }
 
     /// The warning for a missing Secret whose name is that of a source, or in the template of one, that writes another.
@@ -106,7 +106,7 @@ impl<'a> Lint<'a, '_> {
         let problem = account.map(|name| self.missing(secret, Reference::Token, "ServiceAccount", name));
         let needs_secret =
             |workload: &Workload<'a>| workload.namespace == secret.namespace() && workload.secrets().any(|need| need.name == secret.name());
-        Vec::from_iter(problem.map(|problem| (REFERS, problem.mistake_if(self.running().any(needs_secret)))))
+        Vec::from_iter(problem.map(|problem| (REFERS, problem.error_if(self.running().any(needs_secret)))))
     }
 
     /// A binding's Role must exist in its namespace. ClusterRoles usually come from elsewhere.
@@ -121,7 +121,7 @@ impl<'a> Lint<'a, '_> {
         let mut meant = roles.chain(self.manifests.by_kind("ClusterRole").filter(|role| role.name() == name));
         let has_effect =
             meant.any(|role| !self.is_bound(role)) && list(&binding.object, "subjects").any(|subject| !self.is_unused(subject));
-        vec![(REFERS, self.missing(binding, Reference::Binding, "Role", name).mistake_if(has_effect))]
+        vec![(REFERS, self.missing(binding, Reference::Binding, "Role", name).error_if(has_effect))]
     }
 
     fn is_bound(&self, role: &Manifest) -> bool {
@@ -191,7 +191,7 @@ mod tests {
 
     #[test]
     fn a_key_is_missing_only_if_it_is_required_and_the_source_lists_all() {
-        for (used, spec, mistakes) in [
+        for (used, spec, findings) in [
             ("items: [key: a]", "data: [secretKey: a]", 0),
             ("items: [key: b]", "data: [secretKey: a]", 1),
             ("items: [key: b], optional: true", "data: [secretKey: a]", 0),
@@ -202,15 +202,15 @@ mod tests {
                 "{{kind: Pod, metadata: {{name: web}}, spec: {{volumes: [{volume}]}}}}
 ---\n{{apiVersion: external-secrets.io/v1, kind: ExternalSecret, metadata: {{name: login}}, spec: {{{spec}}}}}"
             );
-            assert_eq!(found(&text).len(), mistakes, "{used} {spec}");
+            assert_eq!(found(&text).len(), findings, "{used} {spec}");
         }
     }
 
     #[test]
     fn an_empty_name_is_that_of_the_default_service_account() {
-        for (account, mistakes) in [("''", 0), ("default", 0), ("web", 1)] {
+        for (account, findings) in [("''", 0), ("default", 0), ("web", 1)] {
             let pod = format!("{{kind: Pod, metadata: {{name: web}}, spec: {{serviceAccountName: {account}}}}}");
-            assert_eq!(found(&pod).len(), mistakes, "{account}");
+            assert_eq!(found(&pod).len(), findings, "{account}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! PDBs, Services and policies that select no pods. That is a mistake if something goes without them, and otherwise
+//! PDBs, Services and policies that select no pods. That is an error if something goes without them, and otherwise
 //! a leftover, as of a part that is switched off.
 
 use super::causes::Cause;
@@ -30,8 +30,8 @@ impl<'a> Lint<'a, '_> {
             "NetworkPolicy" => self.without_policy(from, selector),
             _ => self.without_pdb(from, selector),
         };
-        let is_mistake = effect.is_some() || creator.is_some();
-        let problem = Problem::new("", SelectsNone { effect }).mistake_if(is_mistake);
+        let is_error = effect.is_some() || creator.is_some();
+        let problem = Problem::new("", SelectsNone { effect }).error_if(is_error);
         Some((REFERS, problem.caused_by(Cause::Missing(selector.to_string())).unless(creator)))
     }
 

@@ -31,7 +31,7 @@ impl<'a> Lint<'a, '_> {
             let name =
                 port["targetPort"].as_str().filter(|_| pods.iter().all(|workload| workload.port(target_port(port)).is_none()))?;
             let problem = Problem::new(name, MissingTargetPort { port: name.to_owned() })
-                .mistake_if(self.is_missed(service, port, pods[0]))
+                .error_if(self.is_missed(service, port, pods[0]))
                 .caused_by(Cause::Missing(format!("port {name} of {}", pods[0].manifest.name())));
             Some((REFERS, problem.unless(self.creator_of_pods(service, &selector))))
         };
@@ -86,8 +86,8 @@ impl<'a> Lint<'a, '_> {
         let paths = list(spec, "rules").flat_map(|rule| list(&rule["http"], "paths")).map(|path| &path["backend"]);
         let all = list(spec, "rules").flat_map(|rule| list(&rule["http"], "paths"));
         let refused = |path: &Value| {
-            let mistake = refused_path(ingress, path)?;
-            Some(Problem::new(path["path"].as_str()?, mistake))
+            let finding = refused_path(ingress, path)?;
+            Some(Problem::new(path["path"].as_str()?, finding))
         };
         let mut problems: Vec<Problem> = all.filter_map(refused).collect();
         let others = self.manifests.by_kind("Ingress").take_while(|other| !std::ptr::eq(*other, ingress));

@@ -15,7 +15,7 @@ findings! {
     );
 }
 
-/// A mistake if the pods name their places. Otherwise it depends on the cluster; even a small one has a third place.
+/// An error if the pods name their places. Otherwise it depends on the cluster; even a small one has a third place.
 pub(super) fn without_place<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
     let pods = workload.initial_replicas();
     if pods == 0 || workload.rollout_limits(pods).is_none_or(|limits| limits.unavailable > 0) {
@@ -27,7 +27,7 @@ pub(super) fn without_place<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) ->
         let named = named_places(workload.spec(), key);
         let is_full = rule.places >= named.unwrap_or(MIN_NODES);
         let finding = NoPlaceForSurge { place: place.to_owned(), places: rule.places };
-        is_full.then(|| (RESTARTS, Problem::new(place, finding).mistake_if(named.is_some())))
+        is_full.then(|| (RESTARTS, Problem::new(place, finding).error_if(named.is_some())))
     }))
 }
 

@@ -1,6 +1,6 @@
-//! Tests the message of each mistake that `gauntlet lint` finds, by breaking a small, valid deployment in one way.
+//! Tests the message of each finding that `gauntlet lint` finds, by breaking a small, valid deployment in one way.
 
-use crate::mistakes;
+use crate::errors;
 use gauntlet_core::admission::WITHOUT_NAME;
 use gauntlet_core::expectation::{ACCEPTED, REFERS, SERVES, STARTS};
 use gauntlet_core::manifests::{Manifest, Manifests};
@@ -51,28 +51,28 @@ spec:
 {apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: web, namespace: shop}, spec: {podSelector: {matchLabels: {app: web}}}}
 "#;
 
-/// The mistakes in these YAML documents, each as `expectation Kind: message`.
+/// The errors in these YAML documents, each as `expectation Kind: message`.
 pub(super) fn found(text: &str) -> Vec<String> {
     let manifest = |object| Manifest { object, file: "shop.yaml".to_owned() };
     let manifests: Vec<Manifest> = yaml::parse_all("shop.yaml", text).unwrap().into_iter().map(manifest).collect();
     let known = Manifests::new(&manifests);
-    mistakes(&known).iter().map(|finding| format!("{} {}: {}", finding.breaks.id, finding.manifest.kind(), finding.problem.kind)).collect()
+    errors(&known).iter().map(|finding| format!("{} {}: {}", finding.breaks.id, finding.manifest.kind(), finding.problem.kind)).collect()
 }
 
 /// The messages of the warnings about these YAML documents.
 pub(super) fn warned(text: &str) -> Vec<String> {
     let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", text).unwrap());
-    let problems = super::check(&manifests, &[], |_| None).mistakes.into_iter().map(|mistake| mistake.problem);
+    let problems = super::check(&manifests, &[], |_| None).findings.into_iter().map(|finding| finding.problem);
     problems.filter(|problem| problem.is_warning).map(|problem| problem.kind.message).collect()
 }
 
 #[test]
-fn a_shop_without_mistakes_has_none() {
+fn a_shop_without_errors_has_none() {
     assert_eq!(found(SHOP), [""; 0]);
 }
 
 #[test]
-fn a_second_shop_in_another_namespace_is_no_mistake() {
+fn a_second_shop_in_another_namespace_is_no_error() {
     assert_eq!(found(&format!("{SHOP}---{}", SHOP.replace("namespace: shop", "namespace: market"))), [""; 0]);
 }
 
@@ -89,13 +89,13 @@ fn objects_without_a_namespace_report_where_the_missing_object_is() {
             let moved = object.replacen("{name: web, namespace: shop}", metadata, 1);
             let found = found(&SHOP.replace(object, &moved));
             let expected = format!("{expected}{place}");
-            assert!(found.iter().any(|mistake| mistake.ends_with(&expected)), "{expected}: {found:?}");
+            assert!(found.iter().any(|finding| finding.ends_with(&expected)), "{expected}: {found:?}");
         }
     }
 }
 
 #[test]
-fn each_mistake_names_the_expectation_that_it_breaks() {
+fn each_finding_names_the_expectation_that_it_breaks() {
     for (from, to, expected) in [
         ("key: level", "key: size", "kubernetes.starts Deployment: its pods use the key size of ConfigMap settings"),
         ("{name: settings, namespace", "{name: other, namespace", "its pods need ConfigMap settings, which is missing"),
@@ -141,7 +141,7 @@ fn each_mistake_names_the_expectation_that_it_breaks() {
     ] {
         assert!(SHOP.contains(from), "{from:?} is not in the shop");
         let found = found(&SHOP.replacen(from, to, 1));
-        assert!(found.iter().any(|mistake| mistake.contains(expected)), "{expected:?} is not in {found:#?}");
+        assert!(found.iter().any(|finding| finding.contains(expected)), "{expected:?} is not in {found:#?}");
         assert_eq!(found.len(), 1, "{found:#?}");
     }
 }
@@ -179,8 +179,8 @@ fn a_policy_admits_the_port_of_the_pod_and_not_of_its_service() {
     assert_eq!(policy(3000), [""; 0]);
     // The Service web has its target port by name.
     let expected = ["web", "direct"].map(|service| {
-        let mistake = format!("it allows port 80 of Service {service}, but the pods' target port is 3000");
-        format!("kubernetes.refers-to-what-exists NetworkPolicy: {mistake}")
+        let finding = format!("it allows port 80 of Service {service}, but the pods' target port is 3000");
+        format!("kubernetes.refers-to-what-exists NetworkPolicy: {finding}")
     });
     assert_eq!(policy(80), expected);
 }
@@ -201,14 +201,14 @@ fn containers_must_set_the_resources_that_a_quota_counts() {
 
 #[test]
 fn an_autoscaler_names_the_group_that_has_the_kind() {
-    let mistakes_with = |version: &str| {
+    let errors_with = |version: &str| {
         let target = format!("scaleTargetRef: {{apiVersion: {version}, kind: Deployment, name: web}}");
         found(&SHOP.replace("scaleTargetRef: {kind: Deployment, name: web}", &target))
     };
-    assert_eq!(mistakes_with("apps/v1"), [""; 0]);
+    assert_eq!(errors_with("apps/v1"), [""; 0]);
     let expected = "it scales nothing: extensions/v1beta1 has no kind Deployment, which is in apps/v1";
     assert_eq!(
-        mistakes_with("extensions/v1beta1"),
+        errors_with("extensions/v1beta1"),
         [format!("kubernetes.refers-to-what-exists HorizontalPodAutoscaler: {expected}")]
     );
 }
@@ -275,8 +275,8 @@ fn pods_are_not_missing_if_a_role_may_create_them() {
 {kind: RoleBinding, metadata: {name: r, namespace: shop}, roleRef: {kind: Role, name: r}, subjects: [{kind: ServiceAccount, name: web}]}
 ";
     let service = SHOP.replacen("{selector: {app: web}", "{selector: {app: db}", 1);
-    for (verb, mistakes) in [("create", 0), ("get", 1)] {
-        assert_eq!(found(&format!("{service}{}", role.replace("VERB", verb))).len(), mistakes, "{verb}");
+    for (verb, findings) in [("create", 0), ("get", 1)] {
+        assert_eq!(found(&format!("{service}{}", role.replace("VERB", verb))).len(), findings, "{verb}");
     }
 }
 
@@ -455,12 +455,12 @@ fn replicas_that_must_not_share_a_node_cannot_share_a_disk() {
         let shop = SHOP.replacen(account, &format!("{account}      {volumes}\n      {placing}\n"), 1);
         let found = found(&(shop + &PVC.replace("MODE", mode)));
         assert_eq!(found.len(), expected, "{placing} {mode}: {found:?}");
-        assert!(found.iter().all(|mistake| mistake.contains("share the volume data")), "{found:?}");
+        assert!(found.iter().all(|finding| finding.contains("share the volume data")), "{found:?}");
     }
 }
 
 #[test]
-fn a_file_that_a_config_map_lacks_is_a_mistake() {
+fn a_file_that_a_config_map_lacks_is_an_error() {
     for (path, expected) in [("level", 0), ("level.toml", 1)] {
         let mount = format!("          volumeMounts: [{{name: s, mountPath: /etc/level, subPath: {path}}}]\n");
         let volumes = "      volumes: [{name: s, configMap: {name: settings}}]\n";
@@ -468,7 +468,7 @@ fn a_file_that_a_config_map_lacks_is_a_mistake() {
         let shop = shop.replacen("      containers:\n", &format!("{volumes}      containers:\n"), 1);
         let found = found(&shop);
         assert_eq!(found.len(), expected, "{path}: {found:?}");
-        assert!(found.iter().all(|mistake| mistake.contains("mount level.toml of ConfigMap settings")), "{found:?}");
+        assert!(found.iter().all(|finding| finding.contains("mount level.toml of ConfigMap settings")), "{found:?}");
     }
 }
 
@@ -618,15 +618,15 @@ fn a_workload_has_one_autoscaler_of_any_kind() {
 
 #[test]
 fn pdbs_are_compared_with_the_pods_that_keda_leaves() {
-    for (spec, mistakes) in [
+    for (spec, findings) in [
         ("minReplicaCount: 1", 1),
         ("minReplicaCount: 2", 0),
         ("minReplicaCount: 0", 0),
         ("minReplicaCount: 1, idleReplicaCount: 0", 0),
     ] {
         let found = found(&scaled_by_keda(spec));
-        assert_eq!(found.len(), mistakes, "{spec}: {found:?}");
-        assert!(found.iter().all(|mistake| mistake.contains("has scaled down to 1")), "{found:?}");
+        assert_eq!(found.len(), findings, "{spec}: {found:?}");
+        assert!(found.iter().all(|finding| finding.contains("has scaled down to 1")), "{found:?}");
     }
     assert_eq!(found(&scaled_by_keda("minReplicaCount: 3").replace("  replicas: 2\n", "")), [""; 0]);
 }

@@ -1,6 +1,6 @@
 //! Objects that are defined twice. `kubectl apply` keeps the last definition, and two controllers overwrite each other.
 
-use super::{Mistake, Problem};
+use super::{LintFinding, Problem};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use gauntlet_core::expectation::ACCEPTED;
@@ -38,14 +38,14 @@ pub fn split(manifests: Vec<Manifest>) -> (Vec<Manifest>, Vec<Manifest>) {
     manifests.into_iter().partition(|_| is_last.pop() == Some(true))
 }
 
-/// A mistake at the last definition of each object whose definitions differ.
-pub fn mistakes(manifests: &[Manifest]) -> Vec<Mistake<'_>> {
-    by_object(manifests).filter_map(|definitions| mistake(&definitions)).collect()
+/// A finding at the last definition of each object whose definitions differ.
+pub fn findings(manifests: &[Manifest]) -> Vec<LintFinding<'_>> {
+    by_object(manifests).filter_map(|definitions| finding(&definitions)).collect()
 }
 
-/// Those of the objects that [`mistakes`] needs for the same result.
+/// Those of the objects that [`findings()`] needs for the same result.
 pub fn definitions(manifests: &[Manifest]) -> Vec<Value> {
-    by_object(manifests).filter(|all| mistake(all).is_some()).flatten().map(|manifest| manifest.object.clone()).collect()
+    by_object(manifests).filter(|all| finding(all).is_some()).flatten().map(|manifest| manifest.object.clone()).collect()
 }
 
 fn by_object(manifests: &[Manifest]) -> impl Iterator<Item = Vec<&Manifest>> {
@@ -56,7 +56,7 @@ fn by_object(manifests: &[Manifest]) -> impl Iterator<Item = Vec<&Manifest>> {
     objects.into_values()
 }
 
-fn mistake<'a>(definitions: &[&'a Manifest]) -> Option<Mistake<'a>> {
+fn finding<'a>(definitions: &[&'a Manifest]) -> Option<LintFinding<'a>> {
     // Each application of a namespace may make sure that it exists.
     let is_bare = |manifest: &Manifest| ["labels", "annotations"].iter().all(|key| manifest.object["metadata"][key].is_null());
     let mut definitions = definitions.iter().copied().filter(|definition| definition.kind() != "Namespace" || !is_bare(definition));
@@ -68,7 +68,7 @@ fn mistake<'a>(definitions: &[&'a Manifest]) -> Option<Mistake<'a>> {
     let is_warning = field.starts_with("metadata.") || manifest.kind() == "CustomResourceDefinition";
     let other_file = Some(other.file.clone()).filter(|file| *file != manifest.file);
     let problem = Problem::new(field.clone(), DefinedTwice { field, other_file });
-    Some(Mistake { breaks: ACCEPTED, manifest, problem: Problem { is_warning, ..problem } })
+    Some(LintFinding { breaks: ACCEPTED, manifest, problem: Problem { is_warning, ..problem } })
 }
 
 /// The object with the `stringData` of a Secret in its `data`, as the API stores it.
@@ -111,7 +111,7 @@ mod tests {
     use gauntlet_core::yaml;
 
     #[test]
-    fn only_definitions_that_replace_each_other_with_an_effect_are_mistakes() {
+    fn only_definitions_that_replace_each_other_with_an_effect_are_errors() {
         for (kind, metadata, value, expected) in [
             ("Secret", "", "other", Some(("data.key", false))),
             ("Secret", "labels: {a: b}", "other", Some(("data.key", false))),
@@ -127,7 +127,7 @@ mod tests {
             };
             let text = [object("", "same"), object(metadata, value)].join("\n---\n");
             let manifests = Manifest::rendered(&yaml::parse_all("all.yaml", &text).unwrap());
-            let found = mistakes(&manifests);
+            let found = findings(&manifests);
             assert_eq!(found.first().map(|finding| (finding.problem.about.as_str(), finding.problem.is_warning)), expected, "{text}");
             assert_eq!(definitions(&manifests).len(), 2 * found.len());
         }

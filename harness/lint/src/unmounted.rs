@@ -32,7 +32,7 @@ pub(super) fn pvcs(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(Expectatio
     let loses_data =
         workload.containers().any(is_store) && !has_other_disk && !pvcs.iter().any(|pvc| used.contains(pvc));
     let problem =
-        |pvc: &str| (KEEPS_DATA, Problem::new(pvc, Unmounted { pvc: pvc.to_owned() }).mistake_if(loses_data));
+        |pvc: &str| (KEEPS_DATA, Problem::new(pvc, Unmounted { pvc: pvc.to_owned() }).error_if(loses_data));
     pvcs.into_iter().filter(|pvc| !used.contains(pvc)).map(problem).collect()
 }
 

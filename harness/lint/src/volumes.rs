@@ -66,7 +66,7 @@ impl<'a> Lint<'a, '_> {
             _ if workload.rollout_limits(1)?.unavailable == 0 => (RESTARTS, PvcHeldInUpdate { pvc, mode }.into()),
             _ => return None,
         };
-        Some((breaks, Problem::new(name, finding).mistake_if(is_certain)))
+        Some((breaks, Problem::new(name, finding).error_if(is_certain)))
     }
 
     /// The name and the spec of each PVC of the manifests that all pods of a workload use.
@@ -89,10 +89,10 @@ impl<'a> Lint<'a, '_> {
             if ["data", "binaryData"].iter().all(|part| map.object[*part].is_null()) {
                 return None;
             }
-            let mistake = || Finding::from(MissingFile { config_map: name.to_owned(), path: path.to_owned() });
+            let finding = || Finding::from(MissingFile { config_map: name.to_owned(), path: path.to_owned() });
             let about = format!("ConfigMap {name} {path}");
             (!files(source, &map.object).any(|file| is_within(file, path)))
-                .then(|| Problem::new(&about, mistake()).caused_by(Cause::Missing(about.clone())))
+                .then(|| Problem::new(&about, finding()).caused_by(Cause::Missing(about.clone())))
         };
         let mounts = workload.all_containers().flat_map(|container| list(container, "volumeMounts"));
         let mut problems: Vec<Problem> = mounts.filter_map(missing).collect();
@@ -161,7 +161,7 @@ mod tests {
 
     #[test]
     fn two_pods_cannot_count_on_a_volume_for_one_node() {
-        for (mode, spec, pod, mistakes_and_warnings) in [
+        for (mode, spec, pod, errors_and_warnings) in [
             ("ReadWriteOnce", "", "", (0, 1)),
             ("ReadWriteOncePod", "", "nodeName: a,", (1, 0)),
             ("ReadWriteMany", "", "", (0, 0)),
@@ -175,7 +175,7 @@ mod tests {
                  ---\n{{kind: Deployment, metadata: {{name: web}}, spec: {{{spec} template: {{metadata: {{labels: \
                  {{app: web}}}}, spec: {{{pod} volumes: [{{persistentVolumeClaim: {{claimName: data}}}}]}}}}}}}}"
             );
-            assert_eq!((found(&text).len(), warned(&text).len()), mistakes_and_warnings, "{text}");
+            assert_eq!((found(&text).len(), warned(&text).len()), errors_and_warnings, "{text}");
         }
     }
 

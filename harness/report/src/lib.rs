@@ -15,7 +15,7 @@
 //! - [`coverage`]: what was tested of each workload; [`conclusion`]: the verdict of a run in one line
 //! - `exposure`: the faults and pairs that each workload has met in a search
 //! - [`junit`]: JUnit XML for CI systems; [`markdown`]: CI job summaries
-//! - [`lint`]: mistakes in manifests
+//! - [`lint`]: lint findings
 //! - [`audit`]: which checks killed a system's mutants
 //! - [`stream`]: events as they happen, for other programs
 //! - [`html`]: the HTML report

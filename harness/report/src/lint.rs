@@ -13,9 +13,9 @@ use gauntlet_lint::Problem;
 #[derive(Debug, Default)]
 pub struct Report {
     pub applications: Vec<Summary>,
-    /// Mistakes and warnings, also accepted ones.
+    /// Errors and warnings, also accepted ones.
     pub found: Vec<Located>,
-    /// Mistakes only if nothing supplies what the manifests lack.
+    /// Errors only if nothing supplies what the manifests lack.
     pub unchecked: Vec<Located>,
     pub gaps: Vec<Gap>,
     /// Further lines for the terminal.
@@ -34,10 +34,10 @@ pub struct Summary {
     pub objects: Option<usize>,
 }
 
-/// A mistake and where it is.
+/// A finding and where it is.
 #[derive(Debug, Clone)]
 pub struct Located {
-    /// The expectation that the mistake breaks.
+    /// The expectation that the finding breaks.
     pub breaks: Expectation,
     pub file: String,
     /// Counted from 1.
@@ -83,7 +83,7 @@ impl Gap {
 
 impl Report {
     pub fn exit_code(&self) -> ExitCode {
-        if self.found.iter().any(|mistake| self.fails(mistake)) {
+        if self.found.iter().any(|finding| self.fails(finding)) {
             ExitCode::Failed
         } else if self.gaps.iter().any(Gap::is_inconclusive) {
             ExitCode::Inconclusive
@@ -92,7 +92,7 @@ impl Report {
         }
     }
 
-    fn fails(&self, mistake: &Located) -> bool {
-        mistake.accepted.is_none() && (self.is_strict || !mistake.problem.is_warning)
+    fn fails(&self, finding: &Located) -> bool {
+        finding.accepted.is_none() && (self.is_strict || !finding.problem.is_warning)
     }
 }

@@ -88,7 +88,7 @@ fn namespace(text: &str) -> Result<String, String> {
 const EXAMPLES: &str = "Examples:
   gauntlet run deploy/overlays/production   check that this deployment comes up and stays up; needs no contract
   gauntlet run SYSTEM --only redis          a system of `list`: the scenarios whose name contains `redis`
-  gauntlet lint deploy/overlays/production  find mistakes without a cluster, for pull requests
+  gauntlet lint deploy/overlays/production  find errors without a cluster, for pull requests
   gauntlet init deploy/overlays/production  propose a contract, so that what the deployment promises is judged too
   gauntlet run ./gauntlet                   a system of your own: the directory with its system.yaml
   gauntlet cluster up                       only a cluster, to use with kubectl
@@ -104,10 +104,10 @@ pub enum Command {
     Search(Box<SearchArgs>),
     /// Propose a contract for a deployment
     Init(InitArgs),
-    /// Check manifests for mistakes without a cluster
+    /// Check manifests for errors without a cluster
     ///
     /// Finds what the API server would refuse and references to objects that do not exist.
-    /// Exits with 1 if there are mistakes, and otherwise with 3 if an application could not be read.
+    /// Exits with 1 if there are errors, and otherwise with 3 if an application could not be read.
     Lint(LintArgs),
     /// List scenarios and systems
     List(ListArgs),
@@ -247,7 +247,7 @@ pub struct LintArgs {
     #[arg(long, value_name = "ID=REASON")]
     pub accept: Vec<String>,
 
-    /// Also write the mistakes to FILE as JUnit XML
+    /// Also write the findings to FILE as JUnit XML
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
 

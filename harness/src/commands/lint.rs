@@ -1,4 +1,4 @@
-//! `gauntlet lint PATH...`: mistakes in manifests, found without a cluster.
+//! `gauntlet lint PATH...`: findings in manifests, found without a cluster.
 //!
 //! - `inputs`: from paths to applications
 //! - `clusters`: which of them are deployed together; `unread`: what is not known of those
@@ -43,7 +43,7 @@ pub async fn lint(mut arguments: LintArgs) -> Result<ExitCode, Error> {
     accept(&acceptances, &mut report);
     report.found = causes::merged(report.found);
     report.unchecked = causes::merged(report.unchecked);
-    let advice = namespace::advice(report.found.iter().map(|mistake| &mistake.problem));
+    let advice = namespace::advice(report.found.iter().map(|finding| &finding.problem));
     report.remarks.extend(advice.map(|advice| format!("hint: {advice}")));
     redaction::apply(&entries, &mut report);
     report.lines().iter().for_each(print_line);
@@ -102,7 +102,7 @@ fn accept(acceptances: &[Acceptance], report: &mut Report) {
                 .remarks
                 .push(format!("note: {} is accepted, but matches no finding that can be accepted", acceptance.id));
         }
-        matching.for_each(|mistake| mistake.accepted = Some(acceptance.reason.clone()));
+        matching.for_each(|finding| finding.accepted = Some(acceptance.reason.clone()));
     }
 }
 

@@ -200,8 +200,8 @@ fn system(inputs: &[Found], mut units: Vec<Unit>) -> Result<System, Error> {
     contract.overlays.values_mut().for_each(|overlay| overlay.has_chart = has_chart);
     contract.origin.twins = units.iter().flat_map(|unit| gauntlet_lint::twins::definitions(&unit.manifests)).collect();
     let mut system = System::new(contract, PathBuf::new(), overlay, None);
-    let mistakes = gauntlet_lint::mistakes(&Manifests::new(&manifests));
-    let suggested = namespace::suggested(mistakes.iter().map(|mistake| &mistake.problem));
+    let errors = gauntlet_lint::errors(&Manifests::new(&manifests));
+    let suggested = namespace::suggested(errors.iter().map(|error| &error.problem));
     system.remarks.extend(suggested.map(|namespace| OtherNamespace { namespace: namespace.to_owned() }.into()));
     let input =
         |unit: Unit| Input::new(&unit.manifests, unit.rules, unit.after).declared_by(unit.declaration.map(|declaration| declaration.object));

@@ -50,8 +50,8 @@ mod tests {
         };
         let advised = |namespace: Option<&str>| {
             let manifests = with_default_namespace(all(), namespace);
-            let mistakes = gauntlet_lint::mistakes(&Manifests::new(&manifests));
-            advice(mistakes.iter().map(|mistake| &mistake.problem))
+            let errors = gauntlet_lint::errors(&Manifests::new(&manifests));
+            advice(errors.iter().map(|error| &error.problem))
         };
         let expected = "`--namespace shop` puts objects without a namespace there";
         assert_eq!([None, Some("shop"), Some("other")].map(advised), [Some(expected.to_owned()), None, None]);

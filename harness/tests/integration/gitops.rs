@@ -40,7 +40,7 @@ fn a_kustomization_has_its_settings_and_the_variables_of_a_later_sibling() {
         postBuild: {substituteFrom: [{kind: ConfigMap, name: zone}]}";
     let output = lint(&(flux("web", spec) + &flux("zone", "path: zone")), 1, "ConfigMap eu");
     assert!(output.contains("shop/web/web.yaml:") && output.contains("live/new-web"), "{output}");
-    assert!(!lint(&flux("web", spec), 0, "${zone}").contains("no mistakes"));
+    assert!(!lint(&flux("web", spec), 0, "${zone}").contains("no findings"));
 }
 
 fn a_release_has_its_name_values_and_post_renderers() {
@@ -64,7 +64,7 @@ fn an_application_has_its_options() {
 }
 
 fn circles_end_and_paths_stay_inside() {
-    lint(&flux("root", "path: cluster"), 0, "no mistakes");
+    lint(&flux("root", "path: cluster"), 0, "no findings");
     lint(&flux("a", "path: zone, dependsOn: [{name: a}]"), 1, "circle");
     lint(&flux("a", "path: ../private"), 1, "outside of the repository");
     let spec = "source: {repoURL: 'https://example.com/a', path: chart}";
@@ -87,10 +87,10 @@ fn a_file_is_found_whose_name_only_kustomize_can_tell() {
     ] {
         place.write(&format!("shop/zone/{name}"), text);
     }
-    ends(&place, "lint shop/cluster --rules-only", 0, "no mistakes");
+    ends(&place, "lint shop/cluster --rules-only", 0, "no findings");
 }
 
-fn an_application_that_is_defined_twice_is_a_mistake_also_if_it_creates_its_namespace() {
+fn an_application_that_is_defined_twice_is_an_error_also_if_it_creates_its_namespace() {
     let application = |path: &str| {
         let spec = format!(
             "source: {{repoURL: 'https://example.com/a', path: {path}}}, destination: {{namespace: live}},
@@ -108,6 +108,6 @@ pub fn tests() -> Vec<live_test::Test> {
         an_application_has_its_options,
         circles_end_and_paths_stay_inside,
         a_file_is_found_whose_name_only_kustomize_can_tell,
-        an_application_that_is_defined_twice_is_a_mistake_also_if_it_creates_its_namespace,
+        an_application_that_is_defined_twice_is_an_error_also_if_it_creates_its_namespace,
     ]
 }

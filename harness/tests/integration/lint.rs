@@ -35,7 +35,7 @@ fn a_base_and_its_overlay_have_one_report_with_each_cause_once() {
     let output = ends(&place, "lint base live", 1, "flags, which is missing (in base, live)");
     assert!(output.contains("settings, which is missing (in base)"), "{output}");
     assert_eq!(output.matches("which is missing").count(), 2, "{output}");
-    ends(&place, "lint . --rules-only", 1, "2 applications, 3 objects, 1 mistake");
+    ends(&place, "lint . --rules-only", 1, "2 applications, 3 objects, 1 error");
 }
 
 fn siblings_supply_objects_and_a_broken_one_does_not_end_the_others() {
@@ -44,10 +44,10 @@ fn siblings_supply_objects_and_a_broken_one_does_not_end_the_others() {
         ("web/web.yaml", &needing(&["settings"])),
         ("shared/settings.yaml", SETTINGS),
     ]);
-    ends(&place, "lint . --rules-only", 1, "1 mistake, 1 application not read");
-    ends(&place, "lint . --rules-only --app web", 0, "1 object, no mistakes (rules only)");
+    ends(&place, "lint . --rules-only", 1, "1 error, 1 application not read");
+    ends(&place, "lint . --rules-only --app web", 0, "1 object, no findings (rules only)");
     ends(&place, "lint . --rules-only --app wbe", 2, "no application is called `wbe`");
-    ends(&place, "lint web shared --rules-only", 0, "no mistakes");
+    ends(&place, "lint web shared --rules-only", 0, "no findings");
 }
 
 fn an_unread_chart_explains_only_what_it_may_supply() {
@@ -59,7 +59,7 @@ spec:
   destination: {namespace: default}";
     for (needed, code) in [("cache-redis", 3), ("settings", 1)] {
         let place = Place::with_files(&[("all/cache.yaml", cache), ("all/web.yaml", &needing(&[needed]))]);
-        assert!(!ends(&place, "lint all --rules-only", code, "not read: cache").contains("no mistakes"));
+        assert!(!ends(&place, "lint all --rules-only", code, "not read: cache").contains("no findings"));
     }
 }
 
@@ -75,7 +75,7 @@ fn one_finding_is_accepted_in_lint_and_in_a_run() {
     }
 }
 
-fn an_object_that_one_cluster_gets_in_two_ways_is_a_mistake() {
+fn an_object_that_one_cluster_gets_in_two_ways_is_an_error() {
     let other = SETTINGS.replace("one", "two");
     let place = Place::with_files(&[
         ("cluster/all.yaml", &flux(&["a", "b"])),
@@ -88,7 +88,7 @@ fn an_object_that_one_cluster_gets_in_two_ways_is_a_mistake() {
     for input in ["chart", "chart/templates", "cluster"] {
         ends(&place, &format!("lint {input} --rules-only"), 1, "defined twice");
     }
-    ends(&place, "lint a b equal.yaml --rules-only", 0, "no mistakes");
+    ends(&place, "lint a b equal.yaml --rules-only", 0, "no findings");
     ends(&place, &format!("run chart {ONLY}"), 1, "defined twice");
     ends(&place, &format!("run equal.yaml b {ONLY}"), 0, "1 passed");
 }
@@ -113,6 +113,6 @@ pub fn tests() -> Vec<live_test::Test> {
         siblings_supply_objects_and_a_broken_one_does_not_end_the_others,
         an_unread_chart_explains_only_what_it_may_supply,
         one_finding_is_accepted_in_lint_and_in_a_run,
-        an_object_that_one_cluster_gets_in_two_ways_is_a_mistake,
+        an_object_that_one_cluster_gets_in_two_ways_is_an_error,
     ]
 }

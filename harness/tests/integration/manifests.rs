@@ -32,7 +32,7 @@ fn a_kustomization_reads_outside_of_its_directory_only_where_that_is_allowed() {
     for command in ["init live", "run live", "run web.yaml --from live --list"] {
         ends(&place, command, 2, "outside of its directory");
     }
-    ends(&place, &format!("lint live {OFF}"), 0, "no mistakes");
+    ends(&place, &format!("lint live {OFF}"), 0, "no findings");
     ends(&place, &format!("run web.yaml --from live {OFF} --list"), 0, "deployment.manifests");
     ends(&place, &format!("init live {OFF}"), 0, "wrote");
     ends(&place, &format!("run gauntlet {ONLY}"), 0, "1 passed");
@@ -111,8 +111,8 @@ fn a_contract_needs_only_an_overlay_and_takes_the_options_of_its_manifests() {
     for command in ["run shop", "lint shop --rules-only"] {
         ends(&place, command, 2, "no workload is called `web` in the overlay live");
     }
-    ends(&place, "lint shop --rules-only --set name=web", 0, "no mistakes");
-    ends(&place, "lint shop --rules-only --overlay old", 0, "no mistakes");
+    ends(&place, "lint shop --rules-only --set name=web", 0, "no findings");
+    ends(&place, "lint shop --rules-only --overlay old", 0, "no findings");
     ends(&place, "run shop --set name=web --from old --list", 0, "release.upgrade");
     ends(&place, "run shop --overlay old --set name=web", 2, "--set is for Helm charts");
     let listed = ends(&place, "run shop --overlay old --list", 0, "crash: test");

@@ -25,11 +25,11 @@ fn a_chart_sees_its_release_name_and_the_given_apis() {
     let chart = "shop/base/charts/shop";
     ends(&place, &format!("lint {chart} --release-name live"), 2, "no API");
     ends(&place, &format!("lint {chart} {API}"), 2, "other name");
-    for (command, says) in [("lint --rules-only", "no mistakes"), ("run --list", "release.helm"), ("init", API)] {
+    for (command, says) in [("lint --rules-only", "no findings"), ("run --list", "release.helm"), ("init", API)] {
         ends(&place, &format!("{command} {chart} {API} --release-name live --set a=b"), 0, says);
     }
     ends(&place, "lint shop/live", 2, "no API");
-    ends(&place, &format!("lint shop/live --rules-only {API}"), 0, "1 object, no mistakes");
+    ends(&place, &format!("lint shop/live --rules-only {API}"), 0, "1 object, no findings");
 }
 
 const IDLE: &str = "{apiVersion: v1, kind: Pod, metadata: {name: idle}, \

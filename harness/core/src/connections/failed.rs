@@ -43,7 +43,7 @@ pub fn without_failed_calls(warning: &Finding, failures: &[&Finding]) -> Option<
     for (caller, failures) in &failed {
         let Some(own) = left.get_mut(caller) else { continue };
         for failure in failures.iter().filter(|failure| failure.is::<DeclaredCallFails>()) {
-            own.retain(|mistake| call_of(mistake) != call_of(failure));
+            own.retain(|finding| call_of(finding) != call_of(failure));
         }
     }
     if left == all {
@@ -53,10 +53,10 @@ pub fn without_failed_calls(warning: &Finding, failures: &[&Finding]) -> Option<
     (!left.is_empty()).then(|| Finding { message: by_name(&left), ..warning.clone() }.summarized("{finding}"))
 }
 
-/// The mistakes that a finding lists, by the kind and the name of their object.
+/// The lint findings that a finding lists, by the kind and the name of their object.
 fn by_object(finding: &Finding) -> BTreeMap<String, Vec<Finding>> {
-    let mistakes = finding.values.get("mistakes").cloned();
-    mistakes.and_then(|mistakes| serde_json::from_value(mistakes).ok()).unwrap_or_default()
+    let findings = finding.values.get("findings").cloned();
+    findings.and_then(|findings| serde_json::from_value(findings).ok()).unwrap_or_default()
 }
 
 fn call_of(obstacle: &Finding) -> Option<&str> {
@@ -79,8 +79,8 @@ mod tests {
 
     #[test]
     fn a_call_that_has_failed_is_no_warning_too() {
-        let listed = |caller: &str, mistakes: Vec<Finding>| {
-            Finding::new("in-manifests", vec![("mistakes", json!({caller: mistakes}))], "as it was".to_owned())
+        let listed = |caller: &str, findings: Vec<Finding>| {
+            Finding::new("in-manifests", vec![("findings", json!({caller: findings}))], "as it was".to_owned())
         };
         let blocked = |call: &&str| Finding::from(CallBlocked { call: (*call).to_owned(), by: "a policy".to_owned() });
         let obstacle = Finding::quote("dropped");

@@ -110,10 +110,10 @@ async fn exhaust_other(ctx: &ScenarioContext, pdb: Arc<PodDisruptionBudget>) -> 
 
 /// A PDB without pods is right if they come later, as those of a Job or an operator do.
 fn record_idle(ctx: &ScenarioContext, pdb: &PodDisruptionBudget, manifests: &[Manifest]) {
-    let mistakes = gauntlet_lint::mistakes(&Manifests::new(manifests));
+    let errors = gauntlet_lint::errors(&Manifests::new(manifests));
     let check = ctx.check(PDB_LIMITS_EVICTIONS, REFERS.id).about(Subject::object(pdb.name_any()));
-    let is_mistake = mistakes.iter().any(|mistake| mistake.breaks == REFERS && declares(mistake.manifest, pdb));
-    ctx.check_input(IdlePdb { check, is_mistake });
+    let is_error = errors.iter().any(|error| error.breaks == REFERS && declares(error.manifest, pdb));
+    ctx.check_input(IdlePdb { check, is_error });
 }
 
 /// A PDB that selects no pod of a workload.
@@ -122,12 +122,12 @@ pub struct IdlePdb {
     /// Its subject is the PDB.
     check: Check,
     /// Whether the manifests show that no pod will come for it.
-    is_mistake: bool,
+    is_error: bool,
 }
 
 impl IdlePdb {
     pub fn check(&self) -> CheckResult {
-        if self.is_mistake {
+        if self.is_error {
             return self.check.broken(NoPodSelected);
         }
         let why = "it selects no pod of a workload that drains evict".to_owned();

@@ -34,8 +34,8 @@ pub fn blocking(snapshot: &Snapshot, pods: &[Arc<Pod>]) -> Option<String> {
 
 /// The names of the PDBs with which the manifests forbid drains.
 pub fn forbidding(manifests: &[Manifest]) -> Vec<&str> {
-    let mistakes = gauntlet_lint::mistakes(&Manifests::new(manifests)).into_iter();
-    mistakes.filter(|mistake| mistake.breaks == DRAINS).map(|mistake| mistake.manifest.name()).collect()
+    let errors = gauntlet_lint::errors(&Manifests::new(manifests)).into_iter();
+    errors.filter(|error| error.breaks == DRAINS).map(|error| error.manifest.name()).collect()
 }
 
 /// Whether one of the [`forbidding`] PDBs holds one of these pods as the manifests say, so that no wait helps.

@@ -47,7 +47,7 @@ fn a_kustomization_is_generated_or_edited() {
 }
 
 #[test]
-fn a_path_that_flux_cannot_read_is_a_mistake() {
+fn a_path_that_flux_cannot_read_is_an_error() {
     for (spec, message) in [
         ("path: absent", "does not exist"),
         ("path: ../apps", "outside"),
@@ -55,7 +55,7 @@ fn a_path_that_flux_cannot_read_is_a_mistake() {
         ("path: apps/drafts", "excludes all files"),
     ] {
         let (_, source) = FILES.resolve(&kustomization(&format!("{OWN}, {spec}")));
-        assert!(matches!(&source, Err(NotRead::Mistake(error)) if error.message.contains(message)), "{source:?}");
+        assert!(matches!(&source, Err(NotRead::Invalid(error)) if error.message.contains(message)), "{source:?}");
     }
 }
 

@@ -17,21 +17,21 @@ pub(super) async fn check(ctx: &ResultContext) {
         Ok(calls) => calls,
         Err(error) => return ctx.record(check.not_judged(error)),
     };
-    let mut mistakes = blocked_outside(&calls, &Manifests::new(&Manifest::rendered(ctx.deployed_objects())));
+    let mut findings = blocked_outside(&calls, &Manifests::new(&Manifest::rendered(ctx.deployed_objects())));
     let all = Manifest::rendered(&[ctx.deployed_objects(), ctx.left_out()].concat());
     for (caller, failure) in failed::declared_calls(&Manifests::new(&all), &calls) {
-        mistakes.entry(caller.to_string()).or_default().push(failure);
+        findings.entry(caller.to_string()).or_default().push(failure);
     }
-    if !mistakes.is_empty() {
-        return ctx.record(check.broken(InManifests { mistakes }));
+    if !findings.is_empty() {
+        return ctx.record(check.broken(InManifests { findings }));
     }
-    let mut mistakes: BTreeMap<String, Vec<Finding>> = BTreeMap::new();
+    let mut findings: BTreeMap<String, Vec<Finding>> = BTreeMap::new();
     // A name may belong to another deployment, or come from a Secret that Gauntlet generated.
     for (caller, obstacle) in calls.obstacles().filter(|(_, obstacle)| !obstacle.is::<NotResolved>()) {
-        mistakes.entry(caller.to_string()).or_default().push(obstacle.clone());
+        findings.entry(caller.to_string()).or_default().push(obstacle.clone());
     }
-    if !mistakes.is_empty() {
-        ctx.record(check.warning(InManifests { mistakes }));
+    if !findings.is_empty() {
+        ctx.record(check.warning(InManifests { findings }));
     }
 }
 

@@ -1,4 +1,4 @@
-//! `deployment.manifests`: mistakes in the manifests that show without a cluster. It needs no contract.
+//! `deployment.manifests`: errors in the manifests that show without a cluster. It needs no contract.
 
 use gauntlet_core::admission::Answers;
 use gauntlet_core::contract::Deployment;
@@ -9,18 +9,18 @@ use gauntlet_core::finding::{AsExpected, by_name};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{InspectionContext, Plan, Scenario};
-use gauntlet_lint::{EncryptedValues, Findings, Mistake, acceptance, twins};
+use gauntlet_lint::{EncryptedValues, Findings, LintFinding, acceptance, twins};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 check_kinds! {
-    pub MANIFESTS_CONSISTENT = "manifests-consistent", "the manifests have no mistakes";
+    pub MANIFESTS_CONSISTENT = "manifests-consistent", "the manifests have no lint errors";
 }
 
 findings! {
     #[derive(serde::Deserialize)]
-    pub InManifests { mistakes: BTreeMap<String, Vec<Finding>> } = "in-manifests"
-        => by_name(mistakes)
+    pub InManifests { findings: BTreeMap<String, Vec<Finding>> } = "in-manifests"
+        => by_name(findings)
         => "{finding}";
     NothingToAccept { id: String } = "nothing-to-accept" => format!("{id} is accepted, but matches no finding");
 }
@@ -61,22 +61,22 @@ impl Scenario for Manifests {
         let refusals = gauntlet_lint::refusals(answers);
         let mut manifests = Manifest::rendered(objects);
         manifests.extend(deployment.pvcs().map(pvc));
-        let Findings { mut mistakes, mut unchecked } =
+        let Findings { mut findings, mut unchecked } =
             gauntlet_lint::check(&manifests, refusals.as_deref().unwrap_or_default(), gauntlet_stores::stores::needs);
         // A remark of the run names them as generated.
         unchecked.retain(|finding| !finding.problem.kind.is::<EncryptedValues>());
         let origin = &deployment.contract.origin;
         let definitions = Manifest::rendered(if origin.twins.is_empty() { objects } else { &origin.twins });
-        mistakes.extend(twins::mistakes(&definitions));
-        let (accepted, mistakes): (Vec<_>, Vec<_>) = gauntlet_lint::one_per_cause(mistakes)
+        findings.extend(twins::findings(&definitions));
+        let (accepted, findings): (Vec<_>, Vec<_>) = gauntlet_lint::one_per_cause(findings)
             .into_iter()
             .partition(|finding| origin.accepted_findings.contains(&finding.id()));
         let advised = if deployment.contract.is_written() { finding } else { with_advice };
-        let (warnings, mistakes): (Vec<_>, Vec<_>) = mistakes.into_iter().partition(|finding| finding.problem.is_warning);
+        let (warnings, findings): (Vec<_>, Vec<_>) = findings.into_iter().partition(|finding| finding.problem.is_warning);
         let results = |expected: Expectation| {
             let promise = deployment.contract.promise_of(expected.id);
             let check = Check::new(self.info().name, MANIFESTS_CONSISTENT, promise).when(Situation::NoFault);
-            let judged = match advised(&mistakes, expected) {
+            let judged = match advised(&findings, expected) {
                 // Only a cluster can show that workloads start and nodes can be drained.
                 None => (expected == REFERS).then(|| check.held(AsExpected)),
                 Some(finding) => Some(check.broken(finding)),
@@ -103,9 +103,9 @@ pub(super) async fn already_decided(_ctx: &InspectionContext) -> Result<(), Erro
 }
 
 /// The result for an accepted finding. Its subject is the id, by which the engine accepts this result and no other.
-fn single(check: &Check, id: &str, accepted: &[Mistake<'_>], expected: Expectation) -> CheckResult {
+fn single(check: &Check, id: &str, accepted: &[LintFinding<'_>], expected: Expectation) -> CheckResult {
     let check = check.clone().about(Subject::entry(id));
-    let own: Vec<Mistake<'_>> = accepted.iter().filter(|finding| finding.id() == id).cloned().collect();
+    let own: Vec<LintFinding<'_>> = accepted.iter().filter(|finding| finding.id() == id).cloned().collect();
     match finding(&own, expected) {
         Some(finding) if own.iter().all(|finding| finding.problem.is_warning) => check.warning(finding),
         Some(finding) => check.broken(finding),
@@ -113,22 +113,22 @@ fn single(check: &Check, id: &str, accepted: &[Mistake<'_>], expected: Expectati
     }
 }
 
-/// As [`finding`], with how to accept each mistake.
-fn with_advice(mistakes: &[Mistake<'_>], expected: Expectation) -> Option<Finding> {
-    let all = finding(mistakes, expected)?;
+/// As [`finding`], with how to accept each finding.
+fn with_advice(findings: &[LintFinding<'_>], expected: Expectation) -> Option<Finding> {
+    let all = finding(findings, expected)?;
     let summary = all.message.lines().map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<&str>>().join("; ");
-    let own = mistakes.iter().filter(|finding| finding.breaks == expected);
+    let own = findings.iter().filter(|finding| finding.breaks == expected);
     Some(own.fold(all.summarized(summary), |all, finding| all.hint(&acceptance::advice(&[finding.id()]))))
 }
 
-/// The mistakes against one expectation, by object; `None` if there are none.
-fn finding(mistakes: &[Mistake<'_>], expected: Expectation) -> Option<Finding> {
+/// The findings against one expectation, by object; `None` if there are none.
+fn finding(findings: &[LintFinding<'_>], expected: Expectation) -> Option<Finding> {
     let mut found: BTreeMap<String, Vec<Finding>> = BTreeMap::new();
-    for mistake in mistakes.iter().filter(|mistake| mistake.breaks == expected) {
-        let object = format!("{} {}", mistake.manifest.kind(), mistake.manifest.name());
-        found.entry(object).or_default().push(mistake.problem.kind.clone());
+    for finding in findings.iter().filter(|finding| finding.breaks == expected) {
+        let object = format!("{} {}", finding.manifest.kind(), finding.manifest.name());
+        found.entry(object).or_default().push(finding.problem.kind.clone());
     }
-    (!found.is_empty()).then_some(Finding::from(InManifests { mistakes: found }))
+    (!found.is_empty()).then_some(Finding::from(InManifests { findings: found }))
 }
 
 /// A PVC that is created before anything is applied, since the contract says so.

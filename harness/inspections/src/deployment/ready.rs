@@ -281,8 +281,8 @@ fn check_admission(ctx: &InspectionContext) {
     // Objects that were left out may admit clients too.
     let manifests = Manifest::rendered(&[ctx.deployed_objects(), ctx.left_out()].concat());
     let check = ctx.check(MANIFESTS_CONSISTENT, expectation::ANSWERS.id).when(Situation::NoFault);
-    for (service, mistake) in gauntlet_lint::closed_services(&Manifests::new(&manifests)) {
-        ctx.record(check.clone().about(Subject::client(service.name())).broken(mistake));
+    for (service, finding) in gauntlet_lint::closed_services(&Manifests::new(&manifests)) {
+        ctx.record(check.clone().about(Subject::client(service.name())).broken(finding));
     }
 }
 
@@ -428,9 +428,9 @@ impl Ready {
                 }
                 continue;
             }
-            let mistake = Finding::from(MissingObjects { objects: missing });
-            let mistakes = BTreeMap::from([(format!("CronJob {name}"), vec![mistake])]);
-            ctx.record(check.about(Subject::workload(name)).broken(InManifests { mistakes }));
+            let finding = Finding::from(MissingObjects { objects: missing });
+            let findings = BTreeMap::from([(format!("CronJob {name}"), vec![finding])]);
+            ctx.record(check.about(Subject::workload(name)).broken(InManifests { findings }));
         }
     }
 }

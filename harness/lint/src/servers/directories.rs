@@ -41,7 +41,7 @@ pub fn shared<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectat
         let spec = server.container.spec;
         let is_plain = spec["command"].is_null() && spec["image"].as_str().is_some_and(known_images::is_official);
         let is_certain = is_plain && location(server)?.0 != Storage::Node;
-        Some((KEEPS_DATA, Problem::new(server.container.name(), sharing(lint, server)?).mistake_if(is_certain)))
+        Some((KEEPS_DATA, Problem::new(server.container.name(), sharing(lint, server)?).error_if(is_certain)))
     };
     lint.servers.iter().filter(|server| server.runs_in(workload)).filter_map(problem).collect()
 }

@@ -33,7 +33,7 @@ pub fn blocked<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expecta
                 let program = caller.needs.program.to_owned();
                 let finding = PeerBlocked { program, workload: to.name.to_owned(), port, by: by.clone() };
                 let problem = Problem::new(format!("{} {port}", to.name), finding)
-                    .mistake_if(lint.is_denial_certain(workload, &Peer::from_manifest(to.manifest)))
+                    .error_if(lint.is_denial_certain(workload, &Peer::from_manifest(to.manifest)))
                     .caused_by(lint.denied(workload, &Peer::from_manifest(to.manifest), Some(port), by));
                 problems.push((ANSWERS, problem));
             }

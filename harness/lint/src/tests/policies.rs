@@ -1,10 +1,10 @@
-//! Tests of NetworkPolicy mistakes: selected pods and ports must exist, and Services must be reachable.
+//! Tests of NetworkPolicy errors: selected pods and ports must exist, and Services must be reachable.
 
 use super::*;
 
 #[test]
 fn pods_of_operators_are_not_missing() {
-    for (label, mistakes) in [
+    for (label, findings) in [
         ("acme.cert-manager.io/http01-solver: 'true'", 0),
         ("strimzi.io/cluster: events", 0),
         ("cnpg.io/cluster: db", 0),
@@ -19,7 +19,7 @@ fn pods_of_operators_are_not_missing() {
             &format!("{{podSelector: {{matchLabels: {{{label}}}}}}}"),
             1,
         );
-        assert_eq!(found(&policy).len(), mistakes, "{label}");
+        assert_eq!(found(&policy).len(), findings, "{label}");
     }
     // If the deployment's pods have labels with that prefix, the label is not an operator's.
     let own =

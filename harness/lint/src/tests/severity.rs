@@ -43,13 +43,13 @@ fn binding(role: &str) -> String {
 fn assert_findings(objects: &[String], expected: &str) {
     let text = workload("cart", "", "") + &objects.concat();
     let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", &text).unwrap());
-    let found = one_per_cause(check(&manifests, &[], |_| None).mistakes);
+    let found = one_per_cause(check(&manifests, &[], |_| None).findings);
     let codes = found.into_iter().map(|finding| finding.problem.kind.code + if finding.problem.is_warning { "?" } else { "" });
     assert_eq!(codes.collect::<Vec<String>>().join(" "), expected, "{text}");
 }
 
 #[test]
-fn a_selector_without_pods_is_a_mistake_only_if_something_goes_without_it() {
+fn a_selector_without_pods_is_an_error_only_if_something_goes_without_it() {
     assert_findings(&[pdb("cart"), pdb("mail")], "selects-none?");
     assert_findings(&[pdb("mail")], "selects-none");
     assert_findings(&[service("cart", ""), service("mail", "")], "selects-none?");
@@ -62,7 +62,7 @@ fn a_selector_without_pods_is_a_mistake_only_if_something_goes_without_it() {
 }
 
 #[test]
-fn a_port_that_leads_nowhere_is_a_mistake_only_with_a_client() {
+fn a_port_that_leads_nowhere_is_an_error_only_with_a_client() {
     let spare = || service("cart", "{port: 443, targetPort: https}");
     assert_findings(&[spare()], "missing-target-port?");
     assert_findings(&[spare(), ingress("cart", 8080)], "missing-target-port?");
@@ -95,7 +95,7 @@ fn a_reference_is_a_leftover_if_nothing_depends_on_it() {
 }
 
 #[test]
-fn a_blocked_call_is_a_mistake_if_the_pod_cannot_start_without_it() {
+fn a_blocked_call_is_an_error_if_the_pod_cannot_start_without_it() {
     for (script, expected) in [
         ("until nc -z -w 2 cart 8080; do sleep 1; done", "call-blocked"),
         ("until pg_isready -h $TO -U shop; do sleep 1; done", "call-blocked"),
@@ -117,7 +117,7 @@ fn a_blocked_call_is_a_mistake_if_the_pod_cannot_start_without_it() {
 }
 
 #[test]
-fn blocked_dns_is_a_mistake_if_names_are_used_and_no_cluster_would_answer() {
+fn blocked_dns_is_an_error_if_names_are_used_and_no_cluster_would_answer() {
     let labelled = "{to: [{namespaceSelector: {matchLabels: {name: kube-system}}}]}";
     for (container, rule, expected) in [
         ("args: ['cart:8080']", "", "call-blocked"),

@@ -16,7 +16,7 @@ impl Report {
         for located in &self.found {
             objects.entry([&located.file, &located.object]).or_default().push(located);
         }
-        suite.add_test_cases(objects.into_iter().map(|(object, mistakes)| self.object_case(object, &mistakes)));
+        suite.add_test_cases(objects.into_iter().map(|(object, findings)| self.object_case(object, &findings)));
         suite.add_test_cases(self.gaps.iter().map(gap_case));
         let unchecked = self.unchecked.iter().map(|open| format!("not checked: {}", self.message(open)));
         suite.add_test_cases(unchecked.map(|name| TestCase::new(name, TestCaseStatus::skipped())));
@@ -32,11 +32,11 @@ impl Report {
     }
 
     /// Findings that do not fail the command are the output of a test case that passes.
-    fn object_case(&self, [file, object]: [&str; 2], mistakes: &[&Located]) -> TestCase {
+    fn object_case(&self, [file, object]: [&str; 2], findings: &[&Located]) -> TestCase {
         let describe = |located: &&Located| format!("{}\n  {}", self.line(located), located.breaks.url());
-        let description = mistakes.iter().map(describe).collect::<Vec<String>>().join("\n");
+        let description = findings.iter().map(describe).collect::<Vec<String>>().join("\n");
         let mut case = TestCase::new(object, TestCaseStatus::success());
-        if let Some(first) = mistakes.iter().find(|mistake| self.fails(mistake)) {
+        if let Some(first) = findings.iter().find(|finding| self.fails(finding)) {
             case.status = TestCaseStatus::non_success(NonSuccessKind::Failure);
             case.status
                 .set_message(first.problem.kind.to_string())

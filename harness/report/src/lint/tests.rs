@@ -20,7 +20,7 @@ fn report() -> Report {
 }
 
 #[test]
-fn a_mistake_is_reported_with_its_file_and_line() {
+fn a_finding_is_reported_with_its_file_and_line() {
     assert!(report().lines()[0].starts_with("deploy/web.yaml:7: Service shop/web: it selects no pods ["));
 }
 
@@ -53,7 +53,7 @@ fn an_accepted_finding_stays_visible_with_its_reason() {
 }
 
 #[test]
-fn a_gap_is_shown_everywhere_and_is_never_no_mistakes() {
+fn a_gap_is_shown_everywhere_and_is_never_no_findings() {
     for (kind, code, element) in [
         (GapKind::NotRead, ExitCode::Inconclusive, "<error"),
         (GapKind::Setting { affects_all: true }, ExitCode::Inconclusive, "<error"),
@@ -64,7 +64,7 @@ fn a_gap_is_shown_everywhere_and_is_never_no_mistakes() {
         assert_eq!(report.exit_code(), ExitCode::Failed);
         report.found.clear();
         assert_eq!(report.exit_code(), code);
-        assert!(!report.lines().concat().contains("no mistakes"));
+        assert!(!report.lines().concat().contains("no findings"));
         assert!(report.junit().unwrap().contains(element));
     }
 }

@@ -20,10 +20,10 @@ impl Report {
     /// The findings, what was not checked, a line for each of several applications, and the totals.
     pub fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
-        for mistake in &self.found {
-            lines.push(self.line(mistake));
-            if self.fails(mistake) && !mistake.ids.is_empty() {
-                lines.push(format!("  hint: {}", acceptance::advice(&mistake.ids)));
+        for finding in &self.found {
+            lines.push(self.line(finding));
+            if self.fails(finding) && !finding.ids.is_empty() {
+                lines.push(format!("  hint: {}", acceptance::advice(&finding.ids)));
             }
         }
         lines.extend(self.remarks.iter().cloned());
@@ -42,19 +42,19 @@ impl Report {
     }
 
     /// In the `file:line:` format of compilers, which editors recognize.
-    pub(super) fn line(&self, mistake: &Located) -> String {
-        let level = match &mistake.accepted {
+    pub(super) fn line(&self, finding: &Located) -> String {
+        let level = match &finding.accepted {
             Some(reason) => format!("accepted ({reason}): "),
-            None if mistake.problem.is_warning => "warning: ".to_owned(),
+            None if finding.problem.is_warning => "warning: ".to_owned(),
             None => String::new(),
         };
-        format!("{}:{}: {level}{} [{}]", mistake.file, mistake.line, self.message(mistake), mistake.breaks.id)
+        format!("{}:{}: {level}{} [{}]", finding.file, finding.line, self.message(finding), finding.breaks.id)
     }
 
-    pub(super) fn message(&self, mistake: &Located) -> String {
-        let message = format!("{}: {}", mistake.object, mistake.problem.kind);
+    pub(super) fn message(&self, finding: &Located) -> String {
+        let message = format!("{}: {}", finding.object, finding.problem.kind);
         if self.applications.len() > 1 {
-            format!("{message} (in {})", mistake.applications.join(", "))
+            format!("{message} (in {})", finding.applications.join(", "))
         } else {
             message
         }
@@ -81,7 +81,7 @@ impl Report {
         let mut parts = Vec::new();
         parts.extend((self.applications.len() > 1).then(|| plural(self.applications.len(), "application")));
         parts.push(plural(objects, "object"));
-        parts.extend((is_whole && self.found.is_empty()).then(|| "no mistakes".to_owned()));
+        parts.extend((is_whole && self.found.is_empty()).then(|| "no findings".to_owned()));
         parts.extend(self.counts(None));
         parts.extend((unread > 0).then(|| format!("{} not read", plural(unread, "application"))));
         parts.join(", ") + if self.is_rules_only { " (rules only)" } else { "" }
@@ -94,7 +94,7 @@ impl Report {
         let warnings = open.iter().filter(|located| located.problem.is_warning).count();
         let gaps = self.gaps.iter().filter(|gap| application.is_none_or(|name| gap.application == *name));
         let counts = [
-            (open.len() - warnings, "mistake", ""),
+            (open.len() - warnings, "error", ""),
             (warnings, "warning", ""),
             (accepted.len(), "finding", " accepted"),
             (self.unchecked.iter().filter(is_own).count(), "item", " not checked"),

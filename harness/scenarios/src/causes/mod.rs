@@ -3,7 +3,7 @@
 //! - `suspects`: the workloads and pods that a broken check is about
 //! - `fields`: finds a field by its value
 //! - `loss`: which writes were lost, in relation to the fault; `data`: why
-//! - `mistakes`: what the lint rules have found, and Services and PDBs that have such a mistake
+//! - `lint_findings`: what the lint rules have found, and Services and PDBs that have such a finding
 //! - `containers`: probes, memory, files and missing objects
 //! - `calls`: network policies, names and permissions
 //! - `requests`: requests that failed while pods were replaced
@@ -14,7 +14,7 @@ mod containers;
 mod data;
 mod fields;
 mod loss;
-mod mistakes;
+mod lint_findings;
 mod releases;
 mod requests;
 mod suspects;
@@ -28,9 +28,9 @@ use suspects::Broken;
 
 /// All rules, the most specific first.
 const RULES: &[fn(&Broken<'_>) -> Vec<Cause>] = &[
-    mistakes::in_manifests,
-    mistakes::pdb_causes,
-    mistakes::service_causes,
+    lint_findings::in_manifests,
+    lint_findings::pdb_causes,
+    lint_findings::service_causes,
     data::not_kept,
     data::not_passed_on,
     releases::refused,

@@ -1,7 +1,7 @@
 //! The fields behind a release that fails. Its findings name the cause themselves.
 
 use super::fields::{spec_field, with_value};
-use super::mistakes::named_path;
+use super::lint_findings::named_path;
 use super::suspects::Broken;
 use gauntlet_cluster::apply::name_of;
 use gauntlet_core::cause::Cause;

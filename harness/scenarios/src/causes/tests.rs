@@ -276,8 +276,8 @@ fn a_silent_service_leads_to_its_target_port_only_if_no_container_has_it() {
 fn a_denied_request_points_to_the_role_of_its_account() {
     let mut denied = Finding::quote("denied");
     denied.values.extend([("request", "get leases"), ("account", "db")].map(|(key, value)| (key.into(), value.into())));
-    let mistakes = [("Deployment db".to_owned(), vec![denied])].into();
-    let result = Check::new("a", "calls", "kept").broken(gauntlet_inspections::deployment::InManifests { mistakes });
+    let findings = [("Deployment db".to_owned(), vec![denied])].into();
+    let result = Check::new("a", "calls", "kept").broken(gauntlet_inspections::deployment::InManifests { findings });
     let mut objects = objects("Deployment", json!({}), json!({}));
     let unbound = explained(&objects, result.clone(), &Facts::default()).join("\n");
     assert!(

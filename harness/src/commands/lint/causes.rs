@@ -1,4 +1,4 @@
-//! A mistake in a file that several applications use is one finding.
+//! A problem in a file that several applications use is one finding.
 
 use super::inputs::Entry;
 use super::patches::kind_and_name;
@@ -6,8 +6,8 @@ use gauntlet_core::{Finding, findings};
 use gauntlet_report::lint::{Located, Report};
 
 findings! {
-    UnlessOverlay { mistake: Finding } = "unless-overlay"
-        => format!("{mistake}, unless it is deployed only through its overlays");
+    UnlessOverlay { finding: Finding } = "unless-overlay"
+        => format!("{finding}, unless it is deployed only through its overlays");
 }
 
 /// One finding for each cause, sorted by file and line.
@@ -41,7 +41,7 @@ pub fn tolerate_in_bases(entries: &[Entry], report: &mut Report) {
             located.applications.contains(&base.name) && !of_overlays.iter().any(|other| is_same_cause(located, other))
         };
         for mut tolerated in report.found.extract_if(.., is_tolerated) {
-            tolerated.problem.kind = UnlessOverlay { mistake: tolerated.problem.kind }.into();
+            tolerated.problem.kind = UnlessOverlay { finding: tolerated.problem.kind }.into();
             report.unchecked.push(tolerated);
         }
     }

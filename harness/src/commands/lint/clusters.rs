@@ -53,7 +53,7 @@ pub fn note_on_files(entries: &[Entry]) -> Option<String> {
     let files = entries.iter().filter(|entry| entry.input.path.is_file() && entry.application.declaration.is_none());
     let of_files = files.map(|entry| entry.manifests().to_vec());
     let definitions: Vec<Manifest> = of_files.flat_map(|manifests| twins::split(manifests).0).collect();
-    let object = twins::mistakes(&definitions).first()?.manifest.origin();
+    let object = twins::findings(&definitions).first()?.manifest.origin();
     Some(format!(
         "note: {object} differs from that of an earlier file, so they were checked as alternatives; \
          if both are applied, it is defined twice: name their directory"

@@ -75,11 +75,11 @@ fn unread(input: &Rc<Input>, why: NotRendered, is_alone: bool) -> Result<Entry, 
         NotRendered::Unavailable(error) => NotRead::Unavailable(error),
         NotRendered::OutsideFile { root, file } => {
             outside = Some([root, file]);
-            NotRead::Mistake(why.into())
+            NotRead::Invalid(why.into())
         }
         _ if is_alone || !input.path.exists() || input.system.is_some() => return Err(why.into()),
         NotRendered::OtherTool(error) => NotRead::OtherTool(error),
-        _ => NotRead::Mistake(why.into()),
+        _ => NotRead::Invalid(why.into()),
     };
     Ok(Entry { application: input.application(Err(why)), input: input.clone(), is_selected: true, outside })
 }
@@ -153,7 +153,7 @@ impl Input {
         }
         let mut read = self.read(no_install, lines).await?;
         if let Some(system) = &self.system {
-            // Objects without a name are among the mistakes.
+            // Objects without a name are among the errors.
             let named = read.manifests.iter().filter(|manifest| !manifest.name().is_empty());
             let system = system.with_objects(named.map(|manifest| manifest.object.clone()).collect(), read.by.clone());
             let modelled = system.modelled(false, &gauntlet_scenarios::registry::sections()).await?;
@@ -174,7 +174,7 @@ impl Input {
             lines.files.extend(read.manifests.first().map(|manifest| (manifest.file.clone(), text)));
             read
         } else {
-            // Its absence is no mistake of the input.
+            // Its absence is no error of the input.
             ensure_renderer(&self.path, no_install).await.map_err(NotRendered::OtherTool)?;
             manifests::read(&self.path, &lines.here, &self.settings, namespace, self.restrictor).await?
         };

@@ -3,7 +3,7 @@
 use gauntlet_cluster::apply::name_of;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::lines::line_of;
-use gauntlet_lint::Mistake;
+use gauntlet_lint::LintFinding;
 use gauntlet_report::lint::Located;
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -21,14 +21,14 @@ impl Lines {
         Self { here, files: HashMap::new() }
     }
 
-    pub fn locate(&mut self, mistake: &Mistake<'_>, application: &str) -> Located {
+    pub fn locate(&mut self, finding: &LintFinding<'_>, application: &str) -> Located {
         Located {
-            breaks: mistake.breaks,
-            file: mistake.manifest.file.clone(),
-            line: self.line_number(mistake.manifest),
-            object: name_of(&mistake.manifest.object),
-            problem: mistake.problem.clone(),
-            ids: vec![mistake.id()],
+            breaks: finding.breaks,
+            file: finding.manifest.file.clone(),
+            line: self.line_number(finding.manifest),
+            object: name_of(&finding.manifest.object),
+            problem: finding.problem.clone(),
+            ids: vec![finding.id()],
             applications: vec![application.to_owned()],
             accepted: None,
         }

@@ -1,4 +1,4 @@
-//! Mistakes in the order of an application: its pods need what comes only after them.
+//! Errors in the order of an application: its pods need what comes only after them.
 
 use super::inputs::Entry;
 use crate::deployment::repository::Tool;
@@ -7,7 +7,7 @@ use gauntlet_core::expectation::STARTS;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::deadlock::{self, Deadlock};
 use gauntlet_engine::phases::Rules;
-use gauntlet_lint::{Mistake, Problem};
+use gauntlet_lint::{LintFinding, Problem};
 
 findings! {
     InLaterWave { object: String } = "in-later-wave"
@@ -17,14 +17,14 @@ findings! {
 }
 
 /// `cluster` has the entry and its siblings.
-pub fn mistakes<'a>(entry: &'a Entry, cluster: &[&'a Entry]) -> Vec<Mistake<'a>> {
+pub fn findings<'a>(entry: &'a Entry, cluster: &[&'a Entry]) -> Vec<LintFinding<'a>> {
     let own = entry.manifests();
     let application = &entry.application;
     let mut found = Vec::new();
     let mut add = |Deadlock { workload, object, .. }: Deadlock<'a>, finding: gauntlet_core::Finding| {
         let has_deadlock = |entry: &&&Entry| deadlock::between(own, entry.manifests()).iter().any(|deadlock| deadlock.object == object);
         if cluster.iter().filter(has_deadlock).count() == 1 {
-            found.push(Mistake { breaks: STARTS, manifest: workload.manifest, problem: Problem::new(object, finding) });
+            found.push(LintFinding { breaks: STARTS, manifest: workload.manifest, problem: Problem::new(object, finding) });
         }
     };
     if selection::rules(application) == Rules::ArgoCd {

@@ -1,4 +1,4 @@
-//! Attributes mistakes that a kustomization introduces to its patches instead of the files of the patched objects.
+//! Attributes findings that a kustomization introduces to its patches instead of the files of the patched objects.
 
 use super::lines::Lines;
 use super::validation::ask;
@@ -13,7 +13,7 @@ use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::Located;
 use std::path::{Path, PathBuf};
 
-/// The mistakes of one kustomization, as indexes into the list of all mistakes.
+/// The findings of one kustomization, as indexes into the list of all findings.
 struct Layer {
     directory: PathBuf,
     open: Vec<usize>,
@@ -21,8 +21,8 @@ struct Layer {
     renames: bool,
 }
 
-/// Relocates each mistake that patches introduce (of the overlay, a base or a component) to those patches. File paths
-/// are relative to `here`. A mistake keeps its location if the kustomization cannot be rendered without its patches.
+/// Relocates each finding that patches introduce (of the overlay, a base or a component) to those patches. File paths
+/// are relative to `here`. A finding keeps its location if the kustomization cannot be rendered without its patches.
 pub async fn locate(overlay: &Path, here: &Path, settings: Settings<'_>, found: &mut [Located]) {
     let mut layers = vec![Layer { directory: overlay.to_owned(), open: (0..found.len()).collect(), renames: false }];
     while let Some(layer) = layers.pop() {
@@ -45,7 +45,7 @@ pub async fn locate(overlay: &Path, here: &Path, settings: Settings<'_>, found: 
             }
             // It has rendered with its restrictor as a part of the overlay.
             let read = manifests::read(directory, here, &Default::default(), settings.0, LoadRestrictor::Off).await;
-            let has = async { mistakes(&read?.manifests, settings.1).await }.await;
+            let has = async { findings(&read?.manifests, settings.1).await }.await;
             let Ok(open) = take(&mut inherited, found, renames, has) else { continue };
             layers.push(Layer { directory: directory.clone(), open, renames });
         }
@@ -55,13 +55,13 @@ pub async fn locate(overlay: &Path, here: &Path, settings: Settings<'_>, found: 
 /// The namespace for objects that set none, and the API server that is asked, if any.
 type Settings<'a> = (Option<&'a str>, Option<ControlPlane>);
 
-async fn mistakes(manifests: &[Manifest], server: Option<ControlPlane>) -> Result<Vec<Located>, Error> {
+async fn findings(manifests: &[Manifest], server: Option<ControlPlane>) -> Result<Vec<Located>, Error> {
     let found = gauntlet_lint::check(manifests, &ask(server, manifests).await?, gauntlet_stores::stores::needs);
     let mut lines = Lines::default();
-    Ok(found.mistakes.iter().chain(&found.unchecked).map(|mistake| lines.locate(mistake, "")).collect())
+    Ok(found.findings.iter().chain(&found.unchecked).map(|finding| lines.locate(finding, "")).collect())
 }
 
-/// Removes from `open` the mistakes that also occur in `there`, and returns them.
+/// Removes from `open` the findings that also occur in `there`, and returns them.
 fn take(
     open: &mut Vec<usize>,
     found: &[Located],
@@ -81,25 +81,25 @@ fn is_same(old: &Located, new: &Located, renames: bool) -> bool {
     let is_named = if renames { new_name.contains(old_name) } else { new_name == old_name };
     let old_problem = &old.problem;
     let new_problem = &new.problem;
-    // The object that the mistakes refer to may have been renamed too.
+    // The object that the findings refer to may have been renamed too.
     let is_about = renames || old_problem.about == new_problem.about;
     old_kind == new_kind && is_named && old.breaks == new.breaks && old_problem.is_alike(new_problem) && is_about
 }
 
 impl Kustomization {
-    /// The mistakes of its resources with only the first `components` components applied.
+    /// The findings of its resources with only the first `components` components applied.
     async fn without_patches(
         &self,
         components: usize,
         (namespace, server): Settings<'_>,
     ) -> Result<Vec<Located>, Error> {
         let read = manifests::without_patches(&self.resources, &self.components[..components], namespace).await?;
-        mistakes(&read, server).await
+        findings(&read, server).await
     }
 
-    /// Locates a mistake in this kustomization: in a patch, an added resource, or the kustomization file itself.
-    fn claim(&self, mistake: &mut Located, renames: bool, here: &Path) {
-        let (kind, name) = kind_and_name(&mistake.object);
+    /// Locates a finding in this kustomization: in a patch, an added resource, or the kustomization file itself.
+    fn claim(&self, finding: &mut Located, renames: bool, here: &Path) {
+        let (kind, name) = kind_and_name(&finding.object);
         let in_file = |path: &PathBuf| {
             let text = gauntlet_confinement::text_of(path).ok()?;
             line_of(&text, [kind, name, ""]).map(|line| (path.clone(), line))
@@ -110,7 +110,7 @@ impl Kustomization {
         let found = found.or_else(|| self.resources.iter().find_map(in_file));
         let named = || text.lines().position(|line| words(line).any(|word| is_name(word, name, renames)));
         let (file, line) = found.unwrap_or_else(|| (self.file.clone(), named().map_or(1, |line| line + 1)));
-        (mistake.file, mistake.line) = (relative(&file, here), line);
+        (finding.file, finding.line) = (relative(&file, here), line);
     }
 }
 

@@ -8,7 +8,7 @@ use gauntlet_cluster::render;
 use gauntlet_core::expectation::ACCEPTED;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::{Finding, findings, yaml};
-use gauntlet_lint::{Findings, Mistake, Unread, twins};
+use gauntlet_lint::{Findings, LintFinding, Unread, twins};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::{Located, Report};
 use gauntlet_stores::stores::needs;
@@ -16,34 +16,34 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 findings! {
-    UnlessSetting { mistake: Finding } = "unless-setting"
-        => format!("{mistake}, unless a setting that is not understood changes that");
+    UnlessSetting { finding: Finding } = "unless-setting"
+        => format!("{finding}, unless a setting that is not understood changes that");
 }
 
 /// Adds the findings of a cluster. With a `server`, refusals are traced to patches too.
 pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: &mut Lines, report: &mut Report) {
     let all = || cluster.members.iter().chain(&cluster.suppliers);
     let unread: Vec<Unread> = all().flat_map(|entry| unread::supplies(entry)).collect();
-    let Findings { mistakes, unchecked } = match all().count() {
+    let Findings { findings, unchecked } = match all().count() {
         1 => gauntlet_lint::check(&cluster.manifests, &cluster.refused, needs),
         _ => gauntlet_lint::check_siblings(&cluster.manifests, &cluster.refused, needs, &unread),
     };
     let definitions = definitions(cluster);
-    let twins = twins::mistakes(&definitions);
+    let twins = twins::findings(&definitions);
     for entry in &cluster.judged {
         let name = &entry.application.name;
         let secrets = unrendered_secrets(entry, &cluster.manifests);
-        let order = order::mistakes(entry, &Vec::from_iter(all().copied()));
+        let order = order::findings(entry, &Vec::from_iter(all().copied()));
         let mut found = Vec::new();
-        let is_unknown = |finding: &Mistake<'_>| may_follow_from_unknown(entry, finding);
-        let own = [&mistakes, &secrets, &order, &twins].into_iter().flatten().filter(|finding| has(entry, finding));
+        let is_unknown = |finding: &LintFinding<'_>| may_follow_from_unknown(entry, finding);
+        let own = [&findings, &secrets, &order, &twins].into_iter().flatten().filter(|finding| has(entry, finding));
         let (unknown, known): (Vec<_>, Vec<_>) = own.cloned().partition(is_unknown);
-        for mistake in gauntlet_lint::one_per_cause(known).iter().chain(&unknown) {
-            let mut located = lines.locate(mistake, name);
-            if is_unknown(mistake) {
-                located.problem.kind = UnlessSetting { mistake: located.problem.kind }.into();
+        for finding in gauntlet_lint::one_per_cause(known).iter().chain(&unknown) {
+            let mut located = lines.locate(finding, name);
+            if is_unknown(finding) {
+                located.problem.kind = UnlessSetting { finding: located.problem.kind }.into();
                 report.unchecked.push(located);
-            } else if mistake.breaks == ACCEPTED && server.is_none() {
+            } else if finding.breaks == ACCEPTED && server.is_none() {
                 report.found.push(located);
             } else {
                 found.push(located);
@@ -55,15 +55,15 @@ pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: 
 }
 
 /// A warning may rest on any value of its object.
-fn may_follow_from_unknown(entry: &Entry, Mistake { manifest, problem, .. }: &Mistake<'_>) -> bool {
+fn may_follow_from_unknown(entry: &Entry, LintFinding { manifest, problem, .. }: &LintFinding<'_>) -> bool {
     let mut unknowns = entry.application.unknowns.iter().filter(|unknown| unknown.affects(manifest));
     unknowns.any(|unknown| problem.is_warning || unknown.may_cause(&problem.kind.to_string()))
 }
 
-fn has(entry: &Entry, mistake: &Mistake<'_>) -> bool {
-    let id = twins::identity(mistake.manifest);
+fn has(entry: &Entry, finding: &LintFinding<'_>) -> bool {
+    let id = twins::identity(finding.manifest);
     let is_same_object =
-        |own: &Manifest| if id.is_some() { twins::identity(own) == id } else { own.object == mistake.manifest.object };
+        |own: &Manifest| if id.is_some() { twins::identity(own) == id } else { own.object == finding.manifest.object };
     entry.manifests().iter().any(is_same_object)
 }
 
@@ -83,7 +83,7 @@ fn definitions(cluster: &Cluster<'_>) -> Vec<Manifest> {
     all
 }
 
-/// The mistakes of an overlay, with those that patches introduce located at the patches.
+/// The findings of an overlay, with those that patches introduce located at the patches.
 async fn traced(entry: &Entry, server: Option<ControlPlane>, lines: &Lines, mut found: Vec<Located>) -> Vec<Located> {
     let directory = entry.application.path.as_ref().filter(|path| render::is_kustomization(path));
     if let Some(directory) = directory.filter(|_| entry.application.declaration.is_none() && !found.is_empty()) {
@@ -92,7 +92,7 @@ async fn traced(entry: &Entry, server: Option<ControlPlane>, lines: &Lines, mut 
     found
 }
 
-fn unrendered_secrets<'a>(entry: &Entry, manifests: &'a [Manifest]) -> Vec<Mistake<'a>> {
+fn unrendered_secrets<'a>(entry: &Entry, manifests: &'a [Manifest]) -> Vec<LintFinding<'a>> {
     let chart = entry.application.content.as_ref().ok().and_then(|content| content.by.chart());
     let known = chart.and_then(|chart| Some((chart, values_of_chart(entry)?)));
     known.map(|(chart, values)| gauntlet_lint::unrendered_secrets(manifests, &chart.name, &values)).unwrap_or_default()

@@ -20,7 +20,7 @@ findings! {
     NotDeployable { message: String } = "not-deployable" => message.clone();
 }
 
-/// Adds what is not known of an application. A mistake that hides its objects cannot be accepted.
+/// Adds what is not known of an application. An error that hides its objects cannot be accepted.
 pub fn record(entry: &Entry, lines: &mut Lines, report: &mut Report) {
     let application = &entry.application;
     let (file, line, object) = place(entry, lines);
@@ -30,7 +30,7 @@ pub fn record(entry: &Entry, lines: &mut Lines, report: &mut Report) {
     }
     match &application.content {
         Ok(_) => {}
-        Err(NotRead::Mistake(error)) => {
+        Err(NotRead::Invalid(error)) => {
             let message = error.message.replace(&format!("{}/", lines.here.display()), "");
             let (file, line) = named_line(&message).unwrap_or((file, line));
             let problem = match &entry.outside {

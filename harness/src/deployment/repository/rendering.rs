@@ -49,7 +49,7 @@ impl Rendering<'_> {
                 let asks = |error: &Error| ASKS_FOR_VALUES.iter().any(|part| error.message.contains(part));
                 match manifests::read(path, here, &settings, namespace, restrictor).await.map_err(not_read) {
                     Ok(read) => Ok(Content { manifests: [read.replaced, read.manifests].concat(), by: read.by }),
-                    Err(NotRead::Mistake(error)) if *form == Form::Chart && asks(&error) => {
+                    Err(NotRead::Invalid(error)) if *form == Form::Chart && asks(&error) => {
                         Err(NotRead::Unavailable(error.hint("name the chart itself, with --values")))
                     }
                     Err(why) => Err(why),
@@ -209,7 +209,7 @@ fn not_read(why: NotRendered) -> NotRead {
 
 /// Makes an error name the originals of the files in a mirror.
 fn without_prefix(mut why: NotRead, mirror: &Path) -> NotRead {
-    let (NotRead::Unavailable(error) | NotRead::OtherTool(error) | NotRead::Mistake(error)) = &mut why;
+    let (NotRead::Unavailable(error) | NotRead::OtherTool(error) | NotRead::Invalid(error)) = &mut why;
     // A command on the mirror cannot be repeated.
     error.hints.retain(|hint| !hint.starts_with("see it for yourself"));
     for text in error.hints.iter_mut().chain([&mut error.message]) {

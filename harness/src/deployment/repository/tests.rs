@@ -115,7 +115,7 @@ async fn no_path_leads_out_of_the_repository() {
     for path in ["../private", "link/private"] {
         let apps = argo("a", path, 0);
         let all = discovered(&[("apps/a.yaml", &apps), ("web/a.yaml", WEB), ("../private/a.yaml", WEB)]).await;
-        assert!(matches!(&all[2].content, Err(NotRead::Mistake(error)) if error.message.contains("outside")), "{path}");
+        assert!(matches!(&all[2].content, Err(NotRead::Invalid(error)) if error.message.contains("outside")), "{path}");
     }
 }
 

@@ -123,7 +123,7 @@ fn a_chart_is_rendered_with_the_values_that_are_given() {
     assert_says(&ended, 1, &["chart/templates/all.yaml", "its pods need ConfigMap elsewhere, which is missing"]);
 }
 
-fn a_mistake_is_reported_at_its_source_line() {
+fn a_finding_is_reported_at_its_source_line() {
     let place = Place::new();
     place.write("base/kustomization.yaml", "resources: [shop.yaml]\n");
     place.write("production/kustomization.yaml", "resources: [../base]\npatches:\n  - path: port.yaml\n");
@@ -143,7 +143,7 @@ fn objects_without_a_namespace_get_the_given_one() {
     std::fs::write(place.path("shop.yaml"), mixed).expect("the manifests can be written");
     let says = ["its pods need ConfigMap settings, which is in namespace shop", "hint: `--namespace shop` puts"];
     assert_says(&place.gauntlet(&["lint", "shop.yaml"]), 1, &says);
-    assert_says(&place.gauntlet(&["lint", "shop.yaml", "-n", "shop"]), 0, &["3 objects, no mistakes"]);
+    assert_says(&place.gauntlet(&["lint", "shop.yaml", "-n", "shop"]), 0, &["3 objects, no findings"]);
 }
 
 fn an_upgrade_is_judged_against_the_previous_release() {
@@ -329,7 +329,7 @@ pub fn tests() -> Vec<live_test::Test> {
         an_upgrade_recreates_chart_hooks,
         #[slow]
         a_failed_test_of_a_dependency_is_named_with_its_log_and_without_its_secret,
-        a_mistake_is_reported_at_its_source_line,
+        a_finding_is_reported_at_its_source_line,
         objects_without_a_namespace_get_the_given_one,
         #[slow]
         a_chart_is_rendered_with_the_values_that_are_given,

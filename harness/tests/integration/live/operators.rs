@@ -46,7 +46,7 @@ fn lint_judges_rules_of_definitions_unless_it_has_no_api_server() {
     let manifests = format!("{DEFINITION}---\n{}", queue(2));
     let lint = |options: &[&str]| with_files(&[("all.yaml", &manifests)], &[&["lint", "all.yaml"], options].concat());
     assert_says(&lint(&[]), 1, &["the size must be odd"]);
-    assert_says(&lint(&["--rules-only"]), 0, &["no mistakes (rules only)"]);
+    assert_says(&lint(&["--rules-only"]), 0, &["no findings (rules only)"]);
     assert_says(
         &lint(&["--kubernetes", "1.99", "--no-install"]),
         3,

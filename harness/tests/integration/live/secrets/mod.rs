@@ -22,7 +22,7 @@ fn pod(name: &str, script: &str) -> String {
     format!("---\n{}\n", json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}))
 }
 
-fn lint_names_encrypted_objects_and_finds_no_mistake_in_their_ciphertext() {
+fn lint_names_encrypted_objects_and_finds_nothing_in_their_ciphertext() {
     let ended = with_files(&[("all.yaml", SOURCES)], &["lint", "all.yaml"]);
     assert_says(&ended, 0, &["its values, which SOPS has encrypted"]);
 }
@@ -50,7 +50,7 @@ fn an_absent_operator_explains_no_failure_of_another_workload() {
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
-        lint_names_encrypted_objects_and_finds_no_mistake_in_their_ciphertext,
+        lint_names_encrypted_objects_and_finds_nothing_in_their_ciphertext,
         #[slow]
         pods_get_the_keys_of_sources_and_no_ciphertext,
         #[slow]

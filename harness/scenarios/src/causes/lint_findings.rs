@@ -1,4 +1,4 @@
-//! Mistakes that the lint rules find: their fields, and those that explain a drain or a Service that has failed.
+//! Lint findings: their fields, and those that explain a drain or a Service that has failed.
 
 use super::calls;
 use super::fields::{spec_field, with_value};
@@ -12,14 +12,14 @@ use gauntlet_core::{Finding, findings};
 use gauntlet_experiments::drain::floor::QUORUM_KEPT;
 use gauntlet_experiments::eviction::DRAIN_COMPLETES;
 use gauntlet_inspections::deployment::InManifests;
-use gauntlet_lint::Mistake;
+use gauntlet_lint::LintFinding;
 use serde_json::Value;
 
 findings! {
-    MistakeIn { object: String, mistake: Finding } = "mistake-in" => format!("{object}: {mistake}");
+    LintFindingIn { object: String, finding: Finding } = "lint-finding-in" => format!("{object}: {finding}");
 }
 
-/// The keys of `spec` that mistakes are about whose values name no field, by their codes.
+/// The keys of `spec` that findings are about whose values name no field, by their codes.
 const KEYS: [(&[&str], &[&str]); 4] = [
     (&["no-eviction", "no-eviction-at-minimum", "no-quorum"], &["minAvailable", "maxUnavailable"]),
     (
@@ -30,13 +30,13 @@ const KEYS: [(&[&str], &[&str]); 4] = [
     (&["pvc-held-in-update", "directory-shared-in-update", "no-place-for-surge"], &["strategy"]),
 ];
 
-/// The fields of the mistakes that a check has listed.
+/// The fields of the findings that a check has listed.
 pub(super) fn in_manifests(broken: &Broken<'_>) -> Vec<Cause> {
-    let Some(InManifests { mistakes }) = broken.result.finding.read() else { return vec![] };
+    let Some(InManifests { findings }) = broken.result.finding.read() else { return vec![] };
     let causes_for = |manifest: &&Manifest| {
-        let found = mistakes.get(&format!("{} {}", manifest.kind(), manifest.name())).into_iter().flatten();
-        let cause = |mistake| {
-            calls::denied(broken, manifest, mistake).unwrap_or_else(|| Cause::at(field_of(manifest, mistake)))
+        let found = findings.get(&format!("{} {}", manifest.kind(), manifest.name())).into_iter().flatten();
+        let cause = |finding| {
+            calls::denied(broken, manifest, finding).unwrap_or_else(|| Cause::at(field_of(manifest, finding)))
         };
         found.map(cause).collect::<Vec<Cause>>()
     };
@@ -53,7 +53,7 @@ pub(super) fn pdb_causes(broken: &Broken<'_>) -> Vec<Cause> {
         return vec![];
     }
     let named = broken.result.finding.values.get("pdb");
-    let is_meant = |finding: &Mistake<'_>| finding.breaks == DRAINS && named.is_none_or(|name| *name == finding.manifest.name());
+    let is_meant = |finding: &LintFinding<'_>| finding.breaks == DRAINS && named.is_none_or(|name| *name == finding.manifest.name());
     let mut causes = matching(broken, is_meant);
     let pdb =
         broken.manifests.by_kind("PodDisruptionBudget").find(|pdb| named.is_some_and(|name| *name == pdb.name()));
@@ -61,7 +61,7 @@ pub(super) fn pdb_causes(broken: &Broken<'_>) -> Vec<Cause> {
     causes
 }
 
-/// The mistakes of a Service that does not answer, and of the routes that lead to it.
+/// The findings of a Service that does not answer, and of the routes that lead to it.
 pub(super) fn service_causes(broken: &Broken<'_>) -> Vec<Cause> {
     let Some(service) = broken.service.filter(|_| broken.result.check.is(SERVICE_ANSWERS)) else { return vec![] };
     let endpoint = broken.failure.endpoints.iter().find(|endpoint| endpoint.name == broken.result.check.subject_name());
@@ -73,25 +73,25 @@ pub(super) fn service_causes(broken: &Broken<'_>) -> Vec<Cause> {
     })
 }
 
-/// The accepted ones of all mistakes and warnings.
-pub(super) fn matching(broken: &Broken<'_>, accepts: impl Fn(&Mistake<'_>) -> bool) -> Vec<Cause> {
-    let cause = |Mistake { manifest, problem, .. }: Mistake<'_>| {
+/// The accepted ones of all errors and warnings.
+pub(super) fn matching(broken: &Broken<'_>, accepts: impl Fn(&LintFinding<'_>) -> bool) -> Vec<Cause> {
+    let cause = |LintFinding { manifest, problem, .. }: LintFinding<'_>| {
         let object = format!("{} {}", manifest.kind(), manifest.name());
         let field = field_of(manifest, &problem.kind);
-        Cause::new(MistakeIn { object, mistake: problem.kind }, field)
+        Cause::new(LintFindingIn { object, finding: problem.kind }, field)
     };
     let found = gauntlet_lint::check(broken.failure.manifests, &[], gauntlet_stores::stores::needs);
-    found.mistakes.into_iter().filter(accepts).map(cause).collect()
+    found.findings.into_iter().filter(accepts).map(cause).collect()
 }
 
-/// The field that the mistake names, or that has one of its values. Without one, the whole object.
-fn field_of(manifest: &Manifest, mistake: &Finding) -> Field {
-    if let Some((_, keys)) = KEYS.iter().find(|(codes, _)| codes.contains(&mistake.code.as_str())) {
+/// The field that the finding names, or that has one of its values. Without one, the whole object.
+fn field_of(manifest: &Manifest, finding: &Finding) -> Field {
+    if let Some((_, keys)) = KEYS.iter().find(|(codes, _)| codes.contains(&finding.code.as_str())) {
         return spec_field(manifest, keys);
     }
-    let text = |key: &str| mistake.values.get(key).map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned));
+    let text = |key: &str| finding.values.get(key).map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned));
     if let Some(path) =
-        text("field").or_else(|| Some(named_path(mistake.values.get("message").and_then(Value::as_str)?)?.to_owned()))
+        text("field").or_else(|| Some(named_path(finding.values.get("message").and_then(Value::as_str)?)?.to_owned()))
     {
         return Field::new(manifest, path);
     }
