@@ -5,7 +5,7 @@ use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::{Situation, expectation};
+use gauntlet_core::{Situation, built_in_check};
 use gauntlet_engine::DeploymentContext;
 use gauntlet_proposal::services_of_stores;
 
@@ -74,5 +74,5 @@ pub fn promise<'a>(ctx: &'a DeploymentContext, endpoint: &Endpoint, situation: &
     let objective = ctx.deployment().serving(endpoint);
     let promise =
         objective.and_then(|objective| objective.rollout_limit(situation).map(|limit| &limit.promise).or(objective.promise.as_ref()));
-    promise.map_or(expectation::SERVES.id, |promise| promise.as_str())
+    promise.map_or(built_in_check::SERVES.id, |promise| promise.as_str())
 }

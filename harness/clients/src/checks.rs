@@ -13,7 +13,7 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::finding::RequestFailed;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::{Check, Control, Finding, Outcome, Proof, Situation, Subject, expectation};
+use gauntlet_core::{Check, Control, Finding, Outcome, Proof, Situation, Subject, built_in_check};
 use gauntlet_core::{check_kinds, findings};
 use gauntlet_engine::InspectionContext;
 use gauntlet_histories::checkers::TimeWindow;
@@ -67,7 +67,7 @@ pub fn jobs_done_without_fault(ctx: &InspectionContext, histories: &Histories) {
 /// than promised. Records only a broken result.
 pub fn jobs_done(ctx: &InspectionContext, histories: &Histories, situation: &Situation, tolerated_percent: u64) {
     for pipeline in ctx.deployment().pipelines() {
-        let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
+        let promise = pipeline.promise.as_ref().map_or(built_in_check::ANSWERS.id, |promise| promise.as_str());
         let input = JobsDone {
             check: ctx.check(JOBS_DONE, promise).when(situation.clone()).about(Subject::client(&pipeline.name.value)),
             client: pipeline.name.value.clone(),
@@ -207,7 +207,7 @@ pub fn services_answer(ctx: &InspectionContext, histories: &Histories) -> Vec<En
     };
     for objective in ctx.deployment().endpoints() {
         let Some(name) = objective.service().filter(|name| !is_there(name)) else { continue };
-        let promise = objective.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
+        let promise = objective.promise.as_ref().map_or(built_in_check::ANSWERS.id, |promise| promise.as_str());
         let check = ctx.check(SERVICE_ANSWERS, promise).when(Situation::NoFault).about(Subject::client(name));
         ctx.record(check.unknown(NoSuchService));
     }
@@ -244,7 +244,7 @@ fn is_gone(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
 pub(super) fn promise_to_answer<'a>(ctx: &'a InspectionContext, endpoint: &'a Endpoint) -> &'a str {
     let objective = ctx.deployment().serving(endpoint).filter(|objective| objective.url.is_some());
     let promise = objective.and_then(|objective| objective.promise.as_ref()).map(|promise| promise.as_str());
-    promise.or(endpoint.promise.as_deref()).unwrap_or(expectation::ANSWERS.id)
+    promise.or(endpoint.promise.as_deref()).unwrap_or(built_in_check::ANSWERS.id)
 }
 
 /// On a `closed_port`, only a policy of the run admits its clients, so that their answers do not show

@@ -15,7 +15,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::status::Status;
-use gauntlet_core::{CheckResult, Error, Finding, Situation, Subject, check_kinds, expectation};
+use gauntlet_core::{CheckResult, Error, Finding, Situation, Subject, check_kinds, built_in_check};
 use gauntlet_engine::InspectionContext;
 use gauntlet_engine::bus::now_us;
 use gauntlet_engine::histories::{self, ClientHistories};
@@ -459,7 +459,7 @@ impl<'a> Fleet<'a> {
         let status: Value =
             serde_json::from_str(&output).map_err(|error| format!("the client of {name} gave no status: {error}"))?;
         if let Some(defect) = status["defect"].as_str() {
-            let check = self.ctx.check(CLIENT_WORKS, expectation::KEEPS_DATA.id).about(Subject::client(name));
+            let check = self.ctx.check(CLIENT_WORKS, built_in_check::KEEPS_DATA.id).about(Subject::client(name));
             let why = check.unknown(Finding::quote(defect.to_owned()));
             self.dismiss(name, why).await.map_err(|error| error.message)?;
         }

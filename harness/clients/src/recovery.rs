@@ -12,7 +12,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::duration::micros;
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::{Check, Error, Outcome, Subject, check_kinds, expectation};
+use gauntlet_core::{Check, Error, Outcome, Subject, check_kinds, built_in_check};
 use gauntlet_engine::InspectionContext;
 use gauntlet_histories::history::OperationGroup;
 use serde_json::Value;
@@ -205,7 +205,7 @@ async fn check_new_jobs(
     until: Instant,
 ) -> Result<(), Error> {
     let name = pipeline.name.as_str();
-    let promise = pipeline.promise.as_ref().map_or(expectation::REPLACES.id, |promise| promise.as_str());
+    let promise = pipeline.promise.as_ref().map_or(built_in_check::REPLACES.id, |promise| promise.as_str());
     let check = ctx.check(NEW_JOBS_SUCCEED, promise).about(Subject::client(name));
     let input = NewJobs { check, client: name.to_owned(), done_state: pipeline.done_state.clone() };
     let succeed = |histories: &Histories| input.check(histories.get(name)).outcome == Outcome::Held;

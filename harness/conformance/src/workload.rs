@@ -9,7 +9,7 @@ use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::pod_template::{KINDS, service_account};
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::property::{ABSENT, Compared, PropertyDifference, or_absent};
-use gauntlet_core::{check_kinds, expectation};
+use gauntlet_core::{check_kinds, built_in_check};
 use serde_json::Value;
 
 check_kinds! {
@@ -85,7 +85,7 @@ pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
     let broken = context.deployment.workloads().filter_map(|promised| {
         let Comparison { properties, differences } = fewer_replicas(context, promised)?;
         let own = promised.replicas_promise.as_ref().filter(|_| promised.replicas_in.contains_key(overlay_name));
-        let promise = own.or(promised.promise.as_ref()).map_or(expectation::STARTS.id, |promise| promise.as_str());
+        let promise = own.or(promised.promise.as_ref()).map_or(built_in_check::STARTS.id, |promise| promise.as_str());
         let is_tolerated =
             contract.is_unconfirmed(promise) || contract.accepted.iter().any(|accepted| accepted.promise.value == promise);
         let check = Check::new(context.scenario, REPLICAS, promise).when(Situation::NoFault);

@@ -87,7 +87,7 @@ title: A shop
 document: none
 overlays: {production: {path: deploy, default: true}, base: {path: base}}
 promises:
-  - {id: updates, says: updates are not noticed, reference: README, expectations: [kubernetes.rolling-restart]}
+  - {id: updates, says: updates are not noticed, reference: README, builtInChecks: [kubernetes.rolling-restart]}
 prerequisites: {namespaces: [shop]}
 workloads: []
 steadyState: {within: 5m}
@@ -146,7 +146,7 @@ accepted:
         for (entry, expected) in [
             (
                 "  - {promise: update, reason: known}\n",
-                "system.yaml:13:15: no promise or expectation is called `update`",
+                "system.yaml:13:15: no promise or built-in check is called `update`",
             ),
             // It would accept everything else that the promise covers.
             ("  - {promise: kubernetes.rolling-restart, reason: known}\n", "is judged as the promise `updates`"),

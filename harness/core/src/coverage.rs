@@ -1,7 +1,7 @@
 //! What a scenario or a run has tested of each workload, and what it could not test.
 
 use crate::check::Check;
-use crate::expectation;
+use crate::built_in_check;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -102,7 +102,7 @@ pub fn merged<'a>(entries: impl IntoIterator<Item = &'a Coverage>) -> Vec<Covera
 
 /// Whether the check stands for a subject that could not be tested.
 pub fn is_untested(check: &Check) -> bool {
-    check.promise == expectation::COMPLETE.id
+    check.promise == built_in_check::COMPLETE.id
 }
 
 /// A file that is not empty, in a place to which a container may write.

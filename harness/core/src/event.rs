@@ -7,7 +7,7 @@ use crate::accepted::Accepted;
 use crate::check::{CheckResult, Metric};
 use crate::contents::{Commit, Contents};
 use crate::digest::Digest;
-use crate::expectation::{self, Expectation};
+use crate::built_in_check::{self, BuiltInCheck};
 use crate::finding::Finding;
 use crate::matrix::Matrix;
 use crate::proof::Proof;
@@ -137,9 +137,9 @@ impl RunHeader {
         !self.stubs.is_empty() && !self.has_real_programs
     }
 
-    /// The contract's promises, excluding the expectations that apply to every deployment.
+    /// The contract's promises, excluding the built-in checks that apply to every deployment.
     pub fn contract_promises(&self) -> impl Iterator<Item = &Promised> {
-        self.promises.iter().filter(|promised| !expectation::ALL.iter().any(|expected| expected.id == promised.id))
+        self.promises.iter().filter(|promised| !built_in_check::ALL.iter().any(|expected| expected.id == promised.id))
     }
 
     /// The program responsible for this result's promise, if it did not run: only its configuration was checked.
@@ -182,13 +182,13 @@ pub struct Promised {
     pub absent_program: Option<String>,
 }
 
-impl From<Expectation> for Promised {
-    fn from(expectation: Expectation) -> Self {
+impl From<BuiltInCheck> for Promised {
+    fn from(built_in_check: BuiltInCheck) -> Self {
         Self {
-            id: expectation.id.to_owned(),
-            says: expectation.says.to_owned(),
-            reference: expectation.reference.to_owned(),
-            at: Some(expectation.url()),
+            id: built_in_check.id.to_owned(),
+            says: built_in_check.says.to_owned(),
+            reference: built_in_check.reference.to_owned(),
+            at: Some(built_in_check.url()),
             ..Self::default()
         }
     }

@@ -18,7 +18,7 @@
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
 //! - [`coverage`]: what was tested of each workload
 //! - [`accepted`]: known failures that do not affect the verdict
-//! - [`expectation`]: expectations that apply to every deployment, regardless of its contract
+//! - [`built_in_check`]: built-in checks that apply to every deployment, regardless of its contract
 //! - [`scaling`]: when an autoscaler adds and removes pods, and whether it did
 //! - [`address`], [`connections`]: addresses in settings, and the graph of who calls whom
 //! - [`matrix`]: expected and observed network connectivity
@@ -65,7 +65,7 @@ pub mod dns;
 pub mod error;
 pub mod event;
 pub mod exchange;
-pub mod expectation;
+pub mod built_in_check;
 pub mod ingress_probe;
 pub mod interval;
 pub mod inventory;

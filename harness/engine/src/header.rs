@@ -13,7 +13,7 @@ use gauntlet_core::contract::prerequisites::{Piece, SecretValue};
 use gauntlet_core::contract::workload::{Image, ImageSource};
 use gauntlet_core::duration::micros;
 use gauntlet_core::event::{Promised, RunHeader};
-use gauntlet_core::expectation;
+use gauntlet_core::built_in_check;
 use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::manifests::known_images::is_official;
 use gauntlet_core::supply::Supply;
@@ -132,7 +132,7 @@ fn public(contract: &Contract) -> Vec<String> {
     all.chain([contract.name.value.clone()]).collect()
 }
 
-/// The overlay's promises, followed by the expectations of every deployment.
+/// The overlay's promises, followed by the built-in checks of every deployment.
 fn promised(system: &System, scenarios: &[&'static dyn Scenario]) -> Vec<Promised> {
     let contract = &system.contract;
     let judges = system.deployment().map(|deployment| plan::judges(scenarios, deployment)).unwrap_or_default();
@@ -146,7 +146,7 @@ fn promised(system: &System, scenarios: &[&'static dyn Scenario]) -> Vec<Promise
         judged_in: promise.judged_in.clone(),
         absent_program: contract.absent_program(promise).map(str::to_owned),
     };
-    let expected = expectation::ALL.into_iter().map(Promised::from);
+    let expected = built_in_check::ALL.into_iter().map(Promised::from);
     system.deployment().into_iter().flat_map(Deployment::promises).map(promised).chain(expected).collect()
 }
 

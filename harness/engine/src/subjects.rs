@@ -10,7 +10,7 @@ use gauntlet_core::coverage::is_untested;
 use gauntlet_core::event::Phase;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, CheckResult, Contract, Error, Finding, Outcome, Situation, Subject, expectation, findings};
+use gauntlet_core::{Check, CheckResult, Contract, Error, Finding, Outcome, Situation, Subject, built_in_check, findings};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -122,7 +122,7 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, 
         }
         match unusable {
             Unusable::Split(_) if had_plan || was_met || ctx.info.name == startup::SCENARIO => {
-                let check = ctx.check(ONE_SYSTEM, expectation::KEEPS_DATA.id).when(Situation::NoFault);
+                let check = ctx.check(ONE_SYSTEM, built_in_check::KEEPS_DATA.id).when(Situation::NoFault);
                 ctx.check_step(&check.about(subject), Err(why.clone()));
             }
             Unusable::Untestable(_) if had_plan || (was_met && !store.is_cache()) => {

@@ -2,7 +2,7 @@
 
 use crate::context::ResultContext;
 use gauntlet_core::coverage::is_untested;
-use gauntlet_core::expectation::COMPLETE;
+use gauntlet_core::built_in_check::COMPLETE;
 use gauntlet_core::verdict::Reason;
 use gauntlet_core::{Check, Finding, Subject, Verdict, check_kinds, findings};
 

@@ -4,7 +4,7 @@ use super::creators::Wanted;
 use super::policies::{admits, is_specific};
 use super::selectors::{is_misspelt, nearly_selects};
 use super::{Lint, Pods, Problem};
-use gauntlet_core::expectation::{ANSWERS, Expectation};
+use gauntlet_core::built_in_check::{ANSWERS, BuiltInCheck};
 use gauntlet_core::findings;
 use gauntlet_core::manifests::{Manifest, is_tcp, list, target_port};
 use serde_json::{Value, json};
@@ -22,7 +22,7 @@ findings! {
 const NAME: &str = "kubernetes.io/metadata.name";
 
 /// A warning, since other manifests may have the peers; an error if they are a misspelling of some in these.
-pub(super) fn admits_nobody(lint: &Lint<'_, '_>, policy: &Manifest) -> Vec<(Expectation, Problem)> {
+pub(super) fn admits_nobody(lint: &Lint<'_, '_>, policy: &Manifest) -> Vec<(BuiltInCheck, Problem)> {
     if lint.has_other_policies() {
         return vec![];
     }
@@ -39,7 +39,7 @@ pub(super) fn admits_nobody(lint: &Lint<'_, '_>, policy: &Manifest) -> Vec<(Expe
 }
 
 /// A warning, since the policy for an ingress controller often comes with the platform.
-pub(super) fn isolated(lint: &Lint<'_, '_>, service: &Manifest) -> Vec<(Expectation, Problem)> {
+pub(super) fn isolated(lint: &Lint<'_, '_>, service: &Manifest) -> Vec<(BuiltInCheck, Problem)> {
     let selector = json!({"matchLabels": service.object["spec"]["selector"]});
     let pods = lint.selected(service.namespace(), &selector);
     let is_isolated = pods.iter().all(|pods| lint.ingress_rules(pods).is_some_and(|rules| rules.is_empty()));

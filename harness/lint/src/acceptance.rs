@@ -1,12 +1,12 @@
 //! The ids of findings, by which `--accept` takes a single one.
 
 use super::LintFinding;
-use gauntlet_core::expectation::{ALL, Expectation};
+use gauntlet_core::built_in_check::{ALL, BuiltInCheck};
 use gauntlet_core::{Error, suggest};
 use sha2::{Digest, Sha256};
 
 impl LintFinding<'_> {
-    /// `EXPECTATION:KIND/NAME:HASH`. The hash is of the object's identity, the rule and the affected part, so the id
+    /// `CHECK:KIND/NAME:HASH`. The hash is of the object's identity, the rule and the affected part, so the id
     /// outlasts changes of files, lines and wording. It needs no quotes in a shell.
     pub fn id(&self) -> String {
         let Self { breaks, manifest, problem } = self;
@@ -27,8 +27,8 @@ pub fn advice(ids: &[String]) -> String {
 /// One `--accept`.
 #[derive(Debug, Clone)]
 pub struct Acceptance {
-    pub expectation: Expectation,
-    /// That of a finding, or that of the expectation for all of its findings.
+    pub built_in_check: BuiltInCheck,
+    /// That of a finding, or that of the built-in check for all of its findings.
     pub id: String,
     pub reason: String,
 }
@@ -37,12 +37,12 @@ impl Acceptance {
     /// Reads `ID=REASON`.
     ///
     /// # Errors
-    /// The id is not that of an expectation or of a finding, or there is no reason.
+    /// The id is not that of a built-in check or of a finding, or there is no reason.
     pub fn parse(text: &str) -> Result<Self, Error> {
         let (id, reason) = text.split_once('=').unwrap_or((text, ""));
         let parts: Vec<&str> = id.split(':').collect();
-        let Some(expectation) = ALL.into_iter().find(|check| check.id == parts[0] && [1, 3].contains(&parts.len())) else {
-            let error = Error::input(format!("--accept: `{id}` is not the id of a finding or of an expectation"));
+        let Some(built_in_check) = ALL.into_iter().find(|check| check.id == parts[0] && [1, 3].contains(&parts.len())) else {
+            let error = Error::input(format!("--accept: `{id}` is not the id of a finding or of a built-in check"));
             let meant = suggest::closest(id, ALL.map(|check| check.id)).map(|meant| format!("did you mean `{meant}`?"));
             return Err(error.hint(meant.unwrap_or_else(|| "copy it from the hint below the finding".to_owned())));
         };
@@ -50,7 +50,7 @@ impl Acceptance {
             let error = Error::input(format!("--accept {id}: a reason is required"));
             return Err(error.hint(format!("--accept '{id}=REASON'")));
         }
-        Ok(Self { expectation, id: id.to_owned(), reason: reason.to_owned() })
+        Ok(Self { built_in_check, id: id.to_owned(), reason: reason.to_owned() })
     }
 
     /// Whether it accepts the finding with this id.
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
     use crate::Problem;
     use gauntlet_core::Finding;
-    use gauntlet_core::expectation::STARTS;
+    use gauntlet_core::built_in_check::STARTS;
     use gauntlet_core::manifests::Manifest;
     use serde_json::json;
 

@@ -1,7 +1,7 @@
 //! ServiceAccounts that have roles and are named after a workload, which runs without them.
 
 use super::{Lint, Problem, is_named_after};
-use gauntlet_core::expectation::{Expectation, REFERS};
+use gauntlet_core::built_in_check::{BuiltInCheck, REFERS};
 use gauntlet_core::findings;
 use gauntlet_core::manifests::pod_template::service_account;
 use gauntlet_core::manifests::workload::Workload;
@@ -15,7 +15,7 @@ findings! {
         );
 }
 
-pub(super) fn unused(lint: &Lint<'_, '_>, account: &Manifest) -> Vec<(Expectation, Problem)> {
+pub(super) fn unused(lint: &Lint<'_, '_>, account: &Manifest) -> Vec<(BuiltInCheck, Problem)> {
     let bindings = |name| rights::bindings(lint.manifests, account.namespace(), name).len();
     if !lint.is_unused(&account.object["metadata"]) || bindings(account.name()) <= bindings("default") {
         return vec![];

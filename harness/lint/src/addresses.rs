@@ -1,7 +1,7 @@
 //! Per-pod DNS names: pods of a StatefulSet have them only if its governing Service exists.
 
 use super::{Lint, Problem, Reference};
-use gauntlet_core::expectation::{Expectation, REFERS};
+use gauntlet_core::built_in_check::{BuiltInCheck, REFERS};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::workload::Workload;
 use regex::{Regex, escape};
@@ -9,7 +9,7 @@ use regex::{Regex, escape};
 impl<'a> Lint<'a, '_> {
     /// A `serviceName` whose Service is missing. Many charts do this; it is an error only if the manifests use the
     /// pods' DNS names.
-    pub(super) fn governing_service(&self, set: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn governing_service(&self, set: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let governing = set.object["spec"]["serviceName"]
             .as_str()
             .filter(|name| !name.is_empty() && !self.manifests.has("Service", set.namespace(), name));

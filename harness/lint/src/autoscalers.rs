@@ -2,7 +2,7 @@
 
 use super::selectors::is_misspelt;
 use super::{Lint, Problem, Reference};
-use gauntlet_core::expectation::{Expectation, REFERS, SCALES};
+use gauntlet_core::built_in_check::{BuiltInCheck, REFERS, SCALES};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::manifests::autoscaler::{KEDA, scaling, unknown_target};
 use gauntlet_core::manifests::quantity::amount;
@@ -28,7 +28,7 @@ findings! {
 }
 
 impl<'a> Lint<'a, '_> {
-    pub(super) fn autoscaler(&self, scaler: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn autoscaler(&self, scaler: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let Some(spec) = scaling(scaler) else { return vec![] };
         let namespace = scaler.namespace();
         let target = &spec["scaleTargetRef"];
@@ -48,7 +48,7 @@ impl<'a> Lint<'a, '_> {
                 || self.missing(scaler, Reference::Scaling, kind, name).error_if(self.is_unscaled(scaler, name));
             return is_missing.then(|| (REFERS, missing())).into_iter().collect();
         };
-        let mut found: Vec<(Expectation, Problem)> = self.rival(scaler, workload).into_iter().collect();
+        let mut found: Vec<(BuiltInCheck, Problem)> = self.rival(scaler, workload).into_iter().collect();
         // Defaults of the namespace fill in what containers leave out.
         if self.manifests.by_kind("LimitRange").any(|limits| limits.namespace() == namespace) {
             return found;
@@ -80,7 +80,7 @@ impl<'a> Lint<'a, '_> {
 
     /// An earlier autoscaler of the same workload. Given a ScaledObject and another autoscaler, KEDA rejects the later
     /// one.
-    fn rival(&self, scaler: &Manifest, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
+    fn rival(&self, scaler: &Manifest, workload: &Workload<'a>) -> Option<(BuiltInCheck, Problem)> {
         let mut before = self.manifests.all.iter().copied().take_while(|other| !std::ptr::eq(*other, scaler));
         let is_rival = |other: &&Manifest| {
             workload.is_scaled_by(other) && !takes_over(scaler, other) && !takes_over(other, scaler)
@@ -92,7 +92,7 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// Replica counts that KEDA rejects, and triggers whose authentication is missing.
-    pub(super) fn keda(&self, scaled: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn keda(&self, scaled: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         const AUTHENTICATION: &str = "TriggerAuthentication";
         if scaled.group() != KEDA {
             return vec![];

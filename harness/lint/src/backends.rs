@@ -2,7 +2,7 @@
 //! Containers need not declare their ports, so these are warnings.
 
 use super::{Lint, Problem};
-use gauntlet_core::expectation::{ANSWERS, Expectation};
+use gauntlet_core::built_in_check::{ANSWERS, BuiltInCheck};
 use gauntlet_core::findings;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, is_tcp, list, target_port};
@@ -25,7 +25,7 @@ findings! {
 const RELEASE_LABELS: [&str; 2] = ["app.kubernetes.io/instance", "release"];
 
 impl<'a> Lint<'a, '_> {
-    pub(super) fn backends(&self, service: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn backends(&self, service: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let spec = &service.object["spec"];
         // Clients of a headless Service choose the pod and the port.
         if spec["clusterIP"] == "None" || spec["selector"].as_object().is_none_or(serde_json::Map::is_empty) {

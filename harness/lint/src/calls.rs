@@ -9,7 +9,7 @@ use gauntlet_core::connections::declared::{self, CallBlocked, NoPodName, NoServi
 use gauntlet_core::connections::policies::{End, Policies};
 use gauntlet_core::connections::{Edge, Peer};
 use gauntlet_core::contract::network::Protocol;
-use gauntlet_core::expectation::{ANSWERS, REFERS};
+use gauntlet_core::built_in_check::{ANSWERS, REFERS};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::manifests::stores::{is_store, program};
 use gauntlet_core::manifests::workload::Workload;

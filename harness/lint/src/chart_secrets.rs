@@ -3,7 +3,7 @@
 use super::causes::Cause;
 use super::creators::Wanted;
 use super::{Lint, LintFinding, Problem};
-use gauntlet_core::expectation::STARTS;
+use gauntlet_core::built_in_check::STARTS;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::{Manifest, Manifests, is_of_kubernetes};
 use serde_json::Value;

@@ -2,7 +2,7 @@
 
 use super::{Lint, Problem, Reference, missing_port};
 use gauntlet_core::address::Address;
-use gauntlet_core::expectation::{Expectation, SERVES, STARTS};
+use gauntlet_core::built_in_check::{BuiltInCheck, SERVES, STARTS};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::manifests::hook::sleep;
 use gauntlet_core::manifests::shell::{self, script};
@@ -44,7 +44,7 @@ struct Awaited {
 
 impl<'a> Lint<'a, '_> {
     /// Init containers that wait for a missing Service, or for a port that the Service lacks.
-    pub(super) fn waits(&self, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+    pub(super) fn waits(&self, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
         // With these settings a pod may resolve names other than those of Services.
         let mut resolving = ["dnsConfig", "dnsPolicy", "hostAliases", "hostNetwork"].iter();
         if resolving.any(|key| !workload.spec()[*key].is_null()) {
@@ -74,7 +74,7 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// A zero grace period, or hooks that still sleep when it expires: in-flight requests are dropped.
-    pub(super) fn hooks(&self, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+    pub(super) fn hooks(&self, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
         let time = workload.spec()["terminationGracePeriodSeconds"].as_u64().unwrap_or(30);
         if workload.replicas() < 2 || self.manifests.services(workload).next().is_none() {
             return vec![];

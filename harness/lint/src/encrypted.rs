@@ -1,7 +1,7 @@
 //! Objects that SOPS has encrypted. Each is listed as not checked, and no finding follows from ciphertext.
 
 use super::{Findings, LintFinding, Problem};
-use gauntlet_core::expectation::ACCEPTED;
+use gauntlet_core::built_in_check::ACCEPTED;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::{Manifest, sops};
 

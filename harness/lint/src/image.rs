@@ -1,7 +1,7 @@
 //! Invalid image names: for example, an empty tag variable leaves `web:`.
 
 use super::Problem;
-use gauntlet_core::expectation::{Expectation, STARTS};
+use gauntlet_core::built_in_check::{BuiltInCheck, STARTS};
 use gauntlet_core::findings;
 use gauntlet_core::manifests::image;
 use gauntlet_core::manifests::workload::Workload;
@@ -11,7 +11,7 @@ findings! {
 }
 
 /// Images with invalid names.
-pub(super) fn images(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
+pub(super) fn images(workload: &Workload<'_>) -> Vec<(BuiltInCheck, Problem)> {
     let named = workload.all_containers().filter_map(|container| container["image"].as_str());
     let mistaken = named.filter(|name| !image::is_valid(name));
     let problem = |name: &str| Problem::new(name, InvalidImageName { image: name.to_owned() });

@@ -3,7 +3,7 @@
 //! Rule: kubernetes.io/docs/concepts/architecture/leases, "Leader election". A candidate gets, creates and updates one.
 
 use super::{Lint, Problem, has_any};
-use gauntlet_core::expectation::{Expectation, STARTS};
+use gauntlet_core::built_in_check::{BuiltInCheck, STARTS};
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::pod_template::service_account;
 use gauntlet_core::manifests::workload::Workload;
@@ -43,7 +43,7 @@ impl Setting {
     }
 }
 
-pub(super) fn without_rights<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+pub(super) fn without_rights<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
     let account = service_account(workload.spec());
     if account != "default" && !lint.manifests.has("ServiceAccount", workload.namespace, account) {
         return vec![];

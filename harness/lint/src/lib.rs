@@ -1,4 +1,4 @@
-//! Lint findings: problems in manifests that show without a cluster. Each breaks an [expectation](gauntlet_core::expectation)
+//! Lint findings: problems in manifests that show without a cluster. Each breaks a [built-in check](gauntlet_core::built_in_check)
 //! of every deployment: there are no style rules. The caller supplies the validation of the API.
 //!
 //! A rule is a file with its findings, and a line in `rules`: see `docs/contributing/adding-a-lint-rule.md`.
@@ -56,7 +56,7 @@ use causes::Cause;
 use creators::{Wanted, supplies};
 use gauntlet_core::admission::{Answers, WITHOUT_NAME};
 use gauntlet_core::connections::declared;
-use gauntlet_core::expectation::{ACCEPTED, Expectation};
+use gauntlet_core::built_in_check::{ACCEPTED, BuiltInCheck};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::manifests::pod_template::Place;
 use gauntlet_core::manifests::secret_source::{self, SecretSource};
@@ -135,8 +135,8 @@ findings! {
 /// A finding in one object.
 #[derive(Debug, Clone)]
 pub struct LintFinding<'a> {
-    /// The expectation that the finding breaks.
-    pub breaks: Expectation,
+    /// The built-in check that the finding breaks.
+    pub breaks: BuiltInCheck,
     pub manifest: &'a Manifest,
     pub problem: Problem,
 }
@@ -302,7 +302,7 @@ fn is_idle(workload: &Workload<'_>) -> bool {
         || (workload.stated_replicas() == 0 && workload.scaled_from.is_none())
 }
 
-fn located(manifest: &Manifest, problems: Vec<(Expectation, Problem)>) -> impl Iterator<Item = LintFinding<'_>> {
+fn located(manifest: &Manifest, problems: Vec<(BuiltInCheck, Problem)>) -> impl Iterator<Item = LintFinding<'_>> {
     problems.into_iter().map(move |(breaks, problem)| LintFinding { breaks, manifest, problem })
 }
 
@@ -341,12 +341,12 @@ fn has_any(rule: &Value, key: &str, any: &[&str]) -> bool {
     list(rule, key).any(|listed| any.iter().any(|known| *listed == **known))
 }
 
-/// A lint rule: returns the problems of one object, each with the expectation that it breaks.
+/// A lint rule: returns the problems of one object, each with the built-in check that it breaks.
 enum Rule<'a, 'm> {
     /// For each Deployment, StatefulSet, DaemonSet, Job and CronJob whose pods have labels.
-    Workloads(fn(&Lint<'a, 'm>, &Workload<'a>) -> Vec<(Expectation, Problem)>),
+    Workloads(fn(&Lint<'a, 'm>, &Workload<'a>) -> Vec<(BuiltInCheck, Problem)>),
     /// For each object of this kind.
-    Objects(&'static str, fn(&Lint<'a, 'm>, &'a Manifest) -> Vec<(Expectation, Problem)>),
+    Objects(&'static str, fn(&Lint<'a, 'm>, &'a Manifest) -> Vec<(BuiltInCheck, Problem)>),
 }
 
 /// Pods that the manifests create.

@@ -1,7 +1,7 @@
 //! Manifests that install well, and go wrong with the next release.
 
 use super::Problem;
-use gauntlet_core::expectation::{Expectation, SCALES, UPGRADES};
+use gauntlet_core::built_in_check::{BuiltInCheck, SCALES, UPGRADES};
 use gauntlet_core::findings;
 use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::workload::Workload;
@@ -22,7 +22,7 @@ const VERSION_LABELS: [&str; 3] = ["helm.sh/chart", "chart", "app.kubernetes.io/
 
 /// Versions in selectors and PVC templates. A workload that has the version in its name is replaced,
 /// and never updated.
-pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
+pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(BuiltInCheck, Problem)> {
     let spec = &workload.manifest.object["spec"];
     let pvcs =
         list(spec, "volumeClaimTemplates").map(|pvc| ("spec.volumeClaimTemplates", &pvc["metadata"]["labels"]));
@@ -46,7 +46,7 @@ pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(Expectation, Prob
 
 /// A replica count that overrides the autoscaler's whenever it is applied, unless the deployment tool is
 /// set to ignore it.
-pub(super) fn fixed_replicas(workload: &Workload<'_>) -> Option<(Expectation, Problem)> {
+pub(super) fn fixed_replicas(workload: &Workload<'_>) -> Option<(BuiltInCheck, Problem)> {
     let replicas = workload.scaled_from.and(workload.manifest.object["spec"]["replicas"].as_u64())?;
     Some((SCALES, Problem::warning("replicas", ReplicasBesideAutoscaler { replicas })))
 }

@@ -2,7 +2,7 @@
 //! local provisioners hand out, like those of an embedded cluster, are open to all. So no run shows this error.
 
 use super::{Lint, Problem};
-use gauntlet_core::expectation::{Expectation, STARTS};
+use gauntlet_core::built_in_check::{BuiltInCheck, STARTS};
 use gauntlet_core::findings;
 use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::workload::Workload;
@@ -19,7 +19,7 @@ findings! {
 /// Parts of the names of StorageClasses whose volumes are directories.
 const DIRECTORIES: [&str; 3] = ["local", "hostpath", "nfs"];
 
-pub(super) fn unwritable<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+pub(super) fn unwritable<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
     let of_pods = &workload.spec()["securityContext"];
     if !of_pods["fsGroup"].is_null() {
         return vec![];

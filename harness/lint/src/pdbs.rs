@@ -1,7 +1,7 @@
 //! PodDisruptionBudgets that block drains, or that let a store lose its quorum.
 
 use super::{Lint, Problem, Siblings};
-use gauntlet_core::expectation::{DRAINS, Expectation, SERVES};
+use gauntlet_core::built_in_check::{DRAINS, BuiltInCheck, SERVES};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::stores::{Known, program, quorum, recognise};
@@ -27,7 +27,7 @@ findings! {
 }
 
 impl<'a> Lint<'a, '_> {
-    pub(super) fn pdb(&self, pdb: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn pdb(&self, pdb: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let namespace = pdb.namespace();
         let spec = &pdb.object["spec"];
         if spec["selector"].is_object() && self.selected(namespace, &spec["selector"]).is_empty() {

@@ -3,7 +3,7 @@
 use super::causes::Cause;
 use super::creators::Wanted;
 use super::{Creator, Lint, Pods, Problem};
-use gauntlet_core::expectation::{ANSWERS, Expectation, REFERS};
+use gauntlet_core::built_in_check::{ANSWERS, BuiltInCheck, REFERS};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::pod_template::service_account;
@@ -47,7 +47,7 @@ impl Pods<'_> {
 }
 
 impl<'a> Lint<'a, '_> {
-    pub(super) fn policy(&self, policy: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn policy(&self, policy: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let namespace = policy.namespace();
         let selector = &policy.object["spec"]["podSelector"];
         let pods = self.selected(namespace, selector);
@@ -152,7 +152,7 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// A Service that policies block. If one of the policies has an error, only that is reported.
-    pub(super) fn admission(&self, service: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn admission(&self, service: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let selector = json!({"matchLabels": service.object["spec"]["selector"]});
         let pods = self.selected(service.namespace(), &selector);
         let Some(first) = pods.first().filter(|_| is_specific(&selector) && !self.has_other_policies()) else {

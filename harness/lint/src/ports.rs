@@ -1,7 +1,7 @@
 //! Probes and hooks that use a port name that their container does not declare.
 
 use super::Problem;
-use gauntlet_core::expectation::{Expectation, REFERS, STARTS};
+use gauntlet_core::built_in_check::{BuiltInCheck, REFERS, STARTS};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::list;
@@ -15,7 +15,7 @@ findings! {
 }
 
 /// Probes that use a port name that their container does not declare: they always fail.
-pub(super) fn probes(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
+pub(super) fn probes(workload: &Workload<'_>) -> Vec<(BuiltInCheck, Problem)> {
     let mut found = Vec::new();
     for container in workload.all_containers() {
         for kind in PROBES {
@@ -36,7 +36,7 @@ pub(super) fn probes(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
 }
 
 /// Hooks that use a port name that their container does not declare. If `postStart` fails, the container is killed.
-pub(super) fn hook_ports(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
+pub(super) fn hook_ports(workload: &Workload<'_>) -> Vec<(BuiltInCheck, Problem)> {
     let mut found = Vec::new();
     for container in workload.all_containers() {
         for (kind, breaks) in [("postStart", STARTS), ("preStop", REFERS)] {

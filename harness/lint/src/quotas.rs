@@ -2,7 +2,7 @@
 //! limit.
 
 use super::{Lint, Problem};
-use gauntlet_core::expectation::{Expectation, RESTARTS, STARTS};
+use gauntlet_core::built_in_check::{BuiltInCheck, RESTARTS, STARTS};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::autoscaler::scaling;
@@ -32,7 +32,7 @@ const GIBIBYTE: f64 = 1024.0 * 1024.0 * 1024.0;
 impl<'a> Lint<'a, '_> {
     /// Containers that omit a resource that a quota counts, and pods that exceed the quota: alone, while a job runs, or
     /// during a rolling update.
-    pub(super) fn quota(&self, quota: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn quota(&self, quota: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let namespace = quota.namespace();
         let spec = &quota.object["spec"];
         let has_defaults = self.manifests.by_kind("LimitRange").any(|limits| limits.namespace() == namespace);
@@ -77,7 +77,7 @@ impl<'a> Lint<'a, '_> {
 
     /// The largest Deployment whose rolling update needs a surge pod for which the quota has no room. Room for one pod
     /// is enough, since concurrent updates then take turns.
-    fn blocked_rollout(&self, namespace: &str, counted: &str, most: &Value) -> Option<(Expectation, Problem)> {
+    fn blocked_rollout(&self, namespace: &str, counted: &str, most: &Value) -> Option<(BuiltInCheck, Problem)> {
         let surging = self.manifests.workloads.iter().filter(|workload| workload.namespace == namespace && needs_surge(workload));
         let amounts = surging.filter_map(|workload| Some((workload.name, self.wanted_by_pod(workload, counted)?)));
         let (deployment, surge) = amounts.max_by(|one, other| one.1.total_cmp(&other.1))?;
@@ -133,7 +133,7 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// Containers whose limits exceed the maximum of a LimitRange.
-    pub(super) fn limits(&self, limits: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn limits(&self, limits: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let most = |resource: &str| {
             let mut ranges = list(&limits.object["spec"], "limits").filter(|range| range["type"] == "Container");
             ranges.find_map(|range| Some(&range["max"][resource]).filter(|most| !most.is_null()))

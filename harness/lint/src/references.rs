@@ -2,7 +2,7 @@
 
 use super::causes::Cause;
 use super::{Lint, LintFinding, Problem, Reference};
-use gauntlet_core::expectation::{Expectation, REFERS, STARTS};
+use gauntlet_core::built_in_check::{BuiltInCheck, REFERS, STARTS};
 use gauntlet_core::manifests::pod_template::service_account;
 use gauntlet_core::manifests::secret_source::SecretSource;
 use gauntlet_core::manifests::workload::{RequiredObject, Workload};
@@ -95,7 +95,7 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// A cluster deletes the token Secret of a ServiceAccount that does not exist.
-    pub(super) fn token(&self, secret: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn token(&self, secret: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         const ACCOUNT: &str = "kubernetes.io/service-account.name";
         let account = secret.object["metadata"]["annotations"][ACCOUNT].as_str();
         let account = account.filter(|name| {
@@ -110,7 +110,7 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// A binding's Role must exist in its namespace. ClusterRoles usually come from elsewhere.
-    pub(super) fn binding(&self, binding: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn binding(&self, binding: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let role = &binding.object["roleRef"];
         let name = role["name"].as_str().filter(|_| role["kind"] == "Role");
         let missing = name.filter(|name| !self.manifests.has("Role", binding.namespace(), name));

@@ -1,7 +1,7 @@
 //! CronJob schedules that never fire.
 
 use super::{Lint, Problem};
-use gauntlet_core::expectation::{Expectation, STARTS};
+use gauntlet_core::built_in_check::{BuiltInCheck, STARTS};
 use gauntlet_core::findings;
 use gauntlet_core::manifests::Manifest;
 
@@ -10,7 +10,7 @@ findings! {
 }
 
 impl<'a> Lint<'a, '_> {
-    pub(super) fn schedule(&self, job: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn schedule(&self, job: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let schedule = job.object["spec"]["schedule"].as_str().filter(|schedule| never_occurs(schedule));
         let problem = |schedule: &str| Problem::new(schedule, NeverRuns { schedule: schedule.to_owned() });
         schedule.map(|schedule| (STARTS, problem(schedule))).into_iter().collect()

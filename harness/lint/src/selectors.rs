@@ -3,7 +3,7 @@
 
 use super::causes::Cause;
 use super::{Creator, Lint, Problem};
-use gauntlet_core::expectation::{Expectation, REFERS};
+use gauntlet_core::built_in_check::{BuiltInCheck, REFERS};
 use gauntlet_core::findings;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, entries, list, target_port};
@@ -17,7 +17,7 @@ findings! {
 
 impl<'a> Lint<'a, '_> {
     /// The problem of an object whose selector matches no pods of the manifests; `None` if it will, once they run.
-    pub(super) fn selects_none(&self, from: &Manifest, selector: &Value) -> Option<(Expectation, Problem)> {
+    pub(super) fn selects_none(&self, from: &Manifest, selector: &Value) -> Option<(BuiltInCheck, Problem)> {
         let namespace = from.namespace();
         if self.is_of_role(namespace, selector) {
             return None;

@@ -4,7 +4,7 @@ use super::causes::Cause;
 use super::creators::Wanted;
 use super::selectors::is_misspelt;
 use super::{Lint, Pods, Problem, Reference, missing_port, nginx, refused_path};
-use gauntlet_core::expectation::{Expectation, REFERS};
+use gauntlet_core::built_in_check::{BuiltInCheck, REFERS};
 use gauntlet_core::findings;
 use gauntlet_core::manifests::{Manifest, list, target_port};
 use serde_json::Value;
@@ -17,7 +17,7 @@ findings! {
 }
 
 impl<'a> Lint<'a, '_> {
-    pub(super) fn service(&self, service: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn service(&self, service: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let spec = &service.object["spec"];
         if spec["selector"].as_object().is_none_or(serde_json::Map::is_empty) {
             return vec![];
@@ -63,7 +63,7 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// Without its Service, a webhook rejects every request that it matches.
-    pub(super) fn webhooks(&self, configuration: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn webhooks(&self, configuration: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let asked = |webhook: &'a Value| {
             let asked = &webhook["clientConfig"]["service"];
             let namespace = asked["namespace"].as_str()?;
@@ -81,7 +81,7 @@ impl<'a> Lint<'a, '_> {
         problems.into_iter().map(|problem| (REFERS, problem)).collect()
     }
 
-    pub(super) fn ingress(&self, ingress: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn ingress(&self, ingress: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let spec = &ingress.object["spec"];
         let paths = list(spec, "rules").flat_map(|rule| list(&rule["http"], "paths")).map(|path| &path["backend"]);
         let all = list(spec, "rules").flat_map(|rule| list(&rule["http"], "paths"));
@@ -104,7 +104,7 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// Checks the backends of a Gateway API route.
-    pub(super) fn route(&self, route: &'a Manifest) -> Vec<(Expectation, Problem)> {
+    pub(super) fn route(&self, route: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let backends = list(&route.object["spec"], "rules").flat_map(|rule| list(rule, "backendRefs"));
         let services = backends.filter(|backend| backend["kind"].as_str().is_none_or(|kind| kind == "Service"));
         let problem = |backend: &Value| {

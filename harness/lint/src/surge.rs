@@ -1,7 +1,7 @@
 //! Updates that stop no pod before a new one is ready, although the new one cannot run beside any of the old ones.
 
 use super::{Lint, Problem};
-use gauntlet_core::expectation::{Expectation, RESTARTS};
+use gauntlet_core::built_in_check::{BuiltInCheck, RESTARTS};
 use gauntlet_core::findings;
 use gauntlet_core::manifests::apart::{HOSTNAME, MIN_NODES, ZONE, exclusions};
 use gauntlet_core::manifests::list;
@@ -16,7 +16,7 @@ findings! {
 }
 
 /// An error if the pods name their places. Otherwise it depends on the cluster; even a small one has a third place.
-pub(super) fn without_place<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+pub(super) fn without_place<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
     let pods = workload.initial_replicas();
     if pods == 0 || workload.rollout_limits(pods).is_none_or(|limits| limits.unavailable > 0) {
         return vec![];

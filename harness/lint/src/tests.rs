@@ -2,7 +2,7 @@
 
 use crate::errors;
 use gauntlet_core::admission::WITHOUT_NAME;
-use gauntlet_core::expectation::{ACCEPTED, REFERS, SERVES, STARTS};
+use gauntlet_core::built_in_check::{ACCEPTED, REFERS, SERVES, STARTS};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::yaml;
 
@@ -51,7 +51,7 @@ spec:
 {apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: web, namespace: shop}, spec: {podSelector: {matchLabels: {app: web}}}}
 "#;
 
-/// The errors in these YAML documents, each as `expectation Kind: message`.
+/// The errors in these YAML documents, each as `check Kind: message`.
 pub(super) fn found(text: &str) -> Vec<String> {
     let manifest = |object| Manifest { object, file: "shop.yaml".to_owned() };
     let manifests: Vec<Manifest> = yaml::parse_all("shop.yaml", text).unwrap().into_iter().map(manifest).collect();
@@ -95,7 +95,7 @@ fn objects_without_a_namespace_report_where_the_missing_object_is() {
 }
 
 #[test]
-fn each_finding_names_the_expectation_that_it_breaks() {
+fn each_finding_names_the_built_in_check_that_it_breaks() {
     for (from, to, expected) in [
         ("key: level", "key: size", "kubernetes.starts Deployment: its pods use the key size of ConfigMap settings"),
         ("{name: settings, namespace", "{name: other, namespace", "its pods need ConfigMap settings, which is missing"),

@@ -3,7 +3,7 @@
 use super::{LintFinding, Problem};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use gauntlet_core::expectation::ACCEPTED;
+use gauntlet_core::built_in_check::ACCEPTED;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::namespace::CLUSTER_SCOPED;
 use gauntlet_core::manifests::{Manifest, is_of_kubernetes, sops};

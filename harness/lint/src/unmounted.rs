@@ -1,7 +1,7 @@
 //! PVCs that are meant for a workload, and that none of its containers uses.
 
 use super::{Lint, Problem, is_named_after};
-use gauntlet_core::expectation::{Expectation, KEEPS_DATA};
+use gauntlet_core::built_in_check::{BuiltInCheck, KEEPS_DATA};
 use gauntlet_core::findings;
 use gauntlet_core::manifests::nested;
 use gauntlet_core::manifests::stores::is_store;
@@ -16,7 +16,7 @@ findings! {
         => format!("no pod uses it, and {workload} has no PVC, so nothing is kept when its pods are replaced");
 }
 
-pub(super) fn pvcs(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
+pub(super) fn pvcs(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(BuiltInCheck, Problem)> {
     // A Job may name a PVC only to have it bound.
     if !workload.is_serving() {
         return vec![];
@@ -37,7 +37,7 @@ pub(super) fn pvcs(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(Expectatio
 }
 
 /// A PVC that nothing names, and whose name begins with that of a workload without any.
-pub(super) fn unused(lint: &Lint<'_, '_>, pvc: &Manifest) -> Vec<(Expectation, Problem)> {
+pub(super) fn unused(lint: &Lint<'_, '_>, pvc: &Manifest) -> Vec<(BuiltInCheck, Problem)> {
     if lint.manifests.all.iter().any(|manifest| names_pvc(&manifest.object["spec"], pvc.name())) {
         return vec![];
     }

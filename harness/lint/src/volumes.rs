@@ -2,7 +2,7 @@
 
 use super::causes::Cause;
 use super::{Lint, Problem};
-use gauntlet_core::expectation::{Expectation, RESTARTS, STARTS};
+use gauntlet_core::built_in_check::{BuiltInCheck, RESTARTS, STARTS};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::list;
@@ -40,7 +40,7 @@ const HOST: &str = "kubernetes.io/hostname";
 impl<'a> Lint<'a, '_> {
     /// Replicas that must run on different nodes but share a single-node volume. If they may share a node, whether they
     /// start depends on the cluster.
-    pub(super) fn shared_pvc(&self, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
+    pub(super) fn shared_pvc(&self, workload: &Workload<'a>) -> Option<(BuiltInCheck, Problem)> {
         if workload.kind != "Deployment" || workload.replicas() < 2 || !must_spread(workload) {
             return None;
         }
@@ -50,7 +50,7 @@ impl<'a> Lint<'a, '_> {
 
     /// A volume for one node or one pod that two pods of a workload need at once: as replicas, or during an update.
     /// The former works on a cluster with one node, and with volumes that tie their pods to a node.
-    pub(super) fn contested_pvc(&self, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
+    pub(super) fn contested_pvc(&self, workload: &Workload<'a>) -> Option<(BuiltInCheck, Problem)> {
         if workload.stated_replicas() == 0 || self.shared_pvc(workload).is_some() {
             return None;
         }
@@ -79,7 +79,7 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// `subPath` mounts of files that the ConfigMap lacks: pods get empty directories instead.
-    pub(super) fn sub_paths(&self, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+    pub(super) fn sub_paths(&self, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
         let missing = |mount: &Value| {
             let path = mount["subPath"].as_str().map(|path| path.trim_matches('/')).filter(|path| !path.is_empty())?;
             let source = &list(workload.spec(), "volumes").find(|volume| volume["name"] == mount["name"])?["configMap"];

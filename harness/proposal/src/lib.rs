@@ -1,4 +1,4 @@
-//! A contract proposed from manifests, for a person to confirm. It omits the [expectations](gauntlet_core::expectation)
+//! A contract proposed from manifests, for a person to confirm. It omits the [built-in checks](gauntlet_core::built_in_check)
 //! of every deployment, which runs judge anyway. Everything that it adds is marked `unconfirmed: true`:
 //! promises, example limits, and the network with its peers and rows. Such entries are checked and reported,
 //! but do not affect the verdict.
@@ -138,7 +138,7 @@ pub fn propose(source: Source<'_>, manifests: &[Manifest], sections: &[Section])
 }
 
 const HEAD: &str = "\
-# Proposed from the manifests of `document`. Common expectations are judged without being listed: that the deployment
+# Proposed from the manifests of `document`. Built-in checks are judged without being listed: that the deployment
 # starts, stays ready, restarts and drains. Unconfirmed entries are reported but do not affect the verdict. Check them against
 # your documentation, then delete `unconfirmed: true`, or confirm them all with `gauntlet init --accept`.
 ";

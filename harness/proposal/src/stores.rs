@@ -14,7 +14,7 @@ use gauntlet_core::manifests::stores::{self, Found, Known, main_container, progr
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, pdb, list, target_port};
 use gauntlet_core::problem::{Problem, Problems};
-use gauntlet_core::{Contract, expectation, pattern, yaml};
+use gauntlet_core::{Contract, built_in_check, pattern, yaml};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -65,7 +65,7 @@ pub fn candidate(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &
     with_data.min_by_key(|store| (!store.inferred.is_named, store.inferred.is_cache))
 }
 
-/// Replaces the stores of a contract by the candidates and the managers, with the usual objectives for the expectation
+/// Replaces the stores of a contract by the candidates and the managers, with the usual objectives for the built-in check
 /// that they keep serving. They are not validated: a run confirms them on its cluster.
 ///
 /// # Errors
@@ -98,13 +98,13 @@ pub fn infer_stores(contract: &mut Contract, manifests: &Manifests<'_>, sections
     Ok(())
 }
 
-/// Gives a store the usual objective of its redundancy, for the expectation that it keeps serving.
+/// Gives a store the usual objective of its redundancy, for the built-in check that it keeps serving.
 ///
 /// # Errors
 /// The limits are not those of such an objective.
 pub fn add_default_objective(contract: &mut Contract, store: &str, redundancy: &Redundancy) -> Result<(), Problems> {
     let (Redundancy::Failover(limits) | Redundancy::Consensus(limits)) = redundancy;
-    let named = [("store", json!(store)), ("promise", json!(expectation::SERVES.id))];
+    let named = [("store", json!(store)), ("promise", json!(built_in_check::SERVES.id))];
     let text = limits.iter().cloned().chain(named).collect::<Value>().to_string();
     let only = |problem: Box<Problem>| Problems(vec![*problem]);
     let document = yaml::Document::parse(INFERRED, &text).map_err(only)?;

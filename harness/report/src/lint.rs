@@ -5,7 +5,7 @@ mod junit;
 mod tests;
 mod text;
 
-use gauntlet_core::expectation::Expectation;
+use gauntlet_core::built_in_check::BuiltInCheck;
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_lint::Problem;
 
@@ -37,8 +37,8 @@ pub struct Summary {
 /// A finding and where it is.
 #[derive(Debug, Clone)]
 pub struct Located {
-    /// The expectation that the finding breaks.
-    pub breaks: Expectation,
+    /// The built-in check that the finding breaks.
+    pub breaks: BuiltInCheck,
     pub file: String,
     /// Counted from 1.
     pub line: usize,

@@ -24,7 +24,7 @@ pub fn by_section<'a, 'b>(promises: &'b [JudgedPromise<'a>]) -> Vec<(&'b str, Ve
     sections
 }
 
-/// Combines the checks of a promise or expectation into its result.
+/// Combines the checks of a promise or built-in check into its result.
 pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     let all =
         run.outcomes.iter().flat_map(|outcome| outcome.observations.checks.iter().map(move |result| (outcome, result)));

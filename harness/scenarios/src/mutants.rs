@@ -4,7 +4,7 @@
 use crate::registry;
 use crate::systems;
 use gauntlet_core::contract::model::Promise;
-use gauntlet_core::{Contract, expectation};
+use gauntlet_core::{Contract, built_in_check};
 use gauntlet_engine::{Scenario, plan};
 use gauntlet_systems::Mutant;
 use regex::Regex;
@@ -116,7 +116,7 @@ fn mutants_name_promises_checks_and_overlays_that_exist() {
     for (contract, mutants) in bundled() {
         for mutant in mutants {
             let is_promise =
-                |id: &String| contract.promise(id).is_some() || expectation::ALL.iter().any(|known| known.id == id);
+                |id: &String| contract.promise(id).is_some() || built_in_check::ALL.iter().any(|known| known.id == id);
             let is_of_scenario = |id: &String| id.split_once('/').is_some_and(|(of, _)| of == mutant.scenario);
             let is_right = mutant.promise.as_ref().is_none_or(is_promise)
                 && mutant.check.as_ref().is_none_or(is_of_scenario)

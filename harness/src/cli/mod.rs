@@ -243,7 +243,7 @@ pub struct LintArgs {
     #[arg(long)]
     pub strict: bool,
 
-    /// Accept one finding, or all against an expectation: they are reported, but do not fail (can be repeated)
+    /// Accept one finding, or all against a built-in check: they are reported, but do not fail (can be repeated)
     #[arg(long, value_name = "ID=REASON")]
     pub accept: Vec<String>,
 
@@ -343,7 +343,7 @@ pub struct ListArgs {
 
     /// Show what is expected of every deployment, and why; --accept takes these ids
     #[arg(long, conflicts_with = "system")]
-    pub expectations: bool,
+    pub built_in_checks: bool,
 }
 
 #[cfg(test)]

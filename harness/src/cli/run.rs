@@ -139,7 +139,7 @@ pub struct RunArgs {
     pub seed: Option<u64>,
 
     /// Accept failures of a promise: they are reported, but do not fail the run (can be repeated).
-    /// Reports show the ids, also those of expectations such as kubernetes.drains and of single findings in manifests
+    /// Reports show the ids, also those of built-in checks such as kubernetes.drains and of single findings in manifests
     #[arg(long, value_name = "PROMISE=REASON", hide_short_help = true)]
     pub accept: Vec<String>,
 

@@ -1,10 +1,10 @@
 //! `gauntlet list`: lists scenarios with the systems that they apply to (or how they apply to one system), and the
-//! bundled systems. With `--expectations`, lists what is expected of every deployment.
+//! bundled systems. With `--built-in-checks`, lists what is expected of every deployment.
 
 use crate::cli::ListArgs;
 use crate::console::print_line;
 use crate::deployment;
-use gauntlet_core::expectation::{self, Expectation};
+use gauntlet_core::built_in_check::{self, BuiltInCheck};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::plan;
 use gauntlet_engine::system::System;
@@ -14,8 +14,8 @@ use gauntlet_systems as systems;
 /// # Errors
 /// The system does not exist.
 pub async fn list(arguments: &ListArgs) -> Result<ExitCode, Error> {
-    if arguments.expectations {
-        expectation::ALL.into_iter().map(explained).for_each(print_line);
+    if arguments.built_in_checks {
+        built_in_check::ALL.into_iter().map(explained).for_each(print_line);
         return Ok(ExitCode::Passed);
     }
     match &arguments.system {
@@ -30,12 +30,12 @@ pub async fn list(arguments: &ListArgs) -> Result<ExitCode, Error> {
         };
         print_line(format!("  {name:20} overlays: {overlays}"));
     }
-    print_line("\nwhat is expected of every deployment: gauntlet list --expectations");
+    print_line("\nwhat is expected of every deployment: gauntlet list --built-in-checks");
     Ok(ExitCode::Passed)
 }
 
-/// Formats an expectation with its reason and documentation link.
-fn explained(expected: Expectation) -> String {
+/// Formats a built-in check with its reason and documentation link.
+fn explained(expected: BuiltInCheck) -> String {
     format!("{}: {}\n  why: {}\n  {}", expected.id, expected.says, expected.reason, expected.url())
 }
 

@@ -36,7 +36,7 @@ use gauntlet_cluster::render::references::References;
 use gauntlet_core::accepted::Accepted;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::manifests::apart;
-use gauntlet_core::{Contract, Error, expectation, findings, suggest};
+use gauntlet_core::{Contract, Error, built_in_check, findings, suggest};
 use gauntlet_engine::system::System;
 use gauntlet_lint::acceptance::Acceptance;
 use gauntlet_scenarios::registry;
@@ -140,10 +140,10 @@ async fn named(arguments: &RunArgs) -> Result<System, Error> {
 /// Failures that the command accepts, given as `PROMISE=REASON`, or with the id of one finding in the manifests.
 ///
 /// # Errors
-/// No promise or expectation has that id, or there is no reason.
+/// No promise or built-in check has that id, or there is no reason.
 pub fn accepted(contract: &Contract, given: &[String]) -> Result<Vec<Accepted>, Error> {
     let ids = contract.promises.iter().map(|promise| promise.id.as_str());
-    let known: Vec<&str> = ids.chain(expectation::ALL.map(|expected| expected.id)).collect();
+    let known: Vec<&str> = ids.chain(built_in_check::ALL.map(|expected| expected.id)).collect();
     let accepted = |text: &String| {
         let (id, reason) = text.split_once('=').unwrap_or((text, ""));
         let entry = |promise: &str, subject: Option<String>| Accepted {
@@ -155,8 +155,8 @@ pub fn accepted(contract: &Contract, given: &[String]) -> Result<Vec<Accepted>, 
             link: None,
         };
         if !known.contains(&id) && id.contains(':') {
-            let Acceptance { expectation, id, .. } = Acceptance::parse(text)?;
-            return Ok(entry(contract.promise_of(expectation.id), Some(id)));
+            let Acceptance { built_in_check, id, .. } = Acceptance::parse(text)?;
+            return Ok(entry(contract.promise_of(built_in_check.id), Some(id)));
         }
         if !known.contains(&id) {
             let error = Error::input(format!("--accept: no promise is called `{id}`"));

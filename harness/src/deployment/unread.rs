@@ -2,7 +2,7 @@
 
 use super::selection::controllers::is_declaration;
 use gauntlet_cluster::apply::name_of;
-use gauntlet_core::expectation::COMPLETE;
+use gauntlet_core::built_in_check::COMPLETE;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::{Error, ExitCode, Finding, findings};
 use serde_json::Value;

@@ -29,7 +29,7 @@ promises:
   - id: inventory
     says: Every workload of the inventory runs with the listed replicas, ports and probes
     reference: cordum.md, 1. Base Manifests, Resource Inventory
-    expectations: [kubernetes.starts, kubernetes.services-answer]
+    builtInChecks: [kubernetes.starts, kubernetes.services-answer]
   - id: replicas
     says: Gateway, safety kernel and scheduler run twice in production
     reference: cordum.md, 2. Production Overlay, Replica overrides
@@ -151,7 +151,7 @@ promises:
   - id: updates
     says: Rolling updates replace pods one after the other, and can be rolled back
     reference: cordum.md, 11. Upgrade Procedures, Rolling Updates; Rollback; 13. Helm Charts, Upgrade
-    expectations: [kubernetes.rolling-restart, kubernetes.rolls-back]
+    builtInChecks: [kubernetes.rolling-restart, kubernetes.rolls-back]
   - id: helm.values
     says: Without other values, images have the tag v0.9.7, and the gateway allows 50 requests a second and has no logins of users
     reference: cordum.md, 13. Helm Charts, Key values.yaml Overrides

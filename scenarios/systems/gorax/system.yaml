@@ -42,7 +42,7 @@ promises:
   - id: zones
     says: Pods of production are spread over availability zones
     reference: gorax.md, Environments, Production
-    expectations: [kubernetes.spreads-pods]
+    builtInChecks: [kubernetes.spreads-pods]
     overlays: [production]
   - id: availability
     says: Two pods of each component stay available during disruptions of production
@@ -105,11 +105,11 @@ promises:
   - id: updates
     says: An update rolls out, and can be rolled back
     reference: gorax.md, Maintenance, Updates and Rollouts
-    expectations: [kubernetes.rolling-restart, kubernetes.rolls-back]
+    builtInChecks: [kubernetes.rolling-restart, kubernetes.rolls-back]
   - id: drain
     says: A node can be drained safely before its maintenance
     reference: gorax.md, Maintenance, Draining Nodes
-    expectations: [kubernetes.drains]
+    builtInChecks: [kubernetes.drains]
   - id: migrations
     says: A Job runs the migrations of the database
     reference: gorax.md, Maintenance, Database Migrations

@@ -34,7 +34,7 @@ promises:
   - id: upgrade
     says: For an upgrade, nodes are drained and put back into service one after the other
     reference: kosmos.md, Cluster Operations, Upgrade Procedure
-    expectations: [kubernetes.drains]
+    builtInChecks: [kubernetes.drains]
 
 prerequisites:
   namespaces: [kosmos-control-plane]

@@ -105,7 +105,7 @@ promises:
   - id: upgrade
     says: For an upgrade, nodes are drained and put back into service one after the other
     reference: kosmos.md, Cluster Operations, Upgrade Procedure
-    expectations: [kubernetes.drains]
+    builtInChecks: [kubernetes.drains]
     overlays: [production, printed, canary]
   - id: troubleshooting.resources
     says: Pods for which no node has enough resources are stuck in Pending

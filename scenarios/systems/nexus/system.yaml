@@ -22,11 +22,11 @@ promises:
   - id: availability
     says: Pods prefer different nodes, and at least one stays available during voluntary disruptions
     reference: nexus.md, Pod Anti-Affinity for High Availability; Pod Disruption Budget
-    expectations: [kubernetes.drains]
+    builtInChecks: [kubernetes.drains]
   - id: updates
     says: Updates are rolling, and leave at least one pod available
     reference: nexus.md, Deployment Strategy and Scaling; Pod Disruption Budget
-    expectations: [kubernetes.rolling-restart]
+    builtInChecks: [kubernetes.rolling-restart]
   - id: scaling
     says: The Deployment scales between 2 and 10 pods by the average utilization of CPU and memory
     reference: nexus.md, Horizontal Pod Autoscaling

@@ -28,12 +28,12 @@ promises:
   - id: primary
     says: After any fault, one member of the Redis is the primary
     reference: README.md, Sentinel
-    expectations: [store.has-one-primary]
+    builtInChecks: [store.has-one-primary]
     overlays: [sentinel]
   - id: reload
     says: The server presents a renewed certificate by itself, without an interruption
     reference: README.md, Certificates
-    expectations: [kubernetes.renews-certificates]
+    builtInChecks: [kubernetes.renews-certificates]
     overlays: [reloading]
   - id: restart
     says: After a restart, the server presents the renewed certificate

@@ -35,7 +35,7 @@ use gauntlet_chaos::crash::CrashContainer;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::{WorkloadEntry, WorkloadKind};
-use gauntlet_core::{Capability, Error, Finding, Info, expectation, findings};
+use gauntlet_core::{Capability, Error, Finding, Info, built_in_check, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use gauntlet_stores::driver::survey;
 
@@ -72,7 +72,7 @@ impl Scenario for BackupJobs {
         if !unlisted(deployment).any(|cron_job| has_stores || candidate::is_name_of_backup(&cron_job.name)) {
             return Err(NoUnlistedCronJob.into());
         }
-        Ok(vec![Plan::new(run).judges(deployment.promises_of(&[expectation::DUMPS]))])
+        Ok(vec![Plan::new(run).judges(deployment.promises_of(&[built_in_check::DUMPS]))])
     }
 }
 

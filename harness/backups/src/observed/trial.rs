@@ -15,7 +15,7 @@ use gauntlet_core::connections::failed;
 use gauntlet_core::contract::store::{Store, five_minutes};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::startup::StartupCause;
-use gauntlet_core::{Check, CheckKind, CheckResult, Error, Finding, Situation, Subject, expectation, findings, words};
+use gauntlet_core::{Check, CheckKind, CheckResult, Error, Finding, Situation, Subject, built_in_check, findings, words};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::driver::restore::Files;
 use gauntlet_stores::driver::{self, Members};
@@ -125,7 +125,7 @@ impl<'a> Trial<'a> {
     pub fn check(&self, kind: CheckKind) -> Check {
         let stores: Vec<String> = self.candidate.stores().iter().map(|store| store.name.value.clone()).collect();
         let subject = Subject::store(if stores.is_empty() { self.name() } else { words::list(&stores) });
-        self.ctx.check(kind, expectation::DUMPS.id).about(subject).when(Situation::NoFault)
+        self.ctx.check(kind, built_in_check::DUMPS.id).about(subject).when(Situation::NoFault)
     }
 
     /// Whether its name calls it a backup of this store, and of none that it has saved.

@@ -8,7 +8,7 @@ use gauntlet_core::checks::judge::{Completion, Data, JOBS_DONE, Persistence, Sto
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::interval::FaultInterval;
-use gauntlet_core::{Check, Situation, Subject, expectation};
+use gauntlet_core::{Check, Situation, Subject, built_in_check};
 use gauntlet_engine::{InspectionContext, ResultContext};
 use gauntlet_stores::driver::{self, tolerance};
 use std::time::Duration;
@@ -81,7 +81,7 @@ pub fn is_cache(deployment: Deployment<'_>, store: &Store) -> bool {
 pub(super) fn completions(ctx: &ResultContext, clients: &[Client<'_>]) -> Vec<Completion> {
     let completion = |client: &Client<'_>| {
         let Client::Jobs(pipeline) = client else { return None };
-        let promise = pipeline.promise.as_ref().map_or(expectation::SERVES.id, |promise| promise.as_str());
+        let promise = pipeline.promise.as_ref().map_or(built_in_check::SERVES.id, |promise| promise.as_str());
         Some(Completion {
             check: ctx.check(JOBS_DONE, promise).about(Subject::client(client.name())),
             client: client.name().to_owned(),
@@ -115,11 +115,11 @@ fn promise_to_keep<'a>(deployment: Deployment<'a>, client: Client<'a>) -> &'a st
         Client::Store(store) | Client::Pinned(store, _) | Client::Proxied(store, _) => driver::durability(store),
         Client::Jobs(pipeline) => {
             let of_objective = deployment.contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
-            of_objective.or(pipeline.promise.as_ref()).map_or(expectation::REPLACES.id, |promise| promise.as_str())
+            of_objective.or(pipeline.promise.as_ref()).map_or(built_in_check::REPLACES.id, |promise| promise.as_str())
         }
         Client::Records(records) => records.promise(),
-        Client::Own(_) => expectation::KEEPS_DATA.id,
-        Client::Services => expectation::REPLACES.id,
+        Client::Own(_) => built_in_check::KEEPS_DATA.id,
+        Client::Services => built_in_check::REPLACES.id,
     }
 }
 
@@ -127,7 +127,7 @@ fn promise_to_keep<'a>(deployment: Deployment<'a>, client: Client<'a>) -> &'a st
 pub fn promise_to_recover(deployment: Deployment<'_>, client: Client<'_>) -> String {
     match client.store().map(|store| driver::for_store(store).tolerance(deployment, store)) {
         Some(Tolerance { share: Some(share), .. }) => share.promise,
-        Some(Tolerance { persistence: Persistence::Never, .. }) => expectation::REPLACES.id.to_owned(),
+        Some(Tolerance { persistence: Persistence::Never, .. }) => built_in_check::REPLACES.id.to_owned(),
         _ => promise_to_keep(deployment, client).to_owned(),
     }
 }

@@ -14,7 +14,7 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::interval::{FaultInterval, Impact};
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::{Check, CheckResult, Finding, Situation, Subject, expectation, findings};
+use gauntlet_core::{Check, CheckResult, Finding, Situation, Subject, built_in_check, findings};
 use gauntlet_engine::InspectionContext;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::{Attempt, OperationGroup};
@@ -129,7 +129,7 @@ impl Part<'_> {
         let tolerable = if matches!(client, Client::Own(_)) { Tolerable::Failover } else { Tolerable::Downtime };
         let situation = self.situation();
         let endpoint = servers::hosts(client).first().and_then(|host| servers::endpoint_of(ctx, host));
-        let promise = endpoint.map_or(expectation::SERVES.id, |endpoint| allowance::promise(ctx, endpoint, &situation));
+        let promise = endpoint.map_or(built_in_check::SERVES.id, |endpoint| allowance::promise(ctx, endpoint, &situation));
         let mut demand = self.usual(ctx, client.name(), promise, tolerable);
         demand.servers = servers::behind_client(ctx, client);
         let stated = endpoint.and_then(|endpoint| self.stated(&endpoint.name));

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct AcceptedFailure {
-    /// The id of a promise, or of a built-in expectation that no promise covers.
+    /// The id of a promise, or of a built-in check that no promise covers.
     pub promise: Ref,
     /// Only this check, such as `redis.failover/replica-takeover`. A `*` matches any text.
     #[serde(default)]

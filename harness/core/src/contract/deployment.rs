@@ -11,7 +11,7 @@ use super::reference::{Ref, exists};
 use super::store::{RestoreStep, Store};
 use super::tokens::Token;
 use super::workload::{Security, WorkloadEntry};
-use crate::expectation::Expectation;
+use crate::built_in_check::BuiltInCheck;
 use crate::manifests::endpoint::Endpoint;
 
 /// A contract seen through one of its overlays.
@@ -48,9 +48,9 @@ impl Contract {
         self.promises.iter().map(|promise| promise.id.value.as_str()).filter(|id| self.is_unconfirmed(id))
     }
 
-    /// The promise that a check counts for: the one that lists `id` under `expectations`, or else `id` itself.
+    /// The promise that a check counts for: the one that lists `id` under `builtInChecks`, or else `id` itself.
     pub fn promise_of<'a>(&'a self, id: &'a str) -> &'a str {
-        let says_so = |promise: &&Promise| promise.expectations.iter().any(|expected| expected.value == id);
+        let says_so = |promise: &&Promise| promise.built_in_checks.iter().any(|expected| expected.value == id);
         self.promises.iter().find(says_so).map_or(id, |promise| &promise.id.value)
     }
 
@@ -88,9 +88,9 @@ macro_rules! in_overlay {
 }
 
 impl<'a> Deployment<'a> {
-    /// Whether a promise of this overlay lists the expectation.
-    pub fn expects(&self, expectation: &Expectation) -> bool {
-        self.promises().flat_map(|promise| &promise.expectations).any(|listed| listed.value == expectation.id)
+    /// Whether a promise of this overlay lists the built-in check.
+    pub fn expects(&self, built_in_check: &BuiltInCheck) -> bool {
+        self.promises().flat_map(|promise| &promise.built_in_checks).any(|listed| listed.value == built_in_check.id)
     }
 
     in_overlay! {
@@ -204,18 +204,18 @@ impl<'a> Deployment<'a> {
         self.contract.promise(&promise.value).is_none_or(|declared| exists(&declared.overlays, self.overlay_name))
     }
 
-    /// The promises of this overlay that list one of these expectations.
-    pub fn promises_of(self, expectations: &[Expectation]) -> Vec<&'a str> {
+    /// The promises of this overlay that list one of these built-in checks.
+    pub fn promises_of(self, built_in_checks: &[BuiltInCheck]) -> Vec<&'a str> {
         let lists_one = |promise: &&Promise| {
-            promise.expectations.iter().any(|listed| expectations.iter().any(|check| check.id == listed.value))
+            promise.built_in_checks.iter().any(|listed| built_in_checks.iter().any(|check| check.id == listed.value))
         };
         self.promises().filter(lists_one).map(|promise| promise.id.as_str()).collect()
     }
 
-    /// The promise with this id, or those that list the expectation with this id.
+    /// The promise with this id, or those that list the built-in check with this id.
     pub fn promises_with_id(self, id: &str) -> Vec<&'a str> {
         let is_meant =
-            |promise: &&Promise| promise.id.value == id || promise.expectations.iter().any(|listed| listed.value == id);
+            |promise: &&Promise| promise.id.value == id || promise.built_in_checks.iter().any(|listed| listed.value == id);
         self.promises().filter(is_meant).map(|promise| promise.id.as_str()).collect()
     }
 }

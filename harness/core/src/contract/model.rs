@@ -222,9 +222,9 @@ pub struct Promise {
     /// The URL fragment that links to this passage of the document. It needs `documentUrl`.
     #[serde(default)]
     pub at: Option<Located<String>>,
-    /// Ids of built-in expectations that mean the same: their checks count for this promise.
+    /// Ids of built-in checks that mean the same: their checks count for this promise.
     #[serde(default)]
-    pub expectations: Vec<Located<String>>,
+    pub built_in_checks: Vec<Located<String>>,
     /// The program that enforces the promise: the name of an image under `images`, or a `from` under `crds`. If a
     /// stub or nothing runs in its place, a promise that holds is reported as *configured, not proven*.
     #[serde(default)]

@@ -124,7 +124,7 @@ pub struct Serving {
     /// A separate limit for rolling restarts and upgrades.
     #[serde(default)]
     pub rollouts: Option<RolloutLimit>,
-    /// The id of the promise that its checks count for. Without it, they count for a built-in expectation.
+    /// The id of the promise that its checks count for. Without it, they count for a built-in check.
     #[serde(default)]
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.

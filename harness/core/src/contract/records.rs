@@ -4,7 +4,7 @@ use super::reference::{OverlayFilter, Ref};
 use super::request::Request;
 use super::store::SecretKey;
 use crate::duration::HumanDuration;
-use crate::expectation;
+use crate::built_in_check;
 use crate::yaml::Located;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -63,7 +63,7 @@ pub struct Records {
     /// The rate of writes, from 1 to 200. Each is followed by a read.
     #[serde(default = "ten")]
     pub writes_per_second: u32,
-    /// The id of the promise that checks of the records count for. Without it, they count for a built-in expectation.
+    /// The id of the promise that checks of the records count for. Without it, they count for a built-in check.
     #[serde(default)]
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
@@ -76,9 +76,9 @@ const fn ten() -> u32 {
 }
 
 impl Records {
-    /// The id of its promise, or else that of the expectation.
+    /// The id of its promise, or else that of the built-in check.
     pub fn promise(&self) -> &str {
-        self.promise.as_ref().map_or(expectation::KEEPS_RECORDS.id, |promise| promise.as_str())
+        self.promise.as_ref().map_or(built_in_check::KEEPS_RECORDS.id, |promise| promise.as_str())
     }
 
     /// All its requests, `write` first.

@@ -4,7 +4,7 @@ use super::endpoint::{Endpoint, Entrance};
 use super::pod_template::service_account;
 use super::workload::Workload;
 use super::{Manifest, Manifests, list, rights};
-use crate::expectation::INGRESS_ROUTES;
+use crate::built_in_check::INGRESS_ROUTES;
 use serde_json::Value;
 
 /// An endpoint for each route that a controller of these objects serves and that leads to one of the `direct` ones.

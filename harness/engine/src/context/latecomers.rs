@@ -14,7 +14,7 @@ use gauntlet_core::checks::kinds::{JOB_ENDS, STAYS_READY};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::manifests::{Manifest, custom};
-use gauntlet_core::{CheckResult, Error, Situation, Subject, expectation, findings};
+use gauntlet_core::{CheckResult, Error, Situation, Subject, built_in_check, findings};
 use k8s_openapi::api::core::v1::{Event, Pod};
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
@@ -117,7 +117,7 @@ impl ScenarioContext {
             let is_scheduled = applied.iter().any(|manifest| manifest.kind() == "CronJob" && failed.name.starts_with(manifest.name()));
             let is_redone = events.iter().any(|event| event.reason.as_deref() == Some("Completed") && job(event) == failed);
             if !(is_others || is_scheduled || is_redone || failed.exists(&self.view().snapshot())) {
-                let check = self.check(JOB_ENDS, expectation::STARTS.id).when(Situation::NoFault);
+                let check = self.check(JOB_ENDS, built_in_check::STARTS.id).when(Situation::NoFault);
                 self.record(check.about(Subject::workload(&failed.name)).broken(DeletedJobFailed { reason }));
             }
         }
@@ -142,7 +142,7 @@ impl ScenarioContext {
         let what = format!("{} to stay ready", workload.name);
         // At the deadline nothing has failed, whatever the clock of its node says.
         let pods = self.view().wait_for(&what, AGE, self.progress(), is_decided).await.unwrap_or_default();
-        let check = self.check(STAYS_READY, expectation::STAYS_READY.id).when(Situation::NoFault);
+        let check = self.check(STAYS_READY, built_in_check::STAYS_READY.id).when(Situation::NoFault);
         let check = check.about(Subject::workload(&workload.name));
         if !pods.is_empty() {
             self.record(check.broken(NoLongerReady { pods }));

@@ -17,7 +17,7 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, secret_source};
 use gauntlet_core::startup::StartupCause;
-use gauntlet_core::{Check, Error, Finding, Outcome, Situation, Subject, check_kinds, expectation, findings};
+use gauntlet_core::{Check, Error, Finding, Outcome, Situation, Subject, check_kinds, built_in_check, findings};
 use kube::ResourceExt;
 use kube::core::ObjectMeta;
 use serde_json::Value;
@@ -97,7 +97,7 @@ impl HelmRun<'_> {
     }
 
     pub fn check(&self) -> Check {
-        let check = Check::new(self.start.scenario, HELM_SUCCEEDS, expectation::HELM.id);
+        let check = Check::new(self.start.scenario, HELM_SUCCEEDS, built_in_check::HELM.id);
         check.about(Subject::object(self.command())).when(Situation::NoFault)
     }
 

@@ -35,7 +35,7 @@ use gauntlet_core::manifests::known_images::official_image_meant;
 use gauntlet_core::manifests::{list, room};
 use gauntlet_core::startup::{Delay, NotStarted, StartupCause};
 use gauntlet_core::supply::Supply;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, expectation, findings};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, built_in_check, findings};
 use k8s_openapi::api::core::v1::Pod;
 use logs::StartLogs;
 use serde_json::{Value, json};
@@ -542,7 +542,7 @@ fn does_not_start(WorkloadRef { kind, namespace, name, .. }: &WorkloadRef) -> St
 
 /// Turns objects that the API server rejected as invalid into a check result of `scenario`.
 pub(crate) fn not_accepted(scenario: &str, refusals: Vec<Refusal>) -> CheckResult {
-    let check = Check::new(scenario, MANIFESTS_ACCEPTED, expectation::ACCEPTED.id).when(Situation::NoFault);
+    let check = Check::new(scenario, MANIFESTS_ACCEPTED, built_in_check::ACCEPTED.id).when(Situation::NoFault);
     let refusals = refusals.into_iter().filter(|refusal| refusal.is_invalid);
     check.broken(NotAccepted { messages: refusals.map(|refusal| (refusal.object, refusal.message)).collect() })
 }
@@ -560,9 +560,9 @@ fn result(
         (workload.kind.as_str(), &workload.namespace.value, &workload.name.value) == (&kind, &namespace, &name)
     });
     let promise = promised.next().and_then(|workload| workload.promise.as_ref());
-    // If the contract's promise is unconfirmed, the general expectation applies instead.
+    // If the contract's promise is unconfirmed, the general built-in check applies instead.
     let promise = promise.filter(|promise| !deployment.contract.is_unconfirmed(promise.as_str()));
-    let promise = promise.map_or(expectation::STARTS.id, |promise| promise.as_str());
+    let promise = promise.map_or(built_in_check::STARTS.id, |promise| promise.as_str());
     let name_of_check = if kind == "Job" { JOB_ENDS } else { WORKLOAD_STARTS };
     let check = Check::new(scenario, name_of_check, promise);
     let check = check.about(Subject::workload(name)).when(Situation::NoFault);
@@ -586,11 +586,11 @@ mod tests {
     }
 
     #[test]
-    fn a_startup_failure_breaks_the_workloads_promise_or_the_general_expectation() {
+    fn a_startup_failure_breaks_the_workloads_promise_or_the_general_built_in_check() {
         let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
         let contract = Contract::parse("system.yaml", text).unwrap();
         let deployment = contract.deployment(None).unwrap();
-        for (name, promise) in [("cordum-scheduler", "inventory"), ("unknown", expectation::STARTS.id)] {
+        for (name, promise) in [("cordum-scheduler", "inventory"), ("unknown", built_in_check::STARTS.id)] {
             let problem = problem(name, StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) });
             let result = result("redis.failover", deployment, problem, Outcome::Broken, vec![], (false, vec![]));
             assert_eq!(result.check.promise, promise);

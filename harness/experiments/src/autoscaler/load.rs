@@ -12,7 +12,7 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::startup::StartupCause;
 use gauntlet_core::words::seconds;
-use gauntlet_core::{Check, CheckResult, Finding, Metric, Subject, Unit, check_kinds, expectation, findings, names};
+use gauntlet_core::{Check, CheckResult, Finding, Metric, Subject, Unit, check_kinds, built_in_check, findings, names};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -59,7 +59,7 @@ const TIMES: u32 = 20;
 pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
     let snapshot = ctx.view().snapshot();
     let targets = targets(ctx.deployed_objects(), &snapshot);
-    record_absent(ctx, SCALES_OUT, &expectation::SCALES);
+    record_absent(ctx, SCALES_OUT, &built_in_check::SCALES);
     if targets.is_empty() {
         return Err(NoCpuAutoscaler.into());
     }

@@ -19,7 +19,7 @@ pub use target::{LOADED, measured};
 
 use gauntlet_core::Finding;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::expectation::Expectation;
+use gauntlet_core::built_in_check::BuiltInCheck;
 
 /// The promises that a scenario judges: those of the autoscalers, and of their rules for this direction.
 ///
@@ -27,7 +27,7 @@ use gauntlet_core::expectation::Expectation;
 /// The deployment has no autoscaler, and none is promised.
 pub fn promises<'a>(
     deployment: Deployment<'a>,
-    expected: Expectation,
+    expected: BuiltInCheck,
     direction: &str,
 ) -> Result<Vec<&'a str>, Finding> {
     target::has_autoscaler(deployment, &expected)?;

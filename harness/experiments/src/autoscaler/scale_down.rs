@@ -11,7 +11,7 @@ use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scaling::down::{ScaleDown, ScaledDown};
 use gauntlet_core::scaling::is_disabled;
 use gauntlet_core::words::seconds;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, check_kinds, expectation, findings};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, check_kinds, built_in_check, findings};
 use gauntlet_engine::ScenarioContext;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -60,7 +60,7 @@ const LONGEST: Duration = Duration::from_secs(1500);
 /// None scales on CPU usage.
 pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
     let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
-    record_absent(ctx, SCALES_IN, &expectation::SCALES_DOWN);
+    record_absent(ctx, SCALES_IN, &built_in_check::SCALES_DOWN);
     if targets.is_empty() {
         return Err(NoCpuAutoscaler.into());
     }
@@ -100,15 +100,15 @@ impl Case {
     /// Returns `None` if the result is already known without load, or cannot be determined.
     async fn prepare(ctx: &ScenarioContext, target: Target) -> Option<Self> {
         let mut check = target.check(ctx, SCALES_IN).when(SCALED_DOWN);
-        if check.promise == expectation::SCALES.id {
-            expectation::SCALES_DOWN.id.clone_into(&mut check.promise);
+        if check.promise == built_in_check::SCALES.id {
+            built_in_check::SCALES_DOWN.id.clone_into(&mut check.promise);
         }
         let mut promised = &Value::Null;
         if let Some((promise, rules)) = target.promised_rules(ctx, "scaleDown") {
             check.promise = promise.to_owned();
             promised = rules;
         }
-        if is_disabled(&target.scale_down) && !is_disabled(promised) && check.promise != expectation::SCALES_DOWN.id {
+        if is_disabled(&target.scale_down) && !is_disabled(promised) && check.promise != built_in_check::SCALES_DOWN.id {
             ctx.check_step(&check, Err(ScaleDownDisabled.into()));
             return None;
         }

@@ -8,10 +8,10 @@ use gauntlet_conformance::identity;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::duration::micros;
-use gauntlet_core::expectation::Expectation;
+use gauntlet_core::built_in_check::BuiltInCheck;
 use gauntlet_core::finding::TimedOut;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
-use gauntlet_core::{Check, CheckKind, Error, Finding, Situation, Subject, expectation, findings};
+use gauntlet_core::{Check, CheckKind, Error, Finding, Situation, Subject, built_in_check, findings};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_lint::LimitedUse;
 use k8s_openapi::api::autoscaling::v2::{
@@ -119,7 +119,7 @@ impl Target {
     pub fn check(&self, ctx: &ScenarioContext, name: CheckKind) -> Check {
         let promised = ctx.deployment().autoscalers().find(|scaler| scaler.workload.name.value == self.scaled.name);
         let promise = promised.map(|scaler| scaler.promise);
-        let check = ctx.check(name, promise.map_or(expectation::SCALES.id, |promise| promise.as_str()));
+        let check = ctx.check(name, promise.map_or(built_in_check::SCALES.id, |promise| promise.as_str()));
         check.when(LOADED).about(Subject::workload(&self.scaled.name))
     }
 
@@ -183,7 +183,7 @@ impl Target {
 }
 
 /// Breaks the promises about autoscalers that the deployment does not have.
-pub fn record_absent(ctx: &ScenarioContext, name: CheckKind, expected: &Expectation) {
+pub fn record_absent(ctx: &ScenarioContext, name: CheckKind, expected: &BuiltInCheck) {
     let manifests = Manifest::rendered(ctx.deployed_objects());
     let scalers = manifests.iter().filter(|manifest| manifest.kind() == "HorizontalPodAutoscaler");
     let scaled: Vec<&Value> = scalers.map(|scaler| &scaler.object["spec"]["scaleTargetRef"]["name"]).collect();
@@ -201,7 +201,7 @@ pub fn record_absent(ctx: &ScenarioContext, name: CheckKind, expected: &Expectat
 }
 
 /// Whether a deployment has something for scenarios of autoscalers.
-pub fn has_autoscaler(deployment: Deployment<'_>, expected: &Expectation) -> Result<(), Finding> {
+pub fn has_autoscaler(deployment: Deployment<'_>, expected: &BuiltInCheck) -> Result<(), Finding> {
     let has_one = deployment.contract.has_autoscalers
         || deployment.autoscalers().next().is_some()
         || deployment.expects(expected);

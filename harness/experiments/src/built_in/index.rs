@@ -74,7 +74,7 @@ pub struct Listed {
     pub files: Vec<String>,
     /// The stores for which it runs them. Without this key, it runs them for the whole deployment.
     pub stores: Option<Stores>,
-    /// A promise that lists one of these expectations is held only once the scenario has run.
+    /// A promise that lists one of these built-in checks is held only once the scenario has run.
     #[serde(default)]
     pub judges: Vec<String>,
     /// The capabilities without which it is skipped, beside that of its first fault.

@@ -178,9 +178,9 @@ mod tests {
     }
 
     #[test]
-    fn the_index_names_only_known_expectations() {
+    fn the_index_names_only_known_built_in_checks() {
         for id in all().iter().flat_map(|scenario| &scenario.listed.judges) {
-            assert!(gauntlet_core::expectation::ALL.iter().any(|known| known.id == id), "{id}");
+            assert!(gauntlet_core::built_in_check::ALL.iter().any(|known| known.id == id), "{id}");
         }
     }
 

@@ -14,7 +14,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::WorkloadKind;
-use gauntlet_core::expectation;
+use gauntlet_core::built_in_check;
 use gauntlet_core::{Finding, findings};
 use gauntlet_stores::driver;
 
@@ -38,8 +38,8 @@ pub fn of<'a>(deployment: Deployment<'a>, entry: &Schedule) -> Promises<'a> {
     match (&step.faults[0].fault, step.placeholder()) {
         (Fault::Calls(_), _) => calls::may_have_dependencies(deployment, &entry.promise).map(|()| of_records()),
         (Fault::DnsOutage, _) => has_lasting_pods(deployment).map(|()| of_records()),
-        (Fault::CpuLoad(_), _) => autoscaler::promises(deployment, expectation::SCALES, "scaleUp"),
-        (Fault::ModerateCpuLoad(_), _) => autoscaler::promises(deployment, expectation::SCALES_DOWN, "scaleDown"),
+        (Fault::CpuLoad(_), _) => autoscaler::promises(deployment, built_in_check::SCALES, "scaleUp"),
+        (Fault::ModerateCpuLoad(_), _) => autoscaler::promises(deployment, built_in_check::SCALES_DOWN, "scaleDown"),
         (Fault::RenewCertificate(_), _) => Ok(ids(deployment.entries::<Renewal>().map(|entry| &entry.promise))),
         (Fault::FillVolumesOf(_), _) => has_writers(deployment).map(|()| of_records()),
         _ if entry.uses_helm() => {

@@ -12,7 +12,7 @@ use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_core::connections::{Edge, Peer};
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::expectation::{BOUNDS_REQUESTS, Expectation, HAS_ONE_PRIMARY, OUTLASTS_DEPENDENCIES};
+use gauntlet_core::built_in_check::{BOUNDS_REQUESTS, BuiltInCheck, HAS_ONE_PRIMARY, OUTLASTS_DEPENDENCIES};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::{Error, Finding, findings};
 use gauntlet_engine::ScenarioContext;
@@ -30,10 +30,10 @@ findings! {
 ///
 /// # Errors
 /// It has fewer than two.
-pub fn may_have_dependencies(deployment: Deployment<'_>, expectation: &str) -> Result<(), Finding> {
+pub fn may_have_dependencies(deployment: Deployment<'_>, built_in_check: &str) -> Result<(), Finding> {
     let has_two = deployment.workloads().filter(|workload| workload.kind.is_serving()).count() > 1;
     // What is promised is tried in any case: an operator may create further workloads.
-    if has_two || is_promised(deployment, expectation) || deployment.contract.origin.has_operators {
+    if has_two || is_promised(deployment, built_in_check) || deployment.contract.origin.has_operators {
         Ok(())
     } else {
         Err(NoDependencies.into())
@@ -68,7 +68,7 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     let all = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&all);
     // How a stub takes a fault says nothing about its program, so its calls count only on request.
-    let is_promised = |expectation: Expectation| is_promised(ctx.deployment(), expectation.id);
+    let is_promised = |built_in_check: BuiltInCheck| is_promised(ctx.deployment(), built_in_check.id);
     let is_requested =
         ctx.is_selected || [OUTLASTS_DEPENDENCIES, BOUNDS_REQUESTS, HAS_ONE_PRIMARY].into_iter().any(is_promised);
     let is_made = |edge: &&Edge| {

@@ -12,7 +12,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::disruption;
 use gauntlet_core::contract::object::Pdb;
 use gauntlet_core::contract::workload::WorkloadEntry;
-use gauntlet_core::expectation::{DRAINS, REFERS, SERVES};
+use gauntlet_core::built_in_check::{DRAINS, REFERS, SERVES};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::words::plural;
 use gauntlet_core::{Check, CheckResult, Error, Situation, Subject, check_kinds, findings};

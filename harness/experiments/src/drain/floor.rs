@@ -7,7 +7,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::contract::{Deployment, policy};
-use gauntlet_core::expectation::SERVES;
+use gauntlet_core::built_in_check::SERVES;
 use gauntlet_core::status::Quorum;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;

@@ -2,7 +2,7 @@
 
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::object::Disruption;
-use gauntlet_core::expectation::DRAINS;
+use gauntlet_core::built_in_check::DRAINS;
 use gauntlet_core::manifests::selector::matches;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use k8s_openapi::api::core::v1::Pod;

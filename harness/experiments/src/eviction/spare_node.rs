@@ -5,7 +5,7 @@ use super::pdbs::{allowance, selects};
 use gauntlet_cluster::nodes::pods_to_evict;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::expectation::{DRAINS, RESTARTS};
+use gauntlet_core::built_in_check::{DRAINS, RESTARTS};
 use gauntlet_core::manifests::apart::{self, Cramped};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::words::plural;

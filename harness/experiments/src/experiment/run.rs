@@ -16,7 +16,7 @@ use gauntlet_clients::{BETWEEN_FAULTS, PLANNED_STEPS, SERVED, SERVED_WITHIN};
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
-use gauntlet_core::expectation::{ROLLS_BACK, UPGRADES};
+use gauntlet_core::built_in_check::{ROLLS_BACK, UPGRADES};
 use gauntlet_core::yaml::Located;
 use gauntlet_core::{Check, Error, Situation, findings};
 use gauntlet_engine::ScenarioContext;

@@ -8,7 +8,7 @@ use gauntlet_core::checks::step::StepResult;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::words::list;
 use gauntlet_core::{Check, Error, Subject, check_kinds, findings};
-use gauntlet_core::{Situation, expectation};
+use gauntlet_core::{Situation, built_in_check};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::driver::{self, Members};
 use std::collections::BTreeSet;
@@ -63,7 +63,7 @@ pub async fn dismiss_refused(
         }
         // A store that was only starting serves the old client too by now.
         if !fleet.progress_of(|client| client == name, 1, RECONNECTS_WITHIN).await? {
-            let check = ctx.check(DATA_KEPT, expectation::KEEPS_DATA.id).when(situation.clone());
+            let check = ctx.check(DATA_KEPT, built_in_check::KEEPS_DATA.id).when(situation.clone());
             let why = check.about(Subject::store(name)).not_judged(OldClientsRefused { changed: changed.to_vec() });
             fleet.dismiss(name, why).await?;
         }

@@ -45,7 +45,7 @@ use gauntlet_core::contract::model::ManifestName;
 use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::expectation;
+use gauntlet_core::built_in_check;
 use gauntlet_core::manifests::is_of_kubernetes;
 use gauntlet_core::problem::Problem;
 use gauntlet_core::yaml::{self, Located};
@@ -89,8 +89,8 @@ pub struct Schedule {
     /// Limits for Services during the steps without faults. Other Services may be unavailable then.
     #[serde(default)]
     pub services: Vec<Limits>,
-    /// The id of the promise or the expectation that this entry is checked for. The default is the promise that the
-    /// store outlasts the loss of a member, and without a store a built-in expectation.
+    /// The id of the promise or the built-in check that this entry is checked for. The default is the promise that the
+    /// store outlasts the loss of a member, and without a store a built-in check.
     #[serde(default = "passes_own_tests")]
     pub promise: Ref,
     /// The overlays to which this entry applies; empty means all.
@@ -106,7 +106,7 @@ fn no_name() -> Located<String> {
 }
 
 fn passes_own_tests() -> Ref {
-    Located::nowhere(expectation::PASSES_OWN_TESTS.id.to_owned())
+    Located::nowhere(built_in_check::PASSES_OWN_TESTS.id.to_owned())
 }
 
 /// The load of an experiment. It always has all clients.
@@ -204,7 +204,7 @@ impl Schedule {
 
 impl Entry for Schedule {
     fn promise(&self) -> Option<&Ref> {
-        Some(&self.promise).filter(|id| id.is_written() && expectation::ALL.iter().all(|known| known.id != id.value))
+        Some(&self.promise).filter(|id| id.is_written() && built_in_check::ALL.iter().all(|known| known.id != id.value))
     }
 
     fn overlays(&self) -> &OverlayFilter {

@@ -38,7 +38,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::search::Status;
 use gauntlet_core::words::plural;
-use gauntlet_core::{Capability, Error, Finding, Info, Observations, Situation, Verdict, expectation, findings};
+use gauntlet_core::{Capability, Error, Finding, Info, Observations, Situation, Verdict, built_in_check, findings};
 use gauntlet_engine::trials::{Decision, Trial, Trials};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
@@ -119,7 +119,7 @@ impl Search {
             ctx.note(format!("step {}: {}", number + 1, wording::step(step)));
             self.state().course.steps.push(step.clone());
             experiment::save(ctx, &Schedule::new(&ctx.slug(), steps[..=number].to_vec()))?;
-            let terms = Terms::new(ctx.deployment(), step, expectation::REPLACES.id, situation(number));
+            let terms = Terms::new(ctx.deployment(), step, built_in_check::REPLACES.id, situation(number));
             let turn = Turn { stage, step, number, attempt: 1, terms: Terms { may_skip_faults: true, ..terms } };
             let Some(ending) = turn.take().await? else { return Ok(false) };
             let snapshot = ctx.view().snapshot();

@@ -7,12 +7,12 @@ use gauntlet_cluster::connections::NotResolved;
 use gauntlet_core::connections::declared::CallBlocked;
 use gauntlet_core::connections::{Graph, Peer, failed};
 use gauntlet_core::manifests::{Manifest, Manifests, list, replacement};
-use gauntlet_core::{Finding, Situation, expectation};
+use gauntlet_core::{Finding, Situation, built_in_check};
 use gauntlet_engine::ResultContext;
 use std::collections::BTreeMap;
 
 pub(super) async fn check(ctx: &ResultContext) {
-    let check = ctx.check(MANIFESTS_CONSISTENT, expectation::ANSWERS.id).when(Situation::NoFault);
+    let check = ctx.check(MANIFESTS_CONSISTENT, built_in_check::ANSWERS.id).when(Situation::NoFault);
     let calls = match ctx.recent_calls().await {
         Ok(calls) => calls,
         Err(error) => return ctx.record(check.not_judged(error)),

@@ -3,7 +3,7 @@
 use gauntlet_cluster::ready::lacks_role;
 use gauntlet_core::checks::kinds::SERVICE_ANSWERS;
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::{Situation, Subject, expectation, findings};
+use gauntlet_core::{Situation, Subject, built_in_check, findings};
 use gauntlet_engine::InspectionContext;
 
 findings! {
@@ -22,7 +22,7 @@ pub(super) fn check(ctx: &InspectionContext) {
         let mut objects = unchecked.iter().map(|finding| (finding.manifest.kind(), finding.manifest.name()));
         if objects.any(|object| object == ("Service", endpoint.service.as_str())) {
             let labels = endpoint.role.iter().map(|(key, value)| format!("{key}={value}")).collect();
-            let check = ctx.check(SERVICE_ANSWERS, expectation::ANSWERS.id).when(Situation::NoFault);
+            let check = ctx.check(SERVICE_ANSWERS, built_in_check::ANSWERS.id).when(Situation::NoFault);
             let finding = NoPodWithLabels { service: endpoint.service.clone(), labels };
             ctx.record(check.about(Subject::client(&endpoint.name)).warning(finding));
         }

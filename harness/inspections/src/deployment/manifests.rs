@@ -4,7 +4,7 @@ use gauntlet_core::admission::Answers;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::prerequisites::Pvc;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::expectation::{self, ACCEPTED, Expectation, REFERS};
+use gauntlet_core::built_in_check::{self, ACCEPTED, BuiltInCheck, REFERS};
 use gauntlet_core::finding::{AsExpected, by_name};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
@@ -73,7 +73,7 @@ impl Scenario for Manifests {
             .partition(|finding| origin.accepted_findings.contains(&finding.id()));
         let advised = if deployment.contract.is_written() { finding } else { with_advice };
         let (warnings, findings): (Vec<_>, Vec<_>) = findings.into_iter().partition(|finding| finding.problem.is_warning);
-        let results = |expected: Expectation| {
+        let results = |expected: BuiltInCheck| {
             let promise = deployment.contract.promise_of(expected.id);
             let check = Check::new(self.info().name, MANIFESTS_CONSISTENT, promise).when(Situation::NoFault);
             let judged = match advised(&findings, expected) {
@@ -94,7 +94,7 @@ impl Scenario for Manifests {
                 .chain(unasked)
                 .chain(finding(&unchecked, expected).map(|finding| check.not_judged(finding)))
         };
-        Some(expectation::ALL.iter().copied().flat_map(results).collect())
+        Some(built_in_check::ALL.iter().copied().flat_map(results).collect())
     }
 }
 
@@ -103,7 +103,7 @@ pub(super) async fn already_decided(_ctx: &InspectionContext) -> Result<(), Erro
 }
 
 /// The result for an accepted finding. Its subject is the id, by which the engine accepts this result and no other.
-fn single(check: &Check, id: &str, accepted: &[LintFinding<'_>], expected: Expectation) -> CheckResult {
+fn single(check: &Check, id: &str, accepted: &[LintFinding<'_>], expected: BuiltInCheck) -> CheckResult {
     let check = check.clone().about(Subject::entry(id));
     let own: Vec<LintFinding<'_>> = accepted.iter().filter(|finding| finding.id() == id).cloned().collect();
     match finding(&own, expected) {
@@ -114,15 +114,15 @@ fn single(check: &Check, id: &str, accepted: &[LintFinding<'_>], expected: Expec
 }
 
 /// As [`finding`], with how to accept each finding.
-fn with_advice(findings: &[LintFinding<'_>], expected: Expectation) -> Option<Finding> {
+fn with_advice(findings: &[LintFinding<'_>], expected: BuiltInCheck) -> Option<Finding> {
     let all = finding(findings, expected)?;
     let summary = all.message.lines().map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<&str>>().join("; ");
     let own = findings.iter().filter(|finding| finding.breaks == expected);
     Some(own.fold(all.summarized(summary), |all, finding| all.hint(&acceptance::advice(&[finding.id()]))))
 }
 
-/// The findings against one expectation, by object; `None` if there are none.
-fn finding(findings: &[LintFinding<'_>], expected: Expectation) -> Option<Finding> {
+/// The findings against one built-in check, by object; `None` if there are none.
+fn finding(findings: &[LintFinding<'_>], expected: BuiltInCheck) -> Option<Finding> {
     let mut found: BTreeMap<String, Vec<Finding>> = BTreeMap::new();
     for finding in findings.iter().filter(|finding| finding.breaks == expected) {
         let object = format!("{} {}", finding.manifest.kind(), finding.manifest.name());

@@ -31,7 +31,7 @@ use gauntlet_core::manifests::undeclared::{NamedBy, UndeclaredPort, UndeclaredPo
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::startup::StartupCause;
 use gauntlet_core::words::human_duration;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, expectation, findings};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, built_in_check, findings};
 use gauntlet_engine::generated::unless_generated;
 use gauntlet_engine::startup::{self, last_lines, not_started};
 use gauntlet_engine::{InspectionContext, Plan, Scenario};
@@ -104,13 +104,13 @@ impl Scenario for Ready {
         let promises = promises.chain(deployment.endpoints().map(|endpoint| &endpoint.promise)).flatten();
         let promises = promises.chain(deployment.default_resources().map(|defaults| defaults.promise));
         Ok(vec![Plan::inspection(|ctx| self.run(ctx)).judges(promises).judges(deployment.promises_of(&[
-            expectation::ACCEPTED,
-            expectation::REFERS,
-            expectation::STARTS,
-            expectation::STAYS_READY,
-            expectation::NO_WARNING_EVENTS,
-            expectation::HAS_MEMORY,
-            expectation::ANSWERS,
+            built_in_check::ACCEPTED,
+            built_in_check::REFERS,
+            built_in_check::STARTS,
+            built_in_check::STAYS_READY,
+            built_in_check::NO_WARNING_EVENTS,
+            built_in_check::HAS_MEMORY,
+            built_in_check::ANSWERS,
         ]))])
     }
 
@@ -230,9 +230,9 @@ async fn unless_crashed_with_generated(
 /// A scenario begins only once the API has accepted every object and every workload that serves is ready.
 fn confirm_start(ctx: &InspectionContext) {
     let held = |name, promise| ctx.check(name, promise).when(Situation::NoFault).held(AsExpected);
-    ctx.record(held(MANIFESTS_ACCEPTED, expectation::ACCEPTED.id));
+    ctx.record(held(MANIFESTS_ACCEPTED, built_in_check::ACCEPTED.id));
     if ctx.workloads.iter().any(WorkloadRef::is_serving) {
-        ctx.record(held(WORKLOAD_STARTS, expectation::STARTS.id));
+        ctx.record(held(WORKLOAD_STARTS, built_in_check::STARTS.id));
     }
 }
 
@@ -240,12 +240,12 @@ fn confirm_start(ctx: &InspectionContext) {
 /// a part of the deployment has not run.
 fn record_unserved_resources(ctx: &InspectionContext) {
     for resource in ctx.unfinished_resources() {
-        let check = ctx.check(WORKLOAD_STARTS, expectation::STARTS.id).when(Situation::NoFault);
+        let check = ctx.check(WORKLOAD_STARTS, built_in_check::STARTS.id).when(Situation::NoFault);
         ctx.record(check.about(Subject::object(resource)).unknown(NotDone { resource: resource.clone() }));
     }
     for (resource, has_status) in ctx.unserved_resources() {
         let check = ctx
-            .check(WORKLOAD_STARTS, expectation::STARTS.id)
+            .check(WORKLOAD_STARTS, built_in_check::STARTS.id)
             .when(Situation::NoFault)
             .about(Subject::object(resource));
         let why = Finding::from(NothingCreated { resource: resource.clone(), has_status: *has_status });
@@ -255,7 +255,7 @@ fn record_unserved_resources(ctx: &InspectionContext) {
 
 /// A workload may become ready without what an absent operator would create for it.
 fn record_dependents(ctx: &InspectionContext) {
-    let check = ctx.check(WORKLOAD_STARTS, expectation::STARTS.id).when(Situation::NoFault);
+    let check = ctx.check(WORKLOAD_STARTS, built_in_check::STARTS.id).when(Situation::NoFault);
     for (workload, reason) in ctx.dependents() {
         ctx.record(check.clone().about(Subject::workload(workload.name)).unknown(reason));
     }
@@ -267,7 +267,7 @@ fn record_undeclared_probes(ctx: &InspectionContext) {
     let ports = ctx.undeclared_ports().iter().filter(|port| port.named_by == NamedBy::Probe);
     let ports: Vec<UndeclaredPort> = ports.cloned().collect();
     let workloads: BTreeSet<&str> = ports.iter().map(|port| port.workload.as_str()).collect();
-    let check = ctx.check(WORKLOAD_STARTS, expectation::STARTS.id).when(Situation::NoFault);
+    let check = ctx.check(WORKLOAD_STARTS, built_in_check::STARTS.id).when(Situation::NoFault);
     for workload in workloads {
         // Reports show the same reason once, however many workloads have it.
         let why = Finding::from(UndeclaredPorts { ports: ports.clone() });
@@ -280,7 +280,7 @@ fn record_undeclared_probes(ctx: &InspectionContext) {
 fn check_admission(ctx: &InspectionContext) {
     // Objects that were left out may admit clients too.
     let manifests = Manifest::rendered(&[ctx.deployed_objects(), ctx.left_out()].concat());
-    let check = ctx.check(MANIFESTS_CONSISTENT, expectation::ANSWERS.id).when(Situation::NoFault);
+    let check = ctx.check(MANIFESTS_CONSISTENT, built_in_check::ANSWERS.id).when(Situation::NoFault);
     for (service, finding) in gauntlet_lint::closed_services(&Manifests::new(&manifests)) {
         ctx.record(check.clone().about(Subject::client(service.name())).broken(finding));
     }
@@ -295,7 +295,7 @@ async fn check_running_jobs(ctx: &InspectionContext) {
     let jobs = ctx.workloads.iter().filter(|workload| !workload.is_serving()).filter(has_pods);
     let jobs: Vec<WorkloadRef> = jobs.cloned().collect();
     let settled = |snapshot: &Snapshot| settled(&jobs, snapshot, ready::now());
-    let check = ctx.check(JOB_ENDS, expectation::STARTS.id).when(Situation::NoFault);
+    let check = ctx.check(JOB_ENDS, built_in_check::STARTS.id).when(Situation::NoFault);
     let settled = ctx.view().until("jobs to run or to have ended", WITHIN, ctx.progress(), settled).await;
     if !matches!(settled, Ok(Settled::InOrder)) {
         let namespaces = jobs.iter().map(|job| job.namespace.clone()).collect();
@@ -420,7 +420,7 @@ impl Ready {
         let existing = Existing::read(ctx.access(), &namespaces).await;
         for (namespace, name, spec) in cron_jobs {
             let missing = existing.missing(&namespace, &spec);
-            let check = ctx.check(MANIFESTS_CONSISTENT, expectation::REFERS.id).when(Situation::NoFault);
+            let check = ctx.check(MANIFESTS_CONSISTENT, built_in_check::REFERS.id).when(Situation::NoFault);
             if missing.is_empty() {
                 // If a kind could not be listed, its objects are unknown.
                 if existing.is_complete() {
@@ -600,7 +600,7 @@ impl<'a> Watched<'a> {
         if self.first.is_empty() {
             return None;
         }
-        let check = ctx.check(STAYS_READY, expectation::STAYS_READY.id).when(Situation::NoFault);
+        let check = ctx.check(STAYS_READY, built_in_check::STAYS_READY.id).when(Situation::NoFault);
         let check = check.about(Subject::workload(&self.workload.name));
         let restarted = restarts::restarts(&self.first, &self.last);
         let messages = failed
@@ -688,7 +688,7 @@ mod tests {
 
     #[test]
     fn a_job_that_is_not_awaited_fails_only_if_its_command_never_exits() {
-        let check = Check::new("deployment.ready", JOB_ENDS, expectation::STARTS.id);
+        let check = Check::new("deployment.ready", JOB_ENDS, built_in_check::STARTS.id);
         let work = json!(["sh", "-c", "until nc -z db 5432; do sleep 1; done"]);
         let endless = json!(["sh", "-c", "while true; do sleep 1; done"]);
         for (command, seconds, outcome) in [(&work, 192, Outcome::NotJudged), (&endless, 60, Outcome::Broken)] {

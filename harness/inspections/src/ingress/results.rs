@@ -6,7 +6,7 @@ use super::table::{ANNOTATIONS, Owner, is_about, subject};
 use crate::unimplemented::{self, Setting};
 use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::finding::{AsExpected, by_name};
-use gauntlet_core::{Check, CheckKind, CheckResult, Finding, Outcome, Situation, expectation, findings};
+use gauntlet_core::{Check, CheckKind, CheckResult, Finding, Outcome, Situation, built_in_check, findings};
 use gauntlet_engine::ResultContext;
 use std::collections::BTreeMap;
 
@@ -30,7 +30,7 @@ pub fn check(
 ) -> Check {
     let mut promised = entries(ctx, ingress).into_iter();
     let promise = promised.find(|promised| is_promised(promised)).and_then(|ingress| ingress.promise.as_ref());
-    let check = ctx.check(name, promise.map_or(expectation::INGRESS_SETTINGS.id, |promise| promise.as_str()));
+    let check = ctx.check(name, promise.map_or(built_in_check::INGRESS_SETTINGS.id, |promise| promise.as_str()));
     check.when(Situation::NoFault).about(subject(ctx.deployed_objects(), "Ingress", ingress))
 }
 

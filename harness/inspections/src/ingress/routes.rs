@@ -18,7 +18,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{AsExpected, RequestFailed};
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, Subject, expectation, findings};
+use gauntlet_core::{Check, CheckKind, Error, Finding, Info, Situation, Subject, built_in_check, findings};
 use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -57,7 +57,7 @@ impl Scenario for IngressRoutes {
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let has_route = deployment.ingresses().next().is_some() || traefik::has_route(deployment);
-        if !has_route && !deployment.expects(&expectation::INGRESS_ROUTES) {
+        if !has_route && !deployment.expects(&built_in_check::INGRESS_ROUTES) {
             return Err(NoIngress.into());
         }
         let of_traefik = deployment.objects().filter(|entry| ["IngressRoute", "Middleware"].contains(&entry.kind.as_str()));
@@ -65,7 +65,7 @@ impl Scenario for IngressRoutes {
         Ok(vec![
             Plan::inspection(|ctx| self.run(ctx))
                 .judges(promises)
-                .judges(deployment.promises_of(&[expectation::INGRESS_ROUTES, expectation::INGRESS_SETTINGS])),
+                .judges(deployment.promises_of(&[built_in_check::INGRESS_ROUTES, built_in_check::INGRESS_SETTINGS])),
         ])
     }
 }
@@ -79,9 +79,9 @@ impl IngressRoutes {
         if !is_judged
             && outward.is_empty()
             && routes.is_empty()
-            && ctx.deployment().expects(&expectation::INGRESS_ROUTES)
+            && ctx.deployment().expects(&built_in_check::INGRESS_ROUTES)
         {
-            ctx.record_absent(ctx.check(ROUTES_ANSWER, expectation::INGRESS_ROUTES.id), NoIngressToService);
+            ctx.record_absent(ctx.check(ROUTES_ANSWER, built_in_check::INGRESS_ROUTES.id), NoIngressToService);
         }
         if !outward.is_empty() {
             let urls: Vec<String> = outward.iter().map(Route::url).collect();
@@ -187,7 +187,7 @@ fn record_absent(ctx: &InspectionContext, routes: &[Route]) {
 fn check(ctx: &InspectionContext, ingress: Owner<'_>, name: CheckKind) -> Check {
     let promised = results::entries(ctx, ingress).first().copied();
     let promise = promised.and_then(|ingress| ingress.promise.as_ref());
-    let check = ctx.check(name, promise.map_or(expectation::INGRESS_ROUTES.id, |promise| promise.as_str()));
+    let check = ctx.check(name, promise.map_or(built_in_check::INGRESS_ROUTES.id, |promise| promise.as_str()));
     check.when(Situation::NoFault).about(subject(ctx.deployed_objects(), "Ingress", ingress))
 }
 

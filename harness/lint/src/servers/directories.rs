@@ -4,7 +4,7 @@
 use super::Server;
 use crate::volumes::{must_spread, stays_on_a_node};
 use crate::{Lint, Problem};
-use gauntlet_core::expectation::{Expectation, KEEPS_DATA};
+use gauntlet_core::built_in_check::{BuiltInCheck, KEEPS_DATA};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::workload::Workload;
@@ -32,7 +32,7 @@ enum Storage<'a> {
 
 /// A warning if the pods may be on different nodes' disks, or if a script or an unknown image may choose their
 /// directories.
-pub fn shared<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+pub fn shared<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
     // These have the same remedies.
     if lint.shared_pvc(workload).or_else(|| lint.contested_pvc(workload)).is_some() {
         return vec![];

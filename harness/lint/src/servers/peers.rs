@@ -6,7 +6,7 @@ use crate::{Lint, Problem};
 use gauntlet_core::connections::Peer;
 use gauntlet_core::connections::policies::{End, Policies};
 use gauntlet_core::contract::network::Protocol;
-use gauntlet_core::expectation::{ANSWERS, Expectation};
+use gauntlet_core::built_in_check::{ANSWERS, BuiltInCheck};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::{address, findings};
@@ -16,7 +16,7 @@ findings! {
         => format!("{program} calls its peers in {workload} on port {port}, which is blocked by {by}");
 }
 
-pub fn blocked<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+pub fn blocked<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
     let own: Vec<&Server<'_>> = lint.servers.iter().filter(|server| server.runs_in(workload)).collect();
     if own.is_empty() || lint.has_other_policies() || lint.manifests.by_kind("NetworkPolicy").any(tells_pods_apart) {
         return vec![];

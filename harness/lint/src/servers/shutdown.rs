@@ -2,7 +2,7 @@
 
 use super::Server;
 use crate::{Lint, Problem};
-use gauntlet_core::expectation::{Expectation, STOPS};
+use gauntlet_core::built_in_check::{BuiltInCheck, STOPS};
 use gauntlet_core::findings;
 use gauntlet_core::manifests::hook::sleep;
 use gauntlet_core::manifests::workload::Workload;
@@ -16,7 +16,7 @@ findings! {
 }
 
 /// A warning, since a server with little to hand over ends earlier.
-pub fn cut_short<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
+pub fn cut_short<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
     let killed_after_seconds = workload.spec()["terminationGracePeriodSeconds"].as_u64().unwrap_or(30);
     let too_long = |Server { container, needs }: &Server<'_>| {
         let (time, setting) = needs.shutdown?;

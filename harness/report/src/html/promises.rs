@@ -61,7 +61,7 @@ pub struct Section {
     pub promises: Vec<PromiseRow>,
 }
 
-/// The contract's promises by document section, followed by the expectations that were checked.
+/// The contract's promises by document section, followed by the built-in checks that ran.
 pub fn sections(run: &RunModel) -> Vec<Section> {
     let promises = promises::judge_all(run);
     let of_contract = by_section(&promises).into_iter().map(|(name, promises)| Section {

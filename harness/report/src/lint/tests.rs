@@ -2,7 +2,7 @@
 
 use super::*;
 use gauntlet_core::Finding;
-use gauntlet_core::expectation::REFERS;
+use gauntlet_core::built_in_check::REFERS;
 
 fn report() -> Report {
     let found = Located {

@@ -5,7 +5,7 @@ use super::fields::{spec_field, with_value};
 use super::suspects::Broken;
 use gauntlet_clients::checks::SERVICE_ANSWERS;
 use gauntlet_core::cause::Cause;
-use gauntlet_core::expectation::DRAINS;
+use gauntlet_core::built_in_check::DRAINS;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::field::Field;
 use gauntlet_core::{Finding, findings};

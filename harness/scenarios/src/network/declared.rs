@@ -6,7 +6,7 @@ use super::service_ports::{self, ServicePort};
 use super::stores::{self, Servers};
 use gauntlet_core::connections::policies::{End, Policies, Subject};
 use gauntlet_core::contract::network::{Network, Peer, Protocol};
-use gauntlet_core::expectation::ADMITS;
+use gauntlet_core::built_in_check::ADMITS;
 use gauntlet_core::manifests::selector::Labels;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};

@@ -8,7 +8,7 @@ use super::warnings::{Concern, Suspects};
 use gauntlet_cluster::probe::Target;
 use gauntlet_core::connections::policies::Policies;
 use gauntlet_core::contract::network::Expected;
-use gauntlet_core::expectation::ADMITS;
+use gauntlet_core::built_in_check::ADMITS;
 use gauntlet_core::matrix::judge::{self, ControlProbes, Enforcement, Probed};
 use gauntlet_core::matrix::probes::{MatrixProbes, ProbedCell};
 use gauntlet_core::matrix::{Cell, Matrix};

@@ -20,7 +20,7 @@ use gauntlet_core::contract::network::{Expected, Network, Protocol};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
-use gauntlet_core::expectation::{ADMITS, PROTECTS};
+use gauntlet_core::built_in_check::{ADMITS, PROTECTS};
 use gauntlet_core::{Capability, Control, Error, Finding, Info, Metric, Unit, findings, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use gauntlet_stores::driver::watch::check_replication;

@@ -31,7 +31,7 @@ pub enum Target {
     Healthy,
     Mutant {
         mutant: Mutant,
-        /// Ids under which results may report the broken promise: that of an expectation, or of the equivalent promise.
+        /// Ids under which results may report the broken promise: that of a built-in check, or of the equivalent promise.
         /// Empty if any promise counts.
         promises: Vec<String>,
     },
@@ -113,7 +113,7 @@ title: A shop
 document: none
 overlays: {production: {path: deploy, default: true}, staging: {path: staging}}
 promises:
-  - {id: updates, says: updates are not noticed, reference: README, expectations: [kubernetes.rolling-restart]}
+  - {id: updates, says: updates are not noticed, reference: README, builtInChecks: [kubernetes.rolling-restart]}
 prerequisites: {namespaces: [shop]}
 workloads: []
 steadyState: {within: 5m}

@@ -3,7 +3,7 @@
 use super::inputs::Entry;
 use crate::deployment::repository::Tool;
 use crate::deployment::selection;
-use gauntlet_core::expectation::STARTS;
+use gauntlet_core::built_in_check::STARTS;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::deadlock::{self, Deadlock};
 use gauntlet_engine::phases::Rules;

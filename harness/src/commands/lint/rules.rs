@@ -5,7 +5,7 @@ use super::inputs::Entry;
 use super::lines::Lines;
 use super::{order, patches, unread};
 use gauntlet_cluster::render;
-use gauntlet_core::expectation::ACCEPTED;
+use gauntlet_core::built_in_check::ACCEPTED;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::{Finding, findings, yaml};
 use gauntlet_lint::{Findings, LintFinding, Unread, twins};

@@ -7,7 +7,7 @@ use crate::deployment::manifests::relative;
 use crate::deployment::repository::NotRead;
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::render::{self, references};
-use gauntlet_core::expectation::ACCEPTED;
+use gauntlet_core::built_in_check::ACCEPTED;
 use gauntlet_core::{Error, findings, yaml};
 use gauntlet_lint::{Problem, Unread};
 use gauntlet_report::lint::{Gap, GapKind, Located, Report};

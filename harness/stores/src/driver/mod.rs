@@ -36,7 +36,7 @@ use gauntlet_core::checks::judge::{DurableConsumer, Tolerance};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::{Store, StoreKind};
-use gauntlet_core::expectation;
+use gauntlet_core::built_in_check;
 use gauntlet_core::manifests::container::Container;
 use replicated::Replicated;
 use setting::Setting;
@@ -177,9 +177,9 @@ pub fn has_data(store: &Store) -> bool {
     for_store(store).model() != Model::Deliveries
 }
 
-/// The id of the promise that the store keeps its data, or else that of the expectation.
+/// The id of the promise that the store keeps its data, or else that of the built-in check.
 pub fn durability(store: &Store) -> &str {
-    store.durability().map_or(expectation::KEEPS_DATA.id, |promise| promise.as_str())
+    store.durability().map_or(built_in_check::KEEPS_DATA.id, |promise| promise.as_str())
 }
 
 /// The promises that the store's own entry names.

@@ -9,7 +9,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Consensus;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::status::{Settings, Status};
-use gauntlet_core::{Finding, expectation, findings};
+use gauntlet_core::{Finding, built_in_check, findings};
 use std::time::Duration;
 
 findings! {
@@ -175,7 +175,7 @@ pub fn promise<'a>(deployment: Deployment<'a>, store: &'a Store) -> &'a str {
     match (of_failover.or(of_consensus), election(deployment, store)) {
         (Some(promise), _) => promise.as_str(),
         (None, None | Some(Election::None)) => super::durability(store),
-        (None, Some(_)) => store.promise.as_ref().map_or(expectation::SERVES.id, |promise| promise.as_str()),
+        (None, Some(_)) => store.promise.as_ref().map_or(built_in_check::SERVES.id, |promise| promise.as_str()),
     }
 }
 

@@ -16,7 +16,7 @@ use gauntlet_core::contract::store::{Proxy, Store};
 use gauntlet_core::manifests::settings::Settings;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::{Check, CheckResult, Error, Situation, Subject, expectation, findings};
+use gauntlet_core::{Check, CheckResult, Error, Situation, Subject, built_in_check, findings};
 use gauntlet_engine::InspectionContext;
 use k8s_openapi::api::core::v1::Service;
 use kube::ResourceExt;
@@ -114,7 +114,7 @@ pub(super) async fn find(
 }
 
 fn check(ctx: &InspectionContext, proxy: &Proxy) -> Check {
-    ctx.check(SERVICE_ANSWERS, expectation::SERVES.id).when(Situation::NoFault).about(Subject::client(&proxy.service))
+    ctx.check(SERVICE_ANSWERS, built_in_check::SERVES.id).when(Situation::NoFault).about(Subject::client(&proxy.service))
 }
 
 /// The result for a proxy whose ports all gave these `answers` in place of a server's. It is only a warning if the

@@ -8,7 +8,7 @@ use crate::driver::{Members, addresses};
 use gauntlet_core::checks::status::REPLICAS_IN_SYNC;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::{Error, Finding, Situation, Subject, expectation, findings};
+use gauntlet_core::{Error, Finding, Situation, Subject, built_in_check, findings};
 use gauntlet_engine::{InspectionContext, Plan};
 use k8s_openapi::api::core::v1::{Pod, Service};
 
@@ -44,7 +44,7 @@ pub fn plans(store: &Store) -> Vec<Plan<'_>> {
 }
 
 async fn report(ctx: &InspectionContext, store: &Store, finding: Finding) -> Result<(), Error> {
-    let check = ctx.check(REPLICAS_IN_SYNC, expectation::SERVES.id).about(Subject::store(&store.name.value));
+    let check = ctx.check(REPLICAS_IN_SYNC, built_in_check::SERVES.id).about(Subject::store(&store.name.value));
     let check = check.when(Situation::NoFault);
     let is_defect = finding.is::<NoReplica>() && must_replicate(ctx, store);
     ctx.record(if is_defect { check.broken(finding.clone()) } else { check.warning(finding.clone()) });

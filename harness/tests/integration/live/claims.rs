@@ -97,14 +97,14 @@ fn a_promise_about_what_is_not_deployed_is_broken() {
     assert_eq!(code, 1);
 }
 
-fn a_promised_expectation_about_what_is_not_deployed_is_broken() {
+fn a_promised_built_in_check_about_what_is_not_deployed_is_broken() {
     live_test::require_root();
     let contract =
         "{name: shop, title: A shop, document: none, overlays: {production: {path: shop.yaml, default: true}},
       prerequisites: {namespaces: [shop]}, images: [{name: shop/web, runs: {listener: [8080]}}],
       workloads: [{name: web, kind: Deployment, namespace: shop, labels: {app: web}}],
       promises: [{id: all, says: It has all, reference: README,
-        expectations: [kubernetes.autoscales, kubernetes.ingresses-lead-in]}]}";
+        builtInChecks: [kubernetes.autoscales, kubernetes.ingresses-lead-in]}]}";
     let web = SHOP.split("---").find(|object| object.contains("kind: Deployment")).unwrap();
     let place = Place::with_files(&[("shop.yaml", web), ("system.yaml", contract)]);
     let only = "autoscaler.load,ingress.routes";
@@ -130,7 +130,7 @@ pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         a_promise_about_what_is_not_deployed_is_broken,
         #[slow]
-        a_promised_expectation_about_what_is_not_deployed_is_broken,
+        a_promised_built_in_check_about_what_is_not_deployed_is_broken,
         #[slow]
         a_port_that_policies_close_is_not_reported_to_answer,
         no_stub_is_reported_to_have_run_without_a_cluster,

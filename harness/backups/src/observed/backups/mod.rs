@@ -19,7 +19,7 @@ use crate::survival::Listing;
 use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::{Check, CheckKind, CheckResult, Error, Situation, Subject, expectation};
+use gauntlet_core::{Check, CheckKind, CheckResult, Error, Situation, Subject, built_in_check};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::driver::restore::Contents;
 
@@ -71,7 +71,7 @@ impl<'a> Backups<'a> for Observed<'a> {
     }
 
     fn check(&self, store: &Store, kind: CheckKind) -> Check {
-        self.ctx.check(kind, expectation::DUMPS.id).about(Subject::store(&store.name.value)).when(Situation::NoFault)
+        self.ctx.check(kind, built_in_check::DUMPS.id).about(Subject::store(&store.name.value)).when(Situation::NoFault)
     }
 
     async fn write_test_data(&mut self, _: Round) -> Result<(), Error> {

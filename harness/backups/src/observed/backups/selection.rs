@@ -6,7 +6,7 @@ use crate::observed::source::Source;
 use crate::observed::trial::Trial;
 use crate::observed::volumes;
 use crate::take::BACKUP_JOB;
-use gauntlet_core::{Capability, Error, Situation, Subject, expectation, findings};
+use gauntlet_core::{Capability, Error, Situation, Subject, built_in_check, findings};
 use gauntlet_stores::driver;
 
 findings! {
@@ -44,7 +44,7 @@ impl<'a> Observed<'a> {
         // Any other Job may as well send invoices, which is harmless only where pods reach nothing outside.
         let may_run_any = ctx.is_named || ctx.cluster().capabilities().contains(&Capability::DivertHosts);
         if candidate.has_stub && candidate.is_called_backup {
-            let check = ctx.check(BACKUP_JOB, expectation::DUMPS.id).about(Subject::store(&cron_job));
+            let check = ctx.check(BACKUP_JOB, built_in_check::DUMPS.id).about(Subject::store(&cron_job));
             ctx.record(check.when(Situation::NoFault).not_judged(DumpByStub { cron_job }));
         } else if candidate.has_stub {
             ctx.note(format!("the CronJob {cron_job} is not run, since a stub replaces its image"));

@@ -4,7 +4,7 @@ use super::Validation;
 use crate::contract::network::BUILTIN_PEERS;
 use crate::contract::reference::Ref;
 use crate::yaml::Located;
-use crate::{expectation, suggest};
+use crate::{built_in_check, suggest};
 use std::collections::BTreeSet;
 
 pub(super) fn check(validation: &mut Validation<'_>) {
@@ -117,17 +117,17 @@ fn promises(validation: &mut Validation<'_>) {
     for reference in optional.chain(required) {
         validation.require_known("promise", reference, &known);
     }
-    let expected = expectation::ALL.map(|expected| expected.id);
+    let expected = built_in_check::ALL.map(|expected| expected.id);
     let mut taken = BTreeSet::new();
-    for id in c.promises.iter().flat_map(|promise| &promise.expectations) {
-        validation.require_known("expectation", id, &expected);
+    for id in c.promises.iter().flat_map(|promise| &promise.built_in_checks) {
+        validation.require_known("built-in check", id, &expected);
         if !taken.insert(id.as_str()) {
-            validation.add(id, format!("another promise has the expectation `{}` already", id.value));
+            validation.add(id, format!("another promise has the built-in check `{}` already", id.value));
         }
     }
     let any: Vec<&str> = known.iter().copied().chain(expected).collect();
     for entry in &c.accepted {
-        validation.require_known("promise or expectation", &entry.promise, &any);
+        validation.require_known("promise or built-in check", &entry.promise, &any);
         let id = entry.promise.as_str();
         let promise = c.promise_of(&entry.promise);
         if promise != id {

@@ -67,7 +67,7 @@ impl Deref for ResultContext {
 }
 
 impl ResultContext {
-    /// Creates a check of this scenario. An expectation is attributed to the contract's equivalent promise,
+    /// Creates a check of this scenario. A built-in check is attributed to the contract's equivalent promise,
     /// if there is one.
     pub fn check(&self, kind: impl Into<CheckKind>, promise: &str) -> Check {
         Check::new(self.info.name, kind, self.contract.promise_of(promise))

@@ -6,7 +6,7 @@ use gauntlet_clients::{StatedLimits, checks};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::contract::objective::Pipeline;
-use gauntlet_core::{expectation, findings};
+use gauntlet_core::{built_in_check, findings};
 use gauntlet_engine::ScenarioContext;
 
 findings! {
@@ -22,7 +22,7 @@ const INTERRUPTED_JOBS_PERCENT: u64 = 5;
 /// Each pipeline keeps accepting jobs.
 pub fn limits(ctx: &ScenarioContext) -> Vec<StatedLimits> {
     let limit = |pipeline: &Pipeline| {
-        let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
+        let promise = pipeline.promise.as_ref().map_or(built_in_check::ANSWERS.id, |promise| promise.as_str());
         StatedLimits::unavailability(&pipeline.name, promise, pipeline.done_within.0.max(checks::SHORTEST_LIMIT))
     };
     ctx.deployment().pipelines().map(limit).collect()

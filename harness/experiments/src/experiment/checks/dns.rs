@@ -6,7 +6,7 @@ use gauntlet_cluster::ready::statuses;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::status::{Condition, ONE_PRIMARY};
-use gauntlet_core::expectation::HAS_ONE_PRIMARY;
+use gauntlet_core::built_in_check::HAS_ONE_PRIMARY;
 use gauntlet_core::findings;
 use gauntlet_stores::driver::Members;
 use gauntlet_stores::driver::replicated::{self, Election, Question};

@@ -3,7 +3,7 @@
 use gauntlet_cluster::chart::command::Step;
 use gauntlet_cluster::chart::{Package, hooks};
 use gauntlet_cluster::images;
-use gauntlet_core::{CheckResult, Error, Subject, expectation, findings};
+use gauntlet_core::{CheckResult, Error, Subject, built_in_check, findings};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::startup::HELM_SUCCEEDS;
 
@@ -45,7 +45,7 @@ async fn test(ctx: &ScenarioContext, chart: &Package) -> Result<(), Error> {
     let replaced = all().flat_map(images::names).find(|image| images::has_stub(image, &ctx.deployment().contract.images));
     let Some(image) = replaced else { return ctx.check_helm(Step::Test, chart).await };
     let check =
-        ctx.check(HELM_SUCCEEDS, expectation::HELM.id).about(Subject::object(format!("helm test {}", chart.name)));
+        ctx.check(HELM_SUCCEEDS, built_in_check::HELM.id).about(Subject::object(format!("helm test {}", chart.name)));
     ctx.record(check.not_judged(TestsNeedProgram { image: image.to_owned() }));
     Ok(())
 }

@@ -4,7 +4,7 @@ use crate::experiment::moments::{Moments, Stop};
 use gauntlet_cluster::{images, ready};
 use gauntlet_core::checks::kinds::PVC_USED;
 use gauntlet_core::coverage::ContainerFile;
-use gauntlet_core::expectation::USES_PVCS;
+use gauntlet_core::built_in_check::USES_PVCS;
 use gauntlet_core::manifests::list;
 use gauntlet_core::{Check, CheckResult, Subject, findings};
 use gauntlet_engine::ScenarioContext;

@@ -12,7 +12,7 @@ use gauntlet_core::checks::judge::Persistence;
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::Snapshot;
-use gauntlet_core::expectation::REAPPLIES;
+use gauntlet_core::built_in_check::REAPPLIES;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::words::list;
 use gauntlet_core::{Check, CheckResult, Error, Subject, check_kinds, findings};

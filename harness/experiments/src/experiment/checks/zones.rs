@@ -7,7 +7,7 @@ use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::finding::{AsExpected, NoReadyPod};
-use gauntlet_core::{Check, CheckResult, Error, Subject, check_kinds, expectation, findings};
+use gauntlet_core::{Check, CheckResult, Error, Subject, check_kinds, built_in_check, findings};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use serde::{Deserialize, Serialize};
@@ -56,7 +56,7 @@ pub(super) async fn spread_over_zones(ctx: &ScenarioContext) -> Result<bool, Err
         return Ok(false);
     }
     for (workload, spread) in spreads {
-        let check = ctx.check(SPREAD_OVER_ZONES, expectation::SPREADS.id);
+        let check = ctx.check(SPREAD_OVER_ZONES, built_in_check::SPREADS.id);
         let check = check.about(Subject::workload(&workload));
         ctx.check_input(ZoneSpread { check, only_zone: spread.err() });
     }
@@ -83,7 +83,7 @@ impl ZoneSpread {
 
 /// Whether the contract promises in this overlay that pods are spread over zones, whatever the manifests ask for.
 fn is_promised(deployment: Deployment<'_>) -> bool {
-    deployment.expects(&expectation::SPREADS) || deployment.quorums().any(|quorum| quorum.after_zone_loss)
+    deployment.expects(&built_in_check::SPREADS) || deployment.quorums().any(|quorum| quorum.after_zone_loss)
 }
 
 /// Checks the quorums that are promised after the loss of a zone. The placement shows that for every zone, though only

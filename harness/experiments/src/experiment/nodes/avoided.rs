@@ -11,7 +11,7 @@ use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::judge::FEW_REQUESTS_FAIL;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::timeline::typical_failure;
-use gauntlet_core::{Check, CheckResult, Finding, Situation, Subject, expectation};
+use gauntlet_core::{Check, CheckResult, Finding, Situation, Subject, built_in_check};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::{Attempt, History, OperationGroup};
@@ -73,7 +73,7 @@ impl AfterNotice {
             if may_be_away {
                 continue;
             }
-            let promise = objective.and_then(|objective| objective.promise.as_ref()).map_or(expectation::SERVES.id, |promise| promise.as_str());
+            let promise = objective.and_then(|objective| objective.promise.as_ref()).map_or(built_in_check::SERVES.id, |promise| promise.as_str());
             let check =
                 ctx.check(FEW_REQUESTS_FAIL, promise).when(situation.clone()).about(Subject::client(&endpoint.name));
             let rate = endpoint.requests_per_second;

@@ -20,12 +20,12 @@ use gauntlet_clients::component_pod::PodIdentity;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::event::Phase;
-use gauntlet_core::expectation::Expectation;
+use gauntlet_core::built_in_check::BuiltInCheck;
 use gauntlet_core::finding::{AsExpected, RequestFailed};
 use gauntlet_core::manifests::selector::selects;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::{
-    Check, CheckKind, CheckResult, Error, Finding, Outcome, Situation, Subject, expectation, findings,
+    Check, CheckKind, CheckResult, Error, Finding, Outcome, Situation, Subject, built_in_check, findings,
 };
 use gauntlet_engine::InspectionContext;
 use instance::Instance;
@@ -123,7 +123,7 @@ fn remark_on_untested(ctx: &InspectionContext, rules: &[Rule]) {
 
 /// A check of an IngressRoute, under the promise that the contract has for it.
 fn check(ctx: &InspectionContext, route: Owner<'_>, subject: &Subject, name: CheckKind) -> Check {
-    object_check(ctx, (ROUTE, route), subject, name, expectation::INGRESS_ROUTES)
+    object_check(ctx, (ROUTE, route), subject, name, built_in_check::INGRESS_ROUTES)
 }
 
 fn object_check(
@@ -131,7 +131,7 @@ fn object_check(
     (kind, object): (&str, (&str, &str)),
     subject: &Subject,
     name: CheckKind,
-    usual: Expectation,
+    usual: BuiltInCheck,
 ) -> Check {
     let promise = promised(ctx.deployment(), kind, Some(object)).first().map_or(usual.id, |entry| entry.promise.as_str());
     ctx.check(name, promise).when(Situation::NoFault).about(subject.clone())
@@ -198,7 +198,7 @@ impl IngressRoute<'_> {
         let deployed = self.manifests.find(MIDDLEWARE, namespace, name);
         let deployed = deployed.map_or(&Value::Null, |manifest| &manifest.object["spec"]);
         let check = |check: CheckKind| {
-            object_check(self.ctx, (MIDDLEWARE, (namespace, name)), &self.subject, check, expectation::INGRESS_SETTINGS)
+            object_check(self.ctx, (MIDDLEWARE, (namespace, name)), &self.subject, check, built_in_check::INGRESS_SETTINGS)
         };
         let wanted = meant::cors(promised, deployed);
         let preflights = cors::preflights(&wanted);

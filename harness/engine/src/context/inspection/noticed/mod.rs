@@ -21,7 +21,7 @@ use gauntlet_core::checks::findings::NoLongerReady;
 use gauntlet_core::checks::kinds::STAYS_READY;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::words::list;
-use gauntlet_core::{Check, CheckKind, CheckResult, Finding, Situation, Subject, check_kinds, expectation, findings};
+use gauntlet_core::{Check, CheckKind, CheckResult, Finding, Situation, Subject, check_kinds, built_in_check, findings};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
@@ -85,7 +85,7 @@ impl InspectionContext {
         };
         for workload in self.workloads.iter() {
             let Some(ended) = first_end(workload, &snapshot, self.noticed.begun, is_unintended) else { continue };
-            let check = self.check(ENOUGH_MEMORY, expectation::HAS_MEMORY.id);
+            let check = self.check(ENOUGH_MEMORY, built_in_check::HAS_MEMORY.id);
             let result = check.about(Subject::workload(&workload.name)).broken(ended.finding(Some(OUT_OF_MEMORY)));
             let pod = workload.pods(&snapshot).find(|pod| pod.name_any() == ended.pod);
             self.record(ended.dated(killed::explained(result, pod.and_then(|pod| killed::cause(pod, None, &[])))));
@@ -98,8 +98,8 @@ impl InspectionContext {
         let snapshot = self.view().snapshot();
         let lacks_memory = |workload| first_end(workload, &snapshot, self.noticed.begun, is_oom_killed).is_some();
         for (name, expected, holds) in [
-            (ENOUGH_MEMORY, expectation::HAS_MEMORY, !self.workloads.iter().any(lacks_memory)),
-            (NO_REPEATED_WARNINGS, expectation::NO_WARNING_EVENTS, self.repeated_warnings(&snapshot).is_empty()),
+            (ENOUGH_MEMORY, built_in_check::HAS_MEMORY, !self.workloads.iter().any(lacks_memory)),
+            (NO_REPEATED_WARNINGS, built_in_check::NO_WARNING_EVENTS, self.repeated_warnings(&snapshot).is_empty()),
         ] {
             let check = self.check(name, expected.id).when(Situation::NoFault);
             if name == ENOUGH_MEMORY && !self.cluster().enforces_limits() {
@@ -134,14 +134,14 @@ impl InspectionContext {
 
     fn moved(&self, workload: &WorkloadRef, ready: &ReadyPods, snapshot: &Snapshot) -> Option<Change> {
         let pods = ready.moved(workload, snapshot);
-        let check = self.undisturbed(PODS_STAY, expectation::STAYS_READY.id, Subject::workload(&workload.name));
+        let check = self.undisturbed(PODS_STAY, built_in_check::STAYS_READY.id, Subject::workload(&workload.name));
         let result = (!pods.is_empty()).then(|| check.broken(PodsReplaced { pods }))?;
         // Failed probes never cause a pod to be replaced.
         Some(Change { result, namespace: workload.namespace.clone(), pods: BTreeSet::new() })
     }
 
     fn not_kept_ready(&self, workload: &WorkloadRef, ready: &ReadyPods, snapshot: &Snapshot) -> Option<Change> {
-        let check = self.undisturbed(STAYS_READY, expectation::STAYS_READY.id, Subject::workload(&workload.name));
+        let check = self.undisturbed(STAYS_READY, built_in_check::STAYS_READY.id, Subject::workload(&workload.name));
         let unready = ready.unready(workload, snapshot);
         let ended = first_end(workload, snapshot, self.noticed.begun, |pod, _| ready.has_restarted(pod));
         let result = match &ended {
@@ -163,7 +163,7 @@ impl InspectionContext {
         let change = |(about, repeated): (String, Repeated)| {
             let Repeated { namespace, messages, pods, is_of_others, is_of_workload } = repeated;
             let about = if is_of_workload { Subject::workload(about) } else { Subject::object(about) };
-            let check = self.undisturbed(NO_REPEATED_WARNINGS, expectation::NO_WARNING_EVENTS.id, about);
+            let check = self.undisturbed(NO_REPEATED_WARNINGS, built_in_check::NO_WARNING_EVENTS.id, about);
             let pods = if is_of_others { BTreeSet::new() } else { pods };
             Change { result: check.broken(RepeatedWarnings { messages }), namespace, pods }
         };

@@ -24,7 +24,7 @@ use gauntlet_core::contract::objective::Percent;
 use gauntlet_core::manifests::certificate::ServerCertificate;
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
 use gauntlet_core::manifests::selector;
-use gauntlet_core::{Error, Situation, Subject, expectation};
+use gauntlet_core::{Error, Situation, Subject, built_in_check};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{Container, Pod};
 use kube::ResourceExt;
@@ -135,7 +135,7 @@ async fn check_ends(ctx: &ScenarioContext, before: &Snapshot, mut terminations: 
     // Pods that still run afterwards are reported as not judged.
     drop(tokio::time::timeout(GONE_WITHIN, terminations.wait_for(are_decided)).await);
     for workload in &workloads {
-        let check = ctx.check(STOPS_IN_TIME, expectation::STOPS.id).about(Subject::workload(&workload.name));
+        let check = ctx.check(STOPS_IN_TIME, built_in_check::STOPS.id).about(Subject::workload(&workload.name));
         let seen = workload_ends(workload, &terminations.borrow());
         ctx.check_input(Shutdowns::new(check.when(Situation::Restarted), seen, is_real));
     }

@@ -1,20 +1,20 @@
-//! Expectations that apply to every deployment. Reports show them beside the promises of a contract.
+//! Built-in checks that apply to every deployment. Reports show them beside the promises of a contract.
 
 /// Behaviour that users can expect, based on the documentation of Kubernetes or of a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Expectation {
+pub struct BuiltInCheck {
     /// Used in place of a promise id. Must not change once runs have been recorded with it.
     pub id: &'static str,
     pub says: &'static str,
     /// The rationale: what goes wrong otherwise.
     pub reason: &'static str,
-    /// The documentation page that the expectation is based on.
+    /// The documentation page that the built-in check is based on.
     pub reference: &'static str,
     /// The page's full URL, or its path below `https://kubernetes.io/docs/`.
     pub page: &'static str,
 }
 
-pub const ACCEPTED: Expectation = Expectation {
+pub const ACCEPTED: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.accepts-manifests",
     says: "The API accepts every object",
     reason: "Rejected objects are never deployed, and `kubectl apply` leaves the deployment partially applied",
@@ -22,7 +22,7 @@ pub const ACCEPTED: Expectation = Expectation {
     page: "reference/using-api/api-concepts/",
 };
 
-pub const REFERS: Expectation = Expectation {
+pub const REFERS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.refers-to-what-exists",
     says: "Services, ingresses, PDBs, policies and autoscalers refer to something that exists",
     reason: "A selector or a name that matches nothing is not an error in Kubernetes: \
@@ -31,7 +31,7 @@ pub const REFERS: Expectation = Expectation {
     page: "concepts/overview/working-with-objects/labels/",
 };
 
-pub const STARTS: Expectation = Expectation {
+pub const STARTS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.starts",
     says: "Every workload starts and becomes ready",
     reason: "A rollout waits for pods to become ready, and Services send traffic only to ready pods",
@@ -39,7 +39,7 @@ pub const STARTS: Expectation = Expectation {
     page: "concepts/workloads/pods/pod-lifecycle/#container-probes",
 };
 
-pub const HELM: Expectation = Expectation {
+pub const HELM: BuiltInCheck = BuiltInCheck {
     id: "helm.commands-succeed",
     says: "Helm can install, test and uninstall a chart",
     reason: "Helm waits for each hook, and gives up on the release if one fails or does not end",
@@ -47,7 +47,7 @@ pub const HELM: Expectation = Expectation {
     page: "https://helm.sh/docs/topics/charts_hooks/",
 };
 
-pub const STAYS_READY: Expectation = Expectation {
+pub const STAYS_READY: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.stays-ready",
     says: "Without a fault no container restarts, and no pod becomes unready or is replaced",
     reason: "Each restart drops client requests, and a container that restarts without a fault does worse under one",
@@ -55,7 +55,7 @@ pub const STAYS_READY: Expectation = Expectation {
     page: "concepts/workloads/pods/pod-lifecycle/#container-restarts",
 };
 
-pub const NO_WARNING_EVENTS: Expectation = Expectation {
+pub const NO_WARNING_EVENTS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.is-not-warned-of",
     says: "Without a fault the cluster records no repeated warning events",
     reason: "Repeated warnings indicate a problem that will not resolve by itself",
@@ -63,7 +63,7 @@ pub const NO_WARNING_EVENTS: Expectation = Expectation {
     page: "tasks/debug/debug-application/debug-running-pod/",
 };
 
-pub const ANSWERS: Expectation = Expectation {
+pub const ANSWERS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.services-answer",
     says: "Every Service answers",
     reason: "A Service exists so that clients can reach its pods",
@@ -71,7 +71,7 @@ pub const ANSWERS: Expectation = Expectation {
     page: "concepts/services-networking/service/",
 };
 
-pub const INGRESS_ROUTES: Expectation = Expectation {
+pub const INGRESS_ROUTES: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.ingresses-lead-in",
     says: "Every route of an Ingress leads to a pod that answers",
     reason: "A route without a working backend is only noticed when an external client uses it",
@@ -79,7 +79,7 @@ pub const INGRESS_ROUTES: Expectation = Expectation {
     page: "concepts/services-networking/ingress/",
 };
 
-pub const INGRESS_SETTINGS: Expectation = Expectation {
+pub const INGRESS_SETTINGS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.ingresses-do-as-set",
     says: "Certificates of an Ingress match its hosts, and its annotations take effect",
     reason: "Controllers ignore annotations that they do not understand, and serve their default certificate instead \
@@ -88,7 +88,7 @@ pub const INGRESS_SETTINGS: Expectation = Expectation {
     page: "concepts/services-networking/ingress/#tls",
 };
 
-pub const ADMITS: Expectation = Expectation {
+pub const ADMITS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.policies-hold",
     says: "NetworkPolicies block what they deny, and none of the deployment's own connections",
     reason: "A blocked connection only times out, and one that is seldom used is first missed during a failure",
@@ -96,7 +96,7 @@ pub const ADMITS: Expectation = Expectation {
     page: "concepts/services-networking/network-policies/",
 };
 
-pub const PROTECTS: Expectation = Expectation {
+pub const PROTECTS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.policies-protect",
     says: "Where there are NetworkPolicies, their restrictions have an effect and stores are closed to strangers",
     reason: "Policies add up, and a pod that none selects is open, so one mistake silently lifts a restriction",
@@ -104,7 +104,7 @@ pub const PROTECTS: Expectation = Expectation {
     page: "concepts/services-networking/network-policies/#the-two-sorts-of-pod-isolation",
 };
 
-pub const RESTARTS: Expectation = Expectation {
+pub const RESTARTS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.rolling-restart",
     says: "A rolling restart of every workload completes",
     reason: "Every release, and every changed Secret, replaces all pods in this way",
@@ -112,7 +112,7 @@ pub const RESTARTS: Expectation = Expectation {
     page: "tutorials/kubernetes-basics/update/update-intro/",
 };
 
-pub const ROLLS_BACK: Expectation = Expectation {
+pub const ROLLS_BACK: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.rolls-back",
     says: "A release that does not start can be rolled back",
     reason: "A rollback is the quickest way to recover from a bad release",
@@ -120,7 +120,7 @@ pub const ROLLS_BACK: Expectation = Expectation {
     page: "concepts/workloads/controllers/deployment/#rolling-back-a-deployment",
 };
 
-pub const UPGRADES: Expectation = Expectation {
+pub const UPGRADES: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.upgrades",
     says: "The deployment can be upgraded from the previous release",
     reason: "Some changes are accepted only on a fresh install, such as changed selectors, \
@@ -129,7 +129,7 @@ pub const UPGRADES: Expectation = Expectation {
     page: "concepts/workloads/controllers/deployment/#updating-a-deployment",
 };
 
-pub const REAPPLIES: Expectation = Expectation {
+pub const REAPPLIES: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.reapplies",
     says: "The same release can be applied again",
     reason: "Every release applies all objects again, also those that it does not mean to change",
@@ -137,7 +137,7 @@ pub const REAPPLIES: Expectation = Expectation {
     page: "tasks/manage-kubernetes-objects/declarative-config/",
 };
 
-pub const REPLACES: Expectation = Expectation {
+pub const REPLACES: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.replaces-pods",
     says: "A pod that is lost is replaced",
     reason: "Pods are lost whenever a node fails, and must be replaced without manual intervention",
@@ -145,7 +145,7 @@ pub const REPLACES: Expectation = Expectation {
     page: "concepts/workloads/pods/pod-lifecycle/#pod-lifetime",
 };
 
-pub const KEEPS_DATA: Expectation = Expectation {
+pub const KEEPS_DATA: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.keeps-data",
     says: "Committed data survives the replacement of a database's pods",
     reason: "Pods are replaced at any time, and their local file systems are deleted with them",
@@ -153,7 +153,7 @@ pub const KEEPS_DATA: Expectation = Expectation {
     page: "concepts/storage/persistent-volumes/",
 };
 
-pub const DUMPS: Expectation = Expectation {
+pub const DUMPS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.backup-jobs",
     says: "A CronJob that dumps a store leaves a dump that restores its data, and fails when it cannot take one",
     reason: "Kubernetes knows only the exit code of a Job, so a hidden failure is neither retried nor reported",
@@ -161,7 +161,7 @@ pub const DUMPS: Expectation = Expectation {
     page: "concepts/workloads/controllers/job/#handling-pod-and-container-failures",
 };
 
-pub const STOPS: Expectation = Expectation {
+pub const STOPS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.stops-gracefully",
     says: "Containers exit within their grace period",
     reason: "A container that ignores SIGTERM delays every rollout and drain, \
@@ -170,7 +170,7 @@ pub const STOPS: Expectation = Expectation {
     page: "concepts/workloads/pods/pod-lifecycle/#pod-termination",
 };
 
-pub const HAS_MEMORY: Expectation = Expectation {
+pub const HAS_MEMORY: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.has-memory",
     says: "No container is OOM-killed",
     reason: "The kernel kills such a container with SIGKILL, in the middle of its work",
@@ -178,7 +178,7 @@ pub const HAS_MEMORY: Expectation = Expectation {
     page: "concepts/configuration/manage-resources-containers/",
 };
 
-pub const DRAINS: Expectation = Expectation {
+pub const DRAINS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.drains",
     says: "Every node can be drained, and evicted pods become ready elsewhere",
     reason: "Nodes are drained for every cluster upgrade; a node that cannot be drained blocks the upgrade, \
@@ -187,7 +187,7 @@ pub const DRAINS: Expectation = Expectation {
     page: "tasks/administer-cluster/safely-drain-node/",
 };
 
-pub const SCALES: Expectation = Expectation {
+pub const SCALES: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.autoscales",
     says: "Autoscalers add pods under load, and the maximum number of replicas becomes ready",
     reason: "Without spare capacity or resource requests, an autoscaler cannot scale up under load",
@@ -195,7 +195,7 @@ pub const SCALES: Expectation = Expectation {
     page: "tasks/run-application/horizontal-pod-autoscale/",
 };
 
-pub const SCALES_DOWN: Expectation = Expectation {
+pub const SCALES_DOWN: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.scales-down",
     says: "Autoscalers remove pods after the load, down to their minimum",
     reason: "Otherwise a single peak keeps the maximum number of replicas running",
@@ -203,7 +203,7 @@ pub const SCALES_DOWN: Expectation = Expectation {
     page: "tasks/run-application/horizontal-pod-autoscale/#stabilization-window",
 };
 
-pub const SERVES: Expectation = Expectation {
+pub const SERVES: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.keeps-serving",
     says: "A Service with several replicas answers while pods are replaced",
     reason: "This is what several replicas are for",
@@ -211,7 +211,7 @@ pub const SERVES: Expectation = Expectation {
     page: "concepts/workloads/pods/disruptions/",
 };
 
-pub const SPREADS: Expectation = Expectation {
+pub const SPREADS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.spreads-pods",
     says: "Pods that request zone spreading run in several zones",
     reason: "Otherwise the loss of one zone takes all of them",
@@ -219,7 +219,7 @@ pub const SPREADS: Expectation = Expectation {
     page: "concepts/scheduling-eviction/topology-spread-constraints/",
 };
 
-pub const KEEPS_RECORDS: Expectation = Expectation {
+pub const KEEPS_RECORDS: BuiltInCheck = BuiltInCheck {
     id: "http.keeps-records",
     says: "What an API has acknowledged can be read back, once and unchanged",
     reason: "A client that gets a status of success does not send its data again",
@@ -227,7 +227,7 @@ pub const KEEPS_RECORDS: Expectation = Expectation {
     page: "https://www.rfc-editor.org/rfc/rfc9110#name-successful-2xx",
 };
 
-pub const PASSES_OWN_TESTS: Expectation = Expectation {
+pub const PASSES_OWN_TESTS: BuiltInCheck = BuiltInCheck {
     id: "system.passes-own-tests",
     says: "The deployment's own tests pass",
     reason: "They say what the system's authors require of it under faults",
@@ -235,7 +235,7 @@ pub const PASSES_OWN_TESTS: Expectation = Expectation {
     page: "https://sre.google/sre-book/testing-reliability/",
 };
 
-pub const OUTLASTS_DEPENDENCIES: Expectation = Expectation {
+pub const OUTLASTS_DEPENDENCIES: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.outlasts-dependencies",
     says: "A workload is not restarted while a dependency is away, and recovers by itself",
     reason: "A restart does not bring the dependency back, and all callers restart at once",
@@ -243,7 +243,7 @@ pub const OUTLASTS_DEPENDENCIES: Expectation = Expectation {
     page: "concepts/configuration/liveness-readiness-startup-probes/",
 };
 
-pub const BOUNDS_REQUESTS: Expectation = Expectation {
+pub const BOUNDS_REQUESTS: BuiltInCheck = BuiltInCheck {
     id: "http.bounds-requests",
     says: "Requests end while a dependency is slow, and are as fast as before afterwards",
     reason: "Requests without a deadline hold threads and connections until the caller fails too",
@@ -251,7 +251,7 @@ pub const BOUNDS_REQUESTS: Expectation = Expectation {
     page: "https://sre.google/sre-book/addressing-cascading-failures/",
 };
 
-pub const OUTLASTS_DNS: Expectation = Expectation {
+pub const OUTLASTS_DNS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.outlasts-dns",
     says: "Workloads recover by themselves after names did not resolve",
     reason: "DNS is a workload like any other, and pods also start while it is away",
@@ -259,7 +259,7 @@ pub const OUTLASTS_DNS: Expectation = Expectation {
     page: "concepts/services-networking/dns-pod-service/",
 };
 
-pub const HAS_ONE_PRIMARY: Expectation = Expectation {
+pub const HAS_ONE_PRIMARY: BuiltInCheck = BuiltInCheck {
     id: "store.has-one-primary",
     says: "A replicated store returns to one primary, and loses no more than its settings allow",
     reason: "Two primaries accept different writes, and those of one are discarded",
@@ -267,7 +267,7 @@ pub const HAS_ONE_PRIMARY: Expectation = Expectation {
     page: "https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/#consistency-under-partitions",
 };
 
-pub const RENEWS_CERTIFICATES: Expectation = Expectation {
+pub const RENEWS_CERTIFICATES: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.renews-certificates",
     says: "Servers present a renewed certificate, without an interruption",
     reason: "Kubernetes updates the files of a Secret, but a server that does not read them again goes on until its \
@@ -276,7 +276,7 @@ pub const RENEWS_CERTIFICATES: Expectation = Expectation {
     page: "concepts/configuration/secret/#using-secrets-as-files-from-a-pod",
 };
 
-pub const OUTLASTS_FULL_VOLUME: Expectation = Expectation {
+pub const OUTLASTS_FULL_VOLUME: BuiltInCheck = BuiltInCheck {
     id: "store.outlasts-full-volume",
     says: "Writes to a full volume fail with an error, and succeed once it has room again",
     reason: "Volumes are expanded while their pods run, and no controller restarts a pod for that",
@@ -284,7 +284,7 @@ pub const OUTLASTS_FULL_VOLUME: Expectation = Expectation {
     page: "concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims",
 };
 
-pub const USES_PVCS: Expectation = Expectation {
+pub const USES_PVCS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.uses-pvcs",
     says: "A program that writes files uses its PVC",
     reason: "A PVC that is mounted beside the data directory stays empty, and the data is deleted with the pod",
@@ -292,7 +292,7 @@ pub const USES_PVCS: Expectation = Expectation {
     page: "concepts/storage/volumes/",
 };
 
-pub const COMPLETE: Expectation = Expectation {
+pub const COMPLETE: BuiltInCheck = BuiltInCheck {
     id: "coverage.complete",
     says: "Every subject of a selected scenario can be tested",
     reason: "A store or a backup that was left out would look as if it had passed",
@@ -300,8 +300,8 @@ pub const COMPLETE: Expectation = Expectation {
     page: "https://sre.google/sre-book/testing-reliability/",
 };
 
-/// All expectations.
-pub const ALL: [Expectation; 35] = [
+/// All built-in checks.
+pub const ALL: [BuiltInCheck; 35] = [
     ACCEPTED,
     REFERS,
     STARTS,
@@ -339,7 +339,7 @@ pub const ALL: [Expectation; 35] = [
     COMPLETE,
 ];
 
-impl Expectation {
+impl BuiltInCheck {
     /// The URL of the documentation page.
     pub fn url(self) -> String {
         match self.page.starts_with("https://") {
@@ -355,7 +355,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
-    fn every_expectation_has_an_id_and_a_reason_of_its_own() {
+    fn every_built_in_check_has_an_id_and_a_reason_of_its_own() {
         let ids: BTreeSet<&str> = ALL.iter().map(|expected| expected.id).collect();
         let reasons: BTreeSet<&str> = ALL.iter().map(|expected| expected.reason).collect();
         assert_eq!((ids.len(), reasons.len()), (ALL.len(), ALL.len()));
