@@ -2,7 +2,7 @@ name: dependency-outage
 description: >-
   The calls of each workload to each other one fail for longer than its probes tolerate. It is not restarted,
   recovers by itself, and does not acknowledge what it then loses.
-promise: kubernetes.outlasts-dependencies
+promise: kubernetes.survives-dependency-outage
 clients: {pause: 200ms}
 steps:
   - faults:

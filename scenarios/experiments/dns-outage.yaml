@@ -2,7 +2,7 @@ name: dns-outage
 description: >-
   Names do not resolve, and a pod of each workload is replaced meanwhile. Everything recovers by itself, and no
   store is left with two primaries.
-promise: kubernetes.outlasts-dns
+promise: kubernetes.survives-dns-outage
 steps:
   - faults:
       - dns-outage

@@ -188,7 +188,7 @@ afterBackups:
     summary: >-
       calls between workloads are refused, unanswered and reset: callers are not restarted, and recover by themselves
     files: [dependency-outage]
-    judges: [kubernetes.outlasts-dependencies]
+    judges: [kubernetes.survives-dependency-outage]
     optional: true
     expected: 45s
     deadline: 60m
@@ -208,7 +208,7 @@ afterBackups:
     summary: >-
       names do not resolve, also for new pods: everything recovers by itself, and no store has two primaries
     files: [dns-outage]
-    judges: [kubernetes.outlasts-dns]
+    judges: [kubernetes.survives-dns-outage]
     optional: true
     expected: 80s
 
@@ -248,7 +248,7 @@ afterBackups:
     summary: >-
       a store's volume is full, then has room: writes fail with an error, nothing is lost, and it serves again
     files: [full-volume]
-    judges: [store.outlasts-full-volume]
+    judges: [store.survives-full-volume]
     takesLong: true
     optional: true
 

@@ -23,7 +23,7 @@ pub const ACCEPTED: BuiltInCheck = BuiltInCheck {
 };
 
 pub const REFERS: BuiltInCheck = BuiltInCheck {
-    id: "kubernetes.refers-to-what-exists",
+    id: "kubernetes.references-resolve",
     says: "Services, ingresses, PDBs, policies and autoscalers refer to something that exists",
     reason: "A selector or a name that matches nothing is not an error in Kubernetes: \
              the object silently has no effect",
@@ -56,7 +56,7 @@ pub const STAYS_READY: BuiltInCheck = BuiltInCheck {
 };
 
 pub const NO_WARNING_EVENTS: BuiltInCheck = BuiltInCheck {
-    id: "kubernetes.is-not-warned-of",
+    id: "kubernetes.no-warning-events",
     says: "Without a fault the cluster records no repeated warning events",
     reason: "Repeated warnings indicate a problem that will not resolve by itself",
     reference: "Kubernetes documentation, Debug Running Pods",
@@ -72,7 +72,7 @@ pub const ANSWERS: BuiltInCheck = BuiltInCheck {
 };
 
 pub const INGRESS_ROUTES: BuiltInCheck = BuiltInCheck {
-    id: "kubernetes.ingresses-lead-in",
+    id: "kubernetes.ingress-routes-work",
     says: "Every route of an Ingress leads to a pod that answers",
     reason: "A route without a working backend is only noticed when an external client uses it",
     reference: "Kubernetes documentation, Ingress",
@@ -80,7 +80,7 @@ pub const INGRESS_ROUTES: BuiltInCheck = BuiltInCheck {
 };
 
 pub const INGRESS_SETTINGS: BuiltInCheck = BuiltInCheck {
-    id: "kubernetes.ingresses-do-as-set",
+    id: "kubernetes.ingress-settings-apply",
     says: "Certificates of an Ingress match its hosts, and its annotations take effect",
     reason: "Controllers ignore annotations that they do not understand, and serve their default certificate instead \
              of an invalid one",
@@ -89,7 +89,7 @@ pub const INGRESS_SETTINGS: BuiltInCheck = BuiltInCheck {
 };
 
 pub const ADMITS: BuiltInCheck = BuiltInCheck {
-    id: "kubernetes.policies-hold",
+    id: "kubernetes.network-policies-enforced",
     says: "NetworkPolicies block what they deny, and none of the deployment's own connections",
     reason: "A blocked connection only times out, and one that is seldom used is first missed during a failure",
     reference: "Kubernetes documentation, Network Policies",
@@ -235,8 +235,8 @@ pub const PASSES_OWN_TESTS: BuiltInCheck = BuiltInCheck {
     page: "https://sre.google/sre-book/testing-reliability/",
 };
 
-pub const OUTLASTS_DEPENDENCIES: BuiltInCheck = BuiltInCheck {
-    id: "kubernetes.outlasts-dependencies",
+pub const SURVIVES_DEPENDENCIES: BuiltInCheck = BuiltInCheck {
+    id: "kubernetes.survives-dependency-outage",
     says: "A workload is not restarted while a dependency is away, and recovers by itself",
     reason: "A restart does not bring the dependency back, and all callers restart at once",
     reference: "Kubernetes documentation, Liveness, Readiness, and Startup Probes",
@@ -251,8 +251,8 @@ pub const BOUNDS_REQUESTS: BuiltInCheck = BuiltInCheck {
     page: "https://sre.google/sre-book/addressing-cascading-failures/",
 };
 
-pub const OUTLASTS_DNS: BuiltInCheck = BuiltInCheck {
-    id: "kubernetes.outlasts-dns",
+pub const SURVIVES_DNS: BuiltInCheck = BuiltInCheck {
+    id: "kubernetes.survives-dns-outage",
     says: "Workloads recover by themselves after names did not resolve",
     reason: "DNS is a workload like any other, and pods also start while it is away",
     reference: "Kubernetes documentation, DNS for Services and Pods",
@@ -276,8 +276,8 @@ pub const RENEWS_CERTIFICATES: BuiltInCheck = BuiltInCheck {
     page: "concepts/configuration/secret/#using-secrets-as-files-from-a-pod",
 };
 
-pub const OUTLASTS_FULL_VOLUME: BuiltInCheck = BuiltInCheck {
-    id: "store.outlasts-full-volume",
+pub const SURVIVES_FULL_VOLUME: BuiltInCheck = BuiltInCheck {
+    id: "store.survives-full-volume",
     says: "Writes to a full volume fail with an error, and succeed once it has room again",
     reason: "Volumes are expanded while their pods run, and no controller restarts a pod for that",
     reference: "Kubernetes documentation, Expanding Persistent Volumes Claims",
@@ -329,12 +329,12 @@ pub const ALL: [BuiltInCheck; 35] = [
     HELM,
     KEEPS_RECORDS,
     PASSES_OWN_TESTS,
-    OUTLASTS_DEPENDENCIES,
+    SURVIVES_DEPENDENCIES,
     BOUNDS_REQUESTS,
-    OUTLASTS_DNS,
+    SURVIVES_DNS,
     HAS_ONE_PRIMARY,
     RENEWS_CERTIFICATES,
-    OUTLASTS_FULL_VOLUME,
+    SURVIVES_FULL_VOLUME,
     USES_PVCS,
     COMPLETE,
 ];

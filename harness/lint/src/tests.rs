@@ -164,7 +164,7 @@ fn ingress_nginx_admits_a_path_of_a_host_once() {
     let expected = "ingress-nginx refuses a.example/, which Ingress shop/first already defines";
     assert_eq!(
         with(&ingress("second", "a.example", "")),
-        [format!("kubernetes.refers-to-what-exists Ingress: {expected}")]
+        [format!("kubernetes.references-resolve Ingress: {expected}")]
     );
 }
 
@@ -180,7 +180,7 @@ fn a_policy_admits_the_port_of_the_pod_and_not_of_its_service() {
     // The Service web has its target port by name.
     let expected = ["web", "direct"].map(|service| {
         let finding = format!("it allows port 80 of Service {service}, but the pods' target port is 3000");
-        format!("kubernetes.refers-to-what-exists NetworkPolicy: {finding}")
+        format!("kubernetes.references-resolve NetworkPolicy: {finding}")
     });
     assert_eq!(policy(80), expected);
 }
@@ -209,7 +209,7 @@ fn an_autoscaler_names_the_group_that_has_the_kind() {
     let expected = "it scales nothing: extensions/v1beta1 has no kind Deployment, which is in apps/v1";
     assert_eq!(
         errors_with("extensions/v1beta1"),
-        [format!("kubernetes.refers-to-what-exists HorizontalPodAutoscaler: {expected}")]
+        [format!("kubernetes.references-resolve HorizontalPodAutoscaler: {expected}")]
     );
 }
 
@@ -314,7 +314,7 @@ fn a_webhook_needs_an_existing_service() {
         ("name: hook", "it calls Service shop/hook, which is missing"),
         ("name: web", "it calls port 443 of Service shop/web, which has no such port"),
     ] {
-        let expected = format!("kubernetes.refers-to-what-exists ValidatingWebhookConfiguration: {expected}");
+        let expected = format!("kubernetes.references-resolve ValidatingWebhookConfiguration: {expected}");
         assert_eq!(webhook(service), [expected]);
     }
 }

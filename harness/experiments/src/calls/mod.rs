@@ -12,7 +12,7 @@ use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_core::connections::{Edge, Peer};
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::built_in_check::{BOUNDS_REQUESTS, BuiltInCheck, HAS_ONE_PRIMARY, OUTLASTS_DEPENDENCIES};
+use gauntlet_core::built_in_check::{BOUNDS_REQUESTS, BuiltInCheck, HAS_ONE_PRIMARY, SURVIVES_DEPENDENCIES};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::{Error, Finding, findings};
 use gauntlet_engine::ScenarioContext;
@@ -70,7 +70,7 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     // How a stub takes a fault says nothing about its program, so its calls count only on request.
     let is_promised = |built_in_check: BuiltInCheck| is_promised(ctx.deployment(), built_in_check.id);
     let is_requested =
-        ctx.is_selected || [OUTLASTS_DEPENDENCIES, BOUNDS_REQUESTS, HAS_ONE_PRIMARY].into_iter().any(is_promised);
+        ctx.is_selected || [SURVIVES_DEPENDENCIES, BOUNDS_REQUESTS, HAS_ONE_PRIMARY].into_iter().any(is_promised);
     let is_made = |edge: &&Edge| {
         let callers = manifests.workloads.iter().filter(|workload| Peer::from_manifest(workload.manifest) == edge.from);
         let mut containers = callers.flat_map(|caller| caller.containers());

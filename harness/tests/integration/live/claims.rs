@@ -104,7 +104,7 @@ fn a_promised_built_in_check_about_what_is_not_deployed_is_broken() {
       prerequisites: {namespaces: [shop]}, images: [{name: shop/web, runs: {listener: [8080]}}],
       workloads: [{name: web, kind: Deployment, namespace: shop, labels: {app: web}}],
       promises: [{id: all, says: It has all, reference: README,
-        builtInChecks: [kubernetes.autoscales, kubernetes.ingresses-lead-in]}]}";
+        builtInChecks: [kubernetes.autoscales, kubernetes.ingress-routes-work]}]}";
     let web = SHOP.split("---").find(|object| object.contains("kind: Deployment")).unwrap();
     let place = Place::with_files(&[("shop.yaml", web), ("system.yaml", contract)]);
     let only = "autoscaler.load,ingress.routes";

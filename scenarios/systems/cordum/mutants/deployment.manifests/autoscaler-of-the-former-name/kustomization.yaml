@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: autoscaler-of-the-former-name
   annotations:
-    gauntlet.test/breaks: kubernetes.refers-to-what-exists
+    gauntlet.test/breaks: kubernetes.references-resolve
     gauntlet.test/check: deployment.manifests/manifests-consistent
 resources:
   - ../../../deploy/k8s/production

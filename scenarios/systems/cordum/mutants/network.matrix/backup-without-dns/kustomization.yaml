@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: backup-without-dns
   annotations:
-    gauntlet.test/breaks: kubernetes.policies-hold
+    gauntlet.test/breaks: kubernetes.network-policies-enforced
     gauntlet.test/check: network.matrix/as-declared
 resources:
   - ../../../deploy/k8s/production

@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: pdb-misses-the-frontend
   annotations:
-    gauntlet.test/breaks: kubernetes.refers-to-what-exists
+    gauntlet.test/breaks: kubernetes.references-resolve
     gauntlet.test/check: drain.quorum/pdb-limits-evictions
 resources:
   - ../../../deploy/production

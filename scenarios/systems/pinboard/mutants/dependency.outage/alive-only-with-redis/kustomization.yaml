@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: alive-only-with-redis
   annotations:
-    gauntlet.test/breaks: kubernetes.outlasts-dependencies
+    gauntlet.test/breaks: kubernetes.survives-dependency-outage
     gauntlet.test/check: dependency.outage/caller-not-restarted
 resources:
   - ../../../notes

@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: writes-wait-for-room
   annotations:
-    gauntlet.test/breaks: store.outlasts-full-volume
+    gauntlet.test/breaks: store.survives-full-volume
     gauntlet.test/check: disk.full/writes-fail-with-error
 resources:
   - ../../../notes

@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: gives-up-without-dns
   annotations:
-    gauntlet.test/breaks: kubernetes.outlasts-dns
+    gauntlet.test/breaks: kubernetes.survives-dns-outage
     gauntlet.test/check: dns.outage/steady-state
 resources:
   - ../../../notes
