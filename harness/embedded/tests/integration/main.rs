@@ -14,7 +14,7 @@ fn main() -> std::process::ExitCode {
     gauntlet_embedded::dispatch();
     runc::reader::dispatch();
     lifecycle::dispatch();
-    let (stage, replays) = golden::stage().expect("the recordings are readable");
+    let (shared, replays) = golden::shared().expect("the recordings are readable");
     let exit = live_test::run([
         nodes::tests(),
         lifecycle::tests(),
@@ -24,6 +24,6 @@ fn main() -> std::process::ExitCode {
         kubelet::tests(),
         golden_rules::tests(),
     ]);
-    stage.clear();
+    shared.clear();
     exit
 }

@@ -2,7 +2,7 @@
 
 use super::checks::helm::NoChart;
 use super::run::Run;
-use super::stage::Stage;
+use super::running::RunningExperiment;
 use super::store::{self, StoreChecks};
 use super::{checks, placeholders};
 use crate::drain::floor;
@@ -111,21 +111,21 @@ async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> 
     {
         return Ok(());
     }
-    let Some(stage) = Box::pin(start(ctx, entry)).await? else { return Ok(()) };
+    let Some(experiment) = Box::pin(start(ctx, entry)).await? else { return Ok(()) };
     let is_healthy = match &mut checks {
-        Some(checks) => checks.check_preconditions(&stage).await,
+        Some(checks) => checks.check_preconditions(&experiment).await,
         None => true,
     };
-    let run = Run { stage: &stage, entry: &store::pinned_to(store, entry), promise, store: checks.as_mut() };
+    let run = Run { experiment: &experiment, entry: &store::pinned_to(store, entry), promise, store: checks.as_mut() };
     let recovery = if is_healthy { Box::pin(run.take_all(steps)).await } else { Ok(false) };
     let is_steady = matches!(recovery, Ok(true));
-    let histories = stage.finish(recovery).await?;
+    let histories = experiment.finish(recovery).await?;
     checks.iter().for_each(|checks| checks.check_histories(&histories));
     if is_steady { checks::after(ctx, entry).await } else { Ok(()) }
 }
 
 /// Starts the clients, and reads what later steps are compared with.
-async fn start<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Result<Option<Stage<'a>>, Error> {
+async fn start<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Result<Option<RunningExperiment<'a>>, Error> {
     let pause_ms = entry.clients.pause.map_or(Load::USUAL.pause_ms, |pause| pause.0.as_millis() as u64);
     let load = Load { pause_ms, timeout: entry.clients.timeout.map(|timeout| timeout.0) };
     let started = if entry.impact.has_clients() {
@@ -133,15 +133,15 @@ async fn start<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Result<Option<
     } else {
         Some(Started::without_clients(ctx, load).await?)
     };
-    let Some(mut stage) = started.map(|started| Stage::new(ctx, load, started)) else { return Ok(None) };
-    stage.file.clone_from(&entry.file);
+    let Some(mut experiment) = started.map(|started| RunningExperiment::new(ctx, load, started)) else { return Ok(None) };
+    experiment.file.clone_from(&entry.file);
     if is_about_quorums(entry) {
-        stage.quorums = Watcher::new(floor::find(ctx, &stage.fleet).await?);
+        experiment.quorums = Watcher::new(floor::find(ctx, &experiment.fleet).await?);
     }
     if entry.faults().any(|fault| matches!(fault, Fault::Reapply | Fault::Upgrade)) {
-        stage.configuration = Some(Configuration::read(ctx).await?);
+        experiment.configuration = Some(Configuration::read(ctx).await?);
     }
-    Ok(Some(stage))
+    Ok(Some(experiment))
 }
 
 fn is_about_quorums(entry: &Schedule) -> bool {

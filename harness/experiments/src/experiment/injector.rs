@@ -3,7 +3,7 @@
 use super::actions::lacking;
 use super::moments::Times;
 use super::roles::{self, Search};
-use super::stage::Stage;
+use super::running::RunningExperiment;
 use super::terms::Terms;
 use crate::drain::member_down::await_absence;
 use crate::fault::victims::{self, Victim};
@@ -32,7 +32,7 @@ findings! {
 type Parts = Vec<Ongoing<Box<dyn gauntlet_chaos::Fault>>>;
 
 pub(super) struct LiveInjector<'a> {
-    stage: &'a Stage<'a>,
+    experiment: &'a RunningExperiment<'a>,
     step: &'a Step,
     number: usize,
     terms: &'a Terms,
@@ -62,7 +62,7 @@ struct State {
 
 impl<'a> LiveInjector<'a> {
     pub async fn new(
-        stage: &'a Stage<'a>,
+        experiment: &'a RunningExperiment<'a>,
         step: &'a Step,
         number: usize,
         terms: &'a Terms,
@@ -72,11 +72,11 @@ impl<'a> LiveInjector<'a> {
         let mut primaries = BTreeMap::new();
         for condition in conditions {
             let Condition::NewPrimary(name) = condition else { continue };
-            let found = roles::primaries(stage, &victims::workload(stage.ctx, name)?).await;
+            let found = roles::primaries(experiment, &victims::workload(experiment.ctx, name)?).await;
             primaries.insert(name.as_str(), found.map_err(Error::harness)?);
         }
         let parts = step.faults.iter().map(|_| tokio::sync::Mutex::default()).collect();
-        Ok(Self { stage, step, number, terms, check, primaries, parts, state: Mutex::default() })
+        Ok(Self { experiment, step, number, terms, check, primaries, parts, state: Mutex::default() })
     }
 
     /// Only the first injection and the first healing.
@@ -121,12 +121,12 @@ impl<'a> LiveInjector<'a> {
         };
         let other_side =
             if let Fault::Partition(partition) = fault { self.find(index, &partition.from, &victims).await? } else { vec![] };
-        Aim::new(self.stage.ctx, fault, victims, other_side)
+        Aim::new(self.experiment.ctx, fault, victims, other_side)
     }
 
     /// The pods with these names among those of the fault's workloads and their stores.
     fn named(&self, fault: &Fault, names: &[String]) -> Result<Vec<Victim>, Error> {
-        let ctx = self.stage.ctx;
+        let ctx = self.experiment.ctx;
         let mut workloads = Vec::new();
         for name in fault.workloads() {
             workloads.extend(victims::members(ctx, &victims::workload(ctx, name)?));
@@ -143,7 +143,7 @@ impl<'a> LiveInjector<'a> {
 
     /// Waits until each target has its pods: an earlier fault may have taken the only one.
     async fn find(&self, index: usize, targets: &Targets, taken: &[Victim]) -> Result<Vec<Victim>, Error> {
-        let ctx = self.stage.ctx;
+        let ctx = self.experiment.ctx;
         let mut found: Vec<Victim> = Vec::new();
         for target in &targets.0 {
             let written = flow(&json!(target));
@@ -153,7 +153,7 @@ impl<'a> LiveInjector<'a> {
                 self.can_hit(index, victim) && taken.iter().chain(&found).all(|other| other.pod.uid() != victim.pod.uid())
             };
             let seed = ctx.seed.derive(&format!("{} {index} {written}", self.number));
-            let search = Search { stage: self.stage, seed, earlier: earlier.unwrap_or_default(), is_free: &is_free };
+            let search = Search { experiment: self.experiment, seed, earlier: earlier.unwrap_or_default(), is_free: &is_free };
             let within = ctx.deployment().contract.steady_state.within.0;
             let more = ctx.poll_until(&format!("the target {written}"), within, || search.find(target)).await;
             found.extend(more.map_err(|late| Error::harness(late.to_string()))?);
@@ -172,18 +172,18 @@ impl<'a> LiveInjector<'a> {
             (fault.is_node_outage() && is_on(&aim.nodes)) || (fault.excludes(own) && is_hit)
         });
         let has_process = victim.is_running() || !own.suspends();
-        !is_taken && has_process && (own.nodes().is_none() || is_on(self.stage.ctx.cluster().workers()))
+        !is_taken && has_process && (own.nodes().is_none() || is_on(self.experiment.ctx.cluster().workers()))
     }
 
     fn is_ready(&self, name: &str, snapshot: &Snapshot) -> Result<(), String> {
-        let workload = victims::workload(self.stage.ctx, name).map_err(|error| error.message)?;
+        let workload = victims::workload(self.experiment.ctx, name).map_err(|error| error.message)?;
         lacking(&workload, snapshot).map_or(Ok(()), Err)
     }
 
     /// Waits until this fault is healed and the containers of its pods run. Their back-off is not the time of a drain.
     async fn await_restart(&self, fault: Option<usize>) {
         let Some(index) = fault else { return };
-        let ctx = self.stage.ctx;
+        let ctx = self.experiment.ctx;
         let victims = self.state().aims.get(&index).map(|aim| aim.victims.clone()).unwrap_or_default();
         let have_started = async || {
             let snapshot = ctx.view().snapshot();
@@ -196,7 +196,7 @@ impl<'a> LiveInjector<'a> {
     }
 
     async fn holds(&self, condition: &Condition) -> Result<(), String> {
-        let ctx = self.stage.ctx;
+        let ctx = self.experiment.ctx;
         let other = condition.fault().and_then(|id| self.step.position(id));
         if let Some(other) = other.filter(|_| matches!(condition, Condition::Stalled(_))) {
             return if self.state().stalled.contains(&other) { Ok(()) } else { Err("it still evicts pods".to_owned()) };
@@ -210,7 +210,7 @@ impl<'a> LiveInjector<'a> {
         let Some(before) = self.primaries.get(name).filter(|_| matches!(condition, Condition::NewPrimary(_))) else {
             return self.is_ready(name, &ctx.view().snapshot());
         };
-        let now = roles::primaries(self.stage, &workload).await?;
+        let now = roles::primaries(self.experiment, &workload).await?;
         if now.iter().all(|pod| before.contains(pod)) { Err("no other member is a primary".to_owned()) } else { Ok(()) }
     }
 }
@@ -230,15 +230,15 @@ impl Injector for LiveInjector<'_> {
     }
 
     async fn inject(&self, index: usize) -> Result<(), Error> {
-        let ctx = self.stage.ctx;
+        let ctx = self.experiment.ctx;
         let aim = self.state().aims.get(&index).cloned().ok_or_else(|| Error::harness("a fault has no targets"))?;
-        let site = Site { ctx, fleet: &self.stage.fleet, aim: &aim };
+        let site = Site { ctx, fleet: &self.experiment.fleet, aim: &aim };
         let Injection { parts, work } = self.step.faults[index].fault.prepare(site).await?;
         self.state().work.extend(work.map(|work| (index, work)));
         ctx.save_endangered_logs(parts.iter().map(|part| part.disturbance()).collect()).await;
         self.state().injected_us.insert(index, now_us());
         for part in parts {
-            let ongoing = ctx.inject(part, self.stage.control.clone()).await?;
+            let ongoing = ctx.inject(part, self.experiment.control.clone()).await?;
             self.parts[index].lock().await.push(ongoing);
         }
         Ok(())
@@ -246,7 +246,7 @@ impl Injector for LiveInjector<'_> {
 
     async fn prove_effect(&self, index: usize) -> bool {
         let mut parts = self.parts[index].lock().await;
-        let proofs: Vec<_> = parts.iter_mut().map(|part| self.stage.ctx.prove_effect(part)).collect();
+        let proofs: Vec<_> = parts.iter_mut().map(|part| self.experiment.ctx.prove_effect(part)).collect();
         join_all(proofs).await;
         parts.iter().all(Ongoing::took_effect)
     }
@@ -255,17 +255,17 @@ impl Injector for LiveInjector<'_> {
         let Some(work) = self.state().work.remove(&index) else { return Ok(true) };
         let own = self.step.faults[index].timing.id.clone().map(Condition::Stalled);
         if self.step.faults.iter().flat_map(|timed| timed.conditions()).any(|awaited| Some(awaited) == own.as_ref()) {
-            work.until_refused(self.stage, self.terms).await?;
+            work.until_refused(self.experiment, self.terms).await?;
             self.state().stalled.insert(index);
             let ending = self.step.faults.iter().position(|timed| timed.timing.until == own);
             self.await_restart(ending).await;
         }
-        work.complete(self.stage, self.terms, &self.check).await
+        work.complete(self.experiment, self.terms, &self.check).await
     }
 
     async fn heal(&self, index: usize) -> Result<(), Error> {
         for part in self.parts[index].lock().await.iter_mut() {
-            self.stage.ctx.heal(part).await?;
+            self.experiment.ctx.heal(part).await?;
         }
         self.state().healed.insert(index);
         Ok(())
@@ -275,8 +275,8 @@ impl Injector for LiveInjector<'_> {
         let mut proofs = Vec::new();
         for part in std::mem::take(&mut *self.parts[index].lock().await) {
             proofs.push(async move {
-                let proof = self.stage.ctx.prove_healing(part).await;
-                files::record_kept_damage(self.stage.ctx, &proof);
+                let proof = self.experiment.ctx.prove_healing(part).await;
+                files::record_kept_damage(self.experiment.ctx, &proof);
                 self.state().first_healed_us.get_or_insert_with(now_us);
             });
         }
@@ -284,7 +284,7 @@ impl Injector for LiveInjector<'_> {
     }
 
     async fn await_condition(&self, index: usize, condition: &Condition) -> bool {
-        let ctx = self.stage.ctx;
+        let ctx = self.experiment.ctx;
         let at_most = self.step.faults[index].timing.at_most;
         let within = at_most.unwrap_or(ctx.deployment().contract.steady_state.within).0;
         let what = flow(&json!(condition));

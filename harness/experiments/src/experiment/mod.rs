@@ -2,7 +2,7 @@
 //! histories judged.
 //!
 //! - [`file`]: plans an experiment; `run`: takes its steps in order
-//! - `stage`: the clients and their control
+//! - `running`: the clients and their control
 //! - [`placeholders`]: from a written step to its turns, with real names
 //! - `turn`: one step, from its first fault to the recovery; `terms`: how it is worded and judged
 //! - `actions`: what a test does and checks; `reversals`: what reverts its changes
@@ -21,7 +21,7 @@ pub mod placeholders;
 mod reversals;
 mod roles;
 mod run;
-mod stage;
+mod running;
 mod store;
 mod terms;
 mod turn;
@@ -29,6 +29,6 @@ mod unjudged;
 mod work;
 
 pub use run::save;
-pub use stage::Stage;
+pub use running::RunningExperiment;
 pub use terms::Terms;
 pub use turn::{Ending, Turn};

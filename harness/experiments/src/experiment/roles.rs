@@ -1,6 +1,6 @@
 //! Finds the pods that have a role at this moment.
 
-use super::stage::Stage;
+use super::running::RunningExperiment;
 use crate::fault::Target;
 use crate::fault::victims::{Victim, is_named, members, pods, store_of, workload};
 use gauntlet_cluster::ready::is_ready;
@@ -15,8 +15,8 @@ use kube::ResourceExt;
 ///
 /// # Errors
 /// The members do not say.
-pub(super) async fn primaries(stage: &Stage<'_>, workload: &WorkloadRef) -> Result<Vec<String>, String> {
-    let ctx = stage.ctx;
+pub(super) async fn primaries(experiment: &RunningExperiment<'_>, workload: &WorkloadRef) -> Result<Vec<String>, String> {
+    let ctx = experiment.ctx;
     let store = store_of(ctx, workload);
     // Where nothing changes the roles, the primary stays in the store's first workload.
     let is_fixed = |store: &Store| replicated::election(ctx.deployment(), store).is_none_or(|by| by == Election::None);
@@ -27,32 +27,32 @@ pub(super) async fn primaries(stage: &Stage<'_>, workload: &WorkloadRef) -> Resu
     {
         return Ok(pods(ctx, only).iter().map(|victim| victim.pod.name_any()).collect());
     }
-    let found = question(stage, workload)?.status().await.primaries();
+    let found = question(experiment, workload)?.status().await.primaries();
     if found.is_empty() { Err(format!("no member of {} is a primary", workload.name)) } else { Ok(found) }
 }
 
 /// Asks the store of a workload.
-fn question<'a>(stage: &'a Stage<'_>, workload: &WorkloadRef) -> Result<Question<'a>, String> {
-    let store = store_of(stage.ctx, workload);
+fn question<'a>(experiment: &'a RunningExperiment<'_>, workload: &WorkloadRef) -> Result<Question<'a>, String> {
+    let store = store_of(experiment.ctx, workload);
     let store = store.ok_or_else(|| format!("{} runs no store that clients can use", workload.name))?;
-    Ok(Question::new(Members::new(stage.ctx, store).map_err(|error| error.message)?).through(&stage.fleet))
+    Ok(Question::new(Members::new(experiment.ctx, store).map_err(|error| error.message)?).through(&experiment.fleet))
 }
 
 /// The Sentinels of a workload's store, each with its container.
-async fn sentinels(stage: &Stage<'_>, workload: &WorkloadRef) -> Result<Vec<Victim>, String> {
-    let status = question(stage, workload)?.in_full().status().await;
-    let workloads = stage.ctx.current_workloads();
+async fn sentinels(experiment: &RunningExperiment<'_>, workload: &WorkloadRef) -> Result<Vec<Victim>, String> {
+    let status = question(experiment, workload)?.in_full().status().await;
+    let workloads = experiment.ctx.current_workloads();
     let near = workloads.iter().filter(|other| other.namespace == workload.namespace);
     let with_container = |victim: Victim| {
         let sentinel = status.sentinels.iter().find(|sentinel| sentinel.pod == victim.pod.name_any())?;
         Some(Victim { container: Some(sentinel.container.clone()), ..victim })
     };
-    Ok(near.flat_map(|other| pods(stage.ctx, other)).filter_map(with_container).collect())
+    Ok(near.flat_map(|other| pods(experiment.ctx, other)).filter_map(with_container).collect())
 }
 
 /// The search for the victims of one target.
 pub(super) struct Search<'a> {
-    pub stage: &'a Stage<'a>,
+    pub experiment: &'a RunningExperiment<'a>,
     pub seed: Seed,
     /// The victims of the fault that a `same-pod` names.
     pub earlier: Vec<Victim>,
@@ -64,7 +64,7 @@ impl Search<'_> {
     /// # Errors
     /// No pod has the role now.
     pub async fn find(&self, target: &Target) -> Result<Vec<Victim>, String> {
-        let ctx = self.stage.ctx;
+        let ctx = self.experiment.ctx;
         let workload = target.workload().map(|name| workload(ctx, name)).transpose().map_err(|error| error.message)?;
         let workloads = match (target, &workload) {
             (Target::Primary(_) | Target::Replica(_) | Target::Majority(_), Some(workload)) => members(ctx, workload),
@@ -72,7 +72,7 @@ impl Search<'_> {
             (_, None) => ctx.current_workloads().to_vec(),
         };
         let mut candidates: Vec<Victim> = match (target, &workload) {
-            (Target::MostSentinels(_), Some(workload)) => sentinels(self.stage, workload).await?,
+            (Target::MostSentinels(_), Some(workload)) => sentinels(self.experiment, workload).await?,
             _ => workloads.iter().flat_map(|workload| pods(ctx, workload)).collect(),
         };
         let majority = candidates.len().div_ceil(2);
@@ -83,7 +83,7 @@ impl Search<'_> {
                 candidates.retain(|candidate| is_named(name, &candidate.workload.namespace, &candidate.pod.name_any()))
             }
             (Target::Primary(_) | Target::Replica(_), Some(workload)) => {
-                let primaries = primaries(self.stage, workload).await?;
+                let primaries = primaries(self.experiment, workload).await?;
                 candidates.retain(|candidate| primaries.contains(&candidate.pod.name_any()) == matches!(target, Target::Primary(_)));
             }
             _ => {}

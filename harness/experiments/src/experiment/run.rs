@@ -4,7 +4,7 @@
 use super::moments::{Announcer, Moment};
 use super::nodes::{self, NodeChecks};
 use super::placeholders::{self, Pending};
-use super::stage::Stage;
+use super::running::RunningExperiment;
 use super::store::{self, StoreChecks};
 use super::terms::{self, DRAINED, Terms};
 use super::turn::Turn;
@@ -28,7 +28,7 @@ findings! {
 }
 
 pub(super) struct Run<'a, 's> {
-    pub stage: &'a Stage<'a>,
+    pub experiment: &'a RunningExperiment<'a>,
     /// The experiment as its file has it, for this subject alone.
     pub entry: &'a Schedule,
     /// The id of the promise that the system recovers.
@@ -50,14 +50,14 @@ impl Run<'_, '_> {
     /// # Errors
     /// Clients or faults could not be handled. The engine heals what is left.
     pub async fn take_all(mut self, steps: Vec<Pending>) -> Result<bool, Error> {
-        let Self { stage, entry, .. } = self;
+        let Self { experiment, entry, .. } = self;
         let announcer = Announcer::default();
         let hit = steps.iter().flat_map(|pending| &pending.step.faults).flat_map(|timed| timed.fault.workloads());
         let mut hit: Vec<&str> = hit.map(schedule::without_namespace).collect();
         if entry.faults().any(|fault| matches!(fault, Fault::Upgrade)) {
-            hit.extend(stage.ctx.workloads.iter().map(|workload| workload.name.as_str()));
+            hit.extend(experiment.ctx.workloads.iter().map(|workload| workload.name.as_str()));
         }
-        let follow = |check| announcer.add(|moments| checks::of_experiment(check, stage, &hit, moments));
+        let follow = |check| announcer.add(|moments| checks::of_experiment(check, experiment, &hit, moments));
         let running = entry.checks.iter().map(|check| follow(check.value)).collect();
         let take = async {
             announcer.announce(Moment::Before).await?;
@@ -69,7 +69,7 @@ impl Run<'_, '_> {
 
     /// Changes are reverted also after a failure, since the next experiment of the file has the same deployment.
     async fn take_and_revert(&mut self, steps: VecDeque<Pending>) -> Result<bool, Error> {
-        let Stage { ctx, fleet, control, reversals, .. } = self.stage;
+        let RunningExperiment { ctx, fleet, control, reversals, .. } = self.experiment;
         if !self.entry.may_change() {
             return self.take_in_order(steps).await;
         }
@@ -101,32 +101,32 @@ impl Run<'_, '_> {
     /// From now on, clients have the limits of the steps without faults.
     fn enter_steps(&self) {
         let situation = if self.entry.impact == Impact::ZeroDowntime { PLANNED_STEPS } else { BETWEEN_FAULTS };
-        self.stage.fleet.enter(situation, terms::stated(&self.entry.services, self.promise));
+        self.experiment.fleet.enter(situation, terms::stated(&self.entry.services, self.promise));
     }
 
     fn steady_state(&self) -> Check {
         let situation = if self.entry.may_change() { BETWEEN_FAULTS } else { Situation::NoFault };
-        self.stage.ctx.check(STEADY_STATE, self.promise).when(situation)
+        self.experiment.ctx.check(STEADY_STATE, self.promise).when(situation)
     }
 
     fn steady_within(&self) -> std::time::Duration {
-        self.stage.ctx.deployment().contract.steady_state.within.0
+        self.experiment.ctx.deployment().contract.steady_state.within.0
     }
 
     /// Takes a step without faults. Returns whether it has passed.
     async fn act(&self, action: &Located<Action>) -> Result<bool, Error> {
-        let stage = self.stage;
-        save(stage.ctx, self.entry)?;
-        stage.ctx.phase(Phase::Observe);
+        let experiment = self.experiment;
+        save(experiment.ctx, self.entry)?;
+        experiment.ctx.phase(Phase::Observe);
         self.enter_steps();
         let mut steady = self.steady_state();
         if matches!(action.value, Action::AwaitReady { .. } | Action::AwaitSteady) {
-            let place = format!("in the step at {}:{}", stage.file, action.line);
+            let place = format!("in the step at {}:{}", experiment.file, action.line);
             steady = steady.when(Situation::described("waiting-step", place.clone(), place));
         }
-        let has_passed = actions::take(stage, action, &steady, self.steady_within()).await?;
+        let has_passed = actions::take(experiment, action, &steady, self.steady_within()).await?;
         if has_passed && matches!(action.value, Action::AwaitSteady) {
-            return Ok(actions::located(stage, action, stage.fleet.has_recovered().await?));
+            return Ok(actions::located(experiment, action, experiment.fleet.has_recovered().await?));
         }
         Ok(has_passed)
     }
@@ -144,7 +144,7 @@ impl Run<'_, '_> {
                 continue;
             }
             if pending.step.placeholder().is_some() {
-                let turns = placeholders::when_due(self.stage, pending).boxed().await?;
+                let turns = placeholders::when_due(self.experiment, pending).boxed().await?;
                 turns.into_iter().rev().for_each(|turn| queue.push_front(turn));
                 continue;
             }
@@ -161,38 +161,38 @@ impl Run<'_, '_> {
 
     /// `None` if the step cannot be taken on this cluster, which a remark says.
     async fn take(&mut self, pending: &Pending, number: usize, has_more: bool) -> Result<Option<Next>, Error> {
-        let stage = self.stage;
+        let experiment = self.experiment;
         let step = &pending.step;
-        let nodes = NodeChecks::new(stage.ctx, self.promise, step).await?;
+        let nodes = NodeChecks::new(experiment.ctx, self.promise, step).await?;
         let mut terms = self.terms(pending, nodes.as_ref());
         let mut store = self.store.as_deref_mut().filter(|_| store::has_checks(step));
         if let Some(store) = &mut store
-            && !store.aim(stage, (number, step), &mut terms).await?
+            && !store.aim(experiment, (number, step), &mut terms).await?
         {
             return Ok(None);
         }
-        save(stage.ctx, self.entry)?;
-        let turn = Turn { stage, step, number, attempt: pending.attempt, terms };
+        save(experiment.ctx, self.entry)?;
+        let turn = Turn { experiment, step, number, attempt: pending.attempt, terms };
         let announcer = Announcer::default();
         let mut running: Vec<_> = step
             .checks
             .iter()
             .map(|check| announcer.add(|moments| checks::of_step(check.value, &turn, moments)))
             .collect();
-        running.extend(store.map(|store| announcer.add(|moments| store.follow(stage, moments).boxed())));
-        running.extend(nodes.map(|nodes| announcer.add(|moments| nodes.follow(stage, moments).boxed())));
+        running.extend(store.map(|store| announcer.add(|moments| store.follow(experiment, moments).boxed())));
+        running.extend(nodes.map(|nodes| announcer.add(|moments| nodes.follow(experiment, moments).boxed())));
         let ending = announcer.beside(running, turn.take_with(&announcer).boxed()).await?;
         Ok(Some(match ending {
             None => Next::End { is_steady: false },
             Some(ending) if !ending.is_fit => {
                 // That failure may be accepted.
                 if has_more {
-                    stage.ctx.remark(StepsLeftOut { after: turn.terms.situation.after() });
+                    experiment.ctx.remark(StepsLeftOut { after: turn.terms.situation.after() });
                 }
                 Next::End { is_steady: false }
             }
-            Some(_) if stage.quorums.lost_quorum().is_some() && !matches!(step.faults[0].fault, Fault::ExhaustPdbs) => {
-                stage.ctx.note("an eviction has broken a quorum, which decides the verdict: no further step is taken");
+            Some(_) if experiment.quorums.lost_quorum().is_some() && !matches!(step.faults[0].fault, Fault::ExhaustPdbs) => {
+                experiment.ctx.note("an eviction has broken a quorum, which decides the verdict: no further step is taken");
                 Next::End { is_steady: true }
             }
             Some(_) if announcer.is_undecided() && !turn.is_last_attempt() => Next::Attempt,
@@ -207,7 +207,7 @@ impl Run<'_, '_> {
     }
 
     fn terms(&self, pending: &Pending, nodes: Option<&NodeChecks<'_>>) -> Terms {
-        let ctx = self.stage.ctx;
+        let ctx = self.experiment.ctx;
         let step = &pending.step;
         let drained = drained_node(step).map(Situation::NodeDrained);
         let numbered = || {

@@ -3,7 +3,7 @@
 use super::actions;
 use super::injector::LiveInjector;
 use super::moments::{Announcer, Moment, Times};
-use super::stage::Stage;
+use super::running::RunningExperiment;
 use super::terms::Terms;
 use crate::fault::{dns, releases, victims};
 use crate::replacement::configuration::Configuration;
@@ -22,7 +22,7 @@ use std::collections::BTreeMap;
 
 /// A step with real names in place of its placeholder.
 pub struct Turn<'a> {
-    pub stage: &'a Stage<'a>,
+    pub experiment: &'a RunningExperiment<'a>,
     pub step: &'a Step,
     /// How many turns came before it.
     pub number: usize,
@@ -50,7 +50,7 @@ struct Played {
 impl Turn<'_> {
     /// A check in the situation of the step.
     pub fn check(&self, kind: CheckKind) -> Check {
-        self.stage.ctx.check(kind, &self.terms.promise).when(self.terms.situation.clone())
+        self.experiment.ctx.check(kind, &self.terms.promise).when(self.terms.situation.clone())
     }
 
     /// The workloads that its first fault names.
@@ -58,7 +58,7 @@ impl Turn<'_> {
     /// # Errors
     /// The overlay lacks one.
     pub fn workloads(&self) -> Result<Vec<WorkloadRef>, Error> {
-        self.step.faults[0].fault.workloads().into_iter().map(|name| victims::workload(self.stage.ctx, name)).collect()
+        self.step.faults[0].fault.workloads().into_iter().map(|name| victims::workload(self.experiment.ctx, name)).collect()
     }
 
     pub fn is_last_attempt(&self) -> bool {
@@ -80,17 +80,17 @@ impl Turn<'_> {
 
     /// `None` if a fault had no proven effect, which makes the verdict inconclusive.
     pub(super) async fn take_with(&self, checks: &Announcer) -> Result<Option<Ending>, Error> {
-        let Self { stage, step, terms, .. } = self;
+        let Self { experiment, step, terms, .. } = self;
         checks.announce(Moment::Before).await?;
         // A drain in an earlier step would have evicted it.
         let witness = self.start_witness().await?;
         if self.number > 0 && matches!(&step.faults[..], [only] if matches!(only.fault, Fault::Restart(_))) {
-            releases::await_old_pods(stage.ctx).await;
+            releases::await_old_pods(experiment.ctx).await;
         }
-        stage.fleet.enter(terms.situation.clone(), terms.limits.clone());
+        experiment.fleet.enter(terms.situation.clone(), terms.limits.clone());
         if self.number > 0 {
             // An outage counts from the last success, which would be in the step before.
-            stage.fleet.progress(1, SERVED_WITHIN).await?;
+            experiment.fleet.progress(1, SERVED_WITHIN).await?;
         }
         let played = self.play(checks).boxed().await?;
         if let Some(witness) = witness {
@@ -108,7 +108,7 @@ impl Turn<'_> {
 
     /// Starts the pods whose connections prove the faults, and returns the one that has to be removed afterwards.
     async fn start_witness(&self) -> Result<Option<ToolPod<'_>>, Error> {
-        let ctx = self.stage.ctx;
+        let ctx = self.experiment.ctx;
         let faults = || self.step.faults.iter().map(|timed| &timed.fault);
         // A client on another node has to see that a node stops responding.
         if ctx.endpoints.is_empty() && faults().any(Fault::is_node_outage) {
@@ -118,8 +118,8 @@ impl Turn<'_> {
     }
 
     async fn play(&self, checks: &Announcer) -> Result<Played, Error> {
-        let ctx = self.stage.ctx;
-        let injector = LiveInjector::new(self.stage, self.step, self.number, &self.terms, self.steady_state()).await?;
+        let ctx = self.experiment.ctx;
+        let injector = LiveInjector::new(self.experiment, self.step, self.number, &self.terms, self.steady_state()).await?;
         let timeline = Timeline::new(self.step, &injector);
         ctx.phase(Phase::Inject);
         let observe = async {
@@ -150,14 +150,14 @@ impl Turn<'_> {
     async fn observe(&self, checks: &Announcer, timeline: &Timeline<'_>) -> Result<(), Error> {
         checks.announce(Moment::Injected).await?;
         for action in &self.step.meanwhile {
-            if !actions::take(self.stage, action, &self.steady_state(), self.terms.recovers_within).await? {
+            if !actions::take(self.experiment, action, &self.steady_state(), self.terms.recovers_within).await? {
                 checks.fail();
                 break;
             }
         }
         // The healing may undo what keeps a client from being served.
         let precedes_healing = self.awaits_steady() && !self.has_ended_steady();
-        if precedes_healing && checks.may_recover() && !self.stage.fleet.has_recovered().await? {
+        if precedes_healing && checks.may_recover() && !self.experiment.fleet.has_recovered().await? {
             checks.fail();
         }
         timeline.await_end().await;
@@ -166,9 +166,9 @@ impl Turn<'_> {
 
     /// Returns whether the system has recovered. No wait follows one that has failed.
     async fn recover(&self, checks: &Announcer) -> Result<bool, Error> {
-        let Stage { ctx, fleet, .. } = self.stage;
+        let RunningExperiment { ctx, fleet, .. } = self.experiment;
         ctx.phase(Phase::Recovery);
-        if let Some(before) = &self.stage.configuration {
+        if let Some(before) = &self.experiment.configuration {
             let changed = before.changed_secrets(&Configuration::read(ctx).await?);
             dismiss_refused(ctx, fleet, self.terms.situation.clone(), &changed).await?;
         }
@@ -202,7 +202,7 @@ impl Turn<'_> {
         }
         match &played.unaimed {
             Some(error) if self.terms.may_skip_faults => {
-                self.stage.ctx.note(format!("a fault is skipped: {}", error.message));
+                self.experiment.ctx.note(format!("a fault is skipped: {}", error.message));
                 Ok(())
             }
             Some(error) => Err(error.clone()),

@@ -2,7 +2,7 @@
 
 use crate::drain::exhaustion::exhaust_pdbs;
 use crate::eviction::{DRAIN_COMPLETES, empty_node, spare_node};
-use crate::experiment::stage::Stage;
+use crate::experiment::running::RunningExperiment;
 use crate::experiment::terms::{MEMBER_DOWN, Terms};
 use crate::fault::Work;
 use gauntlet_backups::job_end::await_end;
@@ -12,11 +12,11 @@ use gauntlet_core::{Check, Error, Situation};
 
 impl Work {
     /// Evicts the pods of its nodes until a PDB refuses one.
-    pub(super) async fn until_refused(&self, stage: &Stage<'_>, terms: &Terms) -> Result<(), Error> {
+    pub(super) async fn until_refused(&self, experiment: &RunningExperiment<'_>, terms: &Terms) -> Result<(), Error> {
         let Self::Evictions(nodes) = self else { return Ok(()) };
-        let ctx = stage.ctx;
+        let ctx = experiment.ctx;
         for node in nodes {
-            stage.quorums.began(Situation::NodeDrained(node.clone()));
+            experiment.quorums.began(Situation::NodeDrained(node.clone()));
             let drained = nodes::empty(ctx.access(), ctx.view(), node, terms.drains_within, |_| true, ctx.progress());
             ctx.note(match drained.await? {
                 DrainOutcome::Empty(_) => format!("no PDB has held the drain of {node}"),
@@ -27,17 +27,17 @@ impl Work {
     }
 
     /// Results have the promise of the step's check of the `steady` state. Returns `false` if one is broken.
-    pub(super) async fn complete(self, stage: &Stage<'_>, terms: &Terms, steady: &Check) -> Result<bool, Error> {
-        let ctx = stage.ctx;
+    pub(super) async fn complete(self, experiment: &RunningExperiment<'_>, terms: &Terms, steady: &Check) -> Result<bool, Error> {
+        let ctx = experiment.ctx;
         match self {
             Self::Evictions(nodes) => {
                 for node in &nodes {
-                    if !drain(stage, terms, node).await? {
+                    if !drain(experiment, terms, node).await? {
                         return Ok(false);
                     }
                 }
             }
-            Self::Exhaustion => return exhaust(stage).await,
+            Self::Exhaustion => return exhaust(experiment).await,
             Self::Release => return ctx.check_release(ctx.deployed_release(), steady).await,
             Self::Upgrade => {
                 ctx.adopt_next_release()?;
@@ -58,8 +58,8 @@ impl Work {
     }
 }
 
-async fn drain(stage: &Stage<'_>, terms: &Terms, node: &str) -> Result<bool, Error> {
-    let Stage { ctx, quorums, .. } = stage;
+async fn drain(experiment: &RunningExperiment<'_>, terms: &Terms, node: &str) -> Result<bool, Error> {
+    let RunningExperiment { ctx, quorums, .. } = experiment;
     let lost_before = quorums.lost_quorum();
     quorums.began(Situation::NodeDrained(node.to_owned()));
     let check = ctx.check(DRAIN_COMPLETES, &terms.promise);
@@ -72,12 +72,12 @@ async fn drain(stage: &Stage<'_>, terms: &Terms, node: &str) -> Result<bool, Err
 }
 
 /// Returns whether the evicted pods have returned. The evictions that the API has granted need no further proof.
-async fn exhaust(stage: &Stage<'_>) -> Result<bool, Error> {
-    Box::pin(exhaust_pdbs(stage.ctx, &stage.quorums)).await?;
-    let mut returns = stage.ctx.results();
+async fn exhaust(experiment: &RunningExperiment<'_>) -> Result<bool, Error> {
+    Box::pin(exhaust_pdbs(experiment.ctx, &experiment.quorums)).await?;
+    let mut returns = experiment.ctx.results();
     returns.retain(|result| result.check.is(EVICTED_PODS_RETURN));
-    if !returns.is_empty() && stage.control.is_clean() {
-        stage.ctx.without_fault();
+    if !returns.is_empty() && experiment.control.is_clean() {
+        experiment.ctx.without_fault();
     }
     Ok(!returns.iter().any(|result| result.is_broken()))
 }

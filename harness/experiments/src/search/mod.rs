@@ -27,7 +27,7 @@ mod wording;
 
 pub use settings::Settings;
 
-use crate::experiment::{self, Stage, Terms, Turn};
+use crate::experiment::{self, RunningExperiment, Terms, Turn};
 use crate::fault::victims::name_of;
 use crate::lasting_pods::has_lasting_pods;
 use crate::schedule::{Schedule, Step};
@@ -98,7 +98,7 @@ impl Search {
         }
         // Some calls exist only under load.
         let Some(started) = Box::pin(start_all(ctx, Load::USUAL, vec![])).await? else { return Ok(()) };
-        let stage = Stage::new(ctx, Load::USUAL, started);
+        let experiment = RunningExperiment::new(ctx, Load::USUAL, started);
         let task = self.state().task.clone();
         let (steps, until) = match task {
             Some(Task::Replay(_, replay)) => (replay.steps, Duration::MAX),
@@ -107,20 +107,20 @@ impl Search {
                 (self.state().campaign.draw(space, ctx.seed), self.settings.length)
             }
         };
-        let recovery = Box::pin(self.take_steps(&stage, &steps, until)).await;
-        stage.finish(recovery).await.map(drop)
+        let recovery = Box::pin(self.take_steps(&experiment, &steps, until)).await;
+        experiment.finish(recovery).await.map(drop)
     }
 
     /// Records the [`Course`] of a trial, and returns whether the system has recovered. Only the first step begins
     /// later than `until`.
-    async fn take_steps(&self, stage: &Stage<'_>, steps: &[Step], until: Duration) -> Result<bool, Error> {
-        let ctx = stage.ctx;
+    async fn take_steps(&self, experiment: &RunningExperiment<'_>, steps: &[Step], until: Duration) -> Result<bool, Error> {
+        let ctx = experiment.ctx;
         for (number, step) in steps.iter().enumerate().take_while(|(number, _)| *number == 0 || self.now() < until) {
             ctx.note(format!("step {}: {}", number + 1, wording::step(step)));
             self.state().course.steps.push(step.clone());
             experiment::save(ctx, &Schedule::new(&ctx.slug(), steps[..=number].to_vec()))?;
             let terms = Terms::new(ctx.deployment(), step, built_in_check::REPLACES.id, situation(number));
-            let turn = Turn { stage, step, number, attempt: 1, terms: Terms { may_skip_faults: true, ..terms } };
+            let turn = Turn { experiment, step, number, attempt: 1, terms: Terms { may_skip_faults: true, ..terms } };
             let Some(ending) = turn.take().await? else { return Ok(false) };
             let snapshot = ctx.view().snapshot();
             let workloads = ctx.long_running_workloads();

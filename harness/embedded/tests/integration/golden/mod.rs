@@ -31,7 +31,7 @@ const NODES: u8 = 4;
 const DEADLINE: Duration = Duration::from_secs(60);
 
 /// What the replays share: a cluster, launched when the first of them needs it.
-pub struct Stage {
+pub struct SharedCluster {
     runtime: Runtime,
     cluster: Mutex<Launched>,
     known: Known,
@@ -46,35 +46,35 @@ struct Cluster {
     _state: tempfile::TempDir,
 }
 
-/// The tests, and the stage that has to be cleared after them.
-pub fn stage() -> Result<(Arc<Stage>, Vec<Test>), Failed> {
+/// The tests, and the shared cluster that has to be cleared after them.
+pub fn shared() -> Result<(Arc<SharedCluster>, Vec<Test>), Failed> {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden");
     let mut files: Vec<PathBuf> =
         std::fs::read_dir(&directory)?.map(|entry| entry.map(|entry| entry.path())).collect::<Result<_, _>>()?;
     files.retain(|file| file.extension().is_some_and(|extension| extension == "json"));
     files.sort();
     let names: Vec<String> = files.iter().map(|file| stem(file)).collect();
-    let stage = Arc::new(Stage {
+    let shared = Arc::new(SharedCluster {
         runtime: tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?,
         cluster: Mutex::new(None),
         known: known::parse(&std::fs::read_to_string(directory.join("known-differences.yaml"))?, &names)?,
     });
     let tests = files.into_iter().map(|file| {
-        let stage = stage.clone();
+        let shared = shared.clone();
         Test::new(module_path!(), &stem(&file), move || {
             live_test::require_cluster();
             live_test::require_program("redis-server");
-            stage.replay(&file)
+            shared.replay(&file)
         })
     });
-    Ok((stage.clone(), tests.collect()))
+    Ok((shared.clone(), tests.collect()))
 }
 
 fn stem(file: &Path) -> String {
     file.file_stem().unwrap_or_default().to_string_lossy().into_owned()
 }
 
-impl Stage {
+impl SharedCluster {
     fn replay(&self, file: &Path) -> Result<(), Failed> {
         let differences = self.runtime.block_on(async {
             let client = client(&mut *self.cluster.lock().await).await?;

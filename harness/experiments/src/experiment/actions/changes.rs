@@ -3,7 +3,7 @@
 use super::attempts::{Ending, compare};
 use super::objects::{Selection, description};
 use crate::experiment::reversals::{Reversal, await_seen};
-use crate::experiment::stage::Stage;
+use crate::experiment::running::RunningExperiment;
 use crate::fault::victims;
 use crate::schedule::{Action, Change, PatchType};
 use gauntlet_cluster::access::error_message;
@@ -20,26 +20,26 @@ use std::time::Duration;
 type Refusal = Option<String>;
 
 /// Changes each object in turn.
-pub(super) async fn change(stage: &Stage<'_>, action: &Action, change: &Change) -> Result<Ending, Error> {
+pub(super) async fn change(experiment: &RunningExperiment<'_>, action: &Action, change: &Change) -> Result<Ending, Error> {
     for written in action.objects() {
-        let selection = Selection::new(stage.ctx, written).await?;
+        let selection = Selection::new(experiment.ctx, written).await?;
         let what = description(&selection.object);
-        let found = changeable(stage, &selection).await?;
+        let found = changeable(experiment, &selection).await?;
         let refusal = match action {
-            Action::Apply(_) if found.is_empty() => create(stage, &selection).await?,
+            Action::Apply(_) if found.is_empty() => create(experiment, &selection).await?,
             _ if found.is_empty() => return Ok(Err(format!("there is no {what}"))),
-            Action::Delete(_) => delete(stage, &selection, &found).await?,
-            _ => patch(stage, &selection, &found, change.patch_type).await?,
+            Action::Delete(_) => delete(experiment, &selection, &found).await?,
+            _ => patch(experiment, &selection, &found, change.patch_type).await?,
         };
         let ending = match (refusal, &change.refused) {
             (None, None) if matches!(action, Action::Delete(_)) => {
-                await_gone(stage, &selection, &found, action.patience().timeout).await
+                await_gone(experiment, &selection, &found, action.patience().timeout).await
             }
             (None, None) => Ok(()),
             (None, Some(_)) => Err(format!("the API has accepted the change of {what}")),
             (Some(message), None) => Err(format!("the API has refused the change: {message}")),
             (Some(message), Some(expected)) => {
-                compare(json!({"refused": expected}), &json!({"refused": message}), &stage.ctx.redactor)
+                compare(json!({"refused": expected}), &json!({"refused": message}), &experiment.ctx.redactor)
                     .map_err(|diff| format!("the API has refused the change for another reason\n{diff}"))
             }
         };
@@ -50,20 +50,20 @@ pub(super) async fn change(stage: &Stage<'_>, action: &Action, change: &Change) 
     Ok(Ok(()))
 }
 
-pub(super) async fn scale(stage: &Stage<'_>, workload: &str, replicas: u16) -> Result<Ending, Error> {
-    let workload = victims::workload(stage.ctx, workload)?;
+pub(super) async fn scale(experiment: &RunningExperiment<'_>, workload: &str, replicas: u16) -> Result<Ending, Error> {
+    let workload = victims::workload(experiment.ctx, workload)?;
     if !["Deployment", "StatefulSet", "ReplicaSet", "ReplicationController"].contains(&workload.kind.as_str()) {
         return Err(Error::input(format!("cannot scale {}, which is a {}", workload.name, workload.kind)));
     }
     let metadata = json!({"name": workload.name, "namespace": workload.namespace});
     let resource = json!({"kind": workload.kind, "metadata": metadata, "spec": {"replicas": replicas}});
     let settings = Change { resource, file: None, patch_type: None, refused: None, timeout: None };
-    change(stage, &Action::Patch(settings.clone()), &settings).await
+    change(experiment, &Action::Patch(settings.clone()), &settings).await
 }
 
 /// The selected objects. On a cluster that has other users, they must be the run's.
-async fn changeable(stage: &Stage<'_>, selection: &Selection) -> Result<Vec<DynamicObject>, Error> {
-    let ctx = stage.ctx;
+async fn changeable(experiment: &RunningExperiment<'_>, selection: &Selection) -> Result<Vec<DynamicObject>, Error> {
+    let ctx = experiment.ctx;
     let found = selection.list().await?;
     for object in &found {
         let what = format!("{} {}", selection.kind(), object.name_any());
@@ -77,10 +77,10 @@ async fn changeable(stage: &Stage<'_>, selection: &Selection) -> Result<Vec<Dyna
     Ok(found)
 }
 
-async fn create(stage: &Stage<'_>, selection: &Selection) -> Result<Refusal, Error> {
-    let ctx = stage.ctx;
+async fn create(experiment: &RunningExperiment<'_>, selection: &Selection) -> Result<Refusal, Error> {
+    let ctx = experiment.ctx;
     match apply::apply_or_refusals(ctx.access(), &ctx.run, vec![selection.object.clone()]).await {
-        Ok(_) => stage.reversals.add(&selection.api, selection.name().unwrap_or_default(), Reversal::Delete),
+        Ok(_) => experiment.reversals.add(&selection.api, selection.name().unwrap_or_default(), Reversal::Delete),
         Err(NotApplied::Refused { refusals, .. }) => return Ok(refusals.into_iter().next().map(|first| first.message)),
         Err(NotApplied::Error(error)) => return Err(error),
     }
@@ -88,7 +88,7 @@ async fn create(stage: &Stage<'_>, selection: &Selection) -> Result<Refusal, Err
 }
 
 async fn patch(
-    stage: &Stage<'_>,
+    experiment: &RunningExperiment<'_>,
     selection: &Selection,
     found: &[DynamicObject],
     patch_type: Option<PatchType>,
@@ -101,13 +101,13 @@ async fn patch(
             Ok(after) => after,
             Err(error) => return refusal(&error),
         };
-        stage.reversals.add(&selection.api, &before.name_any(), Reversal::of_patch(before, &after));
-        await_seen(stage.ctx, &after).await;
+        experiment.reversals.add(&selection.api, &before.name_any(), Reversal::of_patch(before, &after));
+        await_seen(experiment.ctx, &after).await;
     }
     Ok(None)
 }
 
-async fn delete(stage: &Stage<'_>, selection: &Selection, found: &[DynamicObject]) -> Result<Refusal, Error> {
+async fn delete(experiment: &RunningExperiment<'_>, selection: &Selection, found: &[DynamicObject]) -> Result<Refusal, Error> {
     for before in found {
         match selection.api.delete(&before.name_any(), &DeleteParams::background()).await {
             Err(kube::Error::Api(status)) if status.code == 404 => {}
@@ -115,21 +115,21 @@ async fn delete(stage: &Stage<'_>, selection: &Selection, found: &[DynamicObject
             Ok(_) => {}
         }
         if let Some(reversal) = Reversal::of_deletion(selection.kind(), before) {
-            stage.reversals.add(&selection.api, &before.name_any(), reversal);
+            experiment.reversals.add(&selection.api, &before.name_any(), reversal);
         }
     }
     Ok(None)
 }
 
 /// A replacement with the same name is another object.
-async fn await_gone(stage: &Stage<'_>, selection: &Selection, deleted: &[DynamicObject], within: Duration) -> Ending {
+async fn await_gone(experiment: &RunningExperiment<'_>, selection: &Selection, deleted: &[DynamicObject], within: Duration) -> Ending {
     let are_gone = async || {
         let now = selection.list().await.map_err(|error| error.message)?;
         let left = now.iter().find(|object| deleted.iter().any(|before| before.uid() == object.uid()));
         left.map_or(Ok(()), |left| Err(format!("{} still exists", left.name_any())))
     };
     let what = format!("{} to be deleted", description(&selection.object));
-    stage.ctx.poll_until(&what, within, are_gone).await.map_err(|late| late.to_string())
+    experiment.ctx.poll_until(&what, within, are_gone).await.map_err(|late| late.to_string())
 }
 
 fn refusal(error: &kube::Error) -> Result<Refusal, Error> {

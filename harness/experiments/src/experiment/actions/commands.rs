@@ -3,7 +3,7 @@
 use super::attempts::{Ending, compare, repeat};
 use super::objects::default_namespace;
 use crate::experiment::roles::Search;
-use crate::experiment::stage::Stage;
+use crate::experiment::running::RunningExperiment;
 use crate::fault::victims::{self, Victim, is_named};
 use crate::fault::{Target, main_container};
 use crate::schedule::{Exec, ExpectedOutput, Patience};
@@ -37,16 +37,16 @@ const LOG: &str = "commands.log";
 const SHOWN_LINES: usize = 20;
 const SHOWN_LETTERS: usize = 400;
 
-pub(super) async fn exec(stage: &Stage<'_>, exec: &Exec, patience: Patience) -> Result<Ending, Error> {
+pub(super) async fn exec(experiment: &RunningExperiment<'_>, exec: &Exec, patience: Patience) -> Result<Ending, Error> {
     let attempt = async || {
         for target in &exec.pods.0 {
-            let look = || pods(stage, target);
-            let found = match stage.ctx.poll_until("a pod for the command", patience.timeout, look).await {
+            let look = || pods(experiment, target);
+            let found = match experiment.ctx.poll_until("a pod for the command", patience.timeout, look).await {
                 Ok(found) => found,
-                Err(late) => return Ok(Err(why_none_runs(stage.ctx, target, late.last_seen))),
+                Err(late) => return Ok(Err(why_none_runs(experiment.ctx, target, late.last_seen))),
             };
             for victim in &found {
-                if let Err(why) = exec_in(stage, exec, victim, patience.timeout).await? {
+                if let Err(why) = exec_in(experiment, exec, victim, patience.timeout).await? {
                     return Ok(Err(format!("in {}, {why}", victim.pod.name_any())));
                 }
             }
@@ -66,13 +66,13 @@ fn why_none_runs(ctx: &ScenarioContext, target: &Target, last_seen: String) -> S
 }
 
 /// A pod that is named may be one that the test has created.
-async fn pods(stage: &Stage<'_>, target: &Target) -> Result<Vec<Victim>, String> {
-    let ctx = stage.ctx;
+async fn pods(experiment: &RunningExperiment<'_>, target: &Target) -> Result<Vec<Victim>, String> {
+    let ctx = experiment.ctx;
     let Target::Pod(name) = target else {
         // `all` must not pass over a pod in which the command cannot run.
         let is_free = |victim: &Victim| victim.is_running() || matches!(target, Target::All(_));
         let seed = ctx.seed.derive(target.name());
-        return Search { stage, seed, earlier: vec![], is_free: &is_free }.find(target).await;
+        return Search { experiment, seed, earlier: vec![], is_free: &is_free }.find(target).await;
     };
     let namespaces = ownership::namespaces(ctx.deployed_objects());
     let is_reachable = |namespace: &str| !ctx.access().is_shared || namespaces.contains(namespace);
@@ -85,8 +85,8 @@ async fn pods(stage: &Stage<'_>, target: &Target) -> Result<Vec<Victim>, String>
     if running.is_empty() { Err("it does not exist, or no container of it runs".to_owned()) } else { Ok(running) }
 }
 
-async fn exec_in(stage: &Stage<'_>, exec: &Exec, victim: &Victim, within: Duration) -> Result<Ending, Error> {
-    let container = exec.container.clone().unwrap_or_else(|| main_container(stage.ctx, victim));
+async fn exec_in(experiment: &RunningExperiment<'_>, exec: &Exec, victim: &Victim, within: Duration) -> Result<Ending, Error> {
+    let container = exec.container.clone().unwrap_or_else(|| main_container(experiment.ctx, victim));
     let own =
         victim.pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
     let own: Vec<&str> = own.map(|container| container.name.as_str()).collect();
@@ -97,26 +97,26 @@ async fn exec_in(stage: &Stage<'_>, exec: &Exec, victim: &Victim, within: Durati
     let place =
         ContainerRef { namespace: &victim.workload.namespace, pod: &victim.pod.name_any(), container: &container };
     let words: Vec<&str> = exec.command.iter().map(String::as_str).collect();
-    match exec::exec(stage.ctx.access(), place, &words, within).await {
+    match exec::exec(experiment.ctx.access(), place, &words, within).await {
         // Without an exit code, an expectation such as `{$not: 0}` would pass for a program that the image lacks.
         Ok(output) if output.code == -1 => Ok(Err(format!("the command did not start{}", tail(&output)))),
         Ok(output) => {
-            log(stage, &exec.command, &output).await?;
-            Ok(judge(exec.expect.as_ref(), &output, &stage.ctx.redactor))
+            log(experiment, &exec.command, &output).await?;
+            Ok(judge(exec.expect.as_ref(), &output, &experiment.ctx.redactor))
         }
         Err(error) => Ok(Err(error.message)),
     }
 }
 
 pub(super) async fn run(
-    stage: &Stage<'_>,
+    experiment: &RunningExperiment<'_>,
     words: &[String],
     expected: Option<&ExpectedOutput>,
     patience: Patience,
 ) -> Result<Ending, Error> {
-    let ctx = stage.ctx;
+    let ctx = experiment.ctx;
     let (program, arguments) = words.split_first().ok_or_else(|| Error::input("the command is empty"))?;
-    let file = std::path::absolute(&stage.file).with_context(|| "cannot find the directory of the test")?;
+    let file = std::path::absolute(&experiment.file).with_context(|| "cannot find the directory of the test")?;
     let namespaces = namespaces(ctx);
     let directory = file.parent().unwrap_or(Path::new("/"));
     let namespace = default_namespace(ctx);
@@ -124,7 +124,7 @@ pub(super) async fn run(
     let command = HostCommand { access: ctx.access(), run: &ctx.run, namespaces, namespace, directory, manifests };
     let attempt = async || {
         let Ended { output, is_late } = command.run(program, arguments, patience.timeout).await?;
-        log(stage, words, &output).await?;
+        log(experiment, words, &output).await?;
         if is_late {
             return Ok(Err(format!(
                 "the command did not end within {}{}",
@@ -197,8 +197,8 @@ fn tail(output: &Output) -> String {
 }
 
 /// The command may have created the Secret that it prints, so the redactor first learns those of this moment.
-async fn log(stage: &Stage<'_>, command: &[String], output: &Output) -> Result<(), Error> {
-    let ctx = stage.ctx;
+async fn log(experiment: &RunningExperiment<'_>, command: &[String], output: &Output) -> Result<(), Error> {
+    let ctx = experiment.ctx;
     if !output.stdout.is_empty() || !output.stderr.is_empty() {
         learn_secrets(ctx.access(), &ctx.redactor, &namespaces(ctx)).await.map_err(Error::harness)?;
     }

@@ -10,7 +10,7 @@ mod commands;
 mod objects;
 mod requests;
 
-use super::stage::Stage;
+use super::running::RunningExperiment;
 use crate::fault::victims;
 use crate::schedule::Action;
 use attempts::Ending;
@@ -42,12 +42,12 @@ const DESCRIBED_LETTERS: usize = 80;
 /// # Errors
 /// It could not be tried, for example since the API does not answer.
 pub(super) async fn take(
-    stage: &Stage<'_>,
+    experiment: &RunningExperiment<'_>,
     action: &Located<Action>,
     steady: &Check,
     steady_within: Duration,
 ) -> Result<bool, Error> {
-    let ctx = stage.ctx;
+    let ctx = experiment.ctx;
     let patience = action.patience();
     let description = description(action);
     let attempt = match &action.value {
@@ -57,35 +57,35 @@ pub(super) async fn take(
             let unmet = |snapshot: &Snapshot| Vec::from_iter(lacking(&workload, snapshot));
             let check = steady.named(PODS_READY).about(Subject::workload(name.as_str()));
             let what = format!("pods of {} to be ready", name.value);
-            return Ok(located(stage, action, ctx.check_until(check, &what, within.0, unmet).await));
+            return Ok(located(experiment, action, ctx.check_until(check, &what, within.0, unmet).await));
         }
         Action::AwaitSteady => {
             let is_steady = ctx.check_rollout(steady, steady_within).await;
             if is_steady {
-                stage.fleet.await_services(SERVED).await?;
+                experiment.fleet.await_services(SERVED).await?;
             }
-            return Ok(located(stage, action, is_steady));
+            return Ok(located(experiment, action, is_steady));
         }
         Action::Apply(change) | Action::Patch(change) | Action::Delete(change) => {
-            changes::change(stage, action, change).boxed()
+            changes::change(experiment, action, change).boxed()
         }
-        Action::Scale { workload, replicas } => changes::scale(stage, workload, *replicas).boxed(),
+        Action::Scale { workload, replicas } => changes::scale(experiment, workload, *replicas).boxed(),
         Action::Assert(_) | Action::Error(_) => assertions::check(ctx, action).boxed(),
-        Action::Exec(exec) => commands::exec(stage, exec, patience).boxed(),
-        Action::Run(run) => commands::run(stage, &run.command, run.expect.as_ref(), patience).boxed(),
+        Action::Exec(exec) => commands::exec(experiment, exec, patience).boxed(),
+        Action::Run(run) => commands::run(experiment, &run.command, run.expect.as_ref(), patience).boxed(),
         Action::Http(http) => requests::send(ctx, http, patience).boxed(),
     };
     ctx.note(format!("line {}: {description}", action.line));
-    let ending: Ending = attempt.await.map_err(|error| error.doing(format!("{}:{}", stage.file, action.line)))?;
-    let failure = |why| ActionFailed { file: stage.file.clone(), line: action.line, why }.into();
+    let ending: Ending = attempt.await.map_err(|error| error.doing(format!("{}:{}", experiment.file, action.line)))?;
+    let failure = |why| ActionFailed { file: experiment.file.clone(), line: action.line, why }.into();
     let check = steady.named(STEP_PASSES).about(Subject::entry(&description));
     Ok(ctx.check_step(&check, ending.map_err(failure)))
 }
 
 /// The results of a wait are about pods and clients, so a remark says which step has failed.
-pub(super) fn located(stage: &Stage<'_>, action: &Located<Action>, has_passed: bool) -> bool {
+pub(super) fn located(experiment: &RunningExperiment<'_>, action: &Located<Action>, has_passed: bool) -> bool {
     if !has_passed {
-        stage.ctx.remark(WaitFailed { file: stage.file.clone(), line: action.line });
+        experiment.ctx.remark(WaitFailed { file: experiment.file.clone(), line: action.line });
     }
     has_passed
 }

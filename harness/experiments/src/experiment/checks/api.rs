@@ -31,7 +31,7 @@ pub fn limits(ctx: &ScenarioContext) -> Vec<StatedLimits> {
 pub async fn jobs_done(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     moments.healed().await?;
     let situation = turn.terms.situation.clone();
-    turn.stage
+    turn.experiment
         .judge_later(move |ctx, histories| checks::jobs_done(ctx, histories, &situation, INTERRUPTED_JOBS_PERCENT));
     Ok(())
 }
@@ -41,13 +41,13 @@ pub async fn controllers_catch_up(turn: &Turn<'_>, moments: Moments<'_>) -> Resu
     let workloads = turn.workloads()?;
     moments.injected().await?;
     // The view is frozen: it shows the state from just before the outage.
-    let snapshot = turn.stage.ctx.view().snapshot();
+    let snapshot = turn.experiment.ctx.view().snapshot();
     let is_complete = |workload: &WorkloadRef| {
         let ready = workload.pods(&snapshot).filter(|pod| is_ready(pod)).count();
         workload.counts(&snapshot).is_some_and(|(_, wanted)| i32::try_from(ready).is_ok_and(|ready| ready >= wanted))
     };
     for workload in workloads.into_iter().filter(is_complete) {
-        turn.stage.ctx.remark(ReplacedBeforeOutage { workload: workload.name });
+        turn.experiment.ctx.remark(ReplacedBeforeOutage { workload: workload.name });
     }
     Ok(())
 }

@@ -7,7 +7,7 @@ use crate::experiment::turn::Turn;
 use futures::future::{join_all, select_all, try_join_all};
 
 pub async fn scales_out(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let targets = autoscaler::measured(ctx, &turn.workloads()?).await?;
     // Histories begin before the load, since an autoscaler has added pods by the time that the load is proven.
     let watched: Vec<_> = targets.iter().map(|target| (target, ReplicaHistory::begin(target.workload()))).collect();
@@ -25,7 +25,7 @@ pub async fn scales_out(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Sto
 }
 
 pub async fn scales_in(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let targets = autoscaler::measured(ctx, &turn.workloads()?).await?;
     moments.injected().await?;
     try_join_all(targets.into_iter().map(|target| scale_down::watch(ctx, target))).await?;
@@ -33,7 +33,7 @@ pub async fn scales_in(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop
 }
 
 pub async fn keeps_thresholds(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let targets = autoscaler::measured(ctx, &turn.workloads()?).await?;
     moments.injected().await?;
     try_join_all(targets.iter().map(|target| thresholds::observe(ctx, target))).await?;

@@ -60,7 +60,7 @@ pub(super) fn limits(ctx: &ScenarioContext, promise: &str) -> Vec<StatedLimits> 
 }
 
 pub(super) async fn new_certificate_served(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let is_renewed = |secret: &str| {
         turn.step.faults.iter().any(|timed| matches!(&timed.fault, Fault::RenewCertificate(name) if name == secret))
     };
@@ -94,7 +94,7 @@ pub(super) async fn new_certificate_served(turn: &Turn<'_>, moments: Moments<'_>
     for presented in join_all(waits).await {
         ctx.check_input(presented);
     }
-    Ok(turn.stage.fleet.await_services(SERVED).await?)
+    Ok(turn.experiment.fleet.await_services(SERVED).await?)
 }
 
 /// Returns whether all commands have succeeded.

@@ -24,7 +24,7 @@ const START_WITHIN: Duration = Duration::from_secs(60);
 
 /// Waits until each workload that has lost a pod has a new one in which a container has begun to run.
 pub async fn new_pods_start(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let before = ctx.view().snapshot();
     moments.injected().await?;
     let is_new = |pod: &Pod| before.pods.iter().all(|old| old.uid() != pod.uid());
@@ -47,7 +47,7 @@ pub async fn new_pods_start(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(),
 }
 
 pub async fn stores_have_one_primary(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     moments.healed().await?;
     let healed = Instant::now();
     // A store that has not recovered has had its time already.

@@ -2,7 +2,7 @@
 
 use crate::drain::floor::QUORUM_KEPT;
 use crate::experiment::moments::{Moments, Stop};
-use crate::experiment::stage::Stage;
+use crate::experiment::running::RunningExperiment;
 use crate::experiment::terms::DRAINED;
 use gauntlet_core::checks::input::Interruptions;
 use gauntlet_core::contract::Deployment;
@@ -18,22 +18,22 @@ pub fn objective(deployment: Deployment<'_>) -> Option<&Drain> {
     deployment.contract.objectives.drain.as_ref().filter(|drain| deployment.is_promised(&drain.promise))
 }
 
-pub(super) async fn quorum_kept(stage: &Stage<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    stage.quorums.beside(stage.ctx.view(), moments.recovered()).await?;
-    stage.quorums.check(stage.ctx, QUORUM_KEPT);
+pub(super) async fn quorum_kept(experiment: &RunningExperiment<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    experiment.quorums.beside(experiment.ctx.view(), moments.recovered()).await?;
+    experiment.quorums.check(experiment.ctx, QUORUM_KEPT);
     Ok(())
 }
 
 /// The other limits of the objective are among the terms of each drain.
-pub(super) async fn requests_not_interrupted(stage: &Stage<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = stage.ctx;
+pub(super) async fn requests_not_interrupted(experiment: &RunningExperiment<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    let ctx = experiment.ctx;
     moments.recovered().await?;
-    let Some((drain, window)) = objective(ctx.deployment()).zip(stage.fleet.window_of(&DRAINED)) else { return Ok(()) };
+    let Some((drain, window)) = objective(ctx.deployment()).zip(experiment.fleet.window_of(&DRAINED)) else { return Ok(()) };
     for allowed in &drain.unavailable_at_most {
         let Some(limit) = allowed.interrupted_at_most else { continue };
         let client = allowed.of.value.clone();
         let check = ctx.check(REQUESTS_NOT_INTERRUPTED, drain.promise.as_str()).about(Subject::client(&client));
-        stage.judge_later(move |ctx, histories| {
+        experiment.judge_later(move |ctx, histories| {
             if histories.get(&client).is_some() {
                 histories.check(ctx, Interruptions { check, client, window, limit });
             }

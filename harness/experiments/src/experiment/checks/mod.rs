@@ -21,7 +21,7 @@ pub(crate) mod workers;
 pub mod zones;
 
 use super::moments::{Moments, Running};
-use super::stage::Stage;
+use super::running::RunningExperiment;
 use super::turn::Turn;
 use crate::schedule::{ExperimentCheck, Precondition, Schedule, Step, StepCheck};
 use futures::FutureExt;
@@ -53,14 +53,14 @@ pub(super) async fn after(ctx: &ScenarioContext, entry: &Schedule) -> Result<(),
 /// `hit` has the names of the workloads that the steps name.
 pub(super) fn of_experiment<'a>(
     check: ExperimentCheck,
-    stage: &'a Stage<'_>,
+    experiment: &'a RunningExperiment<'_>,
     hit: &'a [&str],
     moments: Moments<'a>,
 ) -> Running<'a> {
-    let ctx = stage.ctx;
+    let ctx = experiment.ctx;
     match check {
-        ExperimentCheck::QuorumKept => drains::quorum_kept(stage, moments).boxed(),
-        ExperimentCheck::DrainObjective => drains::requests_not_interrupted(stage, moments).boxed(),
+        ExperimentCheck::QuorumKept => drains::quorum_kept(experiment, moments).boxed(),
+        ExperimentCheck::DrainObjective => drains::requests_not_interrupted(experiment, moments).boxed(),
         ExperimentCheck::QuorumDuringRollout => rollouts::quorum_during_rollout(ctx, hit, moments).boxed(),
         ExperimentCheck::NeedsNoSpareNode => rollouts::needs_no_spare_node(ctx, moments).boxed(),
         ExperimentCheck::GracefulShutdown => termination::graceful_shutdown(ctx, moments).boxed(),

@@ -73,7 +73,7 @@ pub(in crate::experiment) fn workloads(ctx: &ScenarioContext) -> Result<Result<V
 }
 
 pub(super) async fn synced_writes_kept(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let hit = turn.workloads()?;
     let mut stores = on_disks(ctx.deployment(), &ctx.view().snapshot());
     stores.retain(|store| hit.iter().any(|workload| store.store.runs_in(&workload.name)));
@@ -93,8 +93,8 @@ async fn follow(
     own: &OwnVolumes<'_>,
     stores: &[StoreOnDisk<'_>],
 ) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
-    let fleet = &turn.stage.fleet;
+    let ctx = turn.experiment.ctx;
+    let fleet = &turn.experiment.fleet;
     let is_store = |client: &str| stores.iter().any(|store| store.name() == client);
     watch_disk(own, &stores[0]).await?;
     let writing = tokio::time::sleep(writing_time(stores.iter().map(|store| store.may_lose)));
@@ -237,7 +237,7 @@ async fn read_power_loss(ctx: &ScenarioContext, own: &OwnVolumes<'_>) -> Result<
 
 /// Checks that the store's clients are served again, and that the power loss could have shown a loss.
 fn judge(turn: &Turn<'_>, store: &StoreOnDisk<'_>, loss: PowerLoss, (window, limit): (TimeWindow, Duration)) {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let client = store.name().to_owned();
     let check = ctx.check(SERVED_AFTER_FAULT, store.promise());
     let check = check.when(turn.terms.situation.clone()).about(Subject::client(&client));
@@ -249,7 +249,7 @@ fn judge(turn: &Turn<'_>, store: &StoreOnDisk<'_>, loss: PowerLoss, (window, lim
             check.named(if store.client.model() == Model::Messages { MESSAGES_INTACT } else { ACKNOWLEDGED_WRITES });
         ctx.record(if may_lose_all { check.not_judged(finding) } else { check.unknown(finding) });
     }
-    turn.stage.judge_later(move |ctx, histories| {
+    turn.experiment.judge_later(move |ctx, histories| {
         let metric = Some(names::LONGEST_UNAVAILABILITY);
         checks::served(ctx, histories, check, Served { client: &client, groups: None, window, limit, metric });
     });

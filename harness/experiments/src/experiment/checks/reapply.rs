@@ -38,7 +38,7 @@ findings! {
 }
 
 pub async fn nothing_changes(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let before = Configuration::read(ctx).await?;
     moments.recovered().await?;
     let now = Configuration::read(ctx).await?;
@@ -82,7 +82,7 @@ impl Changes {
 
 /// Unlike the check of the steady state, this one says why a workload does not start.
 pub async fn release_starts(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     moments.injected().await?;
     moments.require(ctx.check_release(ctx.deployed_release(), &turn.check(STEADY_STATE)).await?);
     Ok(())

@@ -38,7 +38,7 @@ pub async fn needs_no_spare_node(ctx: &ScenarioContext, moments: Moments<'_>) ->
 
 /// Rolls back the Deployments that the step has changed, as an operator would.
 pub async fn rollback_possible(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let changed: Vec<(String, String)> = match &turn.step.faults[0].fault {
         Fault::BadRelease(release) => {
             let releases = releases::with_defect(ctx, &turn.workloads()?, release.defect);
@@ -52,7 +52,7 @@ pub async fn rollback_possible(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
     };
     moments.injected().await?;
     // The release fails at once: with fewer answers, one failed request would be more than a percent.
-    turn.stage.fleet.await_services(2 * SERVED).await?;
+    turn.experiment.fleet.await_services(2 * SERVED).await?;
     for (namespace, name) in &changed {
         let check = ctx.check(ROLLBACK_POSSIBLE, &turn.terms.promise).about(Subject::workload(name));
         let obstacle = rollout_history::roll_back(ctx.access(), namespace, name).await?;

@@ -40,7 +40,7 @@ pub async fn release_accepted(ctx: &ScenarioContext, promise: &str) -> Result<bo
 }
 
 pub async fn release_in_effect(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let release = ctx.next_release()?;
     let previous = ctx.deployed_objects();
     let configuration = Configuration::read(ctx).await?;
@@ -48,7 +48,7 @@ pub async fn release_in_effect(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
     moments.healed().await?;
     let is_up = moments.may_recover();
     if is_up {
-        turn.stage.fleet.await_services(SERVED).await?;
+        turn.experiment.fleet.await_services(SERVED).await?;
     }
     moments.recovered().await?;
     let mut old = workloads(previous);
@@ -70,7 +70,7 @@ pub async fn release_in_effect(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
 /// Running clients keep their credentials, so new clients try the Secrets that have `changed`. The data of a store that
 /// refuses its running client is not tested.
 async fn check_stores(turn: &Turn<'_>, changed: &[String]) -> Result<(), Error> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let stores: Vec<_> = ctx.deployment().stores().filter(|_| !changed.is_empty()).collect();
     for store in stores {
         check_access(ctx, &turn.check(ACCESS_KEPT), store, changed).await?;
@@ -83,7 +83,7 @@ async fn check_stores(turn: &Turn<'_>, changed: &[String]) -> Result<(), Error> 
 
 /// Names the immutable fields that keep a release from being rolled out. Helm only repeats the API's message.
 async fn check_immutable_fields(turn: &Turn<'_>, previous: &[Value]) -> Result<(), Error> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let release = ctx.next_release()?;
     let updated = release.objects.iter().filter(|object| !sync::is_hook(object));
     let updated: Vec<Value> = updated.cloned().collect();

@@ -30,7 +30,7 @@ const MIN_SUCCESSES: u64 = 50;
 
 /// Asks for further kills until one has interrupted a run, which was then repeated.
 pub async fn interrupted_runs_repeated(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let workloads = turn.workloads()?;
     let is_hit = |name: &str| workloads.iter().any(|workload| workload.name == name);
     let pipelines: Vec<&Pipeline> =
@@ -43,8 +43,8 @@ pub async fn interrupted_runs_repeated(turn: &Turn<'_>, moments: Moments<'_>) ->
         pipelines.into_iter().map(|pipeline| InterruptedRuns::new(turn, pipeline)).collect();
     if has_recovered && !turn.is_last_attempt() {
         let is_client = |client: &str| inputs.iter().any(|input| input.client == client);
-        turn.stage.fleet.await_service_of(is_client, MIN_SUCCESSES, turn.terms.recovers_within).await?;
-        let histories = turn.stage.fleet.peek().await?;
+        turn.experiment.fleet.await_service_of(is_client, MIN_SUCCESSES, turn.terms.recovers_within).await?;
+        let histories = turn.experiment.fleet.peek().await?;
         let mut jobs = inputs.iter().filter_map(|input| input.jobs(histories.get(input.client.as_str())));
         if turn.attempt < FEWEST_KILLS || jobs.any(|jobs| jobs.repeated + jobs.skipped == 0) {
             moments.ask_again();
@@ -52,7 +52,7 @@ pub async fn interrupted_runs_repeated(turn: &Turn<'_>, moments: Moments<'_>) ->
         }
     }
     for input in inputs {
-        turn.stage.judge_later(move |ctx, histories| drop(histories.check(ctx, input)));
+        turn.experiment.judge_later(move |ctx, histories| drop(histories.check(ctx, input)));
     }
     Ok(())
 }
@@ -68,13 +68,13 @@ pub struct InterruptedRuns {
 impl InterruptedRuns {
     /// With all kills so far.
     fn new(turn: &Turn<'_>, pipeline: &Pipeline) -> Self {
-        let ctx = turn.stage.ctx;
+        let ctx = turn.experiment.ctx;
         let of_objective = ctx.deployment().contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
         let promise = of_objective.or(pipeline.promise.as_ref()).map_or(&turn.terms.promise, |promise| promise);
         Self {
             check: ctx.check(INTERRUPTED_RUNS_REPEATED, promise).about(Subject::client(pipeline.name.as_str())),
             client: pipeline.name.value.clone(),
-            kills: turn.stage.faults(),
+            kills: turn.experiment.faults(),
             done_state: pipeline.done_state.clone(),
         }
     }

@@ -15,7 +15,7 @@ pub use pdbs::FurtherEviction;
 pub use volumes::Scheduled;
 
 use super::moments::{Moments, Stop};
-use super::stage::Stage;
+use super::running::RunningExperiment;
 use super::unjudged::noted;
 use crate::schedule::{Fault, Loss, Step, StepCheck, Target};
 use avoided::AfterNotice;
@@ -82,7 +82,7 @@ impl<'a> NodeChecks<'a> {
     }
 
     /// Keeps the nodes out until the checks are decided. Those that delete pods come last.
-    pub async fn follow(self, stage: &Stage<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    pub async fn follow(self, experiment: &RunningExperiment<'_>, moments: Moments<'_>) -> Result<(), Stop> {
         let Self { ctx, nodes, situation, checks, .. } = &self;
         moments.injected().await?;
         await_noticed(ctx, nodes).await?;
@@ -94,9 +94,9 @@ impl<'a> NodeChecks<'a> {
             noted(ctx, StepCheck::PdbProtectsRest, pdbs::check_used_up(ctx, nodes, situation)).await?;
         }
         if checks.contains(&StepCheck::LostPodsAvoided) {
-            let after_notice = AfterNotice::observe(ctx, &stage.fleet, nodes).await;
+            let after_notice = AfterNotice::observe(ctx, &experiment.fleet, nodes).await;
             let situation = situation.clone();
-            stage.judge_later(move |ctx, histories| after_notice.check(ctx, histories, &situation));
+            experiment.judge_later(move |ctx, histories| after_notice.check(ctx, histories, &situation));
         }
         if checks.contains(&StepCheck::VolumesStayBound) {
             noted(ctx, StepCheck::VolumesStayBound, volumes::check_bound(ctx, nodes, situation)).await?;

@@ -13,7 +13,7 @@ mod workloads;
 pub use workloads::{NoWorkersPromised, NothingWrites};
 
 use super::checks::{certificates, power_loss};
-use super::stage::Stage;
+use super::running::RunningExperiment;
 use crate::fault::releases;
 use crate::schedule::{Fault, Placeholder, Step};
 use gauntlet_core::{Error, Finding, findings};
@@ -97,17 +97,17 @@ async fn turns_at_start(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> 
 ///
 /// # Errors
 /// The placeholder stands for nothing, although the deployment has what it is about.
-pub(super) async fn when_due(stage: &Stage<'_>, pending: Pending) -> Result<Vec<Pending>, Error> {
+pub(super) async fn when_due(experiment: &RunningExperiment<'_>, pending: Pending) -> Result<Vec<Pending>, Error> {
     let step = &pending.step;
     let turns = match step.placeholder() {
-        Some(Placeholder::EachPod(workload)) => pods::each(stage, step, &workload).await?,
-        Some(Placeholder::Replicas) => pods::replicas(stage.ctx, step).await?,
-        Some(Placeholder::MemberAndNode) => nodes::beside_member(stage, step).await?,
-        Some(Placeholder::BusiestNode) => nodes::busiest(stage.ctx, step).await?,
-        Some(Placeholder::BusiestZone) => nodes::busiest_zone(stage.ctx, step)?,
-        Some(Placeholder::EachNode) => nodes::each(step, stage.ctx.cluster().workers().to_vec())?,
-        Some(Placeholder::EachQuorumNode) => nodes::each(step, nodes::with_quorums(stage))?,
-        Some(Placeholder::Dependencies) => dependencies::groups(stage.ctx, step).await?,
+        Some(Placeholder::EachPod(workload)) => pods::each(experiment, step, &workload).await?,
+        Some(Placeholder::Replicas) => pods::replicas(experiment.ctx, step).await?,
+        Some(Placeholder::MemberAndNode) => nodes::beside_member(experiment, step).await?,
+        Some(Placeholder::BusiestNode) => nodes::busiest(experiment.ctx, step).await?,
+        Some(Placeholder::BusiestZone) => nodes::busiest_zone(experiment.ctx, step)?,
+        Some(Placeholder::EachNode) => nodes::each(step, experiment.ctx.cluster().workers().to_vec())?,
+        Some(Placeholder::EachQuorumNode) => nodes::each(step, nodes::with_quorums(experiment))?,
+        Some(Placeholder::Dependencies) => dependencies::groups(experiment.ctx, step).await?,
         other => return Err(Error::harness(format!("{other:?} was not replaced before the clients started"))),
     };
     Ok(turns.into_iter().map(|step| Pending { step, ..pending.clone() }).collect())

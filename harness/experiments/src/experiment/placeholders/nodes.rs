@@ -3,7 +3,7 @@
 use crate::drain::member_down::MemberDown;
 use crate::eviction::pdbs;
 use crate::experiment::checks::{drains, zones};
-use crate::experiment::stage::Stage;
+use crate::experiment::running::RunningExperiment;
 use crate::placement::{most_disruptive, most_disruptive_with};
 use crate::schedule::{Step, Target};
 use gauntlet_cluster::nodes::pods_to_evict;
@@ -37,10 +37,10 @@ pub fn busiest_zone(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Err
 
 /// All nodes if the contract has limits for drains. Otherwise those with a member of a quorum or with a pod that its
 /// PDB does not let go, or else the fullest one.
-pub fn with_quorums(stage: &Stage<'_>) -> Vec<String> {
-    let ctx = stage.ctx;
+pub fn with_quorums(experiment: &RunningExperiment<'_>) -> Vec<String> {
+    let ctx = experiment.ctx;
     let snapshot = ctx.view().snapshot();
-    let members: Vec<_> = stage.quorums.floors.iter().flat_map(|floor| floor.pods(&snapshot)).collect();
+    let members: Vec<_> = experiment.quorums.floors.iter().flat_map(|floor| floor.pods(&snapshot)).collect();
     let pods_on = |node: &str| pods_to_evict(&snapshot.pods, node);
     let matters = |node: &&String| {
         drains::objective(ctx.deployment()).is_some()
@@ -53,8 +53,8 @@ pub fn with_quorums(stage: &Stage<'_>) -> Vec<String> {
 }
 
 /// A member of a quorum, and the node of another one.
-pub async fn beside_member(stage: &Stage<'_>, step: &Step) -> Result<Vec<Step>, Error> {
-    let member = MemberDown::choose(stage.ctx, &stage.quorums.floors).await?;
+pub async fn beside_member(experiment: &RunningExperiment<'_>, step: &Step) -> Result<Vec<Step>, Error> {
+    let member = MemberDown::choose(experiment.ctx, &experiment.quorums.floors).await?;
     let resolve = |member: &MemberDown, target: &Target| match target {
         Target::Node(_) => vec![Target::Node(member.node.clone())],
         _ => vec![Target::Pod(member.pod.clone())],

@@ -1,7 +1,7 @@
 //! The placeholders that stand for pods.
 
 use crate::experiment::roles;
-use crate::experiment::stage::Stage;
+use crate::experiment::running::RunningExperiment;
 use crate::fault::dns::owns_nodes;
 use crate::fault::victims::{self, Victim};
 use crate::schedule::{Fault, Step, Target};
@@ -18,10 +18,10 @@ findings! {
 
 /// A turn for each pod of a workload and of the other workloads of its store: the primaries first, and then as the seed
 /// chooses. A workload whose roles are not known has no primary.
-pub async fn each(stage: &Stage<'_>, step: &Step, name: &str) -> Result<Vec<Step>, Error> {
-    let ctx = stage.ctx;
+pub async fn each(experiment: &RunningExperiment<'_>, step: &Step, name: &str) -> Result<Vec<Step>, Error> {
+    let ctx = experiment.ctx;
     let workload = victims::workload(ctx, name)?;
-    let primaries = roles::primaries(stage, &workload).await.unwrap_or_default();
+    let primaries = roles::primaries(experiment, &workload).await.unwrap_or_default();
     let members = victims::members(ctx, &workload);
     let mut pods: Vec<(usize, Victim)> =
         members.iter().flat_map(|member| victims::pods(ctx, member)).enumerate().collect();

@@ -1,7 +1,7 @@
 //! Chooses the members that the fault of a step hits, before it begins: results are named after them.
 
 use crate::experiment::roles::Search;
-use crate::experiment::stage::Stage;
+use crate::experiment::running::RunningExperiment;
 use crate::fault::victims::Victim;
 use crate::schedule::{Fault, Loss, Step, Target};
 use gauntlet_core::status::Status;
@@ -39,7 +39,7 @@ impl Aim {
     /// # Errors
     /// No pod has the role of the target.
     pub async fn take(
-        stage: &Stage<'_>,
+        experiment: &RunningExperiment<'_>,
         members: Members<'_>,
         (number, step): (usize, &Step),
         is_first: bool,
@@ -47,7 +47,7 @@ impl Aim {
         let ctx = members.ctx;
         let fault = &step.faults[0].fault;
         let (Some(loss), Some(target)) = (step.loss(), fault.targets().next()) else { return Ok(None) };
-        let before = Question::new(members).through(&stage.fleet).status().await;
+        let before = Question::new(members).through(&experiment.fleet).status().await;
         let layout = Layout::new(members, before.clone());
         let eligible = match eligible(members, fault, &before, &layout) {
             Ok(eligible) => eligible,
@@ -63,7 +63,7 @@ impl Aim {
         };
         let is_free = |victim: &Victim| eligible.as_ref().is_none_or(|pods| pods.contains(&victim.pod.name_any()));
         let search =
-            Search { stage, seed: ctx.seed.derive(&format!("victim {number}")), earlier: vec![], is_free: &is_free };
+            Search { experiment, seed: ctx.seed.derive(&format!("victim {number}")), earlier: vec![], is_free: &is_free };
         let within = ctx.deployment().contract.steady_state.within.0;
         let found = ctx.poll_until("the target of the fault", within, || search.find(target)).await;
         let found = found.map_err(|late| Error::harness(late.to_string()))?;

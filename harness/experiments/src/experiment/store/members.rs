@@ -1,7 +1,7 @@
 //! The checks of a store's status during the fault of a step, and after it.
 
 use super::{StoreChecks, Turn};
-use crate::experiment::stage::Stage;
+use crate::experiment::running::RunningExperiment;
 use crate::schedule::{Loss, StepCheck};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::kinds::SLOTS_SERVED;
@@ -36,30 +36,30 @@ const BEYOND_LIMIT: Duration = Duration::from_secs(5);
 
 impl StoreChecks<'_> {
     /// The checks of the status while the fault is in place.
-    pub(super) async fn watch_members(&self, stage: &Stage<'_>, turn: &mut Turn<'_>) {
+    pub(super) async fn watch_members(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>) {
         let began = Instant::now();
         if turn.has(StepCheck::ReplicaTakeover) {
-            self.check_takeover(stage, turn).await;
+            self.check_takeover(experiment, turn).await;
         }
         if turn.has(StepCheck::OnePrimary) && turn.aim.loss != Loss::Member {
-            self.provoke_second_primary(stage, turn, began).await;
+            self.provoke_second_primary(experiment, turn, began).await;
         }
         if turn.has(StepCheck::SentinelQuorum) {
-            self.check_sentinels(stage, turn, Condition::SentinelsWithoutQuorum).await;
+            self.check_sentinels(experiment, turn, Condition::SentinelsWithoutQuorum).await;
         }
     }
 
     /// The checks of the status once the fault is healed. Returns whether they were met. Without a new primary, the
     /// old one has nothing to rejoin.
-    pub(super) async fn check_return(&self, stage: &Stage<'_>, turn: &mut Turn<'_>) -> bool {
+    pub(super) async fn check_return(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>) -> bool {
         let mut is_whole = true;
         for check in turn.checks.clone() {
             is_whole &= match check {
-                StepCheck::PrimaryRejoins if !turn.lacks_successor => self.check_rejoins(stage, turn).await,
-                StepCheck::OnePrimary if turn.aim.loss != Loss::Member => self.check_one_primary(stage, turn).await,
-                StepCheck::PrimaryReturns => self.await_primary(stage, turn).await,
-                StepCheck::SentinelQuorum => self.check_sentinels(stage, turn, Condition::SentinelsAgree).await,
-                StepCheck::MembersCatchUp => self.check_catch_up(stage, turn).await,
+                StepCheck::PrimaryRejoins if !turn.lacks_successor => self.check_rejoins(experiment, turn).await,
+                StepCheck::OnePrimary if turn.aim.loss != Loss::Member => self.check_one_primary(experiment, turn).await,
+                StepCheck::PrimaryReturns => self.await_primary(experiment, turn).await,
+                StepCheck::SentinelQuorum => self.check_sentinels(experiment, turn, Condition::SentinelsAgree).await,
+                StepCheck::MembersCatchUp => self.check_catch_up(experiment, turn).await,
                 _ => true,
             };
         }
@@ -67,24 +67,24 @@ impl StoreChecks<'_> {
     }
 
     /// The checks of the status after the recovery. Returns whether they were met, and the store has recovered.
-    pub(super) async fn check_end(&self, stage: &Stage<'_>, turn: &Turn<'_>, has_recovered: bool) -> bool {
+    pub(super) async fn check_end(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>, has_recovered: bool) -> bool {
         let is_due = turn.has(StepCheck::OnePrimary) && turn.aim.loss == Loss::Member;
-        let has_one_primary = !is_due || self.check_one_primary(stage, turn).await;
+        let has_one_primary = !is_due || self.check_one_primary(experiment, turn).await;
         let expected = expect(self.check(REPLICAS_IN_SYNC, turn), Condition::WritesArrive, IN_SYNC_WITHIN);
         let is_fit = has_recovered && has_one_primary;
-        is_fit && (!turn.has(StepCheck::ReplicasInSync) || self.question(stage).judge(expected).await)
+        is_fit && (!turn.has(StepCheck::ReplicasInSync) || self.question(experiment).judge(expected).await)
     }
 
     /// Samples the status until the future is dropped, if the samples can show that two primaries have overlapped.
     pub(super) async fn sample_primaries(
         &self,
-        stage: &Stage<'_>,
+        experiment: &RunningExperiment<'_>,
         turn: &Turn<'_>,
         samples: &mut Vec<Sample>,
     ) -> Infallible {
         let can_show = turn.aim.before.loaded().flat_map(|group| &group.members).any(|member| member.started.is_some());
         while can_show && turn.has(StepCheck::OnePrimary) {
-            samples.push(self.question(stage).without(turn.aim.silent()).sample().await);
+            samples.push(self.question(experiment).without(turn.aim.silent()).sample().await);
             tokio::time::sleep(SAMPLE_INTERVAL).await;
         }
         std::future::pending().await
@@ -96,67 +96,67 @@ impl StoreChecks<'_> {
     }
 
     /// Waits until the groups that have lost their primary have another one.
-    async fn await_successor(&self, stage: &Stage<'_>, turn: &mut Turn<'_>, patience: Duration) -> StatusCheck {
+    async fn await_successor(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>, patience: Duration) -> StatusCheck {
         let lost = turn.aim.lost.clone();
         let is_hit = |group: &&Group| group.primaries().iter().any(|primary| lost.contains(primary));
         let groups = turn.aim.before.loaded().filter(is_hit).map(|group| group.name.clone()).collect();
         let condition = Condition::Takeover { groups, lost };
         let expected = expect(self.of_victim(REPLICA_TAKEOVER, turn), condition, self.budget.resume);
         let expected = StatusCheck { from_us: turn.times.injected_us, ..expected };
-        let sampled = self.question(stage).without(turn.aim.silent()).wait(expected, patience).await;
+        let sampled = self.question(experiment).without(turn.aim.silent()).wait(expected, patience).await;
         turn.samples.extend(sampled.samples.clone());
         turn.lacks_successor = sampled.decide().state != State::Met;
         sampled
     }
 
     /// Waits beyond the budget, to tell a late takeover from none.
-    async fn check_takeover(&self, stage: &Stage<'_>, turn: &mut Turn<'_>) {
-        watch::record(self.ctx(), self.await_successor(stage, turn, self.budget.resume * 2).await);
+    async fn check_takeover(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>) {
+        watch::record(self.ctx(), self.await_successor(experiment, turn, self.budget.resume * 2).await);
         if turn.aim.before.slots.is_some() {
             let condition = Condition::SlotsServed { lost: turn.aim.lost.clone(), obstacle: None };
             let expected = expect(self.of_victim(SLOTS_SERVED, turn), condition, GOSSIP_DELAY);
-            self.question(stage).without(turn.aim.silent()).judge(expected).await;
+            self.question(experiment).without(turn.aim.silent()).judge(expected).await;
         }
     }
 
     /// Lets the fault last until the old primary has a successor, and its settings should have stopped it. Two
     /// primaries are a warning if no setting does.
-    async fn provoke_second_primary(&self, stage: &Stage<'_>, turn: &mut Turn<'_>, began: Instant) {
+    async fn provoke_second_primary(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>, began: Instant) {
         let store = &self.members.store.name.value;
         if !turn.has(StepCheck::ReplicaTakeover) {
-            self.await_successor(stage, turn, FAILS_OVER_WITHIN).await;
+            self.await_successor(experiment, turn, FAILS_OVER_WITHIN).await;
         }
         if turn.lacks_successor {
             self.ctx().remark(NoSuccessor { primary: turn.aim.victims.join(", "), store: store.clone() });
         }
         let is_reachable = turn.aim.loss == Loss::FromPeers;
-        let limit = stage.fleet.surveyed(store).and_then(|status| status.settings.acknowledges_alone_for);
+        let limit = experiment.fleet.surveyed(store).and_then(|status| status.settings.acknowledges_alone_for);
         let limit_ends = began + limit.filter(|_| is_reachable).unwrap_or_default();
         sleep_until(limit_ends.max(Instant::now()) + BEYOND_LIMIT).await;
         if is_reachable && limit.is_none() {
             let expected = expect(self.check(ONE_PRIMARY, turn), Condition::NoSecondPrimary, Duration::ZERO);
-            self.question(stage).judge(expected).await;
+            self.question(experiment).judge(expected).await;
         }
     }
 
-    async fn check_rejoins(&self, stage: &Stage<'_>, turn: &mut Turn<'_>) -> bool {
+    async fn check_rejoins(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>) -> bool {
         let within = replicated::rejoins_within(self.ctx().deployment(), self.members.store);
         let condition = Condition::Rejoined(turn.aim.victims.join(", "));
         let expected = expect(self.of_victim(PRIMARY_REJOINS, turn), condition, within);
-        let sampled = self.question(stage).wait(expected, within).await;
+        let sampled = self.question(experiment).wait(expected, within).await;
         turn.samples.extend(sampled.samples.clone());
         watch::record(self.ctx(), sampled)
     }
 
     /// A primary that was partitioned or frozen cannot know at once that it has a successor.
-    async fn check_one_primary(&self, stage: &Stage<'_>, turn: &Turn<'_>) -> bool {
+    async fn check_one_primary(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> bool {
         let condition = Condition::OnePrimary { throughout: turn.aim.loss == Loss::Member };
         let expected = expect(self.check(ONE_PRIMARY, turn), condition, IN_SYNC_WITHIN);
-        self.question(stage).judge(StatusCheck { samples: turn.samples.clone(), ..expected }).await
+        self.question(experiment).judge(StatusCheck { samples: turn.samples.clone(), ..expected }).await
     }
 
     /// The replacement of the primary may have another name. Whether it has its data shows in the histories.
-    async fn await_primary(&self, stage: &Stage<'_>, turn: &Turn<'_>) -> bool {
+    async fn await_primary(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> bool {
         let ctx = self.ctx();
         ctx.remark(NoManager { store: self.members.store.name.value.clone() });
         let within = ctx.deployment().contract.steady_state.within.0;
@@ -168,19 +168,19 @@ impl StoreChecks<'_> {
         if let Err(late) = ctx.view().wait_for("the old pod to end", within, ctx.progress(), is_gone).await {
             ctx.note(late.to_string());
         }
-        self.question(stage).judge(expect(check, Condition::PrimaryAnswers, within)).await
+        self.question(experiment).judge(expect(check, Condition::PrimaryAnswers, within)).await
     }
 
-    async fn check_sentinels(&self, stage: &Stage<'_>, turn: &Turn<'_>, condition: Condition) -> bool {
-        let surveyed = stage.fleet.surveyed(&self.members.store.name);
+    async fn check_sentinels(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>, condition: Condition) -> bool {
+        let surveyed = experiment.fleet.surveyed(&self.members.store.name);
         let within = surveyed.map_or(IN_SYNC_WITHIN, watch::sentinels_within);
-        self.question(stage).in_full().judge(expect(self.check(SENTINEL_QUORUM, turn), condition, within)).await
+        self.question(experiment).in_full().judge(expect(self.check(SENTINEL_QUORUM, turn), condition, within)).await
     }
 
-    async fn check_catch_up(&self, stage: &Stage<'_>, turn: &Turn<'_>) -> bool {
+    async fn check_catch_up(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> bool {
         let has_streams = turn.aim.before.groups.iter().any(|group| group.holds == Holds::TestStream);
         let check = self.check(if has_streams { REPLICAS_CURRENT } else { MEMBERS_CATCH_UP }, turn);
         let within = replicated::rejoins_within(self.ctx().deployment(), self.members.store);
-        self.question(stage).judge(expect(check, Condition::CaughtUp, within)).await
+        self.question(experiment).judge(expect(check, Condition::CaughtUp, within)).await
     }
 }

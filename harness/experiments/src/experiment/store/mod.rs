@@ -17,7 +17,7 @@ mod survivors;
 pub(super) use subject::{bound_steps, is_selected, pinned_to, promise, promises, without_experiment};
 
 use super::moments::{Moments, Stop, Times};
-use super::stage::Stage;
+use super::running::RunningExperiment;
 use super::terms::Terms;
 use crate::schedule::{Loss, Schedule, Step, StepCheck, Target};
 use aim::Aim;
@@ -85,8 +85,8 @@ impl<'a> StoreChecks<'a> {
         self.members.ctx
     }
 
-    fn question<'b>(&'b self, stage: &'b Stage<'_>) -> Question<'b> {
-        Question::new(self.members).through(&stage.fleet)
+    fn question<'b>(&'b self, experiment: &'b RunningExperiment<'_>) -> Question<'b> {
+        Question::new(self.members).through(&experiment.fleet)
     }
 
     /// A check of the store in the situation of a step.
@@ -103,9 +103,9 @@ impl<'a> StoreChecks<'a> {
     }
 
     /// Chooses the victims of a step, and returns whether it can be taken.
-    pub async fn aim(&mut self, stage: &Stage<'_>, step: (usize, &Step), terms: &mut Terms) -> Result<bool, Error> {
+    pub async fn aim(&mut self, experiment: &RunningExperiment<'_>, step: (usize, &Step), terms: &mut Terms) -> Result<bool, Error> {
         let is_first = self.taken.is_empty();
-        let Some(aim) = Aim::take(stage, self.members, step, is_first).await? else { return Ok(false) };
+        let Some(aim) = Aim::take(experiment, self.members, step, is_first).await? else { return Ok(false) };
         terms.situation = aim.situation.clone();
         // The injector finds a named pod by itself, and Sentinels with their containers.
         let is_by_role = |target: &Target| !matches!(target, Target::Pod(_) | Target::MostSentinels(_));
@@ -121,14 +121,14 @@ impl<'a> StoreChecks<'a> {
     }
 
     /// Runs the checks of the step at which it has aimed.
-    pub async fn follow(&mut self, stage: &Stage<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+    pub async fn follow(&mut self, experiment: &RunningExperiment<'_>, moments: Moments<'_>) -> Result<(), Stop> {
         let Some(mut turn) = self.current.take() else { return Ok(()) };
         moments.injected().await?;
-        self.under_fault(stage, &mut turn).await?;
+        self.under_fault(experiment, &mut turn).await?;
         turn.times = moments.healed().await?;
-        self.await_restoration(stage, &turn).await?;
+        self.await_restoration(experiment, &turn).await?;
         turn.served_us = now_us();
-        moments.require(self.check_return(stage, &mut turn).await);
+        moments.require(self.check_return(experiment, &mut turn).await);
         let has_recovered = moments.recovered().await?;
         if turn.aim.loss == Loss::Replacement {
             turn.served_us = now_us();
@@ -137,19 +137,19 @@ impl<'a> StoreChecks<'a> {
         if turn.lacks_quorum() && turn.has(StepCheck::SurvivorsKeepRunning) {
             turn.survivors.check(self.check(SURVIVORS_KEEP_RUNNING, &turn));
         }
-        moments.require(self.check_end(stage, &turn, has_recovered).await);
+        moments.require(self.check_end(experiment, &turn, has_recovered).await);
         self.taken.push(turn);
         Ok(())
     }
 
     /// Keeps the fault in place until its checks are decided.
-    async fn under_fault(&mut self, stage: &Stage<'_>, turn: &mut Turn<'a>) -> Result<(), Error> {
+    async fn under_fault(&mut self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'a>) -> Result<(), Error> {
         turn.times.injected_us = self.ctx().fault_intervals().last().map_or_else(now_us, |fault| fault.window.from_us);
-        self.watch_members(stage, turn).await;
+        self.watch_members(experiment, turn).await;
         let mut samples = Vec::new();
         tokio::select! {
-            served = self.await_service(stage, turn) => served?,
-            never = self.sample_primaries(stage, turn, &mut samples) => match never {},
+            served = self.await_service(experiment, turn) => served?,
+            never = self.sample_primaries(experiment, turn, &mut samples) => match never {},
         }
         turn.samples.extend(samples);
         if turn.lacks_quorum() && turn.has(StepCheck::SurvivorsKeepRunning) {

@@ -1,7 +1,7 @@
 //! The checks of a store before the first fault.
 
 use super::StoreChecks;
-use crate::experiment::stage::Stage;
+use crate::experiment::running::RunningExperiment;
 use crate::experiment::unjudged::noted;
 use crate::schedule::Precondition;
 use gauntlet_core::checks::status::{
@@ -30,11 +30,11 @@ impl StoreChecks<'_> {
     }
 
     /// Returns whether the members are healthy, so that a fault can follow.
-    pub async fn check_preconditions(&mut self, stage: &Stage<'_>) -> bool {
-        let status = stage.fleet.surveyed(&self.members.store.name).cloned().unwrap_or_default();
+    pub async fn check_preconditions(&mut self, experiment: &RunningExperiment<'_>) -> bool {
+        let status = experiment.fleet.surveyed(&self.members.store.name).cloned().unwrap_or_default();
         self.learn_budget(&status);
         for check in self.entry.before.iter().filter(|check| check.is_of_store()) {
-            if !noted(self.ctx(), check.value, self.is_met(stage, check.value, &status)).await {
+            if !noted(self.ctx(), check.value, self.is_met(experiment, check.value, &status)).await {
                 return false;
             }
         }
@@ -42,8 +42,8 @@ impl StoreChecks<'_> {
     }
 
     /// A wrong setting does not keep the fault from being judged.
-    async fn is_met(&mut self, stage: &Stage<'_>, precondition: Precondition, status: &Status) -> bool {
-        let question = Question::new(self.members).through(&stage.fleet);
+    async fn is_met(&mut self, experiment: &RunningExperiment<'_>, precondition: Precondition, status: &Status) -> bool {
+        let question = Question::new(self.members).through(&experiment.fleet);
         match precondition {
             Precondition::ReplicasInSync => {
                 let sampled =

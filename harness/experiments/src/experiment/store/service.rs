@@ -1,7 +1,7 @@
 //! The checks of what the clients of a store have seen in a step: who had to be served, and who had to be refused.
 
 use super::{StoreChecks, Turn};
-use crate::experiment::stage::Stage;
+use crate::experiment::running::RunningExperiment;
 use crate::schedule::{Loss, StepCheck};
 use gauntlet_clients::checks::{self, SERVED_AFTER_FAULT, Served};
 use gauntlet_clients::client::SERVICES;
@@ -51,8 +51,8 @@ impl<'a> StoreChecks<'a> {
     }
 
     /// Keeps the fault in place until the histories show whether clients are served under it.
-    pub(super) async fn await_service(&self, stage: &Stage<'_>, turn: &Turn<'_>) -> Result<(), Error> {
-        let fleet = &stage.fleet;
+    pub(super) async fn await_service(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> Result<(), Error> {
+        let fleet = &experiment.fleet;
         let patience = self.patience(self.budget.resume);
         let is_judged = turn.has(StepCheck::NothingAcknowledged) || turn.has(StepCheck::MajorityServed);
         match turn.aim.loss {
@@ -76,11 +76,11 @@ impl<'a> StoreChecks<'a> {
     }
 
     /// Waits until clients are served once the quorum is back.
-    pub(super) async fn await_restoration(&self, stage: &Stage<'_>, turn: &Turn<'_>) -> Result<(), Error> {
+    pub(super) async fn await_restoration(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> Result<(), Error> {
         if !turn.lacks_quorum() || !turn.has(StepCheck::ServedAgain) {
             return Ok(());
         }
-        stage.fleet.await_writers(SUCCESSES, self.patience(self.budget.restore)).await
+        experiment.fleet.await_writers(SUCCESSES, self.patience(self.budget.restore)).await
     }
 
     pub(super) fn check_service(&self, histories: &Histories, turn: &Turn<'_>) {

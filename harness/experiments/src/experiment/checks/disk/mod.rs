@@ -41,18 +41,18 @@ const STRAY_TIMEOUTS: usize = 2;
 const ERROR_WITHIN: Duration = Duration::from_millis(1400);
 
 pub async fn writes_fail_with_error(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     moments.injected().await?;
     let since_us = now_us();
     for workload in &turn.workloads()? {
         // The clients of other stores say nothing of this one.
         let of_stores = ctx.deployment().stores().filter(|store| store.runs_in(&workload.name));
         let of_stores = of_stores.map(|store| (store.name.as_str(), ERROR_WITHIN));
-        let answered_within = turn.stage.load.timeout.unwrap_or(RECORDS_WAIT).mul_f32(0.9);
+        let answered_within = turn.experiment.load.timeout.unwrap_or(RECORDS_WAIT).mul_f32(0.9);
         let of_records = ctx.deployment().records().map(|records| (records.name.as_str(), answered_within));
         let clients: Vec<(&str, Duration)> = of_stores.chain(of_records).collect();
         let failures = async || {
-            let histories = turn.stage.fleet.peek().await?;
+            let histories = turn.experiment.fleet.peek().await?;
             let of_client = |(name, within): &(&str, Duration)| {
                 Some(Failures::from_history(histories.get(name)?, since_us, micros(*within)))
             };

@@ -59,7 +59,7 @@ struct Caller<'a> {
 }
 
 pub async fn caller_not_restarted(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let mut callers = Vec::new();
     for calls in turn.step.calls() {
         let workload = victims::workload(ctx, &calls.from)?;
@@ -86,7 +86,7 @@ pub async fn caller_not_restarted(turn: &Turn<'_>, moments: Moments<'_>) -> Resu
 }
 
 async fn judge(turn: &Turn<'_>, caller: &Caller<'_>, length: Duration) -> Result<(), Error> {
-    let ctx = turn.stage.ctx;
+    let ctx = turn.experiment.ctx;
     let mut check = turn.check(NOT_RESTARTED).about(Subject::workload(&caller.workload.name));
     check.situation = terms::of_calls(&[caller.calls]);
     let input = Restarts {

@@ -5,7 +5,7 @@
 mod responses;
 
 use crate::experiment::moments::{Moments, Stop};
-use crate::experiment::stage::Stage;
+use crate::experiment::running::RunningExperiment;
 use crate::experiment::turn::Turn;
 use gauntlet_clients::client::SERVICES;
 use gauntlet_clients::now_us;
@@ -47,11 +47,11 @@ const SAMPLED: Duration = Duration::from_secs(4);
 const RETURNS_WITHIN: Duration = Duration::from_secs(60);
 
 /// The samples of requests to Services and for records that began in the window.
-async fn sampled(stage: &Stage<'_>, window: TimeWindow) -> Result<BTreeMap<OperationGroup, Sample>, Error> {
-    let mut histories = stage.fleet.peek().await?;
+async fn sampled(experiment: &RunningExperiment<'_>, window: TimeWindow) -> Result<BTreeMap<OperationGroup, Sample>, Error> {
+    let mut histories = experiment.fleet.peek().await?;
     // The other clients wait for each response, and not for long.
     histories.retain(|name, _| {
-        *name == SERVICES || stage.ctx.deployment().records().any(|records| records.name.value == *name)
+        *name == SERVICES || experiment.ctx.deployment().records().any(|records| records.name.value == *name)
     });
     Ok(samples(histories.values(), window, now_us()))
 }
@@ -61,13 +61,13 @@ fn sample_until(to_us: u64) -> TimeWindow {
 }
 
 pub async fn speed_returns(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let Stage { ctx, .. } = turn.stage;
+    let RunningExperiment { ctx, .. } = turn.experiment;
     // The sample of the control has the same clients at the same time as those after a fault.
     if turn.number == 0 {
         tokio::time::sleep(SAMPLED).await;
     }
-    let undisturbed_us = turn.stage.faults().first().map_or_else(now_us, |fault| fault.from_us);
-    let control = sampled(turn.stage, sample_until(undisturbed_us)).await?;
+    let undisturbed_us = turn.experiment.faults().first().map_or_else(now_us, |fault| fault.from_us);
+    let control = sampled(turn.experiment, sample_until(undisturbed_us)).await?;
     let healed_us = moments.healed().await?.healed_us;
     if !moments.recovered().await? {
         return Ok(());
@@ -81,7 +81,7 @@ pub async fn speed_returns(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), 
     });
     let look = async || {
         let window = Some(sample_until(now_us())).filter(|window| window.from_us >= healed_us);
-        let last = match sampled(turn.stage, window.ok_or("the sample is not complete")?).await {
+        let last = match sampled(turn.experiment, window.ok_or("the sample is not complete")?).await {
             Ok(last) => last,
             Err(error) => return Ok(Err(error)),
         };
@@ -125,17 +125,17 @@ impl Speeds {
 
 /// The fault lasts until the clients would have given up on a request that began under it.
 pub async fn requests_end(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
-    let timeout = turn.stage.load.timeout.unwrap_or_default();
+    let timeout = turn.experiment.load.timeout.unwrap_or_default();
     moments.injected().await?;
     tokio::time::sleep(timeout + Duration::from_secs(2)).await;
     let times = moments.healed().await?;
     moments.recovered().await?;
     let during = TimeWindow { from_us: times.injected_us, to_us: times.observed_us };
-    let delayed = sampled(turn.stage, TimeWindow { from_us: times.effective_us, ..during }).await?;
-    for (group, sample) in sampled(turn.stage, during).await? {
+    let delayed = sampled(turn.experiment, TimeWindow { from_us: times.effective_us, ..during }).await?;
+    for (group, sample) in sampled(turn.experiment, during).await? {
         let has_met_delay = delayed.get(&group).is_some_and(|sample| !sample.times.is_empty());
         let check = turn.check(REQUESTS_END).about(Subject::client(group.title()));
-        turn.stage.ctx.check_input(DelayedRequests { check, sample, has_met_delay, within_us: micros(timeout) });
+        turn.experiment.ctx.check_input(DelayedRequests { check, sample, has_met_delay, within_us: micros(timeout) });
     }
     Ok(())
 }

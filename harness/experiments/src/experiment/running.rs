@@ -14,7 +14,7 @@ use std::sync::{Mutex, PoisonError};
 type Judgement = Box<dyn FnOnce(&ScenarioContext, &Histories) + Send>;
 
 /// What the steps of an experiment share.
-pub struct Stage<'a> {
+pub struct RunningExperiment<'a> {
     pub ctx: &'a ScenarioContext,
     /// All clients that the model allows.
     pub fleet: Fleet<'a>,
@@ -34,7 +34,7 @@ pub struct Stage<'a> {
     earlier_faults: usize,
 }
 
-impl<'a> Stage<'a> {
+impl<'a> RunningExperiment<'a> {
     pub fn new(ctx: &'a ScenarioContext, load: Load, started: Started<'a>) -> Self {
         let Started { control, fleet, inventories } = started;
         let quorums = Watcher::new(vec![]);
