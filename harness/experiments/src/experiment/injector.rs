@@ -4,7 +4,7 @@ use super::actions::lacking;
 use super::moments::Times;
 use super::roles::{self, Search};
 use super::running::RunningExperiment;
-use super::terms::Terms;
+use super::step_settings::StepSettings;
 use crate::drain::member_down::await_absence;
 use crate::fault::victims::{self, Victim};
 use crate::fault::{Aim, Injection, Site, Work, files};
@@ -35,7 +35,7 @@ pub(super) struct LiveInjector<'a> {
     experiment: &'a RunningExperiment<'a>,
     step: &'a Step,
     number: usize,
-    terms: &'a Terms,
+    settings: &'a StepSettings,
     /// The step's check of the steady state.
     check: Check,
     /// The primaries at the begin of the step, for the workloads of which a new one is awaited.
@@ -65,7 +65,7 @@ impl<'a> LiveInjector<'a> {
         experiment: &'a RunningExperiment<'a>,
         step: &'a Step,
         number: usize,
-        terms: &'a Terms,
+        settings: &'a StepSettings,
         check: Check,
     ) -> Result<Self, Error> {
         let conditions: Vec<&Condition> = step.faults.iter().flat_map(|timed| timed.conditions()).collect();
@@ -76,7 +76,7 @@ impl<'a> LiveInjector<'a> {
             primaries.insert(name.as_str(), found.map_err(Error::harness)?);
         }
         let parts = step.faults.iter().map(|_| tokio::sync::Mutex::default()).collect();
-        Ok(Self { experiment, step, number, terms, check, primaries, parts, state: Mutex::default() })
+        Ok(Self { experiment, step, number, settings, check, primaries, parts, state: Mutex::default() })
     }
 
     /// Only the first injection and the first healing.
@@ -114,7 +114,7 @@ impl<'a> LiveInjector<'a> {
                 self.find(index, &Target::One(name.to_owned()).into(), &[]).await?;
             }
         }
-        let victims = match (fault.pods(), self.terms.victims.get(&index)) {
+        let victims = match (fault.pods(), self.settings.victims.get(&index)) {
             (None, _) => vec![],
             (Some(_), Some(names)) => self.named(fault, names)?,
             (Some(targets), None) => self.find(index, targets, &[]).await?,
@@ -192,7 +192,7 @@ impl<'a> LiveInjector<'a> {
             if all_run && self.state().healed.contains(&index) { Ok(()) } else { Err("a container is down") }
         };
         // The drain shows what comes of a container that does not start.
-        let _ = ctx.poll_until("the crashed containers to run again", self.terms.recovers_within, have_started).await;
+        let _ = ctx.poll_until("the crashed containers to run again", self.settings.recovers_within, have_started).await;
     }
 
     async fn holds(&self, condition: &Condition) -> Result<(), String> {
@@ -255,12 +255,12 @@ impl Injector for LiveInjector<'_> {
         let Some(work) = self.state().work.remove(&index) else { return Ok(true) };
         let own = self.step.faults[index].timing.id.clone().map(Condition::Stalled);
         if self.step.faults.iter().flat_map(|timed| timed.conditions()).any(|awaited| Some(awaited) == own.as_ref()) {
-            work.until_refused(self.experiment, self.terms).await?;
+            work.until_refused(self.experiment, self.settings).await?;
             self.state().stalled.insert(index);
             let ending = self.step.faults.iter().position(|timed| timed.timing.until == own);
             self.await_restart(ending).await;
         }
-        work.complete(self.experiment, self.terms, &self.check).await
+        work.complete(self.experiment, self.settings, &self.check).await
     }
 
     async fn heal(&self, index: usize) -> Result<(), Error> {

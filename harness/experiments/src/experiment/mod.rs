@@ -4,7 +4,7 @@
 //! - [`file`]: plans an experiment; `run`: takes its steps in order
 //! - `running`: the clients and their control
 //! - [`placeholders`]: from a written step to its turns, with real names
-//! - `turn`: one step, from its first fault to the recovery; `terms`: how it is worded and judged
+//! - `turn`: one step, from its first fault to the recovery; `step_settings`: how it is worded and judged
 //! - `actions`: what a test does and checks; `reversals`: what reverts its changes
 //! - [`checks`]: the checks that a file can name; `store`, [`nodes`]: those of stores and of lost nodes
 //! - `moments`: how checks follow a step; `unjudged`: the checks that had nothing to judge
@@ -23,12 +23,12 @@ mod roles;
 mod run;
 mod running;
 mod store;
-mod terms;
+mod step_settings;
 mod turn;
 mod unjudged;
 mod work;
 
 pub use run::save;
 pub use running::RunningExperiment;
-pub use terms::Terms;
+pub use step_settings::StepSettings;
 pub use turn::{Ending, Turn};

@@ -6,7 +6,7 @@ use super::nodes::{self, NodeChecks};
 use super::placeholders::{self, Pending};
 use super::running::RunningExperiment;
 use super::store::{self, StoreChecks};
-use super::terms::{self, DRAINED, Terms};
+use super::step_settings::{self, DRAINED, StepSettings};
 use super::turn::Turn;
 use super::{actions, checks};
 use crate::schedule::{self, Action, ExperimentCheck, Fault, Impact, Schedule, Step};
@@ -101,7 +101,7 @@ impl Run<'_, '_> {
     /// From now on, clients have the limits of the steps without faults.
     fn enter_steps(&self) {
         let situation = if self.entry.impact == Impact::ZeroDowntime { PLANNED_STEPS } else { BETWEEN_FAULTS };
-        self.experiment.fleet.enter(situation, terms::stated(&self.entry.services, self.promise));
+        self.experiment.fleet.enter(situation, step_settings::stated(&self.entry.services, self.promise));
     }
 
     fn steady_state(&self) -> Check {
@@ -164,15 +164,15 @@ impl Run<'_, '_> {
         let experiment = self.experiment;
         let step = &pending.step;
         let nodes = NodeChecks::new(experiment.ctx, self.promise, step).await?;
-        let mut terms = self.terms(pending, nodes.as_ref());
+        let mut settings = self.settings(pending, nodes.as_ref());
         let mut store = self.store.as_deref_mut().filter(|_| store::has_checks(step));
         if let Some(store) = &mut store
-            && !store.aim(experiment, (number, step), &mut terms).await?
+            && !store.aim(experiment, (number, step), &mut settings).await?
         {
             return Ok(None);
         }
         save(experiment.ctx, self.entry)?;
-        let turn = Turn { experiment, step, number, attempt: pending.attempt, terms };
+        let turn = Turn { experiment, step, number, attempt: pending.attempt, settings };
         let announcer = Announcer::default();
         let mut running: Vec<_> = step
             .checks
@@ -187,7 +187,7 @@ impl Run<'_, '_> {
             Some(ending) if !ending.is_fit => {
                 // That failure may be accepted.
                 if has_more {
-                    experiment.ctx.remark(StepsLeftOut { after: turn.terms.situation.after() });
+                    experiment.ctx.remark(StepsLeftOut { after: turn.settings.situation.after() });
                 }
                 Next::End { is_steady: false }
             }
@@ -206,7 +206,7 @@ impl Run<'_, '_> {
         if rolls_back && self.promise == UPGRADES.id { ROLLS_BACK.id } else { self.promise }
     }
 
-    fn terms(&self, pending: &Pending, nodes: Option<&NodeChecks<'_>>) -> Terms {
+    fn settings(&self, pending: &Pending, nodes: Option<&NodeChecks<'_>>) -> StepSettings {
         let ctx = self.experiment.ctx;
         let step = &pending.step;
         let drained = drained_node(step).map(Situation::NodeDrained);
@@ -217,17 +217,17 @@ impl Run<'_, '_> {
         let situation = match nodes {
             Some(nodes) => nodes.situation.clone(),
             None if drained.is_some() => DRAINED,
-            None => terms::situation(step, pending.placeholder.as_ref()).unwrap_or_else(numbered),
+            None => step_settings::situation(step, pending.placeholder.as_ref()).unwrap_or_else(numbered),
         };
         let promise = self.promise_of(step);
-        let mut terms = Terms::new(ctx.deployment(), step, promise, situation);
-        terms.recovers_from = drained;
-        terms.limits.extend(checks::limits(ctx, step, self.promise));
+        let mut settings = StepSettings::new(ctx.deployment(), step, promise, situation);
+        settings.recovers_from = drained;
+        settings.limits.extend(checks::limits(ctx, step, self.promise));
         let objective = checks::drains::objective(ctx.deployment());
         if let Some(objective) = objective.filter(|_| self.entry.has(ExperimentCheck::DrainObjective)) {
-            terms.keep_to(objective);
+            settings.keep_to(objective);
         }
-        terms
+        settings
     }
 }
 

@@ -4,7 +4,7 @@ use super::actions;
 use super::injector::LiveInjector;
 use super::moments::{Announcer, Moment, Times};
 use super::running::RunningExperiment;
-use super::terms::Terms;
+use super::step_settings::StepSettings;
 use crate::fault::{dns, releases, victims};
 use crate::replacement::configuration::Configuration;
 use crate::replacement::new_client::dismiss_refused;
@@ -28,7 +28,7 @@ pub struct Turn<'a> {
     pub number: usize,
     /// The attempt of the step, counted from 1.
     pub attempt: u8,
-    pub terms: Terms,
+    pub settings: StepSettings,
 }
 
 /// How a step has ended whose faults were proven, or may be skipped.
@@ -50,7 +50,7 @@ struct Played {
 impl Turn<'_> {
     /// A check in the situation of the step.
     pub fn check(&self, kind: CheckKind) -> Check {
-        self.experiment.ctx.check(kind, &self.terms.promise).when(self.terms.situation.clone())
+        self.experiment.ctx.check(kind, &self.settings.promise).when(self.settings.situation.clone())
     }
 
     /// The workloads that its first fault names.
@@ -66,7 +66,7 @@ impl Turn<'_> {
     }
 
     fn steady_state(&self) -> Check {
-        let situation = self.terms.recovers_from.as_ref().unwrap_or(&self.terms.situation);
+        let situation = self.settings.recovers_from.as_ref().unwrap_or(&self.settings.situation);
         self.check(STEADY_STATE).when(situation.clone())
     }
 
@@ -80,14 +80,14 @@ impl Turn<'_> {
 
     /// `None` if a fault had no proven effect, which makes the verdict inconclusive.
     pub(super) async fn take_with(&self, checks: &Announcer) -> Result<Option<Ending>, Error> {
-        let Self { experiment, step, terms, .. } = self;
+        let Self { experiment, step, settings, .. } = self;
         checks.announce(Moment::Before).await?;
         // A drain in an earlier step would have evicted it.
         let witness = self.start_witness().await?;
         if self.number > 0 && matches!(&step.faults[..], [only] if matches!(only.fault, Fault::Restart(_))) {
             releases::await_old_pods(experiment.ctx).await;
         }
-        experiment.fleet.enter(terms.situation.clone(), terms.limits.clone());
+        experiment.fleet.enter(settings.situation.clone(), settings.limits.clone());
         if self.number > 0 {
             // An outage counts from the last success, which would be in the step before.
             experiment.fleet.progress(1, SERVED_WITHIN).await?;
@@ -96,7 +96,7 @@ impl Turn<'_> {
         if let Some(witness) = witness {
             witness.remove().await?;
         }
-        if played.halt == Some(Halt::Unproven) && !terms.may_skip_faults {
+        if played.halt == Some(Halt::Unproven) && !settings.may_skip_faults {
             return Ok(None);
         }
         let is_fit = self.recover(checks).boxed().await?;
@@ -119,7 +119,7 @@ impl Turn<'_> {
 
     async fn play(&self, checks: &Announcer) -> Result<Played, Error> {
         let ctx = self.experiment.ctx;
-        let injector = LiveInjector::new(self.experiment, self.step, self.number, &self.terms, self.steady_state()).await?;
+        let injector = LiveInjector::new(self.experiment, self.step, self.number, &self.settings, self.steady_state()).await?;
         let timeline = Timeline::new(self.step, &injector);
         ctx.phase(Phase::Inject);
         let observe = async {
@@ -150,7 +150,7 @@ impl Turn<'_> {
     async fn observe(&self, checks: &Announcer, timeline: &Timeline<'_>) -> Result<(), Error> {
         checks.announce(Moment::Injected).await?;
         for action in &self.step.meanwhile {
-            if !actions::take(self.experiment, action, &self.steady_state(), self.terms.recovers_within).await? {
+            if !actions::take(self.experiment, action, &self.steady_state(), self.settings.recovers_within).await? {
                 checks.fail();
                 break;
             }
@@ -170,11 +170,11 @@ impl Turn<'_> {
         ctx.phase(Phase::Recovery);
         if let Some(before) = &self.experiment.configuration {
             let changed = before.changed_secrets(&Configuration::read(ctx).await?);
-            dismiss_refused(ctx, fleet, self.terms.situation.clone(), &changed).await?;
+            dismiss_refused(ctx, fleet, self.settings.situation.clone(), &changed).await?;
         }
         let has_recovered = checks.announce(Moment::Healed).await?
             && (self.has_ended_steady()
-                || ctx.check_steady_state(&self.steady_state(), self.terms.recovers_within).await)
+                || ctx.check_steady_state(&self.steady_state(), self.settings.recovers_within).await)
             && fleet.has_recovered().await?;
         if !has_recovered {
             checks.fail();
@@ -201,7 +201,7 @@ impl Turn<'_> {
             return Err(error.hint("give it a longer `atMost`, or another condition"));
         }
         match &played.unaimed {
-            Some(error) if self.terms.may_skip_faults => {
+            Some(error) if self.settings.may_skip_faults => {
                 self.experiment.ctx.note(format!("a fault is skipped: {}", error.message));
                 Ok(())
             }

@@ -3,7 +3,7 @@
 use crate::drain::exhaustion::exhaust_pdbs;
 use crate::eviction::{DRAIN_COMPLETES, empty_node, spare_node};
 use crate::experiment::running::RunningExperiment;
-use crate::experiment::terms::{MEMBER_DOWN, Terms};
+use crate::experiment::step_settings::{MEMBER_DOWN, StepSettings};
 use crate::fault::Work;
 use gauntlet_backups::job_end::await_end;
 use gauntlet_cluster::nodes::{self, DrainOutcome};
@@ -12,12 +12,12 @@ use gauntlet_core::{Check, Error, Situation};
 
 impl Work {
     /// Evicts the pods of its nodes until a PDB refuses one.
-    pub(super) async fn until_refused(&self, experiment: &RunningExperiment<'_>, terms: &Terms) -> Result<(), Error> {
+    pub(super) async fn until_refused(&self, experiment: &RunningExperiment<'_>, settings: &StepSettings) -> Result<(), Error> {
         let Self::Evictions(nodes) = self else { return Ok(()) };
         let ctx = experiment.ctx;
         for node in nodes {
             experiment.quorums.began(Situation::NodeDrained(node.clone()));
-            let drained = nodes::empty(ctx.access(), ctx.view(), node, terms.drains_within, |_| true, ctx.progress());
+            let drained = nodes::empty(ctx.access(), ctx.view(), node, settings.drains_within, |_| true, ctx.progress());
             ctx.note(match drained.await? {
                 DrainOutcome::Empty(_) => format!("no PDB has held the drain of {node}"),
                 DrainOutcome::Late { left } => format!("the drain of {node} waits: {left}"),
@@ -27,12 +27,12 @@ impl Work {
     }
 
     /// Results have the promise of the step's check of the `steady` state. Returns `false` if one is broken.
-    pub(super) async fn complete(self, experiment: &RunningExperiment<'_>, terms: &Terms, steady: &Check) -> Result<bool, Error> {
+    pub(super) async fn complete(self, experiment: &RunningExperiment<'_>, settings: &StepSettings, steady: &Check) -> Result<bool, Error> {
         let ctx = experiment.ctx;
         match self {
             Self::Evictions(nodes) => {
                 for node in &nodes {
-                    if !drain(experiment, terms, node).await? {
+                    if !drain(experiment, settings, node).await? {
                         return Ok(false);
                     }
                 }
@@ -58,13 +58,13 @@ impl Work {
     }
 }
 
-async fn drain(experiment: &RunningExperiment<'_>, terms: &Terms, node: &str) -> Result<bool, Error> {
+async fn drain(experiment: &RunningExperiment<'_>, settings: &StepSettings, node: &str) -> Result<bool, Error> {
     let RunningExperiment { ctx, quorums, .. } = experiment;
     let lost_before = quorums.lost_quorum();
     quorums.began(Situation::NodeDrained(node.to_owned()));
-    let check = ctx.check(DRAIN_COMPLETES, &terms.promise);
-    let check = if terms.situation == MEMBER_DOWN { check.when(MEMBER_DOWN) } else { check };
-    let is_empty = empty_node(ctx, node, terms.drains_within, &check).await?;
+    let check = ctx.check(DRAIN_COMPLETES, &settings.promise);
+    let check = if settings.situation == MEMBER_DOWN { check.when(MEMBER_DOWN) } else { check };
+    let is_empty = empty_node(ctx, node, settings.drains_within, &check).await?;
     if let Some(lost) = quorums.lost_quorum().filter(|lost| Some(lost) != lost_before.as_ref()) {
         ctx.suspect(lost);
     }

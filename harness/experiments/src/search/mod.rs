@@ -27,7 +27,7 @@ mod wording;
 
 pub use settings::Settings;
 
-use crate::experiment::{self, RunningExperiment, Terms, Turn};
+use crate::experiment::{self, RunningExperiment, StepSettings, Turn};
 use crate::fault::victims::name_of;
 use crate::lasting_pods::has_lasting_pods;
 use crate::schedule::{Schedule, Step};
@@ -119,8 +119,8 @@ impl Search {
             ctx.note(format!("step {}: {}", number + 1, wording::step(step)));
             self.state().course.steps.push(step.clone());
             experiment::save(ctx, &Schedule::new(&ctx.slug(), steps[..=number].to_vec()))?;
-            let terms = Terms::new(ctx.deployment(), step, built_in_check::REPLACES.id, situation(number));
-            let turn = Turn { experiment, step, number, attempt: 1, terms: Terms { may_skip_faults: true, ..terms } };
+            let settings = StepSettings::new(ctx.deployment(), step, built_in_check::REPLACES.id, situation(number));
+            let turn = Turn { experiment, step, number, attempt: 1, settings: StepSettings { may_skip_faults: true, ..settings } };
             let Some(ending) = turn.take().await? else { return Ok(false) };
             let snapshot = ctx.view().snapshot();
             let workloads = ctx.long_running_workloads();

@@ -30,7 +30,7 @@ pub fn limits(ctx: &ScenarioContext) -> Vec<StatedLimits> {
 
 pub async fn jobs_done(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     moments.healed().await?;
-    let situation = turn.terms.situation.clone();
+    let situation = turn.settings.situation.clone();
     turn.experiment
         .judge_later(move |ctx, histories| checks::jobs_done(ctx, histories, &situation, INTERRUPTED_JOBS_PERCENT));
     Ok(())

@@ -72,15 +72,15 @@ pub(super) async fn new_certificate_served(turn: &Turn<'_>, moments: Moments<'_>
     if procedures.len() > usize::from(turn.attempt) {
         moments.ask_again();
     }
-    let promise = procedure.map_or(turn.terms.promise.as_str(), |procedure| procedure.promise.as_str());
-    let check = ctx.check(NEW_CERTIFICATE_SERVED, promise).when(turn.terms.situation.clone());
+    let promise = procedure.map_or(turn.settings.promise.as_str(), |procedure| procedure.promise.as_str());
+    let check = ctx.check(NEW_CERTIFICATE_SERVED, promise).when(turn.settings.situation.clone());
     if servers.is_empty() {
         ctx.record(check.unknown(NoCertificateServed));
     }
     moments.injected().await?;
     let began = Instant::now();
     if let Some(procedure) = procedure
-        && !(follow(ctx, procedure, &check).await? && ctx.check_steady_state(&check, turn.terms.recovers_within).await)
+        && !(follow(ctx, procedure, &check).await? && ctx.check_steady_state(&check, turn.settings.recovers_within).await)
     {
         moments.require(false);
         return Ok(());

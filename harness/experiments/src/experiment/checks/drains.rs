@@ -3,7 +3,7 @@
 use crate::drain::floor::QUORUM_KEPT;
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::running::RunningExperiment;
-use crate::experiment::terms::DRAINED;
+use crate::experiment::step_settings::DRAINED;
 use gauntlet_core::checks::input::Interruptions;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Drain;
@@ -24,7 +24,7 @@ pub(super) async fn quorum_kept(experiment: &RunningExperiment<'_>, moments: Mom
     Ok(())
 }
 
-/// The other limits of the objective are among the terms of each drain.
+/// The other limits of the objective are among the settings of each drain.
 pub(super) async fn requests_not_interrupted(experiment: &RunningExperiment<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let ctx = experiment.ctx;
     moments.recovered().await?;

@@ -105,7 +105,7 @@ async fn follow(
     let loss = loss.before(times.injected_us);
     if !moments.recovered().await? {
         // The client of a stream gets less time to recover than a store has here.
-        fleet.await_service_of(is_store, MIN_SUCCESSES, turn.terms.recovers_within).await?;
+        fleet.await_service_of(is_store, MIN_SUCCESSES, turn.settings.recovers_within).await?;
     } else if !turn.is_last_attempt() && !stores.iter().all(|store| loss.is_conclusive(store.may_lose)) {
         ctx.note("disks lost almost no unsynced data: powering off again");
         moments.ask_again();
@@ -114,7 +114,7 @@ async fn follow(
     let window = TimeWindow { from_us: times.injected_us, to_us: now_us() };
     // No client can be served without power.
     let without_power = times.first_healed_us.saturating_sub(times.injected_us).div_ceil(1_000_000);
-    let limit = turn.terms.recovers_within + Duration::from_secs(without_power);
+    let limit = turn.settings.recovers_within + Duration::from_secs(without_power);
     stores.iter().for_each(|store| judge(turn, store, loss, (window, limit)));
     Ok(())
 }
@@ -240,7 +240,7 @@ fn judge(turn: &Turn<'_>, store: &StoreOnDisk<'_>, loss: PowerLoss, (window, lim
     let ctx = turn.experiment.ctx;
     let client = store.name().to_owned();
     let check = ctx.check(SERVED_AFTER_FAULT, store.promise());
-    let check = check.when(turn.terms.situation.clone()).about(Subject::client(&client));
+    let check = check.when(turn.settings.situation.clone()).about(Subject::client(&client));
     // Such a store may lose all that its client wrote before the power loss, however often it is repeated.
     let may_lose_all = store.may_lose >= WRITTEN_BACK;
     if may_lose_all || !loss.is_conclusive(store.may_lose) {

@@ -1,7 +1,7 @@
 //! The checks of a release that is applied again.
 
 use crate::experiment::moments::{Moments, Stop};
-use crate::experiment::terms::REAPPLIED;
+use crate::experiment::step_settings::REAPPLIED;
 use crate::experiment::turn::Turn;
 use crate::replacement::configuration::Configuration;
 use crate::replacement::new_client::{ACCESS_KEPT, DATA_KEPT, check_access, connect, has_own_dataset};

@@ -54,7 +54,7 @@ pub async fn rollback_possible(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
     // The release fails at once: with fewer answers, one failed request would be more than a percent.
     turn.experiment.fleet.await_services(2 * SERVED).await?;
     for (namespace, name) in &changed {
-        let check = ctx.check(ROLLBACK_POSSIBLE, &turn.terms.promise).about(Subject::workload(name));
+        let check = ctx.check(ROLLBACK_POSSIBLE, &turn.settings.promise).about(Subject::workload(name));
         let obstacle = rollout_history::roll_back(ctx.access(), namespace, name).await?;
         ctx.check_input(StepResult::new(check, obstacle));
     }

@@ -43,7 +43,7 @@ pub async fn interrupted_runs_repeated(turn: &Turn<'_>, moments: Moments<'_>) ->
         pipelines.into_iter().map(|pipeline| InterruptedRuns::new(turn, pipeline)).collect();
     if has_recovered && !turn.is_last_attempt() {
         let is_client = |client: &str| inputs.iter().any(|input| input.client == client);
-        turn.experiment.fleet.await_service_of(is_client, MIN_SUCCESSES, turn.terms.recovers_within).await?;
+        turn.experiment.fleet.await_service_of(is_client, MIN_SUCCESSES, turn.settings.recovers_within).await?;
         let histories = turn.experiment.fleet.peek().await?;
         let mut jobs = inputs.iter().filter_map(|input| input.jobs(histories.get(input.client.as_str())));
         if turn.attempt < FEWEST_KILLS || jobs.any(|jobs| jobs.repeated + jobs.skipped == 0) {
@@ -70,7 +70,7 @@ impl InterruptedRuns {
     fn new(turn: &Turn<'_>, pipeline: &Pipeline) -> Self {
         let ctx = turn.experiment.ctx;
         let of_objective = ctx.deployment().contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
-        let promise = of_objective.or(pipeline.promise.as_ref()).map_or(&turn.terms.promise, |promise| promise);
+        let promise = of_objective.or(pipeline.promise.as_ref()).map_or(&turn.settings.promise, |promise| promise);
         Self {
             check: ctx.check(INTERRUPTED_RUNS_REPEATED, promise).about(Subject::client(pipeline.name.as_str())),
             client: pipeline.name.value.clone(),

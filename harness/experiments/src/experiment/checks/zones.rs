@@ -166,8 +166,8 @@ fn wants_zones(pod: &Pod) -> bool {
     let apart = spec.affinity.as_ref().and_then(|affinity| affinity.pod_anti_affinity.as_ref());
     let firmly = apart.iter().flat_map(|anti_affinity| anti_affinity.required_during_scheduling_ignored_during_execution.iter().flatten());
     let rather = apart.iter().flat_map(|anti_affinity| anti_affinity.preferred_during_scheduling_ignored_during_execution.iter().flatten());
-    let mut terms = firmly.chain(rather.map(|weighted| &weighted.pod_affinity_term));
-    constraints.any(|constraint| constraint.topology_key == ZONE) || terms.any(|term| term.topology_key == ZONE)
+    let mut settings = firmly.chain(rather.map(|weighted| &weighted.pod_affinity_term));
+    constraints.any(|constraint| constraint.topology_key == ZONE) || settings.any(|term| term.topology_key == ZONE)
 }
 
 #[cfg(test)]

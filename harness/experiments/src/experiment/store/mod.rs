@@ -18,7 +18,7 @@ pub(super) use subject::{bound_steps, is_selected, pinned_to, promise, promises,
 
 use super::moments::{Moments, Stop, Times};
 use super::running::RunningExperiment;
-use super::terms::Terms;
+use super::step_settings::StepSettings;
 use crate::schedule::{Loss, Schedule, Step, StepCheck, Target};
 use aim::Aim;
 use gauntlet_clients::{Histories, now_us};
@@ -103,14 +103,14 @@ impl<'a> StoreChecks<'a> {
     }
 
     /// Chooses the victims of a step, and returns whether it can be taken.
-    pub async fn aim(&mut self, experiment: &RunningExperiment<'_>, step: (usize, &Step), terms: &mut Terms) -> Result<bool, Error> {
+    pub async fn aim(&mut self, experiment: &RunningExperiment<'_>, step: (usize, &Step), settings: &mut StepSettings) -> Result<bool, Error> {
         let is_first = self.taken.is_empty();
         let Some(aim) = Aim::take(experiment, self.members, step, is_first).await? else { return Ok(false) };
-        terms.situation = aim.situation.clone();
+        settings.situation = aim.situation.clone();
         // The injector finds a named pod by itself, and Sentinels with their containers.
         let is_by_role = |target: &Target| !matches!(target, Target::Pod(_) | Target::MostSentinels(_));
         if step.1.faults.iter().flat_map(|timed| timed.fault.targets()).all(is_by_role) {
-            terms.victims.insert(0, aim.victims.clone());
+            settings.victims.insert(0, aim.victims.clone());
         }
         let survivors = Survivors::new(self.members, aim.killed());
         let checks = step.1.checks.iter().map(|check| check.value).collect();

@@ -6,7 +6,7 @@ mod restarts;
 
 use crate::calls::edges::Dependency;
 use crate::experiment::moments::{Moments, Stop};
-use crate::experiment::terms;
+use crate::experiment::settings;
 use crate::experiment::turn::Turn;
 use crate::fault::victims;
 use crate::schedule::{Calls, CallsAre, without_namespace};
@@ -88,7 +88,7 @@ pub async fn caller_not_restarted(turn: &Turn<'_>, moments: Moments<'_>) -> Resu
 async fn judge(turn: &Turn<'_>, caller: &Caller<'_>, length: Duration) -> Result<(), Error> {
     let ctx = turn.experiment.ctx;
     let mut check = turn.check(NOT_RESTARTED).about(Subject::workload(&caller.workload.name));
-    check.situation = terms::of_calls(&[caller.calls]);
+    check.situation = step_settings::of_calls(&[caller.calls]);
     let input = Restarts {
         check,
         dependency: without_namespace(&caller.calls.to).to_owned(),

@@ -32,7 +32,7 @@ const WORKERS_KILLED: Situation =
 const ROLLED_BACK: Situation = Situation::planned("rolled-back", "during `helm rollback`", "after `helm rollback`");
 const POWER_LOSS: Situation = Situation::unplanned("power-loss", "after a power loss", "after a power loss");
 
-pub struct Terms {
+pub struct StepSettings {
     /// The id of the promise that the system recovers.
     pub promise: String,
     /// What the system goes through.
@@ -49,7 +49,7 @@ pub struct Terms {
     pub may_skip_faults: bool,
 }
 
-impl Terms {
+impl StepSettings {
     pub fn new(deployment: Deployment<'_>, step: &Step, promise: &str, situation: Situation) -> Self {
         let steady_within = deployment.contract.steady_state.within;
         Self {
