@@ -40,7 +40,7 @@ pub struct Ending {
 }
 
 /// A step whose faults are healed.
-struct Played {
+struct InjectionOutcome {
     injections_us: BTreeMap<usize, u64>,
     /// Why a fault has found no target.
     unaimed: Option<Error>,
@@ -92,18 +92,18 @@ impl Turn<'_> {
             // An outage counts from the last success, which would be in the step before.
             experiment.fleet.progress(1, SERVED_WITHIN).await?;
         }
-        let played = self.play(checks).boxed().await?;
+        let injected = self.inject_and_heal(checks).boxed().await?;
         if let Some(witness) = witness {
             witness.remove().await?;
         }
-        if played.halt == Some(Halt::Unproven) && !settings.may_skip_faults {
+        if injected.halt == Some(Halt::Unproven) && !settings.may_skip_faults {
             return Ok(None);
         }
         let is_fit = self.recover(checks).boxed().await?;
         if is_fit {
-            self.explain_halt(&played)?;
+            self.explain_halt(&injected)?;
         }
-        Ok(Some(Ending { is_fit, injections_us: played.injections_us }))
+        Ok(Some(Ending { is_fit, injections_us: injected.injections_us }))
     }
 
     /// Starts the pods whose connections prove the faults, and returns the one that has to be removed afterwards.
@@ -117,7 +117,7 @@ impl Turn<'_> {
         if faults().any(|fault| matches!(fault, Fault::DnsOutage)) { dns::start_probe_pod(ctx).await } else { Ok(None) }
     }
 
-    async fn play(&self, checks: &Announcer) -> Result<Played, Error> {
+    async fn inject_and_heal(&self, checks: &Announcer) -> Result<InjectionOutcome, Error> {
         let ctx = self.experiment.ctx;
         let injector = LiveInjector::new(self.experiment, self.step, self.number, &self.settings, self.steady_state()).await?;
         let timeline = Timeline::new(self.step, &injector);
@@ -130,7 +130,7 @@ impl Turn<'_> {
             ctx.phase(Phase::Observe);
             self.observe(checks, &timeline).await.map(|()| effective_us)
         };
-        let ended = try_join(timeline.play(), Box::pin(observe)).await;
+        let ended = try_join(timeline.inject_and_heal(), Box::pin(observe)).await;
         if let Err(error) = &ended {
             ctx.suspect(error.message.clone());
         }
@@ -144,7 +144,7 @@ impl Turn<'_> {
         if halt == Some(Halt::Failed) {
             checks.fail();
         }
-        Ok(Played { halt, injections_us: injector.injections_us(), unaimed: injector.unaimed() })
+        Ok(InjectionOutcome { halt, injections_us: injector.injections_us(), unaimed: injector.unaimed() })
     }
 
     async fn observe(&self, checks: &Announcer, timeline: &Timeline<'_>) -> Result<(), Error> {
@@ -194,13 +194,13 @@ impl Turn<'_> {
 
     /// # Errors
     /// A fault was not injected, and no result says why.
-    fn explain_halt(&self, played: &Played) -> Result<(), Error> {
-        if let Some(Halt::NeverDue(index)) = played.halt {
+    fn explain_halt(&self, injected: &InjectionOutcome) -> Result<(), Error> {
+        if let Some(Halt::NeverDue(index)) = injected.halt {
             let place = format!("fault {} of step {}", index + 1, self.number + 1);
             let error = Error::harness(format!("{place} was not injected, since its `after` never held"));
             return Err(error.hint("give it a longer `atMost`, or another condition"));
         }
-        match &played.unaimed {
+        match &injected.unaimed {
             Some(error) if self.settings.may_skip_faults => {
                 self.experiment.ctx.note(format!("a fault is skipped: {}", error.message));
                 Ok(())
