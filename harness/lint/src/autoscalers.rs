@@ -173,7 +173,7 @@ pub fn unreachable(workload: &Workload<'_>, spec: &Value) -> Option<LimitedUse> 
     /// An autoscaler ignores deviations of up to 10%.
     const TOLERANCE: f64 = 1.1;
     let mut metrics = list(spec, "metrics").map(|metric| &metric["resource"]);
-    let aim = metrics.find(|metric| metric["name"] == "cpu")?["target"]["averageUtilization"].as_f64()?;
+    let target_utilization = metrics.find(|metric| metric["name"] == "cpu")?["target"]["averageUtilization"].as_f64()?;
     let of_container = |container: &Value| {
         let limit = amount(&container["resources"]["limits"]["cpu"])?;
         Some((limit, amount(&container["resources"]["requests"]["cpu"]).unwrap_or(limit)))
@@ -182,7 +182,7 @@ pub fn unreachable(workload: &Workload<'_>, spec: &Value) -> Option<LimitedUse> 
     let (limits, requests) = amounts.iter().fold((0.0, 0.0), |sum, one| (sum.0 + one.0, sum.1 + one.1));
     let most = limits / requests * 100.0;
     let whole = |percent: f64| percent.round() as u64;
-    (most <= aim * TOLERANCE).then(|| LimitedUse { percent: whole(most), awaited_percent: whole(aim * TOLERANCE) })
+    (most <= target_utilization * TOLERANCE).then(|| LimitedUse { percent: whole(most), awaited_percent: whole(target_utilization * TOLERANCE) })
 }
 
 /// CPU limits keep pods below their autoscaler's utilization target. Both values are percentages of the requests.

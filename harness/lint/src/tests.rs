@@ -215,8 +215,8 @@ fn an_autoscaler_names_the_group_that_has_the_kind() {
 
 #[test]
 fn an_autoscaler_waits_for_no_more_cpu_than_limits_allow() {
-    let found = |limit: &str, aim: u32| {
-        let target = format!("target: {{type: Utilization, averageUtilization: {aim}}}");
+    let found = |limit: &str, target_utilization: u32| {
+        let target = format!("target: {{type: Utilization, averageUtilization: {target_utilization}}}");
         let limited = format!("resources: {{requests: {{cpu: 100m}}, limits: {{cpu: {limit}}}}}");
         let shop = SHOP.replacen("target: {type: Utilization}", &target, 1);
         found(&shop.replacen("resources: {requests: {cpu: 100m}}", &limited, 1))

@@ -83,7 +83,7 @@ pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
 }
 
 pub fn fault(target: &Target) -> LoadPods {
-    LoadPods::new(target.scaled.clone(), &target.autoscaler, target.aim * TIMES)
+    LoadPods::new(target.scaled.clone(), &target.autoscaler, target.target_utilization * TIMES)
 }
 
 /// Reports promised autoscalers that are not among the `targets`, since they may share a promise with one that is.

@@ -73,10 +73,10 @@ pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
 
 /// Healing it leaves the replica count that the autoscaler should end at.
 pub fn fault(target: &Target) -> LoadPods {
-    let Target { scaled, autoscaler, aim, minimum, scale_down, .. } = target;
+    let Target { scaled, autoscaler, target_utilization, minimum, scale_down, .. } = target;
     let minimum = i32::try_from(*minimum).unwrap_or(scaled.replicas);
     let replicas = if is_disabled(scale_down) { scaled.replicas } else { minimum };
-    LoadPods::new(Scaled { replicas, ..scaled.clone() }, autoscaler, aim * TIMES)
+    LoadPods::new(Scaled { replicas, ..scaled.clone() }, autoscaler, target_utilization * TIMES)
 }
 
 /// Stops the load once pods were added, and records the scale-down.

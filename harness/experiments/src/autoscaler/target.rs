@@ -39,7 +39,7 @@ pub struct Target {
     pub autoscaler: String,
     pub scaled: Scaled,
     /// Target CPU utilization, in percent of the request.
-    pub aim: u32,
+    pub target_utilization: u32,
     pub maximum: i32,
     pub minimum: u32,
     /// `spec.behavior.scaleUp`, or null.
@@ -73,7 +73,7 @@ pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
         let minimum = spec["minReplicas"].as_u64().and_then(|number| u32::try_from(number).ok()).unwrap_or(1);
         let [scale_up, scale_down] = ["scaleUp", "scaleDown"].map(|direction| spec["behavior"][direction].clone());
         let target =
-            Target { autoscaler, scaled, aim: aim(spec)?, maximum, minimum, scale_up, scale_down, unreachable };
+            Target { autoscaler, scaled, target_utilization: target_utilization(spec)?, maximum, minimum, scale_up, scale_down, unreachable };
         (replicas > 0 && replicas < maximum).then_some(target)
     };
     manifests.by_kind("HorizontalPodAutoscaler").filter_map(target).collect()
@@ -97,7 +97,7 @@ pub async fn measured(ctx: &ScenarioContext, workloads: &[WorkloadRef]) -> Resul
 }
 
 /// Target CPU utilization, in percent of the request. An autoscaler without metrics scales on CPU.
-fn aim(spec: &Value) -> Option<u32> {
+fn target_utilization(spec: &Value) -> Option<u32> {
     /// The Kubernetes default.
     const DEFAULT: u32 = 80;
     let mut metrics = list(spec, "metrics").peekable();
@@ -250,7 +250,7 @@ mod tests {
                 "resource": {"name": name, "target": {"averageUtilization": 70}},
             }])
         };
-        for (replicas, spec, aim) in [
+        for (replicas, spec, target_utilization) in [
             (2, json!({"maxReplicas": 5, "metrics": by("cpu")}), Some(70)),
             (2, json!({"maxReplicas": 5}), Some(80)),
             (2, json!({"maxReplicas": 5, "targetCPUUtilizationPercentage": 50}), Some(50)),
@@ -259,7 +259,7 @@ mod tests {
             (0, json!({"maxReplicas": 5, "metrics": by("cpu")}), None),
         ] {
             let found = found(replicas, &spec);
-            assert_eq!(found.first().map(|target| target.aim), aim, "{replicas} {spec}");
+            assert_eq!(found.first().map(|target| target.target_utilization), target_utilization, "{replicas} {spec}");
         }
     }
 

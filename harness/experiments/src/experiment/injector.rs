@@ -7,7 +7,7 @@ use super::running::RunningExperiment;
 use super::step_settings::StepSettings;
 use crate::drain::member_down::await_absence;
 use crate::fault::victims::{self, Victim};
-use crate::fault::{Aim, Injection, Site, Work, files};
+use crate::fault::{ResolvedTargets, Injection, Site, Work, files};
 use crate::schedule::timeline::Injector;
 use crate::schedule::{Condition, Fault, Step, Target, Targets};
 use async_trait::async_trait;
@@ -47,14 +47,14 @@ pub(super) struct LiveInjector<'a> {
 
 #[derive(Default)]
 struct State {
-    aims: BTreeMap<usize, Aim>,
+    resolved: BTreeMap<usize, ResolvedTargets>,
     work: BTreeMap<usize, Work>,
     healed: BTreeSet<usize>,
     /// The drains that have been refused an eviction, or have ended.
     stalled: BTreeSet<usize>,
     has_failed: bool,
     /// Why a fault has found no target.
-    unaimed: Option<Error>,
+    target_error: Option<Error>,
     /// When each injection began, by the index of the fault.
     injected_us: BTreeMap<usize, u64>,
     first_healed_us: Option<u64>,
@@ -93,8 +93,8 @@ impl<'a> LiveInjector<'a> {
     }
 
     /// Why a fault has found no target after an earlier one, if that has happened.
-    pub fn unaimed(&self) -> Option<Error> {
-        self.state().unaimed.clone()
+    pub fn target_error(&self) -> Option<Error> {
+        self.state().target_error.clone()
     }
 
     /// Whether a wait for pods has broken the check of the steady state.
@@ -106,7 +106,7 @@ impl<'a> LiveInjector<'a> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    async fn resolve(&self, index: usize) -> Result<Aim, Error> {
+    async fn resolve(&self, index: usize) -> Result<ResolvedTargets, Error> {
         let fault = &self.step.faults[index].fault;
         if matches!(fault, Fault::Calls(_)) {
             // Its proof needs a pod at each end.
@@ -121,7 +121,7 @@ impl<'a> LiveInjector<'a> {
         };
         let other_side =
             if let Fault::Partition(partition) = fault { self.find(index, &partition.from, &victims).await? } else { vec![] };
-        Aim::new(self.experiment.ctx, fault, victims, other_side)
+        ResolvedTargets::new(self.experiment.ctx, fault, victims, other_side)
     }
 
     /// The pods with these names among those of the fault's workloads and their stores.
@@ -148,7 +148,7 @@ impl<'a> LiveInjector<'a> {
         for target in &targets.0 {
             let written = flow(&json!(target));
             let earlier = if let Target::SamePod(id) = target { self.step.position(id) } else { None };
-            let earlier = earlier.and_then(|other| Some(self.state().aims.get(&other)?.victims.clone()));
+            let earlier = earlier.and_then(|other| Some(self.state().resolved.get(&other)?.victims.clone()));
             let is_free = |victim: &Victim| {
                 self.can_hit(index, victim) && taken.iter().chain(&found).all(|other| other.pod.uid() != victim.pod.uid())
             };
@@ -166,10 +166,10 @@ impl<'a> LiveInjector<'a> {
         let is_on = |nodes: &[String]| victim.node().is_some_and(|node| nodes.contains(node));
         let own = &self.step.faults[index].fault;
         let state = self.state();
-        let is_taken = state.aims.iter().filter(|(other, _)| !state.healed.contains(other)).any(|(other, aim)| {
+        let is_taken = state.resolved.iter().filter(|(other, _)| !state.healed.contains(other)).any(|(other, resolved)| {
             let fault = &self.step.faults[*other].fault;
-            let is_hit = aim.victims.iter().any(|chosen| chosen.pod.uid() == victim.pod.uid());
-            (fault.is_node_outage() && is_on(&aim.nodes)) || (fault.excludes(own) && is_hit)
+            let is_hit = resolved.victims.iter().any(|chosen| chosen.pod.uid() == victim.pod.uid());
+            (fault.is_node_outage() && is_on(&resolved.nodes)) || (fault.excludes(own) && is_hit)
         });
         let has_process = victim.is_running() || !own.suspends();
         !is_taken && has_process && (own.nodes().is_none() || is_on(self.experiment.ctx.cluster().workers()))
@@ -184,7 +184,7 @@ impl<'a> LiveInjector<'a> {
     async fn await_restart(&self, fault: Option<usize>) {
         let Some(index) = fault else { return };
         let ctx = self.experiment.ctx;
-        let victims = self.state().aims.get(&index).map(|aim| aim.victims.clone()).unwrap_or_default();
+        let victims = self.state().resolved.get(&index).map(|resolved| resolved.victims.clone()).unwrap_or_default();
         let have_started = async || {
             let snapshot = ctx.view().snapshot();
             let hit = snapshot.pods.iter().filter(|pod| victims.iter().any(|victim| victim.pod.uid() == pod.uid()));
@@ -202,7 +202,7 @@ impl<'a> LiveInjector<'a> {
             return if self.state().stalled.contains(&other) { Ok(()) } else { Err("it still evicts pods".to_owned()) };
         }
         if let Some(other) = other {
-            let victims = self.state().aims.get(&other).map(|aim| aim.victims.clone()).unwrap_or_default();
+            let victims = self.state().resolved.get(&other).map(|resolved| resolved.victims.clone()).unwrap_or_default();
             return await_absence(ctx, &victims.into_iter().map(|victim| victim.pod).collect::<Vec<_>>()).await;
         }
         let Some(name) = condition.workload() else { return Ok(()) };
@@ -217,22 +217,22 @@ impl<'a> LiveInjector<'a> {
 
 #[async_trait]
 impl Injector for LiveInjector<'_> {
-    async fn aim(&self, index: usize) -> Result<bool, Error> {
-        let aim = self.resolve(index).await;
+    async fn resolve_targets(&self, index: usize) -> Result<bool, Error> {
+        let resolved = self.resolve(index).await;
         let mut state = self.state();
-        match aim {
-            Ok(aim) => state.aims.extend([(index, aim)]),
+        match resolved {
+            Ok(resolved) => state.resolved.extend([(index, resolved)]),
             // Its pods may be missing since the system does not recover, which is judged first.
-            Err(error) if !state.injected_us.is_empty() => state.unaimed = Some(error),
+            Err(error) if !state.injected_us.is_empty() => state.target_error = Some(error),
             Err(error) => return Err(error),
         }
-        Ok(state.aims.contains_key(&index))
+        Ok(state.resolved.contains_key(&index))
     }
 
     async fn inject(&self, index: usize) -> Result<(), Error> {
         let ctx = self.experiment.ctx;
-        let aim = self.state().aims.get(&index).cloned().ok_or_else(|| Error::harness("a fault has no targets"))?;
-        let site = Site { ctx, fleet: &self.experiment.fleet, aim: &aim };
+        let resolved = self.state().resolved.get(&index).cloned().ok_or_else(|| Error::harness("a fault has no targets"))?;
+        let site = Site { ctx, fleet: &self.experiment.fleet, resolved: &resolved };
         let Injection { parts, work } = self.step.faults[index].fault.prepare(site).await?;
         self.state().work.extend(work.map(|work| (index, work)));
         ctx.save_endangered_logs(parts.iter().map(|part| part.disturbance()).collect()).await;

@@ -167,7 +167,7 @@ impl Run<'_, '_> {
         let mut settings = self.settings(pending, nodes.as_ref());
         let mut store = self.store.as_deref_mut().filter(|_| store::has_checks(step));
         if let Some(store) = &mut store
-            && !store.aim(experiment, (number, step), &mut settings).await?
+            && !store.resolve_targets(experiment, (number, step), &mut settings).await?
         {
             return Ok(None);
         }

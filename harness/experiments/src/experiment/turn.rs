@@ -43,7 +43,7 @@ pub struct Ending {
 struct InjectionOutcome {
     injections_us: BTreeMap<usize, u64>,
     /// Why a fault has found no target.
-    unaimed: Option<Error>,
+    target_error: Option<Error>,
     halt: Option<Halt>,
 }
 
@@ -144,7 +144,7 @@ impl Turn<'_> {
         if halt == Some(Halt::Failed) {
             checks.fail();
         }
-        Ok(InjectionOutcome { halt, injections_us: injector.injections_us(), unaimed: injector.unaimed() })
+        Ok(InjectionOutcome { halt, injections_us: injector.injections_us(), target_error: injector.target_error() })
     }
 
     async fn observe(&self, checks: &Announcer, timeline: &Timeline<'_>) -> Result<(), Error> {
@@ -200,7 +200,7 @@ impl Turn<'_> {
             let error = Error::harness(format!("{place} was not injected, since its `after` never held"));
             return Err(error.hint("give it a longer `atMost`, or another condition"));
         }
-        match &injected.unaimed {
+        match &injected.target_error {
             Some(error) if self.settings.may_skip_faults => {
                 self.experiment.ctx.note(format!("a fault is skipped: {}", error.message));
                 Ok(())

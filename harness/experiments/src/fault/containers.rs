@@ -17,7 +17,7 @@ pub(super) fn crashed(site: Site<'_>, sidecar: Option<&String>) -> Vec<CrashCont
         let container = sidecar.cloned().unwrap_or_else(|| main_container(site.ctx, victim));
         CrashContainer::new(&victim.workload.namespace, victim.pod.name_any(), container)
     };
-    site.aim.victims.iter().map(crash).collect()
+    site.resolved.victims.iter().map(crash).collect()
 }
 
 pub(super) fn paused(site: Site<'_>, settings: &Pause) -> Vec<PauseProcess> {
@@ -25,15 +25,15 @@ pub(super) fn paused(site: Site<'_>, settings: &Pause) -> Vec<PauseProcess> {
         let container = main_container(site.ctx, victim);
         PauseProcess::new(victim.workload.namespace.clone(), victim.pod.name_any(), container, settings.process.clone())
     };
-    site.aim.victims.iter().map(pause).collect()
+    site.resolved.victims.iter().map(pause).collect()
 }
 
 pub(super) fn stressed(site: Site<'_>, stress: Stress) -> Vec<StressContainer> {
-    site.aim.victims.iter().map(|victim| StressContainer::new(followed(site.ctx, victim), stress)).collect()
+    site.resolved.victims.iter().map(|victim| StressContainer::new(followed(site.ctx, victim), stress)).collect()
 }
 
 pub(super) fn skewed(site: Site<'_>, offset_ms: i64) -> Vec<SkewClock> {
-    site.aim.victims.iter().map(|victim| SkewClock::new(followed(site.ctx, victim), offset_ms)).collect()
+    site.resolved.victims.iter().map(|victim| SkewClock::new(followed(site.ctx, victim), offset_ms)).collect()
 }
 
 fn followed(ctx: &ScenarioContext, victim: &Victim) -> Followed {

@@ -2,10 +2,10 @@
 //! what is injected for it.
 //!
 //! - `table`: the form of a row; `injection`: what is injected
-//! - `settings`, `target`: what a file says of a fault; [`victims`], `aim`: what that stands for on a cluster
+//! - `settings`, `target`: what a file says of a fault; [`victims`], `resolved`: what that stands for on a cluster
 //! - the other modules prepare the faults of one family
 
-mod aim;
+mod resolved;
 mod containers;
 pub mod dns;
 mod drains;
@@ -20,7 +20,7 @@ mod traffic;
 pub mod victims;
 pub mod volumes;
 
-pub use aim::{Aim, Site};
+pub use resolved::{ResolvedTargets, Site};
 pub use containers::main_container;
 pub use injection::{Injection, Work};
 pub use settings::{
@@ -49,14 +49,14 @@ use settings::Settings;
 use table::{Hits, Kind, ON_NODES, ON_PODS, ON_WORKLOADS, OTHER, faults};
 
 faults! {
-    |site, ctx, aim|
+    |site, ctx, resolved|
 
     /// Kills the processes of these pods with SIGKILL, and then deletes the pods.
     Kill(pods: Targets): ON_PODS.at_once()
-        => Injection::of([KillPods::new(aim.pods())]);
+        => Injection::of([KillPods::new(resolved.pods())]);
     /// Deletes these pods with their grace period.
     Stop(pods: Targets): ON_PODS.at_once()
-        => Injection::of([StopPods::new(aim.pods())]);
+        => Injection::of([StopPods::new(resolved.pods())]);
     /// Kills the main container of these pods, and keeps it down.
     Crash(pods: Targets): ON_PODS.needs(CrashContainer::NEEDS)
         => Injection::of(containers::crashed(site, None));
@@ -77,31 +77,31 @@ faults! {
         => Injection::of(containers::skewed(site, skew.offset_ms().map_err(Error::harness)?));
     /// Flips bits in the files of a minority of a StatefulSet's members. Healing repairs those that do not get ready.
     DamageFiles(damage: DamagedFiles): ON_PODS.needs(MemberFilesDamaged::NEEDS)
-        => Injection::of(files::damaged(ctx, damage, &aim.victims)?);
+        => Injection::of(files::damaged(ctx, damage, &resolved.victims)?);
     /// Fills the volumes of these workloads.
     FillVolumesOf(workloads: Targets): ON_WORKLOADS.needs(VolumesFull::NEEDS)
-        => Injection::of(volumes::filled(ctx, &aim.workloads).await?);
+        => Injection::of(volumes::filled(ctx, &resolved.workloads).await?);
     /// Powers off the nodes of these pods.
     StopNodeOf(pods: Targets): ON_NODES.needs(NodeOutage::NEEDS)
-        => Injection::of([NodeOutage::new(aim.nodes.clone(), Outage::Stop)]);
+        => Injection::of([NodeOutage::new(resolved.nodes.clone(), Outage::Stop)]);
     /// Freezes the nodes of these pods.
     FreezeNodeOf(pods: Targets): ON_NODES.needs(NodeOutage::NEEDS)
-        => Injection::of([NodeOutage::new(aim.nodes.clone(), Outage::Freeze)]);
+        => Injection::of([NodeOutage::new(resolved.nodes.clone(), Outage::Freeze)]);
     /// Takes the nodes of these pods off the network.
     IsolateNodeOf(pods: Targets): ON_NODES.needs(NodeOutage::NEEDS)
-        => Injection::of([NodeOutage::new(aim.nodes.clone(), Outage::Disconnect)]);
+        => Injection::of([NodeOutage::new(resolved.nodes.clone(), Outage::Disconnect)]);
     /// Cordons the nodes of these pods, and checks that they can be drained.
     DrainNodeOf(pods: Targets): ON_NODES.needs(Capability::DrainNodes)
-        => drains::cordoned(ctx, &aim.nodes).await?;
+        => drains::cordoned(ctx, &resolved.nodes).await?;
     /// Evicts pods until each PDB refuses one more, and checks that they return.
     ExhaustPdbs: OTHER.at_once().needs(Capability::DrainNodes)
         => Injection::default().then(Work::Exhaustion);
     /// Drops all packets between some pods and others.
     Partition(sides: Partition): ON_PODS.needs(DisturbTraffic::NEEDS)
-        => Injection::of([traffic::partition(ctx, sides, aim)?]);
+        => Injection::of([traffic::partition(ctx, sides, resolved)?]);
     /// Partitions these pods from the others of their workload and from what it calls, but not from its clients.
     PartitionFromPeers(pods: Targets): ON_PODS.needs(DisturbTraffic::NEEDS)
-        => Injection::of([traffic::partition_from_peers(ctx, &aim.victims).await?]);
+        => Injection::of([traffic::partition_from_peers(ctx, &resolved.victims).await?]);
     /// Partitions these pods from all pods but those of their workload.
     PartitionFromClients(pods: Targets): ON_PODS.needs(DisturbTraffic::NEEDS)
         => Injection::of([traffic::partition_from_clients(site)]);
@@ -116,22 +116,22 @@ faults! {
         => Injection::of([ApiOutage::new(vec![])]);
     /// The same, right after these pods were killed, so that controllers have to catch up afterwards.
     ApiOutageAfterKill(pods: Targets): ON_PODS.needs(ApiOutage::NEEDS)
-        => Injection::of([ApiOutage::new(aim.pods())]);
+        => Injection::of([ApiOutage::new(resolved.pods())]);
     /// The autoscalers of these workloads see a high CPU usage, and add pods. Healing removes those.
     CpuLoad(workloads: Targets): ON_WORKLOADS.needs(LoadPods::NEEDS)
-        => Injection::of(measured(ctx, &aim.workloads).await?.iter().map(load::fault));
+        => Injection::of(measured(ctx, &resolved.workloads).await?.iter().map(load::fault));
     /// The same with a usage that adds only a few pods. Healing leaves the autoscaler's minimum.
     ModerateCpuLoad(workloads: Targets): ON_WORKLOADS.needs(LoadPods::NEEDS)
-        => Injection::of(measured(ctx, &aim.workloads).await?.iter().map(scale_down::fault));
+        => Injection::of(measured(ctx, &resolved.workloads).await?.iter().map(scale_down::fault));
     /// The autoscalers of these workloads see a usage just below the targets that the contract promises.
     LoadBelowTarget(workloads: Targets): ON_WORKLOADS.needs(LoadPods::NEEDS)
-        => Injection::of(measured(ctx, &aim.workloads).await?.iter().filter_map(|hpa| thresholds::fault(ctx, hpa)));
+        => Injection::of(measured(ctx, &resolved.workloads).await?.iter().filter_map(|hpa| thresholds::fault(ctx, hpa)));
     /// Replaces the certificate in this Secret. One that the run has not issued gets a further certificate at its end.
     RenewCertificate(secret: String): OTHER.at_once()
         => Injection::of(certificate::secrets::renewed(ctx, secret).await?);
     /// Begins a rolling restart of these workloads.
     Restart(workloads: Targets): ON_WORKLOADS.at_once()
-        => Injection::of([RollingRestart::new(aim.workloads.clone())]);
+        => Injection::of([RollingRestart::new(resolved.workloads.clone())]);
     /// Applies the deployed release again, and checks that it comes up.
     Reapply: OTHER.at_once()
         => Injection::of([releases::reapplied(ctx)]).then(Work::Release);
@@ -143,7 +143,7 @@ faults! {
         => Injection::of([releases::upgrade(ctx).await?]).then(Work::Upgrade);
     /// Rolls out a release with a defect. Healing restores the Deployments.
     BadRelease(release: BadRelease): ON_WORKLOADS
-        => Injection::of(releases::failing(ctx, &aim.workloads, release.defect));
+        => Injection::of(releases::failing(ctx, &resolved.workloads, release.defect));
     /// Lets the database migrations of a new release fail halfway.
     FailMigrations: OTHER
         => Injection::of(releases::failing_migrations(ctx));

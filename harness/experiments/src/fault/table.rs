@@ -38,10 +38,10 @@ impl Kind {
 }
 
 /// Declares the enum `Fault` from rows of the form `Name(settings: Type): KIND => INJECTION;`. The first line gives
-/// the names under which an injection sees its `Site`, and the context and the aim of that.
+/// the names under which an injection sees its `Site`, and the context and the resolved targets of that.
 macro_rules! faults {
     (
-        |$site:ident, $ctx:ident, $aim:ident|
+        |$site:ident, $ctx:ident, $resolved:ident|
         $($(#[$doc:meta])+ $name:ident $(($settings:ident: $type:ty))?: $kind:expr => $injection:expr;)+
     ) => {
         /// What is done, and to whom.
@@ -60,7 +60,7 @@ macro_rules! faults {
             }
 
             async fn injection(&self, $site: Site<'_>) -> Result<Injection, Error> {
-                let Site { ctx: $ctx, aim: $aim, .. } = $site;
+                let Site { ctx: $ctx, resolved: $resolved, .. } = $site;
                 Ok(match self {
                     $(Self::$name $(($settings))? => $injection,)+
                 })

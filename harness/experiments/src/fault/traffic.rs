@@ -1,7 +1,7 @@
 //! Network partitions between pods, and faults on the calls of a workload.
 
 use super::victims::{self, Victim};
-use super::{Aim, Calls, CallsAre, Partition, Site, Target, Targets};
+use super::{ResolvedTargets, Calls, CallsAre, Partition, Site, Target, Targets};
 use crate::calls;
 use crate::calls::edges::Dependency;
 use gauntlet_chaos::traffic::{NetworkPartition, DisturbTraffic};
@@ -24,9 +24,9 @@ fn followed(ctx: &ScenarioContext, side: &Targets, opposite: &[Victim]) -> Resul
     Ok(workloads)
 }
 
-pub(super) fn partition(ctx: &ScenarioContext, sides: &Partition, aim: &Aim) -> Result<DisturbTraffic, Error> {
-    let partition = NetworkPartition::between(parties(&aim.victims), parties(&aim.other_side));
-    Ok(partition.following(followed(ctx, &sides.of, &aim.other_side)?, followed(ctx, &sides.from, &aim.victims)?))
+pub(super) fn partition(ctx: &ScenarioContext, sides: &Partition, resolved: &ResolvedTargets) -> Result<DisturbTraffic, Error> {
+    let partition = NetworkPartition::between(parties(&resolved.victims), parties(&resolved.other_side));
+    Ok(partition.following(followed(ctx, &sides.of, &resolved.other_side)?, followed(ctx, &sides.from, &resolved.victims)?))
 }
 
 /// The workloads of the victims, and those of the other members and the managers of their stores.
@@ -54,7 +54,7 @@ pub(super) async fn partition_from_peers(ctx: &ScenarioContext, victims: &[Victi
 /// Clients are those of the run, and the pods of all other long-running workloads.
 pub(super) fn partition_from_clients(site: Site<'_>) -> DisturbTraffic {
     let ctx = site.ctx;
-    let victims = &site.aim.victims;
+    let victims = &site.resolved.victims;
     let peers = with_peers(ctx, victims);
     let is_other = |workload: &&WorkloadRef| workload.is_serving() && !peers.contains(*workload);
     let others: Vec<WorkloadRef> = ctx.current_workloads().iter().filter(is_other).cloned().collect();

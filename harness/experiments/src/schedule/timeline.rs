@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep_until};
 #[async_trait]
 pub trait Injector: Sync {
     /// Waits until the fault's targets have their pods. Returns `false` if they have none after an earlier fault.
-    async fn aim(&self, index: usize) -> Result<bool, Error>;
+    async fn resolve_targets(&self, index: usize) -> Result<bool, Error>;
 
     async fn inject(&self, index: usize) -> Result<(), Error>;
 
@@ -159,7 +159,7 @@ impl<'a> Timeline<'a> {
 
     /// Returns when the fault was injected, if it has had its effect.
     async fn begin(&self, index: usize) -> Result<Option<Instant>, Error> {
-        if !self.injector.aim(index).await? {
+        if !self.injector.resolve_targets(index).await? {
             self.halt(Halt::NoTarget(index));
             return Ok(None);
         }

@@ -20,7 +20,7 @@ impl Fake {
 
 #[async_trait]
 impl Injector for Fake {
-    async fn aim(&self, index: usize) -> Result<bool, Error> {
+    async fn resolve_targets(&self, index: usize) -> Result<bool, Error> {
         Ok(self.step.faults[index].fault.workloads() != ["gone"])
     }
 

@@ -27,7 +27,7 @@ pub fn possible(space: &Space) -> Exposures {
     for fault in &faults {
         let others = kinds.iter().filter(|(_, other)| may_share_step(fault, other));
         let pairs: BTreeMap<String, usize> = others.map(|(key, _)| (key.clone(), 0)).collect();
-        for workload in space.aimed_at(fault) {
+        for workload in space.targets_of(fault) {
             let exposure = all.entry(workload.to_owned()).or_default();
             exposure.kinds.insert(fault.key(), 0);
             exposure.pairs.insert(fault.key(), pairs.clone());
@@ -45,7 +45,7 @@ pub fn proven<'a>(tried: &'a TrialResult, space: &'a Space) -> Vec<Vec<Proven<'a
         let fault = &step.faults[index].fault;
         let records = tried.trial.observations.faults.iter().filter_map(|record| times_us(fault, record));
         let to_us = records.filter(|record| (from_us..next_us).contains(&record.start)).map(|record| record.end).max()?;
-        Some(Proven { fault, workloads: aimed_at(space, step, index), time_us: from_us..to_us })
+        Some(Proven { fault, workloads: targets_of(space, step, index), time_us: from_us..to_us })
     };
     let of_step = |(step, begins): (&'a Step, &BTreeMap<usize, u64>)| {
         begins.iter().filter_map(|(index, from_us)| of_fault(step, *index, *from_us)).collect()
@@ -61,10 +61,10 @@ fn times_us(fault: &Fault, record: &FaultRecord) -> Option<Range<u64>> {
     Some(interval.window.from_us..returns.fold(over_us, u64::max))
 }
 
-fn aimed_at<'a>(space: &'a Space, step: &'a Step, index: usize) -> Vec<&'a str> {
+fn targets_of<'a>(space: &'a Space, step: &'a Step, index: usize) -> Vec<&'a str> {
     let fault = &step.faults[index].fault;
     let earlier = fault.targets().find_map(|target| if let Target::SamePod(id) = target { step.position(id) } else { None });
-    earlier.map_or_else(|| space.aimed_at(fault), |earlier| aimed_at(space, step, earlier))
+    earlier.map_or_else(|| space.targets_of(fault), |earlier| targets_of(space, step, earlier))
 }
 
 /// Counts the faults of one step.

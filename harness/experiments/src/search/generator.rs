@@ -134,7 +134,7 @@ impl Draw<'_> {
 
     /// Gives the faults their roles and their times.
     fn arrange(&mut self, chain: &[Link]) -> Step {
-        let mut faults: Vec<TimedFault> = chain.iter().map(|link| self.aimed(link).into()).collect();
+        let mut faults: Vec<TimedFault> = chain.iter().map(|link| self.with_target(link).into()).collect();
         for (index, pair) in chain.windows(2).enumerate() {
             let [first, second] = [&pair[0].site, &pair[1].site];
             let is_new = self.tried(first, second) == 0;
@@ -152,7 +152,7 @@ impl Draw<'_> {
     }
 
     /// The fault with a role in place of its one pod. Roles that its kind has had give way to the others.
-    fn aimed(&mut self, link: &Link) -> Fault {
+    fn with_target(&mut self, link: &Link) -> Fault {
         let mut fault = link.fault.clone();
         let Some(name) = link.site.workload.clone() else { return fault };
         let Some(workload) = self.space.workloads.get(&name).filter(|workload| workload.pods > 1) else { return fault };

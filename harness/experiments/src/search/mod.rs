@@ -185,8 +185,8 @@ impl Trials for Search {
             Some(Task::Round(number)) => format!("round {number}"),
             Some(Task::Replay(symptom, replay)) => {
                 let faults = plural(replay.steps.iter().map(|step| step.faults.len()).sum(), "fault");
-                let aim = if replay.is_fresh { "to see whether this recurs" } else { "to shrink this finding" };
-                format!("replay of {faults}, {aim}: {symptom}")
+                let reason = if replay.is_fresh { "to see whether this recurs" } else { "to shrink this finding" };
+                format!("replay of {faults}, {reason}: {symptom}")
             }
             None => String::new(),
         }

@@ -111,8 +111,8 @@ impl Space {
         faults.into_iter().filter(|(applies, ..)| *applies).map(|(_, effect, fault)| (effect, fault)).collect()
     }
 
-    /// The workloads that a fault is aimed at. That of DNS is aimed at all.
-    pub fn aimed_at<'a>(&'a self, fault: &'a Fault) -> Vec<&'a str> {
+    /// The workloads that a fault targets. That of DNS targets all.
+    pub fn targets_of<'a>(&'a self, fault: &'a Fault) -> Vec<&'a str> {
         match fault {
             Fault::DnsOutage => self.workloads.keys().map(String::as_str).collect(),
             _ => fault.workloads(),

@@ -152,9 +152,9 @@ fn why_names_are_needed(
         return None;
     }
     // A rule for all ports says nothing of one call.
-    let is_aim = |to: &&Workload<'_>| !has_rule(to, 1) && manifests.ports(to).iter().any(|(_, port)| has_rule(to, *port));
-    let aim = manifests.workloads.iter().filter(|workload| workload.name != caller.name).find(is_aim)?;
-    Some(format!("its pods have tried lookups, and never the call to {} that an egress rule allows", aim.name))
+    let is_destination = |to: &&Workload<'_>| !has_rule(to, 1) && manifests.ports(to).iter().any(|(_, port)| has_rule(to, *port));
+    let destination = manifests.workloads.iter().filter(|workload| workload.name != caller.name).find(is_destination)?;
+    Some(format!("its pods have tried lookups, and never the call to {} that an egress rule allows", destination.name))
 }
 
 #[cfg(test)]

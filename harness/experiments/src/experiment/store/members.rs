@@ -41,7 +41,7 @@ impl StoreChecks<'_> {
         if turn.has(StepCheck::ReplicaTakeover) {
             self.check_takeover(experiment, turn).await;
         }
-        if turn.has(StepCheck::OnePrimary) && turn.aim.loss != Loss::Member {
+        if turn.has(StepCheck::OnePrimary) && turn.targets.loss != Loss::Member {
             self.provoke_second_primary(experiment, turn, began).await;
         }
         if turn.has(StepCheck::SentinelQuorum) {
@@ -56,7 +56,7 @@ impl StoreChecks<'_> {
         for check in turn.checks.clone() {
             is_whole &= match check {
                 StepCheck::PrimaryRejoins if !turn.lacks_successor => self.check_rejoins(experiment, turn).await,
-                StepCheck::OnePrimary if turn.aim.loss != Loss::Member => self.check_one_primary(experiment, turn).await,
+                StepCheck::OnePrimary if turn.targets.loss != Loss::Member => self.check_one_primary(experiment, turn).await,
                 StepCheck::PrimaryReturns => self.await_primary(experiment, turn).await,
                 StepCheck::SentinelQuorum => self.check_sentinels(experiment, turn, Condition::SentinelsAgree).await,
                 StepCheck::MembersCatchUp => self.check_catch_up(experiment, turn).await,
@@ -68,7 +68,7 @@ impl StoreChecks<'_> {
 
     /// The checks of the status after the recovery. Returns whether they were met, and the store has recovered.
     pub(super) async fn check_end(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>, has_recovered: bool) -> bool {
-        let is_due = turn.has(StepCheck::OnePrimary) && turn.aim.loss == Loss::Member;
+        let is_due = turn.has(StepCheck::OnePrimary) && turn.targets.loss == Loss::Member;
         let has_one_primary = !is_due || self.check_one_primary(experiment, turn).await;
         let expected = expect(self.check(REPLICAS_IN_SYNC, turn), Condition::WritesArrive, IN_SYNC_WITHIN);
         let is_fit = has_recovered && has_one_primary;
@@ -82,9 +82,9 @@ impl StoreChecks<'_> {
         turn: &Turn<'_>,
         samples: &mut Vec<Sample>,
     ) -> Infallible {
-        let can_show = turn.aim.before.loaded().flat_map(|group| &group.members).any(|member| member.started.is_some());
+        let can_show = turn.targets.before.loaded().flat_map(|group| &group.members).any(|member| member.started.is_some());
         while can_show && turn.has(StepCheck::OnePrimary) {
-            samples.push(self.question(experiment).without(turn.aim.silent()).sample().await);
+            samples.push(self.question(experiment).without(turn.targets.silent()).sample().await);
             tokio::time::sleep(SAMPLE_INTERVAL).await;
         }
         std::future::pending().await
@@ -92,18 +92,18 @@ impl StoreChecks<'_> {
 
     /// A check that is about the pod that the step hits.
     fn of_victim(&self, kind: CheckKind, turn: &Turn<'_>) -> Check {
-        self.check(kind, turn).about(Subject::pod(turn.aim.victims.join(", ")))
+        self.check(kind, turn).about(Subject::pod(turn.targets.victims.join(", ")))
     }
 
     /// Waits until the groups that have lost their primary have another one.
     async fn await_successor(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>, patience: Duration) -> StatusCheck {
-        let lost = turn.aim.lost.clone();
+        let lost = turn.targets.lost.clone();
         let is_hit = |group: &&Group| group.primaries().iter().any(|primary| lost.contains(primary));
-        let groups = turn.aim.before.loaded().filter(is_hit).map(|group| group.name.clone()).collect();
+        let groups = turn.targets.before.loaded().filter(is_hit).map(|group| group.name.clone()).collect();
         let condition = Condition::Takeover { groups, lost };
         let expected = expect(self.of_victim(REPLICA_TAKEOVER, turn), condition, self.budget.resume);
         let expected = StatusCheck { from_us: turn.times.injected_us, ..expected };
-        let sampled = self.question(experiment).without(turn.aim.silent()).wait(expected, patience).await;
+        let sampled = self.question(experiment).without(turn.targets.silent()).wait(expected, patience).await;
         turn.samples.extend(sampled.samples.clone());
         turn.lacks_successor = sampled.decide().state != State::Met;
         sampled
@@ -112,10 +112,10 @@ impl StoreChecks<'_> {
     /// Waits beyond the budget, to tell a late takeover from none.
     async fn check_takeover(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>) {
         watch::record(self.ctx(), self.await_successor(experiment, turn, self.budget.resume * 2).await);
-        if turn.aim.before.slots.is_some() {
-            let condition = Condition::SlotsServed { lost: turn.aim.lost.clone(), obstacle: None };
+        if turn.targets.before.slots.is_some() {
+            let condition = Condition::SlotsServed { lost: turn.targets.lost.clone(), obstacle: None };
             let expected = expect(self.of_victim(SLOTS_SERVED, turn), condition, GOSSIP_DELAY);
-            self.question(experiment).without(turn.aim.silent()).judge(expected).await;
+            self.question(experiment).without(turn.targets.silent()).judge(expected).await;
         }
     }
 
@@ -127,9 +127,9 @@ impl StoreChecks<'_> {
             self.await_successor(experiment, turn, FAILS_OVER_WITHIN).await;
         }
         if turn.lacks_successor {
-            self.ctx().remark(NoSuccessor { primary: turn.aim.victims.join(", "), store: store.clone() });
+            self.ctx().remark(NoSuccessor { primary: turn.targets.victims.join(", "), store: store.clone() });
         }
-        let is_reachable = turn.aim.loss == Loss::FromPeers;
+        let is_reachable = turn.targets.loss == Loss::FromPeers;
         let limit = experiment.fleet.surveyed(store).and_then(|status| status.settings.acknowledges_alone_for);
         let limit_ends = began + limit.filter(|_| is_reachable).unwrap_or_default();
         sleep_until(limit_ends.max(Instant::now()) + BEYOND_LIMIT).await;
@@ -141,7 +141,7 @@ impl StoreChecks<'_> {
 
     async fn check_rejoins(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>) -> bool {
         let within = replicated::rejoins_within(self.ctx().deployment(), self.members.store);
-        let condition = Condition::Rejoined(turn.aim.victims.join(", "));
+        let condition = Condition::Rejoined(turn.targets.victims.join(", "));
         let expected = expect(self.of_victim(PRIMARY_REJOINS, turn), condition, within);
         let sampled = self.question(experiment).wait(expected, within).await;
         turn.samples.extend(sampled.samples.clone());
@@ -150,7 +150,7 @@ impl StoreChecks<'_> {
 
     /// A primary that was partitioned or frozen cannot know at once that it has a successor.
     async fn check_one_primary(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> bool {
-        let condition = Condition::OnePrimary { throughout: turn.aim.loss == Loss::Member };
+        let condition = Condition::OnePrimary { throughout: turn.targets.loss == Loss::Member };
         let expected = expect(self.check(ONE_PRIMARY, turn), condition, IN_SYNC_WITHIN);
         self.question(experiment).judge(StatusCheck { samples: turn.samples.clone(), ..expected }).await
     }
@@ -161,7 +161,7 @@ impl StoreChecks<'_> {
         ctx.remark(NoManager { store: self.members.store.name.value.clone() });
         let within = ctx.deployment().contract.steady_state.within.0;
         let is_gone = |snapshot: &Snapshot| {
-            let is_old = snapshot.pods.iter().filter_map(|pod| pod.uid()).any(|uid| turn.aim.uids.contains(&uid));
+            let is_old = snapshot.pods.iter().filter_map(|pod| pod.uid()).any(|uid| turn.targets.uids.contains(&uid));
             if is_old { Err("it still exists".to_owned()) } else { Ok(()) }
         };
         let check = self.check(PRIMARY_RETURNS, turn);
@@ -178,7 +178,7 @@ impl StoreChecks<'_> {
     }
 
     async fn check_catch_up(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> bool {
-        let has_streams = turn.aim.before.groups.iter().any(|group| group.holds == Holds::TestStream);
+        let has_streams = turn.targets.before.groups.iter().any(|group| group.holds == Holds::TestStream);
         let check = self.check(if has_streams { REPLICAS_CURRENT } else { MEMBERS_CATCH_UP }, turn);
         let within = replicated::rejoins_within(self.ctx().deployment(), self.members.store);
         self.question(experiment).judge(expect(check, Condition::CaughtUp, within)).await

@@ -3,11 +3,11 @@
 //!
 //! - `subject`: which stores an experiment is for
 //! - `preconditions`: the checks before the first fault
-//! - `aim`: whom the fault of a step hits
+//! - `targets`: whom the fault of a step hits
 //! - `members`: the checks of the store's status; `survivors`: of the containers that no fault hits
 //! - `service`: the checks of its clients' histories
 
-mod aim;
+mod targets;
 mod members;
 mod preconditions;
 mod service;
@@ -20,7 +20,7 @@ use super::moments::{Moments, Stop, Times};
 use super::running::RunningExperiment;
 use super::step_settings::StepSettings;
 use crate::schedule::{Loss, Schedule, Step, StepCheck, Target};
-use aim::Aim;
+use targets::TargetMembers;
 use gauntlet_clients::{Histories, now_us};
 use gauntlet_core::checks::restarts::SURVIVORS_KEEP_RUNNING;
 use gauntlet_core::duration::HumanDuration;
@@ -48,7 +48,7 @@ pub(super) struct StoreChecks<'a> {
 /// What is known of one step with checks.
 struct Turn<'a> {
     checks: Vec<StepCheck>,
-    aim: Aim,
+    targets: TargetMembers,
     survivors: Survivors<'a>,
     /// The samples since the fault began.
     samples: Vec<Sample>,
@@ -66,7 +66,7 @@ impl Turn<'_> {
 
     /// Whether members that keep running have no quorum, so that their probes may fail.
     fn lacks_quorum(&self) -> bool {
-        matches!(self.aim.loss, Loss::Quorum | Loss::FromPeers)
+        matches!(self.targets.loss, Loss::Quorum | Loss::FromPeers)
     }
 }
 
@@ -91,7 +91,7 @@ impl<'a> StoreChecks<'a> {
 
     /// A check of the store in the situation of a step.
     fn check(&self, kind: CheckKind, turn: &Turn<'_>) -> Check {
-        Question::new(self.members).check(kind, self.promise).when(turn.aim.situation.clone())
+        Question::new(self.members).check(kind, self.promise).when(turn.targets.situation.clone())
     }
 
     /// Takes the times for a failover from the settings of the running servers.
@@ -103,24 +103,24 @@ impl<'a> StoreChecks<'a> {
     }
 
     /// Chooses the victims of a step, and returns whether it can be taken.
-    pub async fn aim(&mut self, experiment: &RunningExperiment<'_>, step: (usize, &Step), settings: &mut StepSettings) -> Result<bool, Error> {
+    pub async fn resolve_targets(&mut self, experiment: &RunningExperiment<'_>, step: (usize, &Step), settings: &mut StepSettings) -> Result<bool, Error> {
         let is_first = self.taken.is_empty();
-        let Some(aim) = Aim::take(experiment, self.members, step, is_first).await? else { return Ok(false) };
-        settings.situation = aim.situation.clone();
+        let Some(targets) = TargetMembers::take(experiment, self.members, step, is_first).await? else { return Ok(false) };
+        settings.situation = targets.situation.clone();
         // The injector finds a named pod by itself, and Sentinels with their containers.
         let is_by_role = |target: &Target| !matches!(target, Target::Pod(_) | Target::MostSentinels(_));
         if step.1.faults.iter().flat_map(|timed| timed.fault.targets()).all(is_by_role) {
-            settings.victims.insert(0, aim.victims.clone());
+            settings.victims.insert(0, targets.victims.clone());
         }
-        let survivors = Survivors::new(self.members, aim.killed());
+        let survivors = Survivors::new(self.members, targets.killed());
         let checks = step.1.checks.iter().map(|check| check.value).collect();
         let times = Times::default();
         self.current =
-            Some(Turn { checks, aim, survivors, samples: vec![], lacks_successor: false, times, served_us: 0 });
+            Some(Turn { checks, targets, survivors, samples: vec![], lacks_successor: false, times, served_us: 0 });
         Ok(true)
     }
 
-    /// Runs the checks of the step at which it has aimed.
+    /// Runs the checks of the step whose targets it has resolved.
     pub async fn follow(&mut self, experiment: &RunningExperiment<'_>, moments: Moments<'_>) -> Result<(), Stop> {
         let Some(mut turn) = self.current.take() else { return Ok(()) };
         moments.injected().await?;
@@ -130,7 +130,7 @@ impl<'a> StoreChecks<'a> {
         turn.served_us = now_us();
         moments.require(self.check_return(experiment, &mut turn).await);
         let has_recovered = moments.recovered().await?;
-        if turn.aim.loss == Loss::Replacement {
+        if turn.targets.loss == Loss::Replacement {
             turn.served_us = now_us();
         }
         // A probe may restart a member only after the fault.

@@ -55,13 +55,13 @@ impl<'a> StoreChecks<'a> {
         let fleet = &experiment.fleet;
         let patience = self.patience(self.budget.resume);
         let is_judged = turn.has(StepCheck::NothingAcknowledged) || turn.has(StepCheck::MajorityServed);
-        match turn.aim.loss {
+        match turn.targets.loss {
             Loss::Member | Loss::Freeze if turn.has(StepCheck::ServedAgain) && !turn.lacks_successor => {
                 fleet.await_writers(SUCCESSES, patience).await?;
                 fleet.await_application().await;
             }
             Loss::FromClients => {
-                let pod = turn.aim.victims.join(", ");
+                let pod = turn.targets.victims.join(", ");
                 let others = fleet.await_service_of(|client| client != pod && client != SERVICES, SUCCESSES, patience);
                 // The client that is pinned to the member waits long for each response.
                 tokio::join!(others, fleet.await_publishes(&pod, REFUSALS_NEEDED, patience)).0?;
@@ -100,7 +100,7 @@ impl<'a> StoreChecks<'a> {
         let driver = driver::for_store(self.members.store);
         let window = in_effect(turn);
         if driver.model() == Model::Messages {
-            let client = if turn.aim.loss == Loss::Quorum { self.client() } else { &turn.aim.victims.join(", ") };
+            let client = if turn.targets.loss == Loss::Quorum { self.client() } else { &turn.targets.victims.join(", ") };
             return checks::refusals(ctx, histories, client, self.check(NOTHING_ACKNOWLEDGED, turn), window);
         }
         let writes = OperationGroup::writes(driver.protocol());
@@ -115,7 +115,7 @@ impl<'a> StoreChecks<'a> {
     fn check_majority(&self, histories: &Histories, turn: &Turn<'_>) {
         let store = self.members.store;
         let pinned = store.endpoints.iter().map(|endpoint| Client::Pinned(store, endpoint).name());
-        for client in pinned.filter(|client| turn.aim.victims.iter().all(|victim| victim != client)) {
+        for client in pinned.filter(|client| turn.targets.victims.iter().all(|victim| victim != client)) {
             let served =
                 Served { client, groups: None, window: in_effect(turn), limit: self.budget.resume, metric: None };
             checks::served(
@@ -130,7 +130,7 @@ impl<'a> StoreChecks<'a> {
     /// When clients had to be served, and the longest unavailability that is allowed then.
     fn demanded(&self, turn: &Turn<'_>) -> (TimeWindow, Duration) {
         let times = turn.times;
-        match turn.aim.loss {
+        match turn.targets.loss {
             // The first member that returns restores the quorum.
             _ if turn.lacks_quorum() => {
                 (TimeWindow { from_us: times.first_healed_us, to_us: turn.served_us }, self.budget.restore)
@@ -162,7 +162,7 @@ impl<'a> StoreChecks<'a> {
                 ),
             ],
             _ if shards.is_some() => {
-                vec![(check.named(SHARD_SERVED).about(Subject::pod(turn.aim.victims.join(", "))), shards)]
+                vec![(check.named(SHARD_SERVED).about(Subject::pod(turn.targets.victims.join(", "))), shards)]
             }
             _ => vec![(check.clone().about(Subject::client(client)), None)],
         };
@@ -194,7 +194,7 @@ fn in_effect(turn: &Turn<'_>) -> TimeWindow {
 /// The operations on the shards whose primary was lost; `None` if there are none. A client knows a shard by the
 /// `host:port` of its first primary.
 fn lost_shards(histories: &Histories, client: &str, turn: &Turn<'_>) -> Option<Vec<OperationGroup>> {
-    let hit = turn.aim.before.groups.iter().filter(|group| group.primaries().iter().any(|pod| turn.aim.lost.contains(pod)));
+    let hit = turn.targets.before.groups.iter().filter(|group| group.primaries().iter().any(|pod| turn.targets.lost.contains(pod)));
     let hosts = hit.flat_map(|group| if let Holds::Shard { hosts, .. } = &group.holds { &hosts[..] } else { &[] });
     let hosts: Vec<&String> = hosts.collect();
     let is_lost =

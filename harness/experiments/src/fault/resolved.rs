@@ -15,12 +15,12 @@ pub struct Site<'a> {
     pub ctx: &'a ScenarioContext,
     /// The clients of the experiment.
     pub fleet: &'a Fleet<'a>,
-    pub aim: &'a Aim,
+    pub resolved: &'a ResolvedTargets,
 }
 
 /// What the targets of a fault stand for.
 #[derive(Clone)]
-pub struct Aim {
+pub struct ResolvedTargets {
     pub victims: Vec<Victim>,
     /// The pods from which a partition separates them.
     pub(super) other_side: Vec<Victim>,
@@ -28,7 +28,7 @@ pub struct Aim {
     pub(super) workloads: Vec<WorkloadRef>,
 }
 
-impl Aim {
+impl ResolvedTargets {
     /// # Errors
     /// The overlay lacks a workload, or a node may not be disturbed.
     pub fn new(

@@ -20,7 +20,7 @@ const FROZEN: Situation =
     Situation::unplanned("member-frozen", "while a member is frozen", "after a member was frozen");
 
 /// What a step is about to do to a store.
-pub struct Aim {
+pub struct TargetMembers {
     pub loss: Loss,
     pub situation: Situation,
     /// The pods that the target stands for.
@@ -33,7 +33,7 @@ pub struct Aim {
     pub before: Status,
 }
 
-impl Aim {
+impl TargetMembers {
     /// `None` if the fault cannot be injected on this cluster. That skips the experiment if the step `is_first`.
     ///
     /// # Errors
