@@ -51,7 +51,7 @@ pub struct DisturbTraffic {
     id: String,
     fault: TrafficFault,
     /// The parties whose connections prove it, if not its own.
-    witnesses: Option<(Vec<Party>, Party)>,
+    probe_parties: Option<(Vec<Party>, Party)>,
     /// The connections that were answered before.
     paths: Vec<Path>,
     /// The cluster at that time.
@@ -79,7 +79,7 @@ impl DisturbTraffic {
         Self {
             id: format!("traffic-{:016x}", rand::random::<u64>()),
             fault,
-            witnesses: None,
+            probe_parties: None,
             paths: vec![],
             before: Snapshot::default(),
             followed: (vec![], vec![]),
@@ -89,7 +89,7 @@ impl DisturbTraffic {
     /// Proves the fault by connections between these parties, where its own are blocks of addresses.
     #[must_use]
     pub fn proven_between(self, from: Vec<Party>, to: Party) -> Self {
-        Self { witnesses: Some((from, to)), ..self }
+        Self { probe_parties: Some((from, to)), ..self }
     }
 
     /// Puts every pod that these workloads start while the fault lasts on that side, unless the other side names it.
@@ -107,9 +107,9 @@ impl DisturbTraffic {
     }
 
     /// The fault between the parties that prove it. Rejections are proven from the side of the clients.
-    fn witnessed(&self) -> TrafficFault {
+    fn probed(&self) -> TrafficFault {
         let both_ways = self.fault.both_ways && !matches!(self.fault.effect, Effect::Refuse | Effect::Reset);
-        match self.witnesses.clone() {
+        match self.probe_parties.clone() {
             Some((from, to)) => TrafficFault { from, to: vec![to], both_ways: false, ..self.fault.clone() },
             None => TrafficFault { both_ways, ..self.fault.clone() },
         }
@@ -226,12 +226,12 @@ impl Fault for DisturbTraffic {
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
         fault_context.view.complete().await;
         let fault = self.with_new_pods(&fault_context.view.snapshot());
-        let witnessed = self.witnessed();
+        let probed = self.probed();
         // Another fault may have just replaced a party. If none returns, the proof says that nothing was answered.
-        let some = |now: &Snapshot| at_least_one(paths(now, &witnessed));
+        let some = |now: &Snapshot| at_least_one(paths(now, &probed));
         let _ = fault_context.view.wait_for(BOTH_SIDES, FLOWS_WITHIN, fault_context.progress.as_ref(), some).await;
         self.before = fault_context.view.snapshot();
-        self.paths = dialling::answered(fault_context, paths(&self.before, &witnessed)).await;
+        self.paths = dialling::answered(fault_context, paths(&self.before, &probed)).await;
         fault_context.cluster.traffic()?.disturb(&self.id, &fault).await
     }
 

@@ -67,20 +67,20 @@ pub async fn discover(access: &Access, port: Port<'_>, host: &str) -> Result<Opt
 /// As [`discover`].
 pub async fn chain(access: &Access, port: Port<'_>, opening: TlsPreamble, host: &str) -> Result<Option<Chain>, String> {
     let (stream, refusal) = forward::connect(access, port).await.map_err(|interrupted| interrupted.why())?;
-    let witness = Arc::new(Witness::default());
+    let recorder = Arc::new(CertificateRecorder::default());
     tokio::select! {
-        // It always fails: the witness accepts no certificate.
-        _ = tokio::time::timeout(ANSWERS_WITHIN, handshake(stream, opening, host, witness.clone())) => {}
+        // It always fails: the recorder accepts no certificate.
+        _ = tokio::time::timeout(ANSWERS_WITHIN, handshake(stream, opening, host, recorder.clone())) => {}
         Some(_) = refusal => {}
     }
-    Ok(witness.0.get().cloned())
+    Ok(recorder.0.get().cloned())
 }
 
 async fn handshake(
     mut stream: impl AsyncRead + AsyncWrite + Unpin,
     opening: TlsPreamble,
     host: &str,
-    witness: Arc<Witness>,
+    recorder: Arc<CertificateRecorder>,
 ) -> io::Result<()> {
     match opening {
         TlsPreamble::Nothing => {}
@@ -95,16 +95,16 @@ async fn handshake(
     let builder = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
     let builder = builder.with_safe_default_protocol_versions().map_err(io::Error::other)?;
     let configuration =
-        builder.dangerous().with_custom_certificate_verifier(trust::verifier(witness)).with_no_client_auth();
+        builder.dangerous().with_custom_certificate_verifier(trust::verifier(recorder)).with_no_client_auth();
     let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
     TlsConnector::from(Arc::new(configuration)).connect(name, stream).await.map(drop)
 }
 
 /// Keeps the certificates that it is asked to verify, and refuses them.
 #[derive(Debug, Default)]
-struct Witness(OnceLock<Chain>);
+struct CertificateRecorder(OnceLock<Chain>);
 
-impl Trust for Witness {
+impl Trust for CertificateRecorder {
     fn judge(&self, presented: &Presented<'_>) -> Result<(), rustls::Error> {
         let chain = std::iter::once(presented.certificate).chain(presented.intermediates);
         self.0.get_or_init(|| chain.map(|certificate| certificate.to_vec()).collect());
@@ -135,14 +135,14 @@ mod tests {
             (TlsPreamble::Request, SSL_REQUEST.len(), "S"),
         ] {
             let (client, mut server) = tokio::io::duplex(1 << 16);
-            let witness = Arc::new(Witness::default());
+            let recorder = Arc::new(CertificateRecorder::default());
             let serve = async {
                 server.read_exact(&mut vec![0; request]).await.unwrap();
                 server.write_all(answer.as_bytes()).await.unwrap();
                 acceptor.accept(server).await.is_ok()
             };
-            let (is_complete, _) = tokio::join!(serve, handshake(client, opening, "any.shop.test", witness.clone()));
-            assert_eq!((witness.0.get(), is_complete), (Some(&expected), false), "{opening:?}");
+            let (is_complete, _) = tokio::join!(serve, handshake(client, opening, "any.shop.test", recorder.clone()));
+            assert_eq!((recorder.0.get(), is_complete), (Some(&expected), false), "{opening:?}");
         }
     }
 }

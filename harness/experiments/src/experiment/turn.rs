@@ -83,7 +83,7 @@ impl Turn<'_> {
         let Self { experiment, step, settings, .. } = self;
         checks.announce(Moment::Before).await?;
         // A drain in an earlier step would have evicted it.
-        let witness = self.start_witness().await?;
+        let probe_pod = self.start_probe_pods().await?;
         if self.number > 0 && matches!(&step.faults[..], [only] if matches!(only.fault, Fault::Restart(_))) {
             releases::await_old_pods(experiment.ctx).await;
         }
@@ -93,8 +93,8 @@ impl Turn<'_> {
             experiment.fleet.progress(1, SERVED_WITHIN).await?;
         }
         let injected = self.inject_and_heal(checks).boxed().await?;
-        if let Some(witness) = witness {
-            witness.remove().await?;
+        if let Some(probe_pod) = probe_pod {
+            probe_pod.remove().await?;
         }
         if injected.halt == Some(Halt::Unproven) && !settings.may_skip_faults {
             return Ok(None);
@@ -107,7 +107,7 @@ impl Turn<'_> {
     }
 
     /// Starts the pods whose connections prove the faults, and returns the one that has to be removed afterwards.
-    async fn start_witness(&self) -> Result<Option<ToolPod<'_>>, Error> {
+    async fn start_probe_pods(&self) -> Result<Option<ToolPod<'_>>, Error> {
         let ctx = self.experiment.ctx;
         let faults = || self.step.faults.iter().map(|timed| &timed.fault);
         // A client on another node has to see that a node stops responding.

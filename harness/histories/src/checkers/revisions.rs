@@ -19,11 +19,11 @@ pub fn check(history: &History, needed: u64) -> Report {
     for key in keys(history).values() {
         report.acknowledged += u64::from(key.write.is_ok());
         report.reads += key.reads.iter().filter(|(read, _)| clock.precedes(key.write, read)).count() as u64;
-        let Some((witness, revision)) = key.first_seen(&clock) else { continue };
-        match key.unwritten(&clock, witness, revision).or_else(|| key.changed(&clock, witness, revision)) {
+        let Some((first_observation, revision)) = key.first_seen(&clock) else { continue };
+        match key.unwritten(&clock, first_observation, revision).or_else(|| key.changed(&clock, first_observation, revision)) {
             Some(anomaly) => report.findings.push(anomaly),
             None if key.last == Some(None) => {}
-            None => placed.push(key.placed(&clock, witness, revision)),
+            None => placed.push(key.placed(&clock, first_observation, revision)),
         }
     }
     report.findings.extend(out_of_order(placed));
@@ -51,8 +51,8 @@ impl<'a> Key<'a> {
         }
     }
 
-    /// The witness of the key, which is the operation that first showed it, and the revision then.
-    /// A key that only the final dump shows has no witness.
+    /// The first observation of the key, which is the operation that first showed it, and the revision then.
+    /// A key that only the final dump shows has no first observation.
     fn first_seen(&self, clock: &Clock<'_>) -> Option<(Option<&'a Attempt>, u64)> {
         let answers = self.reads.iter().copied().chain([(self.write, self.acknowledged())]);
         let shown = answers.filter_map(|(attempt, revision)| Some((attempt, revision?)));
@@ -63,19 +63,19 @@ impl<'a> Key<'a> {
     }
 
     /// The anomaly of a key that was seen though its write was refused, or had not begun.
-    fn unwritten(&self, clock: &Clock<'_>, witness: Option<&Attempt>, revision: u64) -> Option<Anomaly> {
+    fn unwritten(&self, clock: &Clock<'_>, first_observation: Option<&Attempt>, revision: u64) -> Option<Anomaly> {
         let found = Item::Revision { revision };
         if self.write.outcome.is_without_effect() {
             return Some(Anomaly::Phantom { what: item(self.name), found, refused: true });
         }
-        let early = witness.filter(|read| clock.precedes(read, self.write))?;
+        let early = first_observation.filter(|read| clock.precedes(read, self.write))?;
         Some(Anomaly::ReadBeforeWrite { what: item(self.name), found, at_us: early.ended_us() })
     }
 
-    /// The anomaly of a key that had another revision too, or was missing after its witness.
-    fn changed(&self, clock: &Clock<'_>, witness: Option<&Attempt>, first: u64) -> Option<Anomaly> {
+    /// The anomaly of a key that had another revision too, or was missing after its first observation.
+    fn changed(&self, clock: &Clock<'_>, first_observation: Option<&Attempt>, first: u64) -> Option<Anomaly> {
         let revision = self.acknowledged().unwrap_or(first);
-        let is_later = |read: &Attempt| witness.is_some_and(|witness| clock.precedes(witness, read));
+        let is_later = |read: &Attempt| first_observation.is_some_and(|first_observation| clock.precedes(first_observation, read));
         let reads = self.reads.iter().filter(|(read, found)| found.is_some() || is_later(read));
         let last = self.last.filter(|found| found.is_some() || !self.write.is_ok()).map(|found| (None, found));
         let mut answers = reads.map(|(read, found)| (Some(read.ended_us()), *found)).chain(last);
@@ -88,14 +88,14 @@ impl<'a> Key<'a> {
         Some(Anomaly::Lost { what, acked_us: self.write.ended_us(), found })
     }
 
-    /// The write took effect after it and every read that missed it began, and before its witness ended.
-    fn placed(&self, clock: &Clock<'_>, witness: Option<&Attempt>, revision: u64) -> Placed<'a> {
+    /// The write took effect after it and every read that missed it began, and before its first observation ended.
+    fn placed(&self, clock: &Clock<'_>, first_observation: Option<&Attempt>, revision: u64) -> Placed<'a> {
         let misses = self.reads.iter().filter(|(_, found)| found.is_none());
         Placed {
             name: self.name,
             position: revision,
             not_before_us: misses.map(|(read, _)| clock.began(read)).fold(clock.began(self.write), u64::max),
-            not_after_us: witness.and_then(|witness| clock.succeeded(witness)),
+            not_after_us: first_observation.and_then(|first_observation| clock.succeeded(first_observation)),
         }
     }
 }

@@ -63,7 +63,7 @@ impl MatrixProbePlan<'_> {
         }
         for (place, destination) in self.plan.destinations.iter().enumerate() {
             let resolved = &self.resolved[place];
-            let witnessed = match &destination.what {
+            let needs_foreign_probe = match &destination.what {
                 DestinationKind::Pods(_) => false,
                 DestinationKind::Service { workload, .. } => !self.network.restricts_ingress(workload),
                 DestinationKind::Dns
@@ -76,9 +76,9 @@ impl MatrixProbePlan<'_> {
                     if let Some(pod) = way.pod.filter(|pod| self.members.can_probe(*pod)) {
                         wanted.entry(pod).or_default().insert(targets::target(way, port, protocol));
                     }
-                    if witnessed {
-                        for (witness, _) in self.members.probers(&ProbeIdentity::Foreign) {
-                            wanted.entry(witness).or_default().insert(targets::target(way, port, protocol));
+                    if needs_foreign_probe {
+                        for (foreign_prober, _) in self.members.probers(&ProbeIdentity::Foreign) {
+                            wanted.entry(foreign_prober).or_default().insert(targets::target(way, port, protocol));
                         }
                     }
                 }

@@ -67,7 +67,7 @@ impl<'a> ToolPod<'a> {
     /// The pod does not start.
     pub async fn on_node(ctx: &'a InspectionContext, node: &str) -> Result<Self, Error> {
         let namespace = ownership::name(&ctx.run, &format!("{}-tool", ctx.slug()));
-        let name = "gauntlet-witness";
+        let name = "gauntlet-node-probe";
         let mut container = agent_pod::container("agent", ctx.cluster().agent_image());
         container["args"] = json!(["idle"]);
         let spec = json!({"automountServiceAccountToken": false, "securityContext": agent_pod::security(),
