@@ -66,7 +66,7 @@ pub(crate) async fn run(
 ) -> Result<(), Error> {
     let ctx = with_stores(planned.clone(), confirm).await?;
     run_plans(scenario, &ctx).await?;
-    ctx.check_latecomers().await?;
+    ctx.check_late_workloads().await?;
     record_unusable_stores(scenario, &planned, &ctx);
     record_namesakes(&ctx);
     ctx.observe(|seen| {

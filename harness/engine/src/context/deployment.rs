@@ -36,7 +36,7 @@ pub struct DeploymentContext {
     pub(crate) release: Arc<Release>,
     /// The release to upgrade to.
     pub(crate) next: Option<Arc<Release>>,
-    /// The next release, once it counts as the deployed one; or the deployed one with its latecomers.
+    /// The next release, once it counts as the deployed one; or the deployed one with its late workloads.
     pub(crate) upgraded: Arc<OnceLock<Arc<Release>>>,
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) view: Arc<View>,

@@ -7,13 +7,13 @@
 //!
 //! These modules belong to the last one:
 //! - `releases`: upgrades and rollbacks
-//! - `latecomers`: workloads that controllers create during a scenario
+//! - `late_workloads`: workloads that controllers create during a scenario
 //! - `controls`: the controls that scenarios share
 
 pub(crate) mod controls;
 mod deployment;
 pub(crate) mod inspection;
-mod latecomers;
+mod late_workloads;
 mod releases;
 pub(crate) mod results;
 

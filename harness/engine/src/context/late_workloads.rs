@@ -38,11 +38,11 @@ impl ScenarioContext {
     ///
     /// # Errors
     /// The cluster or the harness keeps one from coming up.
-    pub(crate) async fn check_latecomers(&self) -> Result<(), Error> {
+    pub(crate) async fn check_late_workloads(&self) -> Result<(), Error> {
         if self.is_uninstalled() || self.results().iter().any(CheckResult::is_broken) {
             return Ok(());
         }
-        let objects = match self.await_latecomers().await {
+        let objects = match self.await_late_workloads().await {
             Ok(objects) => objects,
             Err(StartupFailure::Error(error)) => return Err(error),
             Err(StartupFailure::Broken(results)) => {
@@ -70,7 +70,7 @@ impl ScenarioContext {
         Ok(())
     }
 
-    async fn await_latecomers(&self) -> Result<Vec<Value>, StartupFailure> {
+    async fn await_late_workloads(&self) -> Result<Vec<Value>, StartupFailure> {
         let Some(search) = &self.release.search else { return Ok(vec![]) };
         let known: Vec<String> = self.release.created.objects.iter().map(name_of).collect();
         let is_wanted = |object: &Value| {
