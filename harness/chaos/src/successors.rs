@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn a_path_moves_to_the_replacement_of_its_pod_and_never_to_a_bystander() {
+    fn a_path_moves_to_the_replacement_of_its_pod_and_never_to_another_pod() {
         let before = snapshot(&["a1", "a2", "b1"]);
         let to = Target::Pod { namespace: "ns".into(), name: "b1".into() };
         let paths = [Path { namespace: "ns".into(), pod: "a1".into(), to, port: 80 }];

@@ -183,7 +183,7 @@ async fn run_plans(scenario: &dyn Scenario, first: &ScenarioContext) -> Result<(
                 ctx.record_intervals();
                 ctx.check_undisturbed().await;
                 ctx.check_memory();
-                ctx.report_bystanders().await;
+                ctx.report_untargeted_pods().await;
                 if ended.is_err() && number + 1 < count {
                     ctx.remark(SubjectsLeftOut { left: count - number - 1, of: count });
                 }

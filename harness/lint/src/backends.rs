@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 findings! {
     SelectsOtherRelease { workload: String, release: String, label: String } = "selects-other-release"
         => format!("it also selects the pods of {workload}, of the release {release}: add {label} to its selector");
-    SelectsBystander { workload: String } = "selects-bystander"
+    SelectsUnrelatedWorkload { workload: String } = "selects-unrelated-workload"
         => format!(
             "it also selects the pods of {workload}, which declare none of its ports and get a share of its connections"
         );
@@ -37,7 +37,7 @@ impl<'a> Lint<'a, '_> {
         // A port by name leads only to the pods that have it.
         let numbers = list(spec, "ports").filter(|port| is_tcp(port)).filter_map(|port| target_port(port).as_u64());
         let ports: Vec<u16> = numbers.filter_map(|port| u16::try_from(port).ok()).collect();
-        let others = [other_release(service, &selected), bystander(&selected, &ports)].into_iter().flatten();
+        let others = [other_release(service, &selected), unrelated_workload(&selected, &ports)].into_iter().flatten();
         let problems = others.chain(ports.iter().filter_map(|port| self.other_port(spec, &selected, *port)));
         problems.map(|problem| (ANSWERS, problem)).collect()
     }
@@ -90,7 +90,7 @@ fn other_release(service: &Manifest, selected: &[&Workload<'_>]) -> Option<Probl
 }
 
 /// A workload that has nothing to do with the ports, beside one that declares them and runs another program.
-fn bystander(selected: &[&Workload<'_>], ports: &[u16]) -> Option<Problem> {
+fn unrelated_workload(selected: &[&Workload<'_>], ports: &[u16]) -> Option<Problem> {
     let declares = |workload: &Workload<'_>| {
         workload
             .listed_ports()
@@ -103,7 +103,7 @@ fn bystander(selected: &[&Workload<'_>], ports: &[u16]) -> Option<Problem> {
     let is_other =
         |workload: &Workload<'_>| !workload.is_serving() || !workload.listed_ports().is_empty() || workload.commands() != server.commands();
     let workload = named(selected.iter().find(|workload| !declares(workload) && is_other(workload))?);
-    Some(Problem::warning(workload.clone(), SelectsBystander { workload }))
+    Some(Problem::warning(workload.clone(), SelectsUnrelatedWorkload { workload }))
 }
 
 #[cfg(test)]

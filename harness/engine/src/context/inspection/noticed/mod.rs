@@ -3,7 +3,7 @@
 //! Service serve, and their addresses.
 
 mod addresses;
-mod bystanders;
+mod untargeted_pods;
 mod pods;
 mod serving;
 mod warnings;

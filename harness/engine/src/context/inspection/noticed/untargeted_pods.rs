@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
 use kube::ResourceExt;
 
 findings! {
-    BystanderExited { pod: String, exit_code: i32, scenario: String } = "bystander-exited" => format!(
+    UntargetedPodExited { pod: String, exit_code: i32, scenario: String } = "untargeted-pod-exited" => format!(
             "not judged: a container of {pod} exited with code {exit_code} during {scenario}, though no fault was \
              injected there; it may depend on the fault's target"
         );
@@ -17,7 +17,7 @@ findings! {
 
 impl InspectionContext {
     /// Reports the first such container of each workload since the scenario began. OOM kills have their own check.
-    pub(crate) async fn report_bystanders(&self) {
+    pub(crate) async fn report_untargeted_pods(&self) {
         let disturbances = self.faults.injected.lock().clone();
         if disturbances.is_empty() {
             return;
@@ -27,15 +27,15 @@ impl InspectionContext {
             if !workload.is_serving() {
                 continue;
             }
-            let is_bystander = |pod: &Pod, end: &ContainerStateTerminated| {
+            let is_untargeted = |pod: &Pod, end: &ContainerStateTerminated| {
                 end.exit_code != 0
                     && end.reason.as_deref() != Some(OUT_OF_MEMORY)
                     && ready.has_stayed_and_restarted(pod)
                     && !disturbances.iter().any(|disturbance| disturbance.may_end(pod))
             };
-            let Some(ended) = first_end(workload, &snapshot, self.noticed.begun, is_bystander) else { continue };
+            let Some(ended) = first_end(workload, &snapshot, self.noticed.begun, is_untargeted) else { continue };
             let Some(pod) = workload.pods(&snapshot).find(|pod| pod.name_any() == ended.pod) else { continue };
-            let exited = BystanderExited { pod: ended.pod, exit_code: ended.exit_code, scenario: self.name.clone() };
+            let exited = UntargetedPodExited { pod: ended.pod, exit_code: ended.exit_code, scenario: self.name.clone() };
             self.remark(killed::with_cause(exited.into(), killed::why(self.access(), pod, None).await));
         }
     }
