@@ -68,7 +68,7 @@ pub(crate) async fn run(
     run_plans(scenario, &ctx).await?;
     ctx.check_late_workloads().await?;
     record_unusable_stores(scenario, &planned, &ctx);
-    record_namesakes(&ctx);
+    record_duplicate_names(&ctx);
     ctx.observe(|seen| {
         // That is why the scenario had nothing to do, if it had not.
         let is_reason = |result: &CheckResult| {
@@ -82,7 +82,7 @@ pub(crate) async fn run(
 }
 
 /// A model knows workloads by their names alone, and so lacks the second one of a name.
-fn record_namesakes(ctx: &ResultContext) {
+fn record_duplicate_names(ctx: &ResultContext) {
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
     for (own, _) in manifests.unusable.iter().filter(|(workload, _)| workload.is_serving()) {

@@ -80,8 +80,8 @@ fn other_release(service: &Manifest, selected: &[&Workload<'_>]) -> Option<Probl
         let release_of =
             |workload: &Workload<'_>| labelled(workload.manifest).or_else(|| workload.labels().get(label).map(|value| (*value).to_owned()));
         // On pods alone, `release` often tells a canary from the stable version.
-        let namesake = selected.iter().find(|workload| workload.name == service.name() && label == RELEASE_LABELS[0]);
-        let own = labelled(service).or_else(|| release_of(namesake?))?;
+        let same_name = selected.iter().find(|workload| workload.name == service.name() && label == RELEASE_LABELS[0]);
+        let own = labelled(service).or_else(|| release_of(same_name?))?;
         let releases = || selected.iter().filter_map(|workload| Some((named(workload), release_of(workload)?)));
         let (workload, release) =
             releases().find(|(_, release)| *release != own).filter(|_| releases().any(|(_, release)| release == own))?;
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_service_without_labels_belongs_to_the_release_of_its_namesake() {
+    fn a_service_without_labels_belongs_to_the_release_of_the_workload_with_its_name() {
         for (label, other, is_warned) in [
             ("app.kubernetes.io/instance", "two", true),
             ("app.kubernetes.io/instance", "one", false),

@@ -262,7 +262,7 @@ pub fn errors<'a>(manifests: &Manifests<'a>) -> Vec<LintFinding<'a>> {
 }
 
 fn by_rules<'a>(manifests: &Manifests<'a>, needs_of: NeedsOf, unread: Option<&[Unread]>) -> Vec<LintFinding<'a>> {
-    let manifests = &siblings::with_namesakes(manifests).scaled_by_keda();
+    let manifests = &siblings::with_duplicate_names(manifests).scaled_by_keda();
     let lint = Lint { servers: Server::all(manifests, needs_of), unread, ..Lint::new(manifests) };
     let rules = rules();
     let of_workload = |workload: &Workload<'a>| {

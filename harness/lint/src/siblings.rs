@@ -106,7 +106,7 @@ pub(super) fn is_followed(manifest: &Manifest) -> bool {
 }
 
 /// A copy that keeps workloads whose name is also used in another namespace. Only a contract cannot tell them apart.
-pub(super) fn with_namesakes<'a>(manifests: &Manifests<'a>) -> Manifests<'a> {
+pub(super) fn with_duplicate_names<'a>(manifests: &Manifests<'a>) -> Manifests<'a> {
     let mut workloads = manifests.workloads.clone();
     let mut unusable = Vec::new();
     for (workload, why) in manifests.unusable.iter().cloned() {

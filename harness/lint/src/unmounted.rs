@@ -44,8 +44,8 @@ pub(super) fn unused(lint: &Lint<'_, '_>, pvc: &Manifest) -> Vec<(BuiltInCheck, 
     let is_meant = |workload: &&Workload<'_>| {
         let has_pvcs = list(&workload.manifest.object["spec"], "volumeClaimTemplates").next().is_some()
             || list(workload.spec(), "volumes").any(|volume| volume["persistentVolumeClaim"].is_object());
-        let is_namesake = workload.namespace == pvc.namespace() && is_named_after(pvc.name(), workload.name);
-        is_namesake && workload.is_serving() && !has_pvcs
+        let has_matching_name = workload.namespace == pvc.namespace() && is_named_after(pvc.name(), workload.name);
+        has_matching_name && workload.is_serving() && !has_pvcs
     };
     let meant = lint.manifests.workloads.iter().filter(is_meant).max_by_key(|workload| workload.name.len());
     let workload = meant.map(|workload| format!("{} {}", workload.kind, workload.name));

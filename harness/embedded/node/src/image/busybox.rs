@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use super::base::{PATH, image};
 use super::{ImageSpec, RecipeFile, normalise};
 
-/// Container directory for BusyBox commands whose Debian namesakes take different options.
+/// Container directory for BusyBox commands whose Debian versions take different options.
 const REPLACEMENTS: &str = "/busybox";
 
 const ACCOUNTS: &str = include_str!("entrypoints/accounts.pl");
