@@ -100,14 +100,14 @@ pub(crate) fn is_run_by(pod: &Pod, kind: &str, (namespace, name): NamespacedName
     }
 }
 
-/// The [group](bare_pods::group_name) of a lasting pod that Kubernetes has not created.
+/// The [group](bare_pods::group_name) of a long-running pod that Kubernetes has not created.
 fn group_of(pod: &Pod) -> Option<String> {
     let is_managed = pod.owner_references().iter().any(|owner| {
         ["v1", "apps/v1", "batch/v1"].contains(&owner.api_version.as_str())
             && bare_pods::MANAGED_BY.contains(&owner.kind.as_str())
     });
     let group = bare_pods::group_name(&pod.name_any(), pod.metadata.generate_name.as_deref());
-    group.filter(|_| !is_managed && bare_pods::is_lasting(&serde_json::json!(pod)))
+    group.filter(|_| !is_managed && bare_pods::is_long_running(&serde_json::json!(pod)))
 }
 
 /// The workload's pods, selected by label, without those that another workload controls.

@@ -139,8 +139,8 @@ fn compare_alert(context: &Context<'_>, promised: &Alert) -> Comparison {
     comparison.expect("expression", is_same, squeezed(&promised.expression), or_absent(expression.map(squeezed)));
     comparison.equal("severity", &promised.severity, found["labels"]["severity"].as_str());
     let waits = !found["for"].is_null() && found["for"] != "0";
-    let lasting = if waits { duration(&found["for"]) } else { Some(HumanDuration::default().to_string()) };
-    comparison.equal("for", &promised.lasting.to_string(), lasting.as_deref());
+    let pending_for = if waits { duration(&found["for"]) } else { Some(HumanDuration::default().to_string()) };
+    comparison.equal("for", &promised.pending_for.to_string(), pending_for.as_deref());
     comparison
 }
 

@@ -24,9 +24,9 @@ const AT_PEAKS: f64 = 1.2;
 /// The number of samples of a peak.
 const PEAK: usize = 20;
 
-/// The number of samples that show the present load, a lasting one, and the usual one.
+/// The number of samples that show the present load, a sustained one, and the usual one.
 const PRESENT: usize = 3;
-const LASTING: usize = 8;
+const SUSTAINED: usize = 8;
 const USUAL: usize = 30;
 
 /// The memory that stays free, in bytes.
@@ -138,7 +138,7 @@ impl Capacity {
 
     /// Whether a worker should leave. The first leaves only if there are more than are allowed.
     pub fn is_too_many(&self, is_first: bool) -> bool {
-        let is_saturated = self.adapts && mean(&self.samples.lock(), LASTING, |sample| sample.busy) >= SATURATED;
+        let is_saturated = self.adapts && mean(&self.samples.lock(), SUSTAINED, |sample| sample.busy) >= SATURATED;
         self.workers.load(Ordering::Relaxed) > self.most_workers.load(Ordering::Relaxed) || (is_saturated && !is_first)
     }
 
@@ -175,7 +175,7 @@ fn has_room(samples: &[Sample], workers: usize) -> bool {
     is_seen && of_one(PRESENT).max(of_one(USUAL)) * then <= TARGET && peak_of_one(samples) * then <= AT_PEAKS
 }
 
-/// The highest lasting load of one worker in the whole run. A deployment that has needed it once will need it again.
+/// The highest sustained load of one worker in the whole run. A deployment that has needed it once will need it again.
 fn peak_of_one(samples: &[Sample]) -> f64 {
     let of_one: Vec<f64> =
         samples.iter().filter(|sample| !sample.has_launch).map(|sample| sample.busy / sample.workers.max(1) as f64).collect();

@@ -87,7 +87,7 @@ impl Controllers<'_> {
         let mut awaited = BTreeSet::new();
         for _ in 0..STEPS {
             let created = self.await_step(&awaited, begun).await?;
-            let found = lasting(&created.objects);
+            let found = long_running(&created.objects);
             tokio::select! {
                 up = self.await_up(&created.objects, progress) => up?,
                 changed = self.await_change(&found) => {
@@ -112,7 +112,7 @@ impl Controllers<'_> {
         let remark = |names: Vec<String>, new: fn(Vec<String>) -> Finding| (!names.is_empty()).then(|| new(names));
         let unserved = created.unserved.iter().map(|(resource, _)| resource.clone()).collect();
         let remarks = [
-            remark(names(lasting(&created.objects)), |workloads| CreatedByControllers { workloads }.into()),
+            remark(names(long_running(&created.objects)), |workloads| CreatedByControllers { workloads }.into()),
             remark(names(ended), |workloads| OnlyAwaited { workloads }.into()),
             remark(names(running), |workloads| StillRunning { workloads }.into()),
             remark(unserved, |resources| ResourcesNotTested { resources }.into()),
@@ -146,7 +146,7 @@ impl Controllers<'_> {
             }
             was_unfinished |= !created.unfinished.is_empty();
             let is_at_rest = last_work.elapsed() >= QUIET_FOR && (!is_silent || begun.elapsed() >= BEGINS_WITHIN);
-            let has_news = lasting(&created.objects) != *awaited || ending.iter().any(|workload| workload.has_failed(&snapshot));
+            let has_news = long_running(&created.objects) != *awaited || ending.iter().any(|workload| workload.has_failed(&snapshot));
             let within = if was_unfinished { DONE_WITHIN } else { ENDS_WITHIN };
             if is_at_rest || has_news || started.elapsed() >= within {
                 return Ok(created);
@@ -199,7 +199,7 @@ impl Controllers<'_> {
     }
 
     async fn await_up(&self, objects: &[Value], progress: &dyn Progress) -> Result<(), StartupFailure> {
-        let workloads: Vec<WorkloadRef> = lasting(objects).into_iter().chain(ending(objects)).collect();
+        let workloads: Vec<WorkloadRef> = long_running(objects).into_iter().chain(ending(objects)).collect();
         let namespaces = workloads.iter().map(|workload| workload.namespace.clone()).collect();
         learn_secrets(self.start.cluster.access(), self.start.redactor, &namespaces).await.map_err(Error::harness)?;
         Start { workloads: &workloads, namespaces: &namespaces, ..self.start }.finish(progress).await
@@ -235,7 +235,7 @@ impl Controllers<'_> {
     async fn await_change(&self, known: &BTreeSet<WorkloadRef>) -> Result<(), Error> {
         loop {
             tokio::time::sleep(QUIET_FOR).await;
-            if lasting(&self.objects().await?) != *known {
+            if long_running(&self.objects().await?) != *known {
                 return Ok(());
             }
         }
@@ -256,7 +256,7 @@ fn failures(workload: &WorkloadRef, snapshot: &Snapshot) -> i32 {
 }
 
 /// The workloads among created objects that are meant to stay.
-pub(crate) fn lasting(objects: &[Value]) -> BTreeSet<WorkloadRef> {
+pub(crate) fn long_running(objects: &[Value]) -> BTreeSet<WorkloadRef> {
     workloads(&Vec::from_iter(objects.iter().filter(|manifest| !custom::is_transient(manifest)).cloned())).into_iter().collect()
 }
 

@@ -102,10 +102,10 @@ impl<'a> PhaseRun<'a> {
         let rendered = release.objects.iter().filter(|object| release.chart_of(object).is_some_and(|chart| charts.contains(chart)));
         let named = workloads(&Vec::from_iter(awaited.iter().chain(rendered).cloned()));
         let ending = workloads(ending);
-        let lasting = release.workloads.iter().filter(|workload| is_among(workload, &named));
-        let lasting =
-            lasting.map(|workload| WorkloadRef { may_run_on: workload.may_run_on && !is_among(workload, &ending), ..workload.clone() });
-        Vec::from_iter(BTreeSet::from_iter(lasting.chain(workloads(hooks))))
+        let long_running = release.workloads.iter().filter(|workload| is_among(workload, &named));
+        let long_running =
+            long_running.map(|workload| WorkloadRef { may_run_on: workload.may_run_on && !is_among(workload, &ending), ..workload.clone() });
+        Vec::from_iter(BTreeSet::from_iter(long_running.chain(workloads(hooks))))
     }
 
     /// Waits until the view no longer shows the awaited workloads as they were before they were applied.

@@ -165,10 +165,10 @@ impl Release {
         rendered.retain(hooks::is_installed);
         let (before, others): (Vec<Value>, Vec<Value>) =
             self.objects.iter().cloned().partition(|object| self.is_of_chart(object, chart));
-        let lasting: Vec<Value> = rendered.iter().filter(|object| !hooks::is_transient(object)).cloned().collect();
+        let persistent: Vec<Value> = rendered.iter().filter(|object| !hooks::is_transient(object)).cloned().collect();
         let has = |objects: &[Value], workload: &WorkloadRef| objects.iter().any(|object| is(object, workload));
-        let kept = self.workloads.iter().filter(|workload| !has(&before, workload) || has(&lasting, workload)).cloned();
-        let workloads = kept.chain(workloads(&lasting).into_iter().filter(|workload| !has(&before, workload))).collect();
+        let kept = self.workloads.iter().filter(|workload| !has(&before, workload) || has(&persistent, workload)).cloned();
+        let workloads = kept.chain(workloads(&persistent).into_iter().filter(|workload| !has(&before, workload))).collect();
         let mut of_charts = self.of_charts.clone();
         of_charts.extend(rendered.iter().map(|object| (name_of(object), release_id(chart))));
         Self { given, workloads, of_charts, ..Self::new(self.system.clone(), [others, rendered].concat()) }

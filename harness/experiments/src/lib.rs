@@ -22,7 +22,7 @@ pub mod drain;
 pub mod eviction;
 pub mod experiment;
 pub mod fault;
-mod lasting_pods;
+mod long_running_pods;
 mod matching;
 mod placement;
 pub mod replacement;

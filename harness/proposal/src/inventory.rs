@@ -38,7 +38,7 @@ pub fn unlisted_entry<'a>(
     let text = written.to_string();
     let entry: WorkloadEntry = Document::parse(workload.name, &text)?.read()?;
     let kind = if is_pod { WorkloadKind::Pod } else { entry.kind };
-    Ok(WorkloadEntry { kind, labels: manifests.lasting_labels(workload), is_unlisted: true, ..entry })
+    Ok(WorkloadEntry { kind, labels: manifests.stable_labels(workload), is_unlisted: true, ..entry })
 }
 
 /// `store` is the name of the container that runs one.

@@ -1,4 +1,4 @@
-//! Fetches and renames the files that were written to lasting volumes while a Job ran.
+//! Fetches and renames the files that were written to persistent volumes while a Job ran.
 
 use super::pod::{self, AGENT, OwnPod, WITHIN};
 use crate::archive;
@@ -69,13 +69,13 @@ pub async fn rename(ctx: &InspectionContext, writer: &Pod, names: &BTreeMap<Stri
     pod.during(beside(ctx, &spec, &writable(&spec, |_| true)), work).await?
 }
 
-/// The lasting volumes to which some of a pod's containers can write.
+/// The persistent volumes to which some of a pod's containers can write.
 fn writable(spec: &Value, is_meant: impl Fn(&Value) -> bool) -> Vec<Value> {
     let containers = list(spec, "initContainers").chain(list(spec, "containers")).filter(|container| is_meant(container));
     let mounts: Vec<&Value> = containers.flat_map(|container| list(container, "volumeMounts")).collect();
-    let lasting = list(spec, "volumes").filter(|volume| TRANSIENT.iter().all(|kind| volume[*kind].is_null()));
+    let persistent = list(spec, "volumes").filter(|volume| TRANSIENT.iter().all(|kind| volume[*kind].is_null()));
     let is_written = |volume: &&Value| mounts.iter().any(|mount| mount["name"] == volume["name"] && mount["readOnly"] != true);
-    lasting.filter(is_written).cloned().collect()
+    persistent.filter(is_written).cloned().collect()
 }
 
 async fn fetch(ctx: &InspectionContext, writer: &Pod, volumes: &[Value], since: i64) -> Result<Files, Error> {

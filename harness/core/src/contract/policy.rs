@@ -163,7 +163,7 @@ pub struct Alert {
     pub severity: String,
     /// How long the expression must hold before the alert fires.
     #[serde(rename = "for")]
-    pub lasting: HumanDuration,
+    pub pending_for: HumanDuration,
     /// The scrape target whose loss it reports. It must stay silent while only other targets are down.
     #[serde(default)]
     pub target: Option<Ref>,

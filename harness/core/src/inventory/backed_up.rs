@@ -122,7 +122,7 @@ impl BackupComplete {
 
     /// A database counts through its tables: a dump does not create one that has none.
     fn expected(&self) -> Vec<Item> {
-        let mut items = shortfall::lasting(&Vec::from_iter(&self.source), &self.excluded);
+        let mut items = shortfall::stable_items(&Vec::from_iter(&self.source), &self.excluded);
         items.retain(|item| item.kind != Kind::Database);
         items
     }

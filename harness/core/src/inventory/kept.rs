@@ -59,7 +59,7 @@ enum Cause {
 impl DataKept {
     /// `None` if the application had nothing in the store that it has to keep.
     pub fn check(&self) -> Option<CheckResult> {
-        let expected = shortfall::lasting(&inventories(&self.before), &self.transient);
+        let expected = shortfall::stable_items(&inventories(&self.before), &self.transient);
         if expected.iter().all(|item| item.kind == Kind::Database && item.size == 0) {
             return None;
         }

@@ -9,7 +9,7 @@ const NAMED: usize = 5;
 
 /// The items that all of the inventories have, each with its smallest size and position. Caches and the items that
 /// match one of the `declared` patterns are left out.
-pub(super) fn lasting(inventories: &[&Inventory], declared: &[String]) -> Vec<Item> {
+pub(super) fn stable_items(inventories: &[&Inventory], declared: &[String]) -> Vec<Item> {
     let Some((last, earlier)) = inventories.split_last() else { return vec![] };
     let smallest = |item: &Item| {
         earlier.iter().try_fold(item.clone(), |least, inventory| {

@@ -10,7 +10,7 @@ pub(super) const KEPT: &str = "gauntlet.test/kept";
 pub const MANAGED_BY: [&str; 6] = ["DaemonSet", "Job", "Node", "ReplicaSet", "ReplicationController", "StatefulSet"];
 
 /// Whether it is a pod that is meant to stay: it is always restarted, or it reports when it can serve.
-pub fn is_lasting(object: &Value) -> bool {
+pub fn is_long_running(object: &Value) -> bool {
     let spec = &object["spec"];
     object["kind"] == "Pod"
         && (spec["restartPolicy"] == "Always" || list(spec, "containers").any(|container| container["readinessProbe"].is_object()))
@@ -36,10 +36,10 @@ pub fn group_of(pod: &Value) -> Option<String> {
     group_name(pod["metadata"]["name"].as_str()?, pod["metadata"]["generateName"].as_str())
 }
 
-/// Created objects in which lasting pods are workloads. Those of one group become one pod that has the group's name,
+/// Created objects in which long-running pods are workloads. Those of one group become one pod that has the group's name,
 /// their common labels, and their number as `spec.replicas`.
 pub fn as_workloads(created: Vec<Value>) -> Vec<Value> {
-    let (pods, others): (Vec<Value>, Vec<Value>) = created.into_iter().partition(is_lasting);
+    let (pods, others): (Vec<Value>, Vec<Value>) = created.into_iter().partition(is_long_running);
     let mut workloads: Vec<Value> = Vec::new();
     for mut pod in pods {
         pod["metadata"]["annotations"][KEPT] = "true".into();
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn lasting_pods_of_a_group_are_its_replicas() {
+    fn long_running_pods_of_a_group_are_its_replicas() {
         let pods = [("web-x7k2p", "Always"), ("web-b4n9q", "Always"), ("web-c5d6f", "Never")].map(|(name, policy)| {
             let metadata = json!({"name": name, "labels": {"app": "web", "own": name}});
             json!({"kind": "Pod", "metadata": metadata, "spec": {"restartPolicy": policy}})

@@ -50,13 +50,13 @@ pub fn has_custom_owner(object: &Value) -> bool {
 
 /// Whether it is a pod that its controller is expected to bring back. Such a pod is a workload of its own.
 pub fn is_kept_pod(object: &Value) -> bool {
-    bare_pods::is_lasting(object)
+    bare_pods::is_long_running(object)
         && (has_custom_owner(object) || object["metadata"]["annotations"][bare_pods::KEPT].is_string())
 }
 
 /// Whether a created object runs to completion.
 pub fn is_transient(object: &Value) -> bool {
-    object["kind"] == "Job" || (object["kind"] == "Pod" && !bare_pods::is_lasting(object))
+    object["kind"] == "Job" || (object["kind"] == "Pod" && !bare_pods::is_long_running(object))
 }
 
 /// Whether a controller of the deployment has created a new object: it is in no manifest, and is none of those that
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_lasting_pod_of_a_controller_is_expected_back() {
+    fn only_a_long_running_pod_of_a_controller_is_expected_back() {
         let custom = Some(["example.com/v1", "Db", "db"]);
         for (name, owner, policy, expected) in [
             ("db-1", custom, "Always", true),

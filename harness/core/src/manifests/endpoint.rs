@@ -203,14 +203,14 @@ pub fn of_roles(manifests: &Manifests<'_>, workloads: &[&Workload<'_>]) -> Vec<E
             selector().filter(|(key, value)| labels.get(key) != Some(value)).map(owned).collect();
         let is_near = role.len() < selector().count() && service.namespace() == workload.namespace;
         let url = url(service, workload).filter(|_| is_near)?;
-        let lasting = labels.iter().filter(|(key, _)| !role.contains_key(**key));
+        let stable = labels.iter().filter(|(key, _)| !role.contains_key(**key));
         Some(Endpoint {
             name: service.name().to_owned(),
             service: service.name().to_owned(),
             namespace: service.namespace().to_owned(),
             suggested_url: suggested_url(service, &url),
             url,
-            labels: lasting.map(|(key, value)| owned((key, value))).collect(),
+            labels: stable.map(|(key, value)| owned((key, value))).collect(),
             role,
             replicas: 1,
             ..Endpoint::default()

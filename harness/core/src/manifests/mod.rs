@@ -285,7 +285,7 @@ impl<'a> Manifests<'a> {
     }
 
     /// The labels that a workload's pods keep. Those in which the pods of one custom resource differ may be roles.
-    pub fn lasting_labels(&self, workload: &Workload<'a>) -> selector::Labels {
+    pub fn stable_labels(&self, workload: &Workload<'a>) -> selector::Labels {
         let owners = |other: &Workload<'a>| &other.manifest.object["metadata"]["ownerReferences"];
         let is_sibling = |other: &&Workload<'a>| {
             [other.kind, workload.kind] == ["Pod"; 2] && !owners(other).is_null() && owners(other) == owners(workload)

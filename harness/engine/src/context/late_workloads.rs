@@ -51,7 +51,7 @@ impl ScenarioContext {
             }
         };
         self.check_deleted_jobs().await?;
-        let late = controllers::lasting(&objects);
+        let late = controllers::long_running(&objects);
         let before = self.view().snapshot();
         for workload in &late {
             self.check_stays_ready(workload, &before).await;

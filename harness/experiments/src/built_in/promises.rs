@@ -8,7 +8,7 @@ use crate::drain::floor;
 use crate::experiment::checks::drains;
 use crate::experiment::checks::helm::NoChart;
 use crate::experiment::placeholders::{NoWorkersPromised, NothingWrites};
-use crate::lasting_pods::has_lasting_pods;
+use crate::long_running_pods::has_long_running_pods;
 use crate::schedule::{ExperimentCheck, Fault, Placeholder, Schedule};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::reference::Ref;
@@ -37,7 +37,7 @@ pub fn of<'a>(deployment: Deployment<'a>, entry: &Schedule) -> Promises<'a> {
     let of_records = || calls::of_records(deployment);
     match (&step.faults[0].fault, step.placeholder()) {
         (Fault::Calls(_), _) => calls::may_have_dependencies(deployment, &entry.promise).map(|()| of_records()),
-        (Fault::DnsOutage, _) => has_lasting_pods(deployment).map(|()| of_records()),
+        (Fault::DnsOutage, _) => has_long_running_pods(deployment).map(|()| of_records()),
         (Fault::CpuLoad(_), _) => autoscaler::promises(deployment, built_in_check::SCALES, "scaleUp"),
         (Fault::ModerateCpuLoad(_), _) => autoscaler::promises(deployment, built_in_check::SCALES_DOWN, "scaleDown"),
         (Fault::RenewCertificate(_), _) => Ok(ids(deployment.entries::<Renewal>().map(|entry| &entry.promise))),
@@ -58,19 +58,19 @@ pub fn of<'a>(deployment: Deployment<'a>, entry: &Schedule) -> Promises<'a> {
         (_, Some(Placeholder::Workers)) => of_workers(deployment),
         (_, Some(Placeholder::BusiestZone)) => of_zones(deployment),
         _ if entry.has(ExperimentCheck::QuorumDuringRollout) => of_rollouts(deployment),
-        _ => has_lasting_pods(deployment).map(|()| vec![]),
+        _ => has_long_running_pods(deployment).map(|()| vec![]),
     }
 }
 
 fn of_rollouts(deployment: Deployment<'_>) -> Promises<'_> {
-    has_lasting_pods(deployment)?;
+    has_long_running_pods(deployment)?;
     let quorums = deployment.quorums().filter(|quorum| quorum.during_rollouts).map(|quorum| &quorum.promise);
     let rollouts = deployment.endpoints().flat_map(|endpoint| &endpoint.rollouts).map(|rollouts| &rollouts.promise);
     Ok(ids(quorums.chain(rollouts)))
 }
 
 fn of_quorums(deployment: Deployment<'_>) -> Promises<'_> {
-    has_lasting_pods(deployment)?;
+    has_long_running_pods(deployment)?;
     let has_quorum = deployment.quorums().next().is_some() || !floor::stores(deployment).is_empty();
     let has_pdb = deployment.pdbs().next().is_some() || deployment.contract.has_pdbs;
     if !has_quorum && !has_pdb {

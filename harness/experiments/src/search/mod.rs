@@ -29,7 +29,7 @@ pub use settings::Settings;
 
 use crate::experiment::{self, RunningExperiment, StepSettings, Turn};
 use crate::fault::victims::name_of;
-use crate::lasting_pods::has_lasting_pods;
+use crate::long_running_pods::has_long_running_pods;
 use crate::schedule::{Schedule, Step};
 use campaign::{Campaign, Task};
 use futures::future::BoxFuture;
@@ -150,7 +150,7 @@ impl Scenario for Search {
     }
 
     fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        has_lasting_pods(deployment)?;
+        has_long_running_pods(deployment)?;
         Ok(vec![Plan::new(|ctx| self.run(ctx))])
     }
 

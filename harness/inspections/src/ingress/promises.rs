@@ -148,7 +148,7 @@ impl Promises<'_> {
     }
 
     /// The URL of a route whose connections may be idle for longer than a minute.
-    fn lasting(&self) -> Option<String> {
+    fn long_idle_url(&self) -> Option<String> {
         let lasts = |route: &&&Route| timeouts::outlasts(IDLE, |directive| self.setting(route, directive));
         self.routes.iter().find(lasts).map(|route| route.url())
     }
@@ -161,7 +161,7 @@ impl Promises<'_> {
         if let Some(reason) = no_silence {
             return Err(reason);
         }
-        let url = self.lasting().ok_or(NoSilence::AtMostMinute)?;
+        let url = self.long_idle_url().ok_or(NoSilence::AtMostMinute)?;
         if !self.proxy.request(&url, Some(0)).await.is_ok_and(|answer| answer.status == 101) {
             return Err(NoSilence::NoWebsocket);
         }

@@ -335,7 +335,7 @@ mod tests {
             name: "Busy".into(),
             expression: "busy > 1 unless paused".into(),
             severity: "warning".into(),
-            lasting: gauntlet_core::duration::HumanDuration::from_secs(60),
+            pending_for: gauntlet_core::duration::HumanDuration::from_secs(60),
             target: None,
             fires_when: vec![series("busy 2")],
             silent_when: vec![series("busy 2"), series("paused 1")],

@@ -88,10 +88,10 @@ impl Times {
         let group = list(rules, "groups").find(|group| list(group, "rules").any(is_alert_rule));
         let interval = group.and_then(|group| seconds(group["interval"].as_str()?));
         let evaluated_every = interval.unwrap_or(EVALUATED_EVERY).max(SAMPLED_EVERY);
-        let lasting = alert.lasting.0.as_secs();
+        let pending_for = alert.pending_for.0.as_secs();
         let range = longest_range(&alert.expression);
-        let cause = (lasting + range + evaluated_every + 60).next_multiple_of(SAMPLED_EVERY);
-        let waited = cause + lasting;
+        let cause = (pending_for + range + evaluated_every + 60).next_multiple_of(SAMPLED_EVERY);
+        let waited = cause + pending_for;
         Self { evaluated_every, cause, waited, deadline: waited + range + LATE }
     }
 }
@@ -141,7 +141,7 @@ fn values(course: Course, count: u64) -> String {
 /// Turns the output of `promtool` into the check's result.
 fn result(check: &Check, alert: &Alert, times: &Times, succeeded: bool, text: &str) -> CheckResult {
     let failed = |question: &str| text.lines().any(|line| line.contains("expr: ") && line.contains(question));
-    let promised_us = alert.lasting.0.as_secs() * 1_000_000;
+    let promised_us = alert.pending_for.0.as_secs() * 1_000_000;
     let state = if succeeded {
         return check.held(AsExpected);
     } else if failed(SILENT) {
@@ -163,12 +163,12 @@ mod tests {
     use gauntlet_core::Outcome;
     use gauntlet_core::contract::series::Series;
 
-    fn alert(expression: &str, lasting: u64) -> Alert {
+    fn alert(expression: &str, pending_for: u64) -> Alert {
         Alert {
             name: "ShopDown".to_owned(),
             expression: expression.to_owned(),
             severity: "critical".to_owned(),
-            lasting: gauntlet_core::duration::HumanDuration::from_secs(lasting),
+            pending_for: gauntlet_core::duration::HumanDuration::from_secs(pending_for),
             target: None,
             fires_when: vec![],
             silent_when: vec![],
@@ -182,13 +182,13 @@ mod tests {
     #[test]
     fn replay_is_healthy_for_longer_than_the_alert_waits_before_the_cause() {
         let times = |evaluated_every, cause, waited, deadline| Times { evaluated_every, cause, waited, deadline };
-        for (expression, lasting, interval, expected) in [
+        for (expression, pending_for, interval, expected) in [
             ("up == 0", 300, None, times(60, 420, 720, 1020)),
             ("up == 0", 0, Some("5s"), times(15, 75, 75, 375)),
             ("up == 0", 300, Some("1h"), times(3600, 3960, 4260, 4560)),
             ("rate(a[10m]) > max_over_time(b[1d:5m])", 60, None, times(60, 86_580, 86_640, 173_340)),
         ] {
-            assert_eq!(Times::new(&alert(expression, lasting), &rules(interval)), expected, "{expression}");
+            assert_eq!(Times::new(&alert(expression, pending_for), &rules(interval)), expected, "{expression}");
         }
     }
 

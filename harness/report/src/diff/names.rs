@@ -1,7 +1,7 @@
 //! Pod names that are stable across runs, although a Deployment generates new ones each time.
 
 /// Turns `web-98d69bb67-8kcb4` into `web-*`. Stable names are unchanged.
-pub(super) fn lasting_name(name: &str) -> String {
+pub(super) fn stable_name(name: &str) -> String {
     // The alphabet of Kubernetes' generated suffixes, chosen so that they form no words.
     let random = |part: &str| part.chars().all(|c| "bcdfghjklmnpqrstvwxz2456789".contains(c));
     let Some((owner, _)) = name.rsplit_once('-').filter(|(_, last)| last.len() == 5 && random(last)) else {
@@ -24,7 +24,7 @@ mod tests {
             ("cordum-redis-0", "cordum-redis-0"),
             ("cordum-redis-proxy", "cordum-redis-proxy"),
         ] {
-            assert_eq!(lasting_name(name), expected);
+            assert_eq!(stable_name(name), expected);
         }
     }
 }

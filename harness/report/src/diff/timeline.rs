@@ -1,7 +1,7 @@
 //! Compares the timelines of two runs of a scenario. Both are aligned at their first fault, since everything before it
 //! is setup.
 
-use super::names::lasting_name;
+use super::names::stable_name;
 use crate::timeline::{FaultWindow, ScenarioTimeline, moments, offset};
 use gauntlet_core::CheckResult;
 use gauntlet_core::check::pairs as pair_results;
@@ -151,12 +151,12 @@ fn moments_of(timeline: &ScenarioTimeline, list: impl Iterator<Item = (u64, Happ
 }
 
 fn actions(timeline: &ScenarioTimeline) -> Moments {
-    let lasting = |action: &Action| match action {
+    let stable = |action: &Action| match action {
         Action::Eviction { namespace, pod, granted } => {
-            Action::Eviction { namespace: namespace.clone(), pod: lasting_name(pod), granted: *granted }
+            Action::Eviction { namespace: namespace.clone(), pod: stable_name(pod), granted: *granted }
         }
     };
-    moments_of(timeline, timeline.actions.iter().map(|(at_ms, action)| (*at_ms, Happening::Action(lasting(action)))))
+    moments_of(timeline, timeline.actions.iter().map(|(at_ms, action)| (*at_ms, Happening::Action(stable(action)))))
 }
 
 /// Pod state changes. A pod that is already up when first seen is not a change. Gauntlet's client pods are excluded.
@@ -167,7 +167,7 @@ fn changes(timeline: &ScenarioTimeline) -> Moments {
         let mut last = None;
         for (at_ms, seen) in seen {
             if last.map_or(is_new(seen.state), |last| last != seen.state) {
-                changes.push((*at_ms, Happening::Pod(lasting_name(pod), seen.state)));
+                changes.push((*at_ms, Happening::Pod(stable_name(pod), seen.state)));
             }
             last = Some(seen.state);
         }

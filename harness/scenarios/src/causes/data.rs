@@ -27,7 +27,7 @@ findings! {
     LastWritesOfPod { workload: String, volumes: Vec<String> } = "last-writes-of-pod" => {
         let dirs: String = volumes.iter().map(|name| format!(" or the emptyDir {name}")).collect();
         format!(
-            "the lost writes were the last before a pod of {workload} was replaced, which has no lasting volume: they \
+            "the lost writes were the last before a pod of {workload} was replaced, which has no persistent volume: they \
              may have been only in its memory{dirs}"
         )
     };
@@ -113,8 +113,8 @@ fn off_volume(
         let field = Field::new(workload.manifest, format!("volumes[{volume}]"));
         return is_gone.then(|| Cause::new(DataGoesWithPod { store, directory, volume }, field));
     }
-    let lasting = list(container, "volumeMounts").find(|mount| outlasts_pod(workload, &mount["name"]));
-    let field = match lasting {
+    let persistent = list(container, "volumeMounts").find(|mount| outlasts_pod(workload, &mount["name"]));
+    let field = match persistent {
         Some(mount) => {
             container_field(workload, container, &format!("volumeMounts[{}].mountPath", text(&mount["name"])))
                 .with_value(&mount["mountPath"])
@@ -122,7 +122,7 @@ fn off_volume(
         None => container_field(workload, container, "volumeMounts"),
     };
     Some(Cause::new(
-        DataOnNoVolume { store, directory, mounted: lasting.map(|mount| text(&mount["mountPath"])) },
+        DataOnNoVolume { store, directory, mounted: persistent.map(|mount| text(&mount["mountPath"])) },
         field,
     ))
 }

@@ -93,7 +93,7 @@ pub fn target<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, port: u16)
         namespace: workload.namespace.to_owned(),
         url: format!("tcp://store-{}:{port}", workload.name),
         service: format!("store-{}", workload.name),
-        labels: manifests.lasting_labels(workload),
+        labels: manifests.stable_labels(workload),
         ..Endpoint::default()
     }
 }

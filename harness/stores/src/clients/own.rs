@@ -76,7 +76,7 @@ pub fn targets(ctx: &InspectionContext, client: &OwnClient) -> Vec<Endpoint> {
         namespace: namespace.to_owned(),
         url: format!("tcp://store-{}", workload.name),
         service: format!("store-{}", workload.name),
-        labels: manifests.lasting_labels(workload),
+        labels: manifests.stable_labels(workload),
         ..Endpoint::default()
     });
     targets.collect()
