@@ -49,7 +49,7 @@ pub async fn is_complete(
         (Ok(source), Ok(inventory)) => Mutex::new(BackupComplete {
             check,
             workload: store.workload.value.clone(),
-            excluded: section::patterns(ctx.deployment(), store, &[Declared::Transient, Declared::NotBackedUp]),
+            excluded: section::patterns(ctx.overlay_contract(), store, &[Declared::Transient, Declared::NotBackedUp]),
             other_backup: restored.other_backup,
             source,
             restored: inventory,

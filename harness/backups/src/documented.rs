@@ -193,7 +193,7 @@ impl<'a> Backups<'a> for Documented<'a> {
         }
         let is_other =
             |other: &Target<'_>| std::ptr::eq(other.store, target.store) && !std::ptr::eq(other.backup, target.backup);
-        let has_other = Target::all(ctx.deployment()).any(|other| is_other(&other));
+        let has_other = Target::all(ctx.overlay_contract()).any(|other| is_other(&other));
         Ok(Some(vec![Restored {
             store: target.store,
             check: self.after_loss(DATA_RESTORED),
@@ -245,7 +245,7 @@ impl<'a> Documented<'a> {
     async fn take_beside_clients(&self) -> Result<Taken, Error> {
         let Self { ctx, target, dataset, loss, .. } = *self;
         let part = format!("load-{}", loss.cycle());
-        let fleet = Fleet::writing(ctx, &part, Load::USUAL, Client::for_data(ctx.deployment())).await?;
+        let fleet = Fleet::writing(ctx, &part, Load::USUAL, Client::for_data(ctx.overlay_contract())).await?;
         if !fleet.progress(MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await? {
             return Err(Error::harness("the clients make no progress before the backup"));
         }
@@ -342,7 +342,7 @@ impl<'a> Documented<'a> {
         let ctx = self.ctx;
         let check = self.after_loss(SERVED_AFTER_FAULT);
         let part = format!("after-{}", self.loss.cycle());
-        let fleet = Fleet::writing(ctx, &part, Load::USUAL, Client::for_data(ctx.deployment())).await?;
+        let fleet = Fleet::writing(ctx, &part, Load::USUAL, Client::for_data(ctx.overlay_contract())).await?;
         fleet.enter(self.loss.situation(), vec![]);
         let served = fleet.await_progress(|_| true, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await?;
         let is_served = ctx.check_step(&check, served.map_err(|late| late.finding(None)));

@@ -20,7 +20,7 @@ impl<'a> RecordsBefore<'a> {
     /// # Errors
     /// The clients could not be started, or made no progress.
     pub async fn write(ctx: &'a ScenarioContext, part: &str) -> Result<Self, Error> {
-        let clients = Client::for_records(ctx.deployment());
+        let clients = Client::for_records(ctx.overlay_contract());
         if clients.is_empty() {
             return Ok(Self(None));
         }

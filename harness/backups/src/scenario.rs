@@ -7,7 +7,7 @@ use super::documented::Documented;
 use super::procedure;
 use super::section::Backup;
 use super::take::{self, Target};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::duration::HumanDuration;
@@ -51,7 +51,7 @@ impl Scenario for BackupScenario {
         Some(Section::new::<Backup>())
     }
 
-    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+    fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let plans = Target::all(deployment)
             .filter(|target| driver::for_store(target.store).protocol() == self.protocol)
             .map(|target| {

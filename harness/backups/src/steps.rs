@@ -129,13 +129,13 @@ impl Procedure<'_> {
 
     async fn await_ready(self, name: &str) -> Result<(), Stopped> {
         let ctx = self.ctx;
-        let Some(workload) = ctx.deployment().workload(name) else {
+        let Some(workload) = ctx.overlay_contract().workload(name) else {
             return Err(Stopped::Failed("this overlay has no such workload".to_owned()));
         };
         if workload.kind == WorkloadKind::Job {
             return self.succeed(name).await;
         }
-        let wanted = ctx.deployment().replicas(workload) as usize;
+        let wanted = ctx.overlay_contract().replicas(workload) as usize;
         let all = |snapshot: &Snapshot| {
             let pods = ready::pods_of(workload, snapshot);
             let up = pods.iter().filter(|pod| ready::is_ready(pod)).count();

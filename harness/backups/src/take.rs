@@ -7,7 +7,7 @@ use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::pvcs::{Pvc, MOUNT};
 use gauntlet_cluster::jobs::{self, Ended};
 use gauntlet_cluster::startup::{self, Existing, late_policies, may_be_too_early, met_delays, problems};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::duration::micros;
@@ -66,7 +66,7 @@ pub struct Target<'a> {
 
 impl<'a> Target<'a> {
     /// All backups of the deployment.
-    pub fn all(deployment: Deployment<'a>) -> impl Iterator<Item = Self> {
+    pub fn all(deployment: OverlayContract<'a>) -> impl Iterator<Item = Self> {
         deployment.entries::<Backup>().filter_map(move |backup| {
             let store = deployment.store(&backup.store.value)?;
             Some(Self { backup, store, workload: deployment.workload(&backup.workload.value)? })
@@ -270,7 +270,7 @@ mod tests {
     #[test]
     fn every_promise_about_the_cron_job_is_compared() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let backup = contract.deployment(None).unwrap().entries::<Backup>().next().unwrap();
+        let backup = contract.for_overlay(None).unwrap().entries::<Backup>().next().unwrap();
         let promised = json!({"schedule": "0 * * * *", "jobTemplate": {}});
         let broken = |change: Value| {
             let mut spec = promised.clone();

@@ -22,7 +22,7 @@ pub enum Server {
 
 impl Server {
     pub fn for_endpoint(ctx: &DeploymentContext, endpoint: &Endpoint) -> Self {
-        let deployment = ctx.deployment();
+        let deployment = ctx.overlay_contract();
         let rendered = Manifest::rendered(ctx.deployed_objects());
         if services_of_stores(ctx.deployed_objects()).contains(&(endpoint.namespace.clone(), endpoint.service.clone()))
         {
@@ -59,7 +59,7 @@ pub fn promised_errors(
     situation: &Situation,
     is_planned: bool,
 ) -> Option<Percent> {
-    let objective = ctx.deployment().serving(endpoint)?;
+    let objective = ctx.overlay_contract().serving(endpoint)?;
     let of_rollout = objective.rollout_limit(situation).map(|limit| limit.errors_at_most);
     of_rollout.or(objective.planned.errors_at_most.filter(|_| is_planned))
 }
@@ -71,7 +71,7 @@ pub fn default_errors(ctx: &DeploymentContext, endpoint: Option<&Endpoint>) -> P
 
 /// The promise that checks of the endpoint count for in this situation.
 pub fn promise<'a>(ctx: &'a DeploymentContext, endpoint: &Endpoint, situation: &Situation) -> &'a str {
-    let objective = ctx.deployment().serving(endpoint);
+    let objective = ctx.overlay_contract().serving(endpoint);
     let promise =
         objective.and_then(|objective| objective.rollout_limit(situation).map(|limit| &limit.promise).or(objective.promise.as_ref()));
     promise.map_or(built_in_check::SERVES.id, |promise| promise.as_str())

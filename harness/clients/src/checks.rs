@@ -45,7 +45,7 @@ findings! {
 /// Results have the situation of `check`.
 pub fn jobs_done_after(ctx: &InspectionContext, histories: &Histories, check: &Check) -> bool {
     let mut are_done = !histories.is_broken;
-    for pipeline in ctx.deployment().pipelines() {
+    for pipeline in ctx.overlay_contract().pipelines() {
         let client = pipeline.name.value.clone();
         let check = check.named("jobs").about(Subject::client(&client));
         let seen = histories.get(&client).and_then(|history| not_done(history, &pipeline.done_state, pipeline.done_within.0));
@@ -66,7 +66,7 @@ pub fn jobs_done_without_fault(ctx: &InspectionContext, histories: &Histories) {
 /// Checks that jobs were accepted, and that at most `tolerated_percent` of them were late or ended in another state
 /// than promised. Records only a broken result.
 pub fn jobs_done(ctx: &InspectionContext, histories: &Histories, situation: &Situation, tolerated_percent: u64) {
-    for pipeline in ctx.deployment().pipelines() {
+    for pipeline in ctx.overlay_contract().pipelines() {
         let promise = pipeline.promise.as_ref().map_or(built_in_check::ANSWERS.id, |promise| promise.as_str());
         let input = JobsDone {
             check: ctx.check(JOBS_DONE, promise).when(situation.clone()).about(Subject::client(&pipeline.name.value)),
@@ -138,8 +138,8 @@ pub struct Served<'a> {
 
 /// Checks that a client was never without success for longer than is allowed.
 pub fn served(ctx: &InspectionContext, histories: &Histories, check: Check, served: Served<'_>) {
-    let is_pipeline = ctx.deployment().pipelines().any(|pipeline| pipeline.name.value == served.client);
-    let stores = ctx.deployment().stores().map(|store| store.name.value.clone());
+    let is_pipeline = ctx.overlay_contract().pipelines().any(|pipeline| pipeline.name.value == served.client);
+    let stores = ctx.overlay_contract().stores().map(|store| store.name.value.clone());
     let input = input::Unavailability {
         check,
         client: served.client.to_owned(),
@@ -161,7 +161,7 @@ pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
 /// Evaluates the control: whether the same clients, without a fault, saw nothing that could be blamed on one.
 pub fn control(ctx: &InspectionContext, histories: &Histories) -> Control {
     let mut clients =
-        [Client::for_data(ctx.deployment()), Client::pinned(ctx.deployment()), vec![Client::Services]].concat();
+        [Client::for_data(ctx.overlay_contract()), Client::pinned(ctx.overlay_contract()), vec![Client::Services]].concat();
     clients.retain(|client| histories.get(client.name()).is_some());
     if clients.is_empty() {
         return Proof::Shown(NoClients.into()).into();
@@ -178,7 +178,7 @@ pub fn control(ctx: &InspectionContext, histories: &Histories) -> Control {
 /// The pause that the control tolerates: half of the shortest unavailability limit, so that a busy machine's short
 /// pauses do not count.
 fn pause(ctx: &InspectionContext) -> Duration {
-    let objectives = ctx.endpoints.iter().filter_map(|endpoint| ctx.deployment().serving(endpoint));
+    let objectives = ctx.endpoints.iter().filter_map(|endpoint| ctx.overlay_contract().serving(endpoint));
     let promised = objectives.filter_map(|objective| objective.unavailable_at_most).map(|limit| limit.0);
     promised.fold(SHORTEST_LIMIT, Duration::min) / 2
 }
@@ -205,7 +205,7 @@ pub fn services_answer(ctx: &InspectionContext, histories: &Histories) -> Vec<En
         let mut services = ctx.deployed_objects().iter().filter(|object| object["kind"] == "Service");
         services.any(|service| service["metadata"]["name"] == name)
     };
-    for objective in ctx.deployment().endpoints() {
+    for objective in ctx.overlay_contract().endpoints() {
         let Some(name) = objective.service().filter(|name| !is_there(name)) else { continue };
         let promise = objective.promise.as_ref().map_or(built_in_check::ANSWERS.id, |promise| promise.as_str());
         let check = ctx.check(SERVICE_ANSWERS, promise).when(Situation::NoFault).about(Subject::client(name));
@@ -242,7 +242,7 @@ fn is_gone(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
 
 /// The promise that the endpoint answers. An objective's promise applies if the objective names a URL.
 pub(super) fn promise_to_answer<'a>(ctx: &'a InspectionContext, endpoint: &'a Endpoint) -> &'a str {
-    let objective = ctx.deployment().serving(endpoint).filter(|objective| objective.url.is_some());
+    let objective = ctx.overlay_contract().serving(endpoint).filter(|objective| objective.url.is_some());
     let promise = objective.and_then(|objective| objective.promise.as_ref()).map(|promise| promise.as_str());
     promise.or(endpoint.promise.as_deref()).unwrap_or(built_in_check::ANSWERS.id)
 }

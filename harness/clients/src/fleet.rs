@@ -127,7 +127,7 @@ impl<'a> Fleet<'a> {
     ) -> Result<Self, Error> {
         let clients = Vec::from_iter((!endpoints.is_empty()).then_some(Client::Services));
         let session = Session {
-            settled_within: ctx.deployment().contract.objectives.jobs.as_ref().map(|jobs| jobs.settled_within),
+            settled_within: ctx.overlay_contract().contract.objectives.jobs.as_ref().map(|jobs| jobs.settled_within),
             addresses: addresses(ctx, &endpoints).await?,
             endpoints,
             tokens: valid_tokens(ctx).await?,
@@ -230,7 +230,7 @@ impl<'a> Fleet<'a> {
         let access = self.ctx.access();
         match word {
             "start" => {
-                let settings = environment::settings(self.ctx.deployment(), client, &self.session).to_string();
+                let settings = environment::settings(self.ctx.overlay_contract(), client, &self.session).to_string();
                 exec::exec_with_line(access, place, &command("open"), &settings, within).await
             }
             "status" | "history" | "peers" => exec::exec_read_only(access, place, &command(word), within).await,
@@ -555,8 +555,8 @@ fn refusal(response: &str) -> String {
 /// The header with a valid token and its value, for each entry of the contract's `tokens`.
 async fn valid_tokens(ctx: &InspectionContext) -> Result<BTreeMap<String, (String, String)>, Error> {
     let mut tokens = BTreeMap::new();
-    for token in ctx.deployment().tokens() {
-        let value = Signer::load(ctx.access(), ctx.deployment(), token).await?.header_value(BTreeMap::new(), false)?;
+    for token in ctx.overlay_contract().tokens() {
+        let value = Signer::load(ctx.access(), ctx.overlay_contract(), token).await?.header_value(BTreeMap::new(), false)?;
         tokens.insert(token.name.value.clone(), (AUTHORIZATION.to_owned(), value));
     }
     Ok(tokens)

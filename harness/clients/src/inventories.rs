@@ -93,9 +93,9 @@ async fn sample(ctx: &InspectionContext, store: &Store, within: Duration) -> Res
 }
 
 fn input(ctx: &InspectionContext, store: &Store, check: Check, before: Vec<Sample>, course: &Course) -> DataKept {
-    let mut transient = section::patterns(ctx.deployment(), store, &[Declared::Transient]);
+    let mut transient = section::patterns(ctx.overlay_contract(), store, &[Declared::Transient]);
     let may_lose_all = may_lose_all(ctx, store, course.started_us);
-    if may_lose_all && is_cache(ctx.deployment(), store) {
+    if may_lose_all && is_cache(ctx.overlay_contract(), store) {
         transient.push("*".to_owned());
     }
     let doubt = if may_lose_all {

@@ -8,7 +8,7 @@ use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::FOLLOWS_STORE_WITHIN;
 use gauntlet_core::checks::new_jobs::NewJobs;
 use gauntlet_core::checks::recovery::{Reading, Recovery, SAMPLE, Tally};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::duration::micros;
 use gauntlet_core::manifests::endpoint::Endpoint;
@@ -55,8 +55,8 @@ impl<'a> Fleet<'a> {
         // New jobs share the time of the wait for the clients.
         let (began, recovered) = self.state().recovered.take().unwrap_or_else(|| (Instant::now(), vec![]));
         let histories = self.finish().await?;
-        for pipeline in ctx.deployment().pipelines().filter(|pipeline| recovered.contains(&pipeline.name)) {
-            let until = began + time_to_recover(ctx.deployment(), Client::Jobs(pipeline));
+        for pipeline in ctx.overlay_contract().pipelines().filter(|pipeline| recovered.contains(&pipeline.name)) {
+            let until = began + time_to_recover(ctx.overlay_contract(), Client::Jobs(pipeline));
             check_new_jobs(ctx, pipeline, &histories, &part, until).await?;
         }
         Ok(histories)
@@ -105,7 +105,7 @@ impl<'a> Fleet<'a> {
     /// # Errors
     /// A history could not be fetched.
     async fn check_recovery(&self) -> Result<Vec<String>, Error> {
-        let within = |client| time_to_recover(self.ctx.deployment(), client);
+        let within = |client| time_to_recover(self.ctx.overlay_contract(), client);
         let waits: Vec<_> =
             self.clients().iter().map(|client| self.await_recovery(*client, within(*client), &[])).collect();
         let mut recoveries = join_all(waits).await;
@@ -170,7 +170,7 @@ fn tallies(status: &Value) -> Vec<(OperationGroup, Tally)> {
 
 /// An application that lost a dependency stays ready for a while, and may recover only when its liveness probe restarts
 /// it. So it gets the time of a start.
-fn time_to_recover(deployment: Deployment<'_>, client: Client<'_>) -> Duration {
+fn time_to_recover(deployment: OverlayContract<'_>, client: Client<'_>) -> Duration {
     match client.model() {
         // Elections take seconds, and no wait brings back a lost stream.
         Model::Messages => SHORTEST_WAIT,
@@ -185,7 +185,7 @@ fn checks_of(
     endpoints: &[Endpoint],
 ) -> Vec<(Check, Option<OperationGroup>)> {
     if !matches!(client, Client::Services) {
-        let promise = promise_to_recover(ctx.deployment(), client);
+        let promise = promise_to_recover(ctx.overlay_contract(), client);
         return vec![(ctx.check(CLIENT_RECOVERS, &promise).about(Subject::client(client.name())), None)];
     }
     let checks = endpoints.iter().map(|endpoint| {

@@ -37,7 +37,7 @@ impl Fleet<'_> {
     /// # Errors
     /// Such a store has no workload.
     pub async fn survey(&mut self) -> Result<(), Error> {
-        let deployment = self.ctx.deployment();
+        let deployment = self.ctx.overlay_contract();
         for client in self.clients() {
             let Client::Store(store) = client else { continue };
             let may_fail_over =
@@ -80,7 +80,7 @@ impl Fleet<'_> {
 
     /// Whether the members have returned; `None` if that is not judged.
     async fn await_redundancy(&self, name: &str, survey: &Survey, situation: Option<&Situation>) -> Option<bool> {
-        let deployment = self.ctx.deployment();
+        let deployment = self.ctx.overlay_contract();
         let store = deployment.store(name)?;
         let members = Members::new(self.ctx, store).ok()?;
         let question = Question::new(members).through(self);

@@ -5,7 +5,7 @@ use super::fleet::Successes;
 use super::inventories::Inventories;
 use super::{Client, Fleet, Histories, Load, SERVED, SERVED_WITHIN, checks};
 use gauntlet_cluster::startup::WorkloadRef;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::records::Records;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::event::Phase;
@@ -92,14 +92,14 @@ fn names(clients: &[Client<'_>]) -> String {
 
 /// The clients that write. During an upgrade, a store has one only if both releases serve it in the same way.
 fn writers(ctx: &ScenarioContext) -> Vec<Client<'_>> {
-    let mut clients = Client::for_data(ctx.deployment());
+    let mut clients = Client::for_data(ctx.overlay_contract());
     if ctx.next_release().is_err() {
         return clients;
     }
     let before = ctx.before_release();
     clients.retain(|client| {
         let is_new =
-            client.store().is_some_and(|store| is_new(store, ctx.deployment(), before.deployment(), &ctx.workloads));
+            client.store().is_some_and(|store| is_new(store, ctx.overlay_contract(), before.overlay_contract(), &ctx.workloads));
         if is_new {
             ctx.note(format!(
                 "{} gets no client, since the previous release does not have it in this form",
@@ -113,7 +113,7 @@ fn writers(ctx: &ScenarioContext) -> Vec<Client<'_>> {
 
 /// Whether the release `before`, which has these workloads, lacks a store of the release `after` or serves it
 /// otherwise.
-fn is_new(store: &Store, after: Deployment<'_>, before: Deployment<'_>, workloads: &[WorkloadRef]) -> bool {
+fn is_new(store: &Store, after: OverlayContract<'_>, before: OverlayContract<'_>, workloads: &[WorkloadRef]) -> bool {
     let is_deployed = after.workload(&store.workload).is_none_or(|workload| {
         let wanted = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
         workloads.iter().any(|known| (known.kind.as_str(), known.namespace.as_str(), known.name.as_str()) == wanted)
@@ -184,7 +184,7 @@ async fn add_writers<'a>(
     // An objection already explains the problem, which an error would hide.
     if let Some(late) = stretch.err().filter(|_| objection.is_none()) {
         let error = Error::harness(format!("the clients make no progress before the fault; {}", late.last_seen));
-        let has_records = ctx.deployment().records().next().is_some();
+        let has_records = ctx.overlay_contract().records().next().is_some();
         return Err(if has_records { error.hint("a slow API needs a lower `writesPerSecond`") } else { error });
     }
     fleet.survey().await?;
@@ -198,7 +198,7 @@ async fn add_writers<'a>(
 fn progress_timeout(ctx: &InspectionContext) -> Duration {
     let time_needed =
         |records: &Records| records.visible_within.0 + Duration::from_secs(MIN_SUCCESSES) / records.writes_per_second.max(1);
-    MIN_SUCCESSES_WITHIN + ctx.deployment().records().map(time_needed).max().unwrap_or_default()
+    MIN_SUCCESSES_WITHIN + ctx.overlay_contract().records().map(time_needed).max().unwrap_or_default()
 }
 
 async fn read_back<'a>(
@@ -239,8 +239,8 @@ mod tests {
     #[test]
     fn a_store_is_new_if_the_previous_release_lacks_its_workload_or_serves_it_otherwise() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let production = contract.deployment(None).unwrap();
-        let base = contract.deployment(Some("base")).unwrap();
+        let production = contract.for_overlay(None).unwrap();
+        let base = contract.for_overlay(Some("base")).unwrap();
         let store = production.store("nats").unwrap();
         let deployed = [WorkloadRef::new("StatefulSet", "cordum", "cordum-nats")];
         assert!(!is_new(store, production, production, &deployed));

@@ -8,7 +8,7 @@ use crate::startup::Existing;
 use crate::tls::{Issuer, Signers};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::prerequisites::{Pvc, Piece, Secret, SecretValue, SourcedSecret};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, yaml};
@@ -24,7 +24,7 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// A file cannot be read, or the API rejected an object.
-pub async fn create(access: &Access, run: &str, deployment: Deployment<'_>, directory: &Path) -> Result<(), Error> {
+pub async fn create(access: &Access, run: &str, deployment: OverlayContract<'_>, directory: &Path) -> Result<(), Error> {
     apply::apply(access, run, all(&access.signers, deployment, directory)?).await?;
     Ok(())
 }
@@ -34,7 +34,7 @@ pub async fn create(access: &Access, run: &str, deployment: Deployment<'_>, dire
 ///
 /// # Errors
 /// As [`create`].
-pub async fn complete(access: &Access, run: &str, deployment: Deployment<'_>, directory: &Path) -> Result<(), Error> {
+pub async fn complete(access: &Access, run: &str, deployment: OverlayContract<'_>, directory: &Path) -> Result<(), Error> {
     let names = deployment.contract.prerequisites.namespaces.iter().map(|name| name.value.clone()).collect();
     let existing = Existing::read(access, &names).await;
     for name in &names {
@@ -71,7 +71,7 @@ async fn add_keys(access: &Access, sourced: &SourcedSecret, data: &Value) -> Res
     secrets.patch(&sourced.name, &PatchParams::default(), &patch).await.with_context(doing).map(drop)
 }
 
-fn all(signers: &Signers, deployment: Deployment<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
+fn all(signers: &Signers, deployment: OverlayContract<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
     let mut objects = definitions(deployment, directory)?;
     objects.extend(namespaces(deployment));
     let mut data = certificates(signers, deployment)?;
@@ -92,7 +92,7 @@ fn all(signers: &Signers, deployment: Deployment<'_>, directory: &Path) -> Resul
 ///
 /// # Errors
 /// A file that cannot be read.
-pub fn crds_and_pvcs(deployment: Deployment<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
+pub fn crds_and_pvcs(deployment: OverlayContract<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
     let mut objects = definitions(deployment, directory)?;
     objects.extend(deployment.pvcs().map(pvc));
     Ok(objects)
@@ -102,7 +102,7 @@ pub fn crds_and_pvcs(deployment: Deployment<'_>, directory: &Path) -> Result<Vec
 ///
 /// # Errors
 /// A file that cannot be read.
-pub fn described(deployment: Deployment<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
+pub fn described(deployment: OverlayContract<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
     let mut all = [crds_and_pvcs(deployment, directory)?, namespaces(deployment)].concat();
     all.extend(deployment.contract.prerequisites.authorities.iter().map(|authority| json!([*authority.name, authority.common_name])));
     all.extend(deployment.secrets().map(|secret| json!([*secret.namespace, *secret.name, format!("{:?}", secret.values)])));
@@ -114,7 +114,7 @@ pub fn described(deployment: Deployment<'_>, directory: &Path) -> Result<Vec<Val
     Ok(all)
 }
 
-fn definitions(deployment: Deployment<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
+fn definitions(deployment: OverlayContract<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
     let mut all = Vec::new();
     for file in &deployment.contract.prerequisites.crds {
         let path = directory.join(&file.path.value);
@@ -125,7 +125,7 @@ fn definitions(deployment: Deployment<'_>, directory: &Path) -> Result<Vec<Value
     Ok(all)
 }
 
-fn namespaces(deployment: Deployment<'_>) -> Vec<Value> {
+fn namespaces(deployment: OverlayContract<'_>) -> Vec<Value> {
     let names = deployment.contract.prerequisites.namespaces.iter();
     names.map(|name| namespaces::object(&name.value)).collect()
 }
@@ -133,7 +133,7 @@ fn namespaces(deployment: Deployment<'_>) -> Vec<Value> {
 /// The data of Secrets, by namespace and name.
 type Secrets = BTreeMap<(String, String), BTreeMap<String, String>>;
 
-fn certificates(signers: &Signers, deployment: Deployment<'_>) -> Result<Secrets, Error> {
+fn certificates(signers: &Signers, deployment: OverlayContract<'_>) -> Result<Secrets, Error> {
     let mut issuers = BTreeMap::new();
     for authority in &deployment.contract.prerequisites.authorities {
         issuers.insert(authority.name.value.as_str(), Arc::new(Issuer::new(authority)?));

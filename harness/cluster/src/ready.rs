@@ -287,7 +287,7 @@ mod tests {
         };
         let pods = vec![pod("cordum-nats-0", "StatefulSet", "cordum-nats"), pod("nats-5d-x", "ReplicaSet", "nats-5d")];
         let snapshot = Snapshot { pods, ..Snapshot::default() };
-        let workload = contract.deployment(None).unwrap().workload("cordum-nats").unwrap();
+        let workload = contract.for_overlay(None).unwrap().workload("cordum-nats").unwrap();
         let found: Vec<String> = pods_of(workload, &snapshot).iter().map(|pod| pod.name_any()).collect();
         assert_eq!(found, ["cordum-nats-0"]);
     }

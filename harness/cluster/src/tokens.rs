@@ -9,7 +9,7 @@
 use crate::access::Access;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::tokens::Token;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, yaml};
@@ -84,7 +84,7 @@ pub struct Signer<'a> {
 impl<'a> Signer<'a> {
     /// # Errors
     /// The entry names a shared secret, and it cannot be read.
-    pub async fn load(access: &Access, deployment: Deployment<'_>, entry: &'a Token) -> Result<Self, Error> {
+    pub async fn load(access: &Access, deployment: OverlayContract<'_>, entry: &'a Token) -> Result<Self, Error> {
         let Some(wanted) = &entry.secret else { return Ok(Self { entry, secret: None }) };
         let namespace = deployment.workload(entry.workload.as_str()).map_or("default", |workload| workload.namespace.as_str());
         let name = wanted.secret.as_str();
@@ -158,7 +158,7 @@ fn plain(der: &[u8]) -> Option<[u8; 2 * NUMBER]> {
 }
 
 /// The objects, with `published` in place of the JWKS address in each token validator's configuration.
-pub fn with_jwks(mut objects: Vec<Value>, deployment: Deployment<'_>, published: &str) -> Vec<Value> {
+pub fn with_jwks(mut objects: Vec<Value>, deployment: OverlayContract<'_>, published: &str) -> Vec<Value> {
     for address in deployment.tokens().filter_map(|token| token.keys.as_ref()) {
         for text in objects.iter_mut().filter(|object| object["kind"] == "ConfigMap").flat_map(texts) {
             if let Some(changed) = with_keys(text, address.as_str(), published) {
@@ -281,7 +281,7 @@ audiences: [shop]";
         let published = Keys::new().unwrap().published();
         let result_with = |text: &str| {
             let contract = Contract::parse("system.yaml", SHOP).unwrap();
-            let objects = with_jwks(vec![map(text)], contract.deployment(None).unwrap(), &published);
+            let objects = with_jwks(vec![map(text)], contract.for_overlay(None).unwrap(), &published);
             (changed(&objects, &published), objects[0]["data"]["a"].as_str().unwrap().to_owned())
         };
         let (names, text) = result_with(provider);

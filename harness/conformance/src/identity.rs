@@ -3,7 +3,7 @@
 
 use super::matching::Matching;
 use super::promql;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::contract::policy::{Alert, Discovery, Ingress, Monitoring, Target};
 use gauntlet_core::dns;
@@ -23,7 +23,7 @@ const APPLY_TO: [(&str, &str); 6] = [
 
 /// The objects of an entry. One of another name counts only if no entry names it,
 /// and the contract says what it applies to.
-pub fn objects<'a>(deployment: Deployment<'_>, manifests: &Manifests<'a>, entry: &ObjectFields) -> Vec<&'a Manifest> {
+pub fn objects<'a>(deployment: OverlayContract<'_>, manifests: &Manifests<'a>, entry: &ObjectFields) -> Vec<&'a Manifest> {
     let kind = entry.kind.as_str();
     let named: Vec<_> = manifests.by_kind(kind).filter(|manifest| entry.refers_to(kind, manifest.namespace(), manifest.name())).collect();
     let Some(name) = entry.name.as_deref().filter(|_| named.is_empty() && !entry.absent) else { return named };

@@ -26,7 +26,7 @@ mod workload;
 
 use gauntlet_core::admission::Answers;
 use gauntlet_core::check::{Check, CheckKind, CheckResult, Situation, Subject};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::objective::Serving;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::manifests::{Manifest, Manifests, quantity};
@@ -36,7 +36,7 @@ use std::fmt::Display;
 
 /// One result for each entry of the contract that names a promise. `scenario` is the one that they belong to.
 /// `answers` may be empty unless the comparison [`depends_on_defaults`].
-pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value], answers: &Answers) -> Vec<CheckResult> {
+pub fn check(scenario: &str, deployment: OverlayContract<'_>, objects: &[Value], answers: &Answers) -> Vec<CheckResult> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::new(&all);
     let context = Context { scenario, deployment, manifests: &manifests };
@@ -51,14 +51,14 @@ pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value], answ
 }
 
 /// Whether an entry differs only in fields that the manifests omit, and that an API server may fill in.
-pub fn depends_on_defaults(deployment: Deployment<'_>, objects: &[Value]) -> bool {
+pub fn depends_on_defaults(deployment: OverlayContract<'_>, objects: &[Value]) -> bool {
     let all = Manifest::rendered(objects);
     objects::depend_on_defaults(&Context { scenario: "", deployment, manifests: &Manifests::new(&all) })
 }
 
 /// Mismatches that would break scenarios, by object name: Services of the contract's endpoints that the manifests lack,
 /// and workloads that are missing, of another kind, or have fewer replicas.
-pub fn mismatches(deployment: Deployment<'_>, objects: &[Value]) -> Vec<(String, PropertyDifference)> {
+pub fn mismatches(deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<(String, PropertyDifference)> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::new(&all);
     let mut misfits = workload::mismatches(&Context { scenario: "", deployment, manifests: &manifests });
@@ -71,7 +71,7 @@ pub fn mismatches(deployment: Deployment<'_>, objects: &[Value]) -> Vec<(String,
 }
 
 /// Workloads that have fewer replicas than promised, as broken results of that scenario.
-pub fn too_few_replicas(scenario: &str, deployment: Deployment<'_>, objects: &[Value]) -> Vec<CheckResult> {
+pub fn too_few_replicas(scenario: &str, deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<CheckResult> {
     let all = Manifest::rendered(objects);
     workload::too_few_replicas(&Context { scenario, deployment, manifests: &Manifests::new(&all) })
 }
@@ -90,7 +90,7 @@ pub fn admitted_resources(check: &Check, item: &Value, resources: &Value) -> Che
 /// The contract and the manifests to compare.
 struct Context<'a> {
     scenario: &'a str,
-    deployment: Deployment<'a>,
+    deployment: OverlayContract<'a>,
     manifests: &'a Manifests<'a>,
 }
 

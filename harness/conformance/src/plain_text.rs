@@ -4,7 +4,7 @@
 use super::{Comparison, Context};
 use gauntlet_core::check::{CheckResult, Subject};
 use gauntlet_core::check_kinds;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::prerequisites::SecretValue;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, arguments, list};
@@ -31,7 +31,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
 }
 
 /// Keys of the contract's Secrets, except those with literal, non-secret values.
-fn keys(deployment: Deployment<'_>) -> BTreeSet<&str> {
+fn keys(deployment: OverlayContract<'_>) -> BTreeSet<&str> {
     let values = deployment.secrets().flat_map(|secret| &secret.values);
     let secret = values.filter(|(_, value)| !matches!(value, SecretValue::Literal(_)));
     secret.map(|(key, _)| key.as_str()).collect()

@@ -21,7 +21,7 @@ fn broken(objects: &[Value]) -> Vec<String> {
 fn with_outcome(objects: &[Value], is_wanted: impl Fn(Outcome) -> bool) -> Vec<String> {
     let text = include_str!("../../../scenarios/systems/cordum/system.yaml");
     let contract = Contract::parse("system.yaml", text).unwrap();
-    let deployment = contract.deployment(None).unwrap();
+    let deployment = contract.for_overlay(None).unwrap();
     let accepted = deployment.accepted();
     let results =
         check("deployment.conformance", deployment, objects, &Ok(vec![])).into_iter().map(|result| counted(&accepted, result));
@@ -56,7 +56,7 @@ objects: [{kind: PodDisruptionBudget, name: web, has: {spec: {maxUnavailable: 1}
             json!({"kind": "PodDisruptionBudget", "metadata": {"name": "web"},
                 "spec": {"maxUnavailable": 1, "selector": {"matchLabels": {"app": label}}}}),
         ];
-        let results = check("deployment.conformance", contract.deployment(None).unwrap(), &objects, &Ok(vec![]));
+        let results = check("deployment.conformance", contract.for_overlay(None).unwrap(), &objects, &Ok(vec![]));
         let outcomes: Vec<Outcome> = results.iter().map(|result| result.outcome).collect();
         assert_eq!(outcomes, [expected], "{label}");
     }
@@ -88,7 +88,7 @@ fn only_a_quota_with_scopes_is_not_judged() {
     for (scopes, expected) in [(Value::Null, 0), (json!(["NotTerminating"]), 5)] {
         let mut objects = objects();
         objects.iter_mut().find(|object| object["kind"] == "ResourceQuota").unwrap()["spec"]["scopes"] = scopes;
-        let results = check("deployment.conformance", contract.deployment(None).unwrap(), &objects, &Ok(vec![]));
+        let results = check("deployment.conformance", contract.for_overlay(None).unwrap(), &objects, &Ok(vec![]));
         assert_eq!(results.iter().filter(|result| result.outcome == Outcome::NotJudged).count(), expected);
     }
 }
@@ -99,7 +99,7 @@ fn what_an_overlay_does_not_promise_is_not_checked_on_it() {
     let contract = Contract::parse("system.yaml", text).unwrap();
     for (overlay, expected) in [("production", true), ("helm", false)] {
         let results =
-            check("deployment.conformance", contract.deployment(Some(overlay)).unwrap(), &objects(), &Ok(vec![]));
+            check("deployment.conformance", contract.for_overlay(Some(overlay)).unwrap(), &objects(), &Ok(vec![]));
         assert_eq!(results.iter().any(|result| result.check.promise == "secrets"), expected, "{overlay}");
     }
 }
@@ -307,7 +307,7 @@ fn misfits_are_found_without_a_promise() {
             .iter_mut()
             .filter(|object| object["metadata"]["name"] == "cordum-redis" && object["kind"] == "StatefulSet")
             .for_each(change);
-        let misfits = mismatches(contract.deployment(None).unwrap(), &objects).into_iter();
+        let misfits = mismatches(contract.for_overlay(None).unwrap(), &objects).into_iter();
         misfits
             .map(|(name, difference)| format!("{name} {}: {} for {}", difference.property, difference.found, difference.expected))
             .collect::<Vec<String>>()
@@ -341,7 +341,7 @@ workloads: [{name: web, kind: Deployment, labels: {app: web}, namespace: default
     for (replicas, expected) in [(2, Outcome::Held), (1, Outcome::Broken)] {
         let spec = json!({"replicas": replicas, "template": template});
         let web = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": spec});
-        let results = check("deployment.conformance", contract.deployment(None).unwrap(), &[web], &Ok(vec![]));
+        let results = check("deployment.conformance", contract.for_overlay(None).unwrap(), &[web], &Ok(vec![]));
         assert_eq!(results.iter().map(|result| result.outcome).collect::<Vec<Outcome>>(), [expected]);
     }
 }

@@ -3,7 +3,7 @@
 use super::{Comparison, Context, rights};
 use gauntlet_core::check::{Check, CheckResult, Situation, Subject};
 use gauntlet_core::connections::declared;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::workload::{Security, WorkloadEntry};
 use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::pod_template::{KINDS, service_account};
@@ -81,7 +81,7 @@ pub fn mismatches(context: &Context<'_>) -> Vec<(String, PropertyDifference)> {
 /// A broken result for each workload that has fewer replicas than promised, unless the promise is accepted as failing
 /// or unconfirmed.
 pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
-    let Deployment { contract, overlay_name, .. } = context.deployment;
+    let OverlayContract { contract, overlay_name, .. } = context.deployment;
     let broken = context.deployment.workloads().filter_map(|promised| {
         let Comparison { properties, differences } = fewer_replicas(context, promised)?;
         let own = promised.replicas_promise.as_ref().filter(|_| promised.replicas_in.contains_key(overlay_name));

@@ -2,7 +2,7 @@
 
 use crate::check::{Check, CheckResult, Subject};
 use crate::checks::findings::StaleAddress;
-use crate::contract::Deployment;
+use crate::contract::OverlayContract;
 use crate::contract::accepted::FailureCause;
 use crate::finding::Finding;
 use crate::pattern;
@@ -58,7 +58,7 @@ pub fn counted(accepted: &[Accepted], result: CheckResult) -> CheckResult {
     if accepted.iter().any(|one| one.accepts(&result)) { result.accepted() } else { result }
 }
 
-impl Deployment<'_> {
+impl OverlayContract<'_> {
     /// The failures that the contract accepts for this overlay.
     pub fn accepted(self) -> Vec<Accepted> {
         let entries = self.accepted_failures().map(|entry| Accepted {
@@ -97,7 +97,7 @@ accepted:
 
     fn accepted(entries: &str, overlay: &str) -> Vec<Accepted> {
         let contract = Contract::parse("system.yaml", &format!("{SHOP}{entries}")).unwrap();
-        contract.deployment(Some(overlay)).unwrap().accepted()
+        contract.for_overlay(Some(overlay)).unwrap().accepted()
     }
 
     #[test]

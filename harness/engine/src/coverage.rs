@@ -4,7 +4,7 @@ use crate::confirmed::Confirmed;
 use crate::context::{DeploymentContext, ResultContext};
 use gauntlet_cluster::images;
 use gauntlet_core::checks::kinds::PVC_USED;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::own_client::OwnClient;
 use gauntlet_core::coverage::{Coverage, Data, Gap, Program, Requests};
 use gauntlet_core::manifests::container::Container;
@@ -47,9 +47,9 @@ pub(crate) fn of_scenario(ctx: &ResultContext, seen: &Observations) -> Vec<Cover
     let rendered = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&rendered);
     let running = ctx.confirmed.get().map(Confirmed::with_unusable);
-    let planned = ctx.deployment();
+    let planned = ctx.overlay_contract();
     let scene = Scene {
-        deployment: Deployment { contract: running.as_ref().unwrap_or(planned.contract), ..planned },
+        deployment: OverlayContract { contract: running.as_ref().unwrap_or(planned.contract), ..planned },
         manifests: &manifests,
         endpoints: &ctx.endpoints,
         clients: &ctx.clients.lock(),
@@ -86,7 +86,7 @@ pub(crate) fn faults_on(seen: &Observations, namespace: &str, workload: &str) ->
 
 /// What has happened in a scenario.
 struct Scene<'a> {
-    deployment: Deployment<'a>,
+    deployment: OverlayContract<'a>,
     manifests: &'a Manifests<'a>,
     endpoints: &'a [Endpoint],
     /// The clients that ran, with the groups of their operations.
@@ -248,7 +248,7 @@ mod tests {
         let contract = Contract::parse_with("system.yaml", &text, &[]).unwrap();
         let asked = [OperationGroup::Service("web".into())].into();
         let scene = Scene {
-            deployment: contract.deployment(None).unwrap(),
+            deployment: contract.for_overlay(None).unwrap(),
             manifests: &manifests,
             endpoints: &endpoints(&objects),
             clients: &[("services".into(), asked), ("notes".into(), BTreeSet::new())].into(),

@@ -10,7 +10,7 @@ use futures::future::BoxFuture;
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::diagnostics::{self, Bounds, Missing, Scope};
 use gauntlet_cluster::provider::run_of;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::{Error, Redactor};
@@ -94,9 +94,9 @@ impl Collector {
         let Target { directory, scenario, bounds } = target;
         let stages = Stages { emitter: &self.emitter };
         let work = async {
-            let Some(deployment) = self.system.deployment() else { return Err(Error::harness("no such overlay")) };
+            let Some(deployment) = self.system.overlay_contract() else { return Err(Error::harness("no such overlay")) };
             let running = self.confirmed.get().map(Confirmed::by_workload);
-            let deployment = Deployment { contract: running.as_ref().unwrap_or(deployment.contract), ..deployment };
+            let deployment = OverlayContract { contract: running.as_ref().unwrap_or(deployment.contract), ..deployment };
             let mut namespaces = namespaces(&self.system);
             let began = Instant::now();
             let within = LIST_TIMEOUT.min(bounds.within / 2);

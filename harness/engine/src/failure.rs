@@ -4,7 +4,7 @@ use gauntlet_cluster::{Access, timeline};
 use gauntlet_core::Observations;
 use gauntlet_core::cause::Explanation;
 use gauntlet_core::connections::Edge;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::timeline::{DiagnosticsFile, KubernetesEvent};
@@ -23,7 +23,7 @@ pub type Explain = fn(Failure<'_>) -> Vec<Explanation>;
 /// A scenario with broken checks.
 #[derive(Clone, Copy)]
 pub struct Failure<'a> {
-    pub deployment: Deployment<'a>,
+    pub deployment: OverlayContract<'a>,
     /// As they were rendered, without stubs.
     pub manifests: &'a [Manifest],
     pub endpoints: &'a [Endpoint],

@@ -7,7 +7,7 @@ use crate::scenario::Scenario;
 use crate::system::System;
 use gauntlet_cluster::images;
 use gauntlet_core::contents::{Contents, object_digests};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::model::Promise;
 use gauntlet_core::contract::prerequisites::{Piece, SecretValue};
 use gauntlet_core::contract::workload::{Image, ImageSource};
@@ -135,7 +135,7 @@ fn public(contract: &Contract) -> Vec<String> {
 /// The overlay's promises, followed by the built-in checks of every deployment.
 fn promised(system: &System, scenarios: &[&'static dyn Scenario]) -> Vec<Promised> {
     let contract = &system.contract;
-    let judges = system.deployment().map(|deployment| plan::judges(scenarios, deployment)).unwrap_or_default();
+    let judges = system.overlay_contract().map(|deployment| plan::judges(scenarios, deployment)).unwrap_or_default();
     let promised = |promise: &Promise| Promised {
         id: promise.id.value.clone(),
         says: promise.says.clone(),
@@ -147,7 +147,7 @@ fn promised(system: &System, scenarios: &[&'static dyn Scenario]) -> Vec<Promise
         absent_program: contract.absent_program(promise).map(str::to_owned),
     };
     let expected = built_in_check::ALL.into_iter().map(Promised::from);
-    system.deployment().into_iter().flat_map(Deployment::promises).map(promised).chain(expected).collect()
+    system.overlay_contract().into_iter().flat_map(OverlayContract::promises).map(promised).chain(expected).collect()
 }
 
 #[cfg(test)]

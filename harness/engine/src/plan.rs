@@ -3,7 +3,7 @@
 use crate::scenario::Scenario;
 use crate::system::System;
 use gauntlet_cluster::Kubernetes;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::{MissingCapability, SkipReason};
 use gauntlet_core::{Capability, Error, Finding, Seed, Selection, findings, suggest};
@@ -55,7 +55,7 @@ impl Planned {
         if self.starts_from_previous_release() && system.previous.is_none() {
             return Err(NoPreviousRelease.into());
         }
-        system.deployment().map_or(Ok(()), |deployment| applies(self.scenario, deployment))
+        system.overlay_contract().map_or(Ok(()), |deployment| applies(self.scenario, deployment))
     }
 
     /// How long it usually takes on the system, with the start of a cluster if it needs its own.
@@ -63,7 +63,7 @@ impl Planned {
     pub fn expected(&self, system: &System) -> Option<Duration> {
         self.applies(system).ok()?;
         let info = self.scenario.info();
-        let plans = system.deployment().and_then(|deployment| self.scenario.plan(deployment).ok());
+        let plans = system.overlay_contract().and_then(|deployment| self.scenario.plan(deployment).ok());
         let subjects = plans.map_or(0, |plans| plans.iter().filter(|plan| plan.obstacle().is_none()).count());
         let start = if self.cluster(system) == ClusterNeed::Shared { Duration::ZERO } else { USUAL_START };
         Some(info.expected.0 * u32::try_from(subjects).unwrap_or(1) + start)
@@ -72,7 +72,7 @@ impl Planned {
     /// The cluster that it needs for the system.
     pub fn cluster(&self, system: &System) -> ClusterNeed {
         let has_previous = system.previous.is_some();
-        system.deployment().map_or(self.scenario.info().cluster, |deployment| self.scenario.cluster(deployment, has_previous))
+        system.overlay_contract().map_or(self.scenario.info().cluster, |deployment| self.scenario.cluster(deployment, has_previous))
     }
 
     /// Whether it always deploys the release that `--from` names first.
@@ -130,7 +130,7 @@ pub fn plan(all: &[&'static dyn Scenario], selection: &Selection, repeat: u32) -
 ///
 /// # Errors
 /// The reason why it does not, with which the scenario is skipped.
-pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<(), Finding> {
+pub fn applies(scenario: &dyn Scenario, deployment: OverlayContract<'_>) -> Result<(), Finding> {
     if !deployment.contract.is_written() && scenario.info().needs_contract {
         return Err(NoContract.into());
     }
@@ -139,7 +139,7 @@ pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<()
 
 /// The names of the scenarios that plan to judge each promise. Others may check a promise too,
 /// such as all that run load against a store.
-pub fn judges(all: &[&'static dyn Scenario], deployment: Deployment<'_>) -> BTreeMap<String, BTreeSet<String>> {
+pub fn judges(all: &[&'static dyn Scenario], deployment: OverlayContract<'_>) -> BTreeMap<String, BTreeSet<String>> {
     let mut judges: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for scenario in all {
         let Ok(plans) = scenario.plan(deployment) else { continue };
@@ -158,7 +158,7 @@ pub fn on_cluster(planned: &[Planned], system: &System, objects: &[Value]) -> Ve
     let with_programs = system.with_programs(true);
     let needs_cluster = |scenario: &&'static dyn Scenario| {
         let lacks_previous = scenario.info().cluster == ClusterNeed::PreviousRelease && system.previous.is_none();
-        let mut deployments = [system, &with_programs].into_iter().filter_map(System::deployment);
+        let mut deployments = [system, &with_programs].into_iter().filter_map(System::overlay_contract);
         !lacks_previous
             && deployments.any(|deployment| {
                 applies(*scenario, deployment).is_ok()
@@ -180,13 +180,13 @@ pub fn without_repeats(planned: &[Planned]) -> Vec<Planned> {
 }
 
 /// The capabilities needed by the scenarios that apply to the deployment.
-pub fn needs(planned: &[Planned], deployment: Deployment<'_>) -> BTreeSet<Capability> {
+pub fn needs(planned: &[Planned], deployment: OverlayContract<'_>) -> BTreeSet<Capability> {
     let applying = planned.iter().filter(|planned| applies(planned.scenario, deployment).is_ok());
     applying.flat_map(|planned| [planned.scenario.info().needs, &planned.scenario.further_needs(deployment)].concat()).collect()
 }
 
 /// Why a scenario cannot run on this many worker nodes; `None` if it can.
-pub fn too_few_nodes(scenario: &dyn Scenario, deployment: Deployment<'_>, workers: usize) -> Option<SkipReason> {
+pub fn too_few_nodes(scenario: &dyn Scenario, deployment: OverlayContract<'_>, workers: usize) -> Option<SkipReason> {
     let lacks_one = workers == 1 && scenario.needs_second_node(deployment);
     lacks_one.then_some(SkipReason::NotApplicable { cause: Finding::from(OneWorkerNode) })
 }
@@ -194,7 +194,7 @@ pub fn too_few_nodes(scenario: &dyn Scenario, deployment: Deployment<'_>, worker
 /// Why a scenario cannot run on this deployment, including every missing capability; `None` if it can.
 pub fn skip_reason(
     scenario: &dyn Scenario,
-    deployment: Deployment<'_>,
+    deployment: OverlayContract<'_>,
     capabilities: &BTreeSet<Capability>,
     lack: impl Fn(Capability) -> Option<String>,
     provider: &str,

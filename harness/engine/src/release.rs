@@ -13,7 +13,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{Provider, jobs, tokens};
 use gauntlet_core::Error;
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::contract::{Deployment, objective};
+use gauntlet_core::contract::{OverlayContract, objective};
 use gauntlet_core::manifests::custom;
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
 use gauntlet_core::manifests::entrance;
@@ -66,7 +66,7 @@ pub struct Release {
 
 impl Release {
     pub fn new(system: System, objects: Vec<Value>) -> Self {
-        let deployment = system.deployment();
+        let deployment = system.overlay_contract();
         let mut workloads = deployment.map(|deployment| expected_workloads(deployment, &objects)).unwrap_or_default();
         let mut of_charts = BTreeMap::new();
         for chart in system.charts() {
@@ -245,14 +245,14 @@ pub(crate) fn post_rendered(
 
 /// The Services of these objects as the contract has them asked, and the routes through their own ingress controller.
 fn endpoints(system: &System, objects: &[Value]) -> Arc<[Endpoint]> {
-    let objectives = system.deployment().into_iter().flat_map(|deployment| deployment.endpoints());
+    let objectives = system.overlay_contract().into_iter().flat_map(|deployment| deployment.endpoints());
     let mut endpoints = objective::with_request_settings(endpoint::endpoints(objects), objectives);
     let is_real =
         |container: &Value| !has_stub(container["image"].as_str().unwrap_or_default(), &system.contract.images);
     endpoints.extend(entrance::endpoints(objects, &endpoints, is_real));
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
-    let stores: Vec<&Store> = system.deployment().into_iter().flat_map(|deployment| deployment.stores()).collect();
+    let stores: Vec<&Store> = system.overlay_contract().into_iter().flat_map(|deployment| deployment.stores()).collect();
     let is_of_store = |endpoint: &Endpoint| {
         let mut members =
             manifests.workloads.iter().filter(|workload| stores.iter().any(|store| store.involves(workload.name)));
@@ -282,7 +282,7 @@ fn awaiting_only(awaited: &[&str], workloads: &[WorkloadRef]) -> Arc<[WorkloadRe
 /// A system's objects adapted to the provider's clusters, with token verifiers configured to trust this process's keys.
 pub(crate) fn adapted(provider: &dyn Provider, objects: Vec<Value>, system: &System) -> Vec<Value> {
     let objects = provider.adapt(jobs::suspended(objects, &system.suspended), &system.contract.images);
-    match (system.deployment(), tokens::own()) {
+    match (system.overlay_contract(), tokens::own()) {
         (Some(deployment), Ok(keys)) => tokens::with_jwks(objects, deployment, &keys.published()),
         // A scenario that needs a token reports why there is none.
         _ => objects,
@@ -303,7 +303,7 @@ pub(crate) fn kept(before: &[Endpoint], after: &[Endpoint]) -> Arc<[Endpoint]> {
 }
 
 /// The applied workloads plus others that the contract names, since operators create workloads too.
-fn expected_workloads(deployment: Deployment<'_>, objects: &[Value]) -> Vec<WorkloadRef> {
+fn expected_workloads(deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<WorkloadRef> {
     let mut workloads = workloads(objects);
     let completed = &deployment.contract.steady_state.completed_jobs;
     let promised = deployment

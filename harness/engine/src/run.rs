@@ -17,7 +17,7 @@ use crate::system::used_supplies;
 use crate::worker;
 use gauntlet_chaos::Journal;
 use gauntlet_cluster::tokens;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::own_client::OwnClient;
 use gauntlet_core::digest::{self, Digest, Expected};
 use gauntlet_core::event::{Consumer, Event, Stage};
@@ -144,7 +144,7 @@ fn own_keys(objects: &[Value]) -> Option<Finding> {
 }
 
 /// A remark that lists the contract's workloads that are missing from the overlay or differ in it. `None` if all match.
-fn misfits(deployment: Deployment<'_>, rendered: &[Value]) -> Option<Finding> {
+fn misfits(deployment: OverlayContract<'_>, rendered: &[Value]) -> Option<Finding> {
     let differences = gauntlet_conformance::mismatches(deployment, rendered);
     (!differences.is_empty()).then_some(Finding::from(Misfits { differences }))
 }
@@ -165,7 +165,7 @@ async fn execute(
             emitter.emit(Event::Note { scenario: None, text: rendered.by.to_string() });
             let digest = digest(emitter, &listing, &rendered.objects, &supplied, &options.expected);
             let objects = adapted(options.provider.as_ref(), rendered.objects.clone(), &options.system);
-            let misfits = options.system.deployment().and_then(|deployment| misfits(deployment, &rendered.objects));
+            let misfits = options.system.overlay_contract().and_then(|deployment| misfits(deployment, &rendered.objects));
             let placed = placed_anywhere(&rendered.objects, &objects);
             let known = [left_out(&rendered.objects, &objects), placed, misfits, own_keys(&objects)];
             for remark in known.into_iter().flatten().chain(options.provider.remarks(&objects)) {
@@ -189,7 +189,7 @@ async fn execute(
     let collector = Collector::new(emitter.clone(), options.redactor.clone(), options.system.clone(), directory);
     let collector = collector.with_versions(options.versions.clone());
     collector.system(&objects, listing.as_deref().unwrap_or_default());
-    let deployment = options.system.deployment();
+    let deployment = options.system.overlay_contract();
     let needs = deployment.map(|deployment| plan::needs(&options.scenarios, deployment)).unwrap_or_default();
 
     let (previous, setup_error) = match (&options.system.previous, setup_error) {
@@ -207,7 +207,7 @@ async fn execute(
     }
     let release = Release::new(options.system.clone(), objects);
     let release = Arc::new(if options.is_smoke_test { release.without_end_of_jobs() } else { release });
-    let writers = options.system.deployment().map(|deployment| {
+    let writers = options.system.overlay_contract().map(|deployment| {
         let own = deployment.entries::<OwnClient>().count();
         deployment.stores().count() + deployment.records().count() + deployment.pipelines().count() + own
     });

@@ -6,7 +6,7 @@ use crate::trials::Trials;
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::admission::Answers;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, CheckResult, Error, Finding, Info, Subject};
@@ -21,11 +21,11 @@ pub trait Scenario: Send + Sync {
     ///
     /// # Errors
     /// The reason why it has none, with which the scenario is skipped.
-    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding>;
+    fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding>;
 
     /// Whether the running servers may turn out to be a subject that the manifests do not show. It then gets a cluster
     /// even without a plan, and is planned again with the confirmed stores.
-    fn awaits_answers(&self, _deployment: Deployment<'_>) -> bool {
+    fn awaits_answers(&self, _deployment: OverlayContract<'_>) -> bool {
         false
     }
 
@@ -40,12 +40,12 @@ pub trait Scenario: Send + Sync {
     }
 
     /// The capabilities that some of its plans use on this deployment, beyond those without which it is skipped.
-    fn further_needs(&self, _deployment: Deployment<'_>) -> Vec<Capability> {
+    fn further_needs(&self, _deployment: OverlayContract<'_>) -> Vec<Capability> {
         vec![]
     }
 
     /// The cluster that it needs for this deployment, given whether the run has a previous release.
-    fn cluster(&self, _deployment: Deployment<'_>, _has_previous: bool) -> ClusterNeed {
+    fn cluster(&self, _deployment: OverlayContract<'_>, _has_previous: bool) -> ClusterNeed {
         self.info().cluster
     }
 
@@ -61,7 +61,7 @@ pub trait Scenario: Send + Sync {
     }
 
     /// Whether it expects pods to move to another worker node. It is skipped on a cluster with only one.
-    fn needs_second_node(&self, _deployment: Deployment<'_>) -> bool {
+    fn needs_second_node(&self, _deployment: OverlayContract<'_>) -> bool {
         false
     }
 
@@ -71,7 +71,7 @@ pub trait Scenario: Send + Sync {
     }
 
     /// Whether [`Self::check_manifests`] needs the answers of an API server, which is then started for it.
-    fn asks_api_server(&self, _deployment: Deployment<'_>, _objects: &[Value]) -> bool {
+    fn asks_api_server(&self, _deployment: OverlayContract<'_>, _objects: &[Value]) -> bool {
         false
     }
 
@@ -84,7 +84,7 @@ pub trait Scenario: Send + Sync {
     /// Checks the rendered manifests alone. A scenario that returns results is never run on a cluster.
     fn check_manifests(
         &self,
-        _deployment: Deployment<'_>,
+        _deployment: OverlayContract<'_>,
         _objects: &[Value],
         _answers: &Answers,
     ) -> Option<Vec<CheckResult>> {

@@ -104,7 +104,7 @@ impl Shared {
     /// The explanations of the broken checks, with the lines of their fields.
     pub fn explain(&self, observations: &Observations, facts: &Facts) -> Vec<Explanation> {
         let is_broken = observations.checks.iter().any(CheckResult::is_broken);
-        let Some(deployment) = self.options.system.deployment().filter(|_| is_broken) else { return vec![] };
+        let Some(deployment) = self.options.system.overlay_contract().filter(|_| is_broken) else { return vec![] };
         let manifests = &Manifest::rendered(&self.rendered);
         let endpoints = &self.release.endpoints;
         let mut explanations =
@@ -141,7 +141,7 @@ impl Shared {
 
     /// The results of a scenario that only checks the manifests.
     pub async fn check_manifests(&self, planned: &Planned, objects: &[Value]) -> Option<Vec<CheckResult>> {
-        let deployment = self.options.system.deployment()?;
+        let deployment = self.options.system.overlay_contract()?;
         let answers = match planned.scenario.asks_api_server(deployment, objects) {
             true => {
                 let _launch = self.capacity.launch().await;

@@ -101,8 +101,8 @@ fn record_duplicate_names(ctx: &ResultContext) {
 /// Records the unusable stores that the scenario would have tested: those for which it had a plan,
 /// and those that its faults have met.
 fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, ctx: &InspectionContext) {
-    let plans = scenario.plan(planned.deployment()).unwrap_or_default();
-    let has_no_plan_left = scenario.plan(ctx.deployment()).is_err();
+    let plans = scenario.plan(planned.overlay_contract()).unwrap_or_default();
+    let has_no_plan_left = scenario.plan(ctx.overlay_contract()).is_err();
     for (store, unusable) in ctx.unusable_stores() {
         let subject = Subject::store(&store.name.value);
         let is_for_subject = |plan: &Plan<'_>| match &plan.subject {
@@ -112,7 +112,7 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, 
         let had_plan = plans.iter().any(|plan| is_for_subject(plan) && (plan.obstacle().is_none() || plan.is_untestable))
             || might_be_subject(scenario, ctx, store);
         let was_met =
-            ctx.deployment().workloads_of(store).into_iter().any(|entry| {
+            ctx.overlay_contract().workloads_of(store).into_iter().any(|entry| {
                 ctx.observe(|seen| !coverage::faults_on(seen, &entry.namespace.value, &entry.name.value).is_empty())
             });
         let (Unusable::Absent(why) | Unusable::Replica(why) | Unusable::Untestable(why) | Unusable::Split(why)) =
@@ -146,17 +146,17 @@ fn might_be_subject(scenario: &dyn Scenario, ctx: &InspectionContext, store: &St
         };
         counts && other.kind.image == store.kind.image
     });
-    let mut contract = ctx.deployment().contract.clone();
+    let mut contract = ctx.overlay_contract().contract.clone();
     contract.stores = open.map(|(other, _)| other.clone()).collect();
     contract.origin.has_operators = false;
     let alone = ctx.with_contract(contract);
-    alone.deployment().store(&store.name).is_some() && scenario.awaits_answers(alone.deployment())
+    alone.overlay_contract().store(&store.name).is_some() && scenario.awaits_answers(alone.overlay_contract())
 }
 
 /// Brings the system to its steady state before each subject. The promises of a subject that is left out are recorded
 /// as not judged, so that the others do not stand for it.
 async fn run_plans(scenario: &dyn Scenario, first: &ScenarioContext) -> Result<(), Error> {
-    let count = match scenario.plan(first.deployment()) {
+    let count = match scenario.plan(first.overlay_contract()) {
         Ok(plans) => plans.len(),
         Err(why) => {
             first.inapplicable(why);
@@ -168,11 +168,11 @@ async fn run_plans(scenario: &dyn Scenario, first: &ScenarioContext) -> Result<(
         let mut ctx = first.for_subject(number);
         let is_ready = prepare(&mut ctx).await?;
         if !ctx.info.disturbs_nothing
-            && scenario.cluster(ctx.deployment(), ctx.next.is_some()) != ClusterNeed::JustStarted
+            && scenario.cluster(ctx.overlay_contract(), ctx.next.is_some()) != ClusterNeed::JustStarted
         {
             ctx.sync_set_up().await?;
         }
-        let plans = scenario.plan(ctx.deployment()).map_err(|why| Error::harness(why.message))?;
+        let plans = scenario.plan(ctx.overlay_contract()).map_err(|why| Error::harness(why.message))?;
         let Some(Plan { subject, promises, work, is_untestable }) = plans.into_iter().nth(number) else { break };
         let obstacle = match work {
             Ok(work) if is_ready => {

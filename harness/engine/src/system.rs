@@ -8,7 +8,7 @@ use gauntlet_cluster::{apply, images, namespaces, overlay, render};
 use gauntlet_core::accepted::{self, Accepted};
 use gauntlet_core::admission::WITHOUT_NAME;
 use gauntlet_core::contents::Commit;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::manifests::lines::Source;
@@ -204,7 +204,7 @@ impl System {
     /// Accepts the contract's accepted failures, plus the `given` ones.
     #[must_use]
     pub fn accepting(mut self, given: Vec<Accepted>) -> Self {
-        let of_contract = self.deployment().map(Deployment::accepted).unwrap_or_default();
+        let of_contract = self.overlay_contract().map(OverlayContract::accepted).unwrap_or_default();
         self.accepted = of_contract.into_iter().chain(given).collect();
         let subjects = self.accepted.iter().filter_map(|accepted| accepted.subject.clone());
         Arc::make_mut(&mut self.contract).origin.accepted_findings = subjects.collect();
@@ -258,8 +258,8 @@ impl System {
         Ok([self.render().await?.objects.clone(), self.later_hooks()].concat())
     }
 
-    pub fn deployment(&self) -> Option<Deployment<'_>> {
-        self.contract.deployment(Some(&self.overlay))
+    pub fn overlay_contract(&self) -> Option<OverlayContract<'_>> {
+        self.contract.for_overlay(Some(&self.overlay))
     }
 
     /// Whether the contract has any promises, such as that jobs complete before the system is used.
@@ -277,8 +277,8 @@ impl System {
         self.contract.is_written().then_some(&self.overlay)
     }
 
-    pub(crate) fn known_deployment(&self) -> Result<Deployment<'_>, Error> {
-        self.deployment().ok_or_else(|| Error::input(format!("no overlay is called `{}`", self.overlay)))
+    pub(crate) fn known_deployment(&self) -> Result<OverlayContract<'_>, Error> {
+        self.overlay_contract().ok_or_else(|| Error::input(format!("no overlay is called `{}`", self.overlay)))
     }
 
     /// Renders the overlay. The result is cached, so that exactly what the user confirmed is deployed even if the
@@ -293,7 +293,7 @@ impl System {
 
     /// The load restrictor for the overlay and what stands beside it: its mutants and previous release.
     pub fn restrictor_of_overlay(&self) -> LoadRestrictor {
-        self.deployment().map_or(self.restrictor, |deployment| self.restrictor.max(deployment.overlay.load_restrictor))
+        self.overlay_contract().map_or(self.restrictor, |deployment| self.restrictor.max(deployment.overlay.load_restrictor))
     }
 
     async fn render_now(&self) -> Result<Rendered, Error> {

@@ -28,7 +28,7 @@ use gauntlet_chaos::open_faults::{heal_all, still_open};
 use gauntlet_cluster::node_loss::NODES_PER_ZONE;
 use gauntlet_cluster::provider::{ClusterSpec, run_of};
 use gauntlet_cluster::{Cluster, prerequisites, ready, runtime_error};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Event;
@@ -278,7 +278,7 @@ async fn leftover(shared: &Shared, queued: Queued, deployed: &Deployed) -> Optio
     if deployed.disturbed_by? > queued.position && info.disturbs_nothing {
         return Some(format!("{} looks at pods that no fault has met", info.name));
     }
-    let needs = [info.needs, &planned.scenario.further_needs(shared.options.system.deployment()?)].concat();
+    let needs = [info.needs, &planned.scenario.further_needs(shared.options.system.overlay_contract()?)].concat();
     let takes_nodes = needs.iter().any(|need| matches!(need, Capability::DrainNodes | Capability::StopNode));
     if let Some(workload) = deployed.spread.gathered(&snapshot).filter(|_| takes_nodes && !info.suspends_availability) {
         return Some(format!("earlier faults have gathered the pods of {workload} on one node"));
@@ -377,7 +377,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
     let has_zones = planned.cluster(&shared.options.system) == ClusterNeed::Zones;
     // Keep the number of zones, for workloads that need one zone per pod.
     let nodes_per_zone = if has_zones { u8::try_from(NODES_PER_ZONE).unwrap_or(u8::MAX) } else { 1 };
-    let of_overlay = options.system.deployment().and_then(|deployment| deployment.overlay.nodes);
+    let of_overlay = options.system.overlay_contract().and_then(|deployment| deployment.overlay.nodes);
     let given_size = options.workers.or(of_overlay.map(NonZeroU8::get));
     let reuse = shared.reuse.as_ref().filter(|_| !planned.cluster(&options.system).is_particular());
     let mut wanted = ClusterSpec {
@@ -646,10 +646,10 @@ async fn diagnose(
 
 /// Why a scenario cannot run on this cluster; `None` when it can.
 fn why_skipped(shared: &Shared, planned: &Planned, deployed: &Deployed) -> Option<SkipReason> {
-    let deployment = shared.options.system.deployment()?;
+    let deployment = shared.options.system.overlay_contract()?;
     // A scenario names the stores that it cannot test only if it runs.
     if let Some(confirmed) = deployed.confirmed.get().filter(|confirmed| confirmed.unusable.is_empty())
-        && let Err(cause) = planned.scenario.plan(Deployment { contract: &confirmed.contract, ..deployment })
+        && let Err(cause) = planned.scenario.plan(OverlayContract { contract: &confirmed.contract, ..deployment })
     {
         return Some(SkipReason::NotApplicable { cause });
     }
@@ -771,7 +771,7 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
     let scenario = planned.scenario;
     let mut task = tokio::spawn(subjects::run(scenario, ctx.clone(), shared.options.confirm_stores));
     let contract = ctx.confirmed.get().map_or(&ctx.contract, |confirmed| &confirmed.contract);
-    let subjects = planned.scenario.plan(Deployment { contract, ..ctx.deployment() }).map_or(1, |plans| plans.len());
+    let subjects = planned.scenario.plan(OverlayContract { contract, ..ctx.overlay_contract() }).map_or(1, |plans| plans.len());
     let deadline = HumanDuration(planned.scenario.info().deadline.0 * u32::try_from(subjects).unwrap_or(1));
     let progress = EventProgress { emitter: shared.emitter.clone(), scenario: None };
     let overdue = tokio::time::sleep(deadline.0);

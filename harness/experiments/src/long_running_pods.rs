@@ -1,6 +1,6 @@
 //! Whether a deployment has pods that a fault can hit.
 
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::{Finding, findings};
 
 findings! {
@@ -11,7 +11,7 @@ findings! {
 ///
 /// # Errors
 /// There are none.
-pub(crate) fn has_long_running_pods(deployment: Deployment<'_>) -> Result<(), Finding> {
+pub(crate) fn has_long_running_pods(deployment: OverlayContract<'_>) -> Result<(), Finding> {
     let mut workloads = deployment.workloads();
     workloads.any(|workload| workload.kind.is_serving()).then_some(()).ok_or(Finding::from(NoServingWorkload))
 }

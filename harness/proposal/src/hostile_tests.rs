@@ -63,7 +63,7 @@ fn no_value_at_any_place_of_a_manifest_panics() {
             let manifests = Manifest::rendered(objects);
             gauntlet_lint::check(&manifests, &[], |_| None);
             propose(source, &manifests, &[]);
-            let _ = Model::new(empty.deployment(None).unwrap(), &manifests, true, &[]);
+            let _ = Model::new(empty.for_overlay(None).unwrap(), &manifests, true, &[]);
             apart::nodes_needed(objects);
             endpoint::endpoints(objects);
             Redactor::default().learn(objects);

@@ -331,7 +331,7 @@ fn a_deployment_without_a_contract_promises_nothing_and_can_be_run() {
 /// The model of manifests without a contract.
 fn model(manifests: &[Manifest], is_simulated: bool) -> Model {
     let empty = Contract::empty("shop", "live", "deploy").unwrap();
-    Model::new(empty.deployment(None).unwrap(), manifests, is_simulated, &[]).unwrap()
+    Model::new(empty.for_overlay(None).unwrap(), manifests, is_simulated, &[]).unwrap()
 }
 
 /// The model with stubs for all images, and what they hide.

@@ -33,7 +33,7 @@ fn scenarios(contract: &Contract) -> Vec<&'static dyn Scenario> {
 fn cannot_fail(contract: &Contract, promise: &Promise) -> bool {
     let id = promise.id.value.as_str();
     let mut accepted = contract.accepted.iter().filter(|entry| entry.overlays.is_empty());
-    let mut deployments = contract.overlays.keys().filter_map(|overlay| contract.deployment(Some(overlay)));
+    let mut deployments = contract.overlays.keys().filter_map(|overlay| contract.for_overlay(Some(overlay)));
     let mut has_judge =
         || deployments.any(|deployment| plan::judges(&scenarios(contract), deployment).contains_key(id));
     promise.judged_in.is_some()

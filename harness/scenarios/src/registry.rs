@@ -112,7 +112,7 @@ mod tests {
             let contract = systems::load(system).unwrap().contract;
             let selection = Selection { filters: vec![filter.to_owned()], ..Selection::default() };
             let planned = plan::plan(&all(), &selection, 1).unwrap();
-            let found = plan::needs(&planned, contract.deployment(None).unwrap());
+            let found = plan::needs(&planned, contract.for_overlay(None).unwrap());
             assert_eq!(found, needs.iter().copied().collect(), "{system} {filter}");
         }
     }
@@ -125,7 +125,7 @@ mod tests {
             let found = systems::load(&system).unwrap();
             let contract = &found.contract;
             let scenarios = of_system(&found.directory).unwrap();
-            for deployment in contract.overlays.keys().filter_map(|overlay| contract.deployment(Some(overlay))) {
+            for deployment in contract.overlays.keys().filter_map(|overlay| contract.for_overlay(Some(overlay))) {
                 let judges = plan::judges(&scenarios, deployment);
                 for promise in deployment.promises() {
                     let elsewhere = promise.judged_in.as_deref().is_some_and(systems::is_known);
@@ -154,7 +154,7 @@ mod tests {
     #[test]
     fn a_scenario_that_does_not_apply_to_an_overlay_judges_nothing_there() {
         let contract = systems::load("cordum").unwrap().contract;
-        let judges = plan::judges(&all(), contract.deployment(Some("helm")).unwrap());
+        let judges = plan::judges(&all(), contract.for_overlay(Some("helm")).unwrap());
         assert_eq!(
             judges["helm.persistence"].iter().filter(|name| name.contains("failover") || name.contains("peer")).count(),
             0
@@ -182,7 +182,7 @@ stores:
             ("etcd.member-loss", &[("locks", false), ("leases", true), ("locks", false), ("leases", true)]),
         ] {
             let scenario = all().into_iter().find(|scenario| scenario.info().name == name).unwrap();
-            let plans = scenario.plan(contract.deployment(None).unwrap()).unwrap();
+            let plans = scenario.plan(contract.for_overlay(None).unwrap()).unwrap();
             let subjects =
                 plans.iter().map(|plan| (plan.subject.as_ref().unwrap().name().unwrap(), plan.obstacle().is_none()));
             assert_eq!(subjects.collect::<Vec<_>>(), expected, "{name}");
@@ -192,7 +192,7 @@ stores:
     #[test]
     fn durability_needs_a_power_loss_and_scaling_a_scale_down() {
         let contract = systems::load("cordum").unwrap().contract;
-        let judges = plan::judges(&all(), contract.deployment(None).unwrap());
+        let judges = plan::judges(&all(), contract.for_overlay(None).unwrap());
         for (promise, scenario) in [
             ("nats.durability", "store.power-loss"),
             ("redis.cluster", "store.power-loss"),
@@ -205,7 +205,7 @@ stores:
     #[test]
     fn the_pace_of_an_autoscaler_is_not_judged_by_its_manifest_alone() {
         let contract = systems::load("kosmos").unwrap().contract;
-        let judges = plan::judges(&all(), contract.deployment(None).unwrap());
+        let judges = plan::judges(&all(), contract.for_overlay(None).unwrap());
         let expected = ["autoscaler.load", "autoscaler.scale-down", "deployment.conformance"];
         assert_eq!(judges["scaling.pace"], expected.map(str::to_owned).into());
     }
@@ -213,7 +213,7 @@ stores:
     #[test]
     fn on_one_node_scenarios_that_move_pods_are_skipped_and_every_promise_keeps_a_judge() {
         let contract = systems::load("kosmos").unwrap().contract;
-        let deployment = contract.deployment(Some("staging")).unwrap();
+        let deployment = contract.for_overlay(Some("staging")).unwrap();
         assert_eq!(deployment.overlay.nodes.map(std::num::NonZeroU8::get), Some(1));
         let skipped = |workers: usize| -> BTreeSet<&str> {
             let skipped = all().into_iter().filter(|scenario| plan::too_few_nodes(*scenario, deployment, workers).is_some());
@@ -232,7 +232,7 @@ stores:
     #[test]
     fn a_scenario_is_skipped_with_everything_that_is_missing() {
         let contract = systems::load("cordum").unwrap().contract;
-        let deployment = contract.deployment(None).unwrap();
+        let deployment = contract.for_overlay(None).unwrap();
         let scenario = all().into_iter().find(|scenario| scenario.info().name == "store.power-loss").unwrap();
         let lack = |of| (of == Capability::MakeVolumes).then(|| "not allowed".to_owned());
         let reason = |has: BTreeSet<Capability>| plan::skip_reason(scenario, deployment, &has, lack, "there");

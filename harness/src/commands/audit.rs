@@ -17,7 +17,7 @@ use crate::console::print_line;
 use crate::deployment::revision;
 use crate::interrupt;
 use attempt::events_of;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Record;
 use gauntlet_core::scenario::ClusterNeed;
@@ -41,7 +41,7 @@ use tries::{Effort, Target, Try};
 /// The system has no such mutants, this program cannot be started, or the results cannot be written.
 pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     let found = systems::load(&arguments.system, &gauntlet_scenarios::registry::sections())?;
-    let deployment = found.contract.deployment(None);
+    let deployment = found.contract.for_overlay(None);
     let known = registry::of_system(&found.directory)?;
     let scenario = |name: &str| known.iter().copied().find(|scenario| scenario.info().name == name);
     let effort = |name: &str| scenario(name).and_then(|scenario| effort(scenario, deployment));
@@ -131,13 +131,13 @@ fn is_chosen(id: &str, only: &[String]) -> bool {
 }
 
 /// The names of the scenarios that apply to the deployment.
-fn applicable(known: &[&dyn Scenario], deployment: Deployment<'_>) -> Vec<&'static str> {
+fn applicable(known: &[&dyn Scenario], deployment: OverlayContract<'_>) -> Vec<&'static str> {
     let applicable = known.iter().filter(|scenario| plan::applies(**scenario, deployment).is_ok());
     applicable.map(|scenario| scenario.info().name).collect()
 }
 
 /// The effort needed to run a scenario. `None` if the healthy deployment would be rolled out over itself.
-fn effort(scenario: &dyn Scenario, deployment: Option<Deployment<'_>>) -> Option<Effort> {
+fn effort(scenario: &dyn Scenario, deployment: Option<OverlayContract<'_>>) -> Option<Effort> {
     let info = scenario.info();
     if deployment.is_some() && info.cluster == ClusterNeed::PreviousRelease {
         None
@@ -216,7 +216,7 @@ mod tests {
             ("release.upgrade", None),
         ] {
             let scenario = registry::all().into_iter().find(|scenario| scenario.info().name == name);
-            assert_eq!(effort(scenario.unwrap(), found.contract.deployment(None)), expected, "{name}");
+            assert_eq!(effort(scenario.unwrap(), found.contract.for_overlay(None)), expected, "{name}");
         }
     }
 

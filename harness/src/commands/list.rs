@@ -71,7 +71,7 @@ fn list_all() -> Result<(), Error> {
     for scenario in registry::all() {
         let info = scenario.info();
         let applies = |found: &systems::Found| {
-            let mut overlays = found.contract.overlays.keys().filter_map(|name| found.contract.deployment(Some(name)));
+            let mut overlays = found.contract.overlays.keys().filter_map(|name| found.contract.for_overlay(Some(name)));
             overlays.any(|deployment| plan::applies(scenario, deployment).is_ok())
         };
         let names: Vec<&str> =

@@ -72,7 +72,7 @@ impl RunPlan {
     /// # Errors
     /// A test would run a command on this machine, and is neither bundled nor allowed by the command line.
     pub fn check_host_commands(&self, arguments: &RunArgs) -> Result<(), Error> {
-        let Some(deployment) = self.system.deployment().filter(|_| !arguments.allow_run) else { return Ok(()) };
+        let Some(deployment) = self.system.overlay_contract().filter(|_| !arguments.allow_run) else { return Ok(()) };
         let foreign = self.planned_tests().filter(|test| !gauntlet_systems::is_bundled(Path::new(test.file())));
         let Some(place) = foreign.flat_map(|test| test.host_commands(deployment)).next() else {
             return Ok(());
@@ -141,7 +141,7 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
 /// Without `--only`, leaves out the scenarios that must be asked for, and notes that in the reports:
 /// long ones that the contract does not ask for, and on an existing cluster those that may reach outside of the run.
 fn without_unasked(mut system: System, mut planned: Vec<Planned>, arguments: &RunArgs) -> (System, Vec<Planned>) {
-    let plans = |planned: &Planned| system.deployment().and_then(|deployment| planned.scenario.plan(deployment).ok());
+    let plans = |planned: &Planned| system.overlay_contract().and_then(|deployment| planned.scenario.plan(deployment).ok());
     let mut leave_out = |is_meant: &dyn Fn(&Planned, Info) -> bool| {
         let left_out = planned.extract_if(.., |planned| arguments.only.is_empty() && is_meant(planned, planned.scenario.info()));
         let names: BTreeSet<&str> =

@@ -61,7 +61,7 @@ async fn plan(command: &str) -> RunPlan {
 
 /// The scenarios that run, the subjects of all that could be selected, and what their checks are about.
 fn planned_checks(plan: &RunPlan) -> BTreeSet<String> {
-    let deployment = plan.system.deployment().unwrap();
+    let deployment = plan.system.overlay_contract().unwrap();
     // Those that only await the answers of servers are settled by a contract that lists the stores.
     let certain = plan.applying().filter(|planned| planned.scenario.plan(deployment).is_ok());
     let mut all: BTreeSet<String> = certain.map(Planned::name).collect();

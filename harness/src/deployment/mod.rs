@@ -34,7 +34,7 @@ use gauntlet_cluster::host;
 use gauntlet_cluster::render::is_kustomization;
 use gauntlet_cluster::render::references::References;
 use gauntlet_core::accepted::Accepted;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::manifests::apart;
 use gauntlet_core::{Contract, Error, built_in_check, findings, suggest};
 use gauntlet_engine::system::System;
@@ -61,7 +61,7 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     check_names(&system).await?;
     system.remarks.extend(unread::remarks(unread::of_overlay(&system.left_out), &arguments.accept)?);
     let nodes = apart::nodes_needed(&system.render().await?.objects);
-    let has_size = arguments.nodes.is_some() || system.deployment().is_some_and(|deployment| deployment.overlay.nodes.is_some());
+    let has_size = arguments.nodes.is_some() || system.overlay_contract().is_some_and(|deployment| deployment.overlay.nodes.is_some());
     if !has_size && u64::from(nodes) > apart::MIN_NODES {
         system.remarks.push(NodesNeeded { nodes }.into());
     }
@@ -74,7 +74,7 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     requests::check(&system, &arguments.get).await?;
     let system = requests::with_urls(system, &arguments.get)?;
     let overlays = [Some(&system), system.previous.as_deref()].into_iter().flatten();
-    let overlays = overlays.filter_map(|overlay| Some(overlay.directory.join(&overlay.deployment()?.overlay.path.value)));
+    let overlays = overlays.filter_map(|overlay| Some(overlay.directory.join(&overlay.overlay_contract()?.overlay.path.value)));
     // The overlays of a repository are among its sources.
     let overlays = overlays.chain(
         system.sources.iter().filter_map(|source| Some(Path::new(&source.file).parent()?.into()).filter(|_| source.has_patches)),
@@ -182,8 +182,8 @@ pub fn accepted(contract: &Contract, given: &[String]) -> Result<Vec<Accepted>, 
 ///
 /// # Errors
 /// There is no such overlay.
-pub fn overlay<'a>(contract: &'a Contract, name: Option<&str>) -> Result<Deployment<'a>, Error> {
-    contract.deployment(name).ok_or_else(|| {
+pub fn overlay<'a>(contract: &'a Contract, name: Option<&str>) -> Result<OverlayContract<'a>, Error> {
+    contract.for_overlay(name).ok_or_else(|| {
         let name = name.unwrap_or("default");
         let error = Error::input(format!("{} has no overlay called `{name}`", contract.name.value));
         let known = contract.overlays.keys().map(String::as_str);

@@ -38,7 +38,7 @@ impl<'a> Candidate<'a> {
             manifest.kind() == "CronJob" && manifest.name() == name && manifest.namespace() == workload.namespace.value
         };
         let object = Manifest::rendered(ctx.deployed_objects()).into_iter().find(is_own)?.object;
-        let replaced = &ctx.deployment().contract.images;
+        let replaced = &ctx.overlay_contract().contract.images;
         let mut candidate = Self {
             ctx,
             workload,
@@ -71,7 +71,7 @@ impl<'a> Candidate<'a> {
 
     /// Whether it calls something that is none of the deployment's stores.
     pub fn calls_others(&self) -> bool {
-        self.peers.iter().any(|peer| !self.ctx.deployment().stores().any(|store| store.involves(&peer.name)))
+        self.peers.iter().any(|peer| !self.ctx.overlay_contract().stores().any(|store| store.involves(&peer.name)))
     }
 
     /// Whether it mounts a PVC of the store's pods.
@@ -86,7 +86,7 @@ impl<'a> Candidate<'a> {
     pub fn stores(&self) -> Vec<&'a Store> {
         let unusable = self.ctx.unusable_stores().iter().map(|(store, _)| store);
         let all =
-            self.ctx.deployment().stores().chain(unusable).filter(|store| gauntlet_stores::driver::has_data(store));
+            self.ctx.overlay_contract().stores().chain(unusable).filter(|store| gauntlet_stores::driver::has_data(store));
         let (reached, others): (Vec<_>, Vec<_>) = all.partition(|store| self.calls(store) || self.mounts(store));
         if reached.is_empty() { others.into_iter().filter(|store| self.resembles(store)).collect() } else { reached }
     }

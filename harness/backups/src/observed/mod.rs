@@ -33,7 +33,7 @@ use backups::Observed;
 use candidate::Candidate;
 use gauntlet_chaos::crash::CrashContainer;
 use gauntlet_cluster::host::programs::Tool;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::workload::{WorkloadEntry, WorkloadKind};
 use gauntlet_core::{Capability, Error, Finding, Info, built_in_check, findings};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
@@ -63,11 +63,11 @@ impl Scenario for BackupJobs {
         &[Tool::S3Server]
     }
 
-    fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
+    fn awaits_answers(&self, deployment: OverlayContract<'_>) -> bool {
         survey::may_appear(deployment) && cron_jobs(deployment).next().is_some()
     }
 
-    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+    fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let has_stores = deployment.stores().next().is_some();
         if !unlisted(deployment).any(|cron_job| has_stores || candidate::is_name_of_backup(&cron_job.name)) {
             return Err(NoUnlistedCronJob.into());
@@ -76,20 +76,20 @@ impl Scenario for BackupJobs {
     }
 }
 
-fn cron_jobs(deployment: Deployment<'_>) -> impl Iterator<Item = &WorkloadEntry> {
+fn cron_jobs(deployment: OverlayContract<'_>) -> impl Iterator<Item = &WorkloadEntry> {
     deployment.workloads().filter(|workload| workload.kind == WorkloadKind::CronJob)
 }
 
 /// The CronJobs that neither take nor restore one of the contract's `backups`.
-fn unlisted(deployment: Deployment<'_>) -> impl Iterator<Item = &WorkloadEntry> {
+fn unlisted(deployment: OverlayContract<'_>) -> impl Iterator<Item = &WorkloadEntry> {
     cron_jobs(deployment)
         .filter(move |cron_job| !deployment.entries::<Backup>().any(|backup| backup.runs(&cron_job.name)))
 }
 
 /// The CronJobs that the contract or their names call backups, and that are not suspended.
 pub fn active_backups(ctx: &ScenarioContext) -> Vec<&WorkloadEntry> {
-    let is_listed = |name: &str| ctx.deployment().entries::<Backup>().any(|backup| backup.workload.value == name);
-    let candidates = cron_jobs(ctx.deployment()).filter_map(|cron_job| Candidate::new(ctx, cron_job));
+    let is_listed = |name: &str| ctx.overlay_contract().entries::<Backup>().any(|backup| backup.workload.value == name);
+    let candidates = cron_jobs(ctx.overlay_contract()).filter_map(|cron_job| Candidate::new(ctx, cron_job));
     let backups = candidates.filter(|candidate| candidate.is_called_backup || is_listed(candidate.name()));
     backups.filter(|candidate| !candidate.is_suspended).map(|candidate| candidate.workload).collect()
 }
@@ -97,7 +97,7 @@ pub fn active_backups(ctx: &ScenarioContext) -> Vec<&WorkloadEntry> {
 async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
     ctx.without_fault();
     let mut candidates: Vec<_> =
-        unlisted(ctx.deployment()).filter_map(|cron_job| Candidate::new(ctx, cron_job)).collect();
+        unlisted(ctx.overlay_contract()).filter_map(|cron_job| Candidate::new(ctx, cron_job)).collect();
     // Other Jobs may prune, check or upload what those have left.
     candidates.sort_by_key(|candidate| !candidate.is_called_backup);
     let mut observed = Observed::new(ctx);

@@ -2,7 +2,7 @@
 //! shows which of them are backups, and that run could overwrite or prune real ones.
 
 use crate::section::Backup;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::{Error, findings, words};
 use gauntlet_engine::system::System;
 use std::collections::BTreeSet;
@@ -37,6 +37,6 @@ async fn scheduled(system: &System) -> Result<BTreeSet<String>, Error> {
     let objects = system.all_objects().await?;
     let cron_jobs = objects.iter().filter(|object| object["kind"] == "CronJob" && object["spec"]["suspend"] != true);
     let names = cron_jobs.filter_map(|cron_job| cron_job["metadata"]["name"].as_str());
-    let backups: Vec<&Backup> = system.deployment().into_iter().flat_map(Deployment::entries).collect();
+    let backups: Vec<&Backup> = system.overlay_contract().into_iter().flat_map(OverlayContract::entries).collect();
     Ok(names.filter(|name| !backups.iter().any(|backup| backup.runs(name))).map(str::to_owned).collect())
 }

@@ -238,7 +238,7 @@ impl<'a> Trial<'a> {
     }
 
     fn has_stubs(&self) -> bool {
-        let is_stub = |container: &Value| images::is_substitute(container, &self.ctx.deployment().contract.images);
+        let is_stub = |container: &Value| images::is_substitute(container, &self.ctx.overlay_contract().contract.images);
         self.ctx.deployed_objects().iter().flat_map(images::containers).any(is_stub)
     }
 

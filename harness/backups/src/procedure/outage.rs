@@ -45,7 +45,7 @@ async fn try_without<'a>(ctx: &'a ScenarioContext, backups: &dyn Backups<'a>, st
     let control = Control::from(Proof::Shown(BackupsRestored.into()));
     let observed = ctx.with_faults(crashes(&Members::new(ctx, store)?), &control, observe).await?;
     let steady = Check { subject: None, ..check.named(STEADY_STATE) };
-    let within = ctx.deployment().contract.steady_state.within.0;
+    let within = ctx.overlay_contract().contract.steady_state.within.0;
     Ok(observed.is_some() && ctx.check_steady_state(&steady, within).await && observed == Some(true))
 }
 

@@ -5,7 +5,7 @@ use crate::checks::LossNotJudged;
 use crate::{Client, Fleet, Histories};
 use gauntlet_core::checks::input::Allowance;
 use gauntlet_core::checks::judge::{Completion, Data, JOBS_DONE, Persistence, StoreData, Tolerance, Writer};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::interval::FaultInterval;
 use gauntlet_core::{Check, Situation, Subject, built_in_check};
@@ -24,7 +24,7 @@ pub(super) fn writers(
     faults: &[FaultInterval],
     situation: Option<&Situation>,
 ) -> Vec<Writer> {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let writer = |client: &Client<'_>| {
         let data = match *client {
             Client::Store(store) | Client::Pinned(store, _) | Client::Proxied(store, _) => {
@@ -62,7 +62,7 @@ pub(super) fn writers(
 
 /// Whether the store's settings let the faults since this time cost it all that was written recently.
 pub fn may_lose_all(ctx: &InspectionContext, store: &Store, started_us: u64) -> bool {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let tolerance = driver::for_store(store).tolerance(deployment, store);
     let faults = super::met_since(ctx.fault_intervals(), started_us);
     tolerance.may_lose_all_in(
@@ -73,7 +73,7 @@ pub fn may_lose_all(ctx: &InspectionContext, store: &Store, started_us: u64) -> 
 }
 
 /// Whether the store is configured not to write its data to disk.
-pub fn is_cache(deployment: Deployment<'_>, store: &Store) -> bool {
+pub fn is_cache(deployment: OverlayContract<'_>, store: &Store) -> bool {
     driver::for_store(store).tolerance(deployment, store).persistence == Persistence::Never
 }
 
@@ -94,7 +94,7 @@ pub(super) fn completions(ctx: &ResultContext, clients: &[Client<'_>]) -> Vec<Co
 
 /// The driver's tolerance, with what the servers have said. Drains may have a share of their own.
 fn live_tolerance(fleet: &Fleet<'_>, store: &Store, faults: &[FaultInterval]) -> Tolerance {
-    let deployment = fleet.ctx.deployment();
+    let deployment = fleet.ctx.overlay_contract();
     let mut tolerance = driver::for_store(store).tolerance(deployment, store);
     if let Some((replicas, status)) = tolerance.replicas.as_mut().zip(fleet.surveyed(&store.name)) {
         replicas.acknowledges_alone_for = replicas.acknowledges_alone_for.or(status.settings.acknowledges_alone_for);
@@ -110,7 +110,7 @@ fn live_tolerance(fleet: &Fleet<'_>, store: &Store, faults: &[FaultInterval]) ->
 }
 
 /// The promise that what was acknowledged to the client is kept.
-fn promise_to_keep<'a>(deployment: Deployment<'a>, client: Client<'a>) -> &'a str {
+fn promise_to_keep<'a>(deployment: OverlayContract<'a>, client: Client<'a>) -> &'a str {
     match client {
         Client::Store(store) | Client::Pinned(store, _) | Client::Proxied(store, _) => driver::durability(store),
         Client::Jobs(pipeline) => {
@@ -124,7 +124,7 @@ fn promise_to_keep<'a>(deployment: Deployment<'a>, client: Client<'a>) -> &'a st
 }
 
 /// The promise that the client can work again after a fault.
-pub fn promise_to_recover(deployment: Deployment<'_>, client: Client<'_>) -> String {
+pub fn promise_to_recover(deployment: OverlayContract<'_>, client: Client<'_>) -> String {
     match client.store().map(|store| driver::for_store(store).tolerance(deployment, store)) {
         Some(Tolerance { share: Some(share), .. }) => share.promise,
         Some(Tolerance { persistence: Persistence::Never, .. }) => built_in_check::REPLACES.id.to_owned(),

@@ -71,7 +71,7 @@ impl Part<'_> {
         if self.situation() == BETWEEN_FAULTS {
             demands.retain(|demand| self.stated(demand.check.subject_name()).is_some());
         }
-        let of_stores = servers::of_stores(ctx.deployment());
+        let of_stores = servers::of_stores(ctx.overlay_contract());
         let hits_only_stores =
             self.faults.iter().flat_map(|fault| &fault.targets).all(|target| of_stores.contains(&target.key()));
         for demand in &mut demands {
@@ -118,7 +118,7 @@ impl Part<'_> {
     fn for_store(&self, ctx: &InspectionContext, client: Client<'_>) -> Demand {
         let is_pinned = matches!(client, Client::Pinned(..));
         let tolerable = if is_pinned { Tolerable::LossOfMember } else { Tolerable::Failover };
-        let usual = self.usual(ctx, client.name(), &promise_to_recover(ctx.deployment(), client), tolerable);
+        let usual = self.usual(ctx, client.name(), &promise_to_recover(ctx.overlay_contract(), client), tolerable);
         let proxy = if let Client::Proxied(_, proxy) = client { Some(proxy.service.clone()) } else { None };
         Demand { servers: servers::behind_client(ctx, client), proxy, ..usual }
     }
@@ -138,7 +138,7 @@ impl Part<'_> {
         let share = stated.and_then(|objective| objective.errors_at_most).or(promised);
         let share = share.or_else(|| has_default.then(|| allowance::default_errors(ctx, endpoint)));
         demand.failed_percent = share.map(|share| Limit { at_most: share.0, tolerable });
-        let promised = endpoint.and_then(|endpoint| Some(ctx.deployment().serving(endpoint)?.unavailable_at_most?.0));
+        let promised = endpoint.and_then(|endpoint| Some(ctx.overlay_contract().serving(endpoint)?.unavailable_at_most?.0));
         if let Some(limit) = stated.and_then(|objective| objective.unavailable_at_most).or(promised) {
             demand.unavailable_us.at_most = micros(limit);
         }
@@ -175,7 +175,7 @@ impl Part<'_> {
             ctx.record(demand.check.unknown(slowness));
             return None;
         }
-        let objective = ctx.deployment().serving(endpoint);
+        let objective = ctx.overlay_contract().serving(endpoint);
         let stated = |time: Duration| Limit { at_most: micros(time), tolerable: Tolerable::Impairment };
         match objective.and_then(|objective| objective.unavailable_at_most) {
             Some(limit) => demand.unavailable_us = stated(limit.0),
@@ -196,7 +196,7 @@ impl Part<'_> {
             return Some(Limit { at_most: share.0, tolerable: Tolerable::Impairment });
         }
         // On the path of a probe every response is a success, also while a dependency is down.
-        let is_real = ctx.deployment().serving(endpoint).is_some_and(|objective| objective.url.is_some());
+        let is_real = ctx.overlay_contract().serving(endpoint).is_some_and(|objective| objective.url.is_some());
         let tolerable = if is_real { Tolerable::Downtime } else { Tolerable::Impairment };
         let is_limited = self.has_default_share(&endpoint.name) && endpoint.replicas > 1 && !endpoint.is_headless;
         is_limited.then(|| Limit { at_most: allowance::default_errors(ctx, Some(endpoint)).0, tolerable })
@@ -214,7 +214,7 @@ impl Part<'_> {
     fn apply_stated_limits(&self, ctx: &InspectionContext, demand: &mut Demand) {
         let Some(stated) = self.stated(demand.check.subject_name()) else { return };
         let tolerable = Tolerable::Nothing;
-        demand.check.promise = ctx.deployment().contract.promise_of(&stated.promise).to_owned();
+        demand.check.promise = ctx.overlay_contract().contract.promise_of(&stated.promise).to_owned();
         if let Some(share) = stated.errors_at_most {
             demand.failed_percent = Some(Limit { at_most: share.0, tolerable });
         }

@@ -10,7 +10,7 @@ use gauntlet_histories::history::{Attempt, Operation, Reply};
 
 /// Reports them for the requests of a demand. Operations of stores have none, since some fail or wait by design.
 pub(super) fn report(ctx: &ResultContext, histories: &Histories, demand: &Demand) {
-    let is_application = Client::for_application(ctx.deployment()).iter().any(|client| client.name() == demand.client);
+    let is_application = Client::for_application(ctx.overlay_contract()).iter().any(|client| client.name() == demand.client);
     let Some(history) = histories.get(&demand.client).filter(|_| is_application || demand.group.is_some()) else {
         return;
     };

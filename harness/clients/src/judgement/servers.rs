@@ -4,7 +4,7 @@ use crate::Client;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::checks::judge::{Failover, Role};
 use gauntlet_core::connections::Peer;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::dns;
 use gauntlet_core::interval::workload_key;
@@ -21,37 +21,37 @@ fn key(workload: &WorkloadRef) -> String {
 }
 
 /// The first workload of a store.
-pub(super) fn workload_of(deployment: Deployment<'_>, store: &Store) -> String {
+pub(super) fn workload_of(deployment: OverlayContract<'_>, store: &Store) -> String {
     key_of(deployment, &store.workload)
 }
 
-fn key_of(deployment: Deployment<'_>, workload: &str) -> String {
+fn key_of(deployment: OverlayContract<'_>, workload: &str) -> String {
     workload_key(deployment.workload(workload).map_or("default", |workload| workload.namespace.as_str()), workload)
 }
 
 /// All workloads of a store, if it has several.
-pub(super) fn members_of(deployment: Deployment<'_>, store: &Store) -> BTreeSet<String> {
+pub(super) fn members_of(deployment: OverlayContract<'_>, store: &Store) -> BTreeSet<String> {
     let has_several = store.workloads().count() > 1;
     store.workloads().filter(|_| has_several).map(|name| key_of(deployment, name)).collect()
 }
 
 /// The workloads of all stores, and of their managers.
-pub(super) fn of_stores(deployment: Deployment<'_>) -> BTreeSet<String> {
+pub(super) fn of_stores(deployment: OverlayContract<'_>) -> BTreeSet<String> {
     deployment.stores().flat_map(|store| of_store(deployment, store)).collect()
 }
 
-fn of_store(deployment: Deployment<'_>, store: &Store) -> BTreeSet<String> {
+fn of_store(deployment: OverlayContract<'_>, store: &Store) -> BTreeSet<String> {
     let managers = store.managers().iter().map(|part| part.workload.as_str());
     store.workloads().chain(managers).map(|workload| key_of(deployment, workload)).collect()
 }
 
 /// Whether a store answers at an endpoint.
 pub fn is_of_store(ctx: &ResultContext, endpoint: &Endpoint) -> bool {
-    !behind_endpoint(ctx, endpoint).is_disjoint(&of_stores(ctx.deployment()))
+    !behind_endpoint(ctx, endpoint).is_disjoint(&of_stores(ctx.overlay_contract()))
 }
 
 /// Managers in workloads of their own do their work while most of them are left.
-fn add_store(roles: &mut BTreeMap<String, Role>, deployment: Deployment<'_>, store: &Store) {
+fn add_store(roles: &mut BTreeMap<String, Role>, deployment: OverlayContract<'_>, store: &Store) {
     let replicas = driver::for_store(store).tolerance(deployment, store).replicas;
     let failover = replicas.map(|replicas| replicas.failover).unwrap_or_default();
     for manager in store.managers().iter().filter_map(|part| deployment.workload(&part.workload)) {
@@ -67,7 +67,7 @@ fn add_store(roles: &mut BTreeMap<String, Role>, deployment: Deployment<'_>, sto
 
 /// The calls of each workload, by its settings and as observed, and how it stands the loss of a pod.
 pub(super) async fn roles(ctx: &ResultContext) -> BTreeMap<String, Role> {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     // Without a driver it is unknown which member of a StatefulSet the others can do without.
     let role =
         |workload: &WorkloadRef| Role { failover: (workload.kind == "StatefulSet").then(Failover::default), ..Role::default() };
@@ -104,7 +104,7 @@ fn behind_service(ctx: &ResultContext, name: &str, namespace: Option<&str>) -> B
         let labels: Option<BTreeMap<String, String>> = serde_json::from_value(service["spec"]["selector"].clone()).ok();
         let is_behind = |workload: &&WorkloadRef| match &labels {
             Some(labels) => workload.pods(&snapshot).any(|pod| selector::carries(pod.labels(), labels)),
-            None => ctx.deployment().stores().any(|store| store.runs_in(&workload.name)),
+            None => ctx.overlay_contract().stores().any(|store| store.runs_in(&workload.name)),
         };
         let near = ctx.workloads.iter().filter(|workload| workload.namespace == own && namespace.is_none_or(|asked| asked == own));
         servers.extend(near.filter(is_behind).map(key));
@@ -145,13 +145,13 @@ pub(super) fn hosts(client: Client<'_>) -> Vec<&str> {
 /// The workloads that answer a client of data. A pooler or Sentinels may stand in front of a store.
 pub(super) fn behind_client(ctx: &ResultContext, client: Client<'_>) -> BTreeSet<String> {
     if let Client::Own(own) = client {
-        return [key_of(ctx.deployment(), &own.workload)].into();
+        return [key_of(ctx.overlay_contract(), &own.workload)].into();
     }
     let behind_host = |host| match (endpoint_of(ctx, host), dns::service_of(host)) {
         (Some(endpoint), _) => behind_endpoint(ctx, endpoint),
         (None, Some((name, namespace))) => behind_service(ctx, name, namespace),
         (None, None) => BTreeSet::new(),
     };
-    let own = client.store().into_iter().flat_map(|store| of_store(ctx.deployment(), store));
+    let own = client.store().into_iter().flat_map(|store| of_store(ctx.overlay_contract(), store));
     hosts(client).into_iter().flat_map(behind_host).chain(own).collect()
 }

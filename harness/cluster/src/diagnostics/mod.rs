@@ -30,7 +30,7 @@ use crate::provider::Cluster;
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
 use gauntlet_core::Redactor;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::duration::HumanDuration;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Pod, Secret};
 use kube::ResourceExt;
@@ -49,7 +49,7 @@ const AT_ONCE: usize = 8;
 #[derive(Clone, Copy)]
 pub struct Scope<'a> {
     pub cluster: &'a dyn Cluster,
-    pub deployment: Deployment<'a>,
+    pub deployment: OverlayContract<'a>,
     /// The run's id.
     pub run: &'a str,
     /// The run's namespaces.

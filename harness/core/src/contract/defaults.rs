@@ -103,7 +103,7 @@ mod tests {
     #[test]
     fn a_name_an_overlay_and_a_promise_are_a_contract() {
         let contract = parsed("").unwrap();
-        assert_eq!(contract.deployment(None).unwrap().overlay_name, "production");
+        assert_eq!(contract.for_overlay(None).unwrap().overlay_name, "production");
         assert_eq!((contract.title.as_str(), contract.promises[0].reference.as_str()), ("shop", "system.yaml"));
         assert_eq!(parsed("document: guide").unwrap().promises[0].reference, "guide");
     }

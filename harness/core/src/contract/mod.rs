@@ -16,7 +16,7 @@
 //! - [`own_client`]: programs that write and read records in any protocol
 //! - [`check`]: validation: dangling references and contradictions
 //! - `defaults`: what a contract may leave out because it follows from the rest
-//! - [`deployment`]: the contract as one overlay deploys it
+//! - [`overlay_contract`]: the contract as one overlay deploys it
 //! - [`accepted`]: known failures that do not affect the verdict
 //! - [`section`]: the keys that scenarios own
 //! - `schema`: the JSON schema of values that are parsed from text. The schema and the reference page are generated
@@ -27,7 +27,7 @@ pub mod candidate;
 pub mod check;
 pub mod command;
 mod defaults;
-pub mod deployment;
+pub mod overlay_contract;
 pub mod model;
 pub mod network;
 pub mod object;
@@ -45,7 +45,7 @@ pub mod store;
 pub mod tokens;
 pub mod workload;
 
-pub use deployment::Deployment;
+pub use overlay_contract::OverlayContract;
 pub use model::Contract;
 
 use crate::problem::{Problem, Problems};

@@ -193,7 +193,7 @@ objects: [{{kind: {kind}, namespace: shop, has: {{spec: {{{spec}}}}}, promise: r
             ("maxUnavailable: 1", None),
         ] {
             let contract = contract("PodDisruptionBudget", spec);
-            let pdb = contract.deployment(None).unwrap().pdbs().next();
+            let pdb = contract.for_overlay(None).unwrap().pdbs().next();
             assert_eq!(pdb.map(|pdb| (pdb.workload.name.as_str(), pdb.allows)), expected, "{spec}");
         }
     }
@@ -207,7 +207,7 @@ objects: [{{kind: {kind}, namespace: shop, has: {{spec: {{{spec}}}}}, promise: r
             ("{name: api}", None),
         ] {
             let contract = contract("HorizontalPodAutoscaler", &format!("scaleTargetRef: {target}, {metrics}"));
-            let scaler = contract.deployment(None).unwrap().autoscalers().next();
+            let scaler = contract.for_overlay(None).unwrap().autoscalers().next();
             let found = scaler.map(|scaler| (scaler.workload.name.as_str(), scaler.cpu_percent, scaler.memory_percent));
             assert_eq!(found, expected, "{target}");
         }

@@ -5,7 +5,7 @@
 
 use super::candidate::Candidate;
 use super::check::{Validation, problems_of};
-use super::deployment::Deployment;
+use super::overlay_contract::OverlayContract;
 use super::model::Contract;
 use super::model::ManifestName;
 use super::reference::{OverlayFilter, Ref, exists};
@@ -72,7 +72,7 @@ impl Contract {
         self.sections.lists.iter().find_map(|list| list.downcast_ref::<Vec<T>>()).map_or(&[], Vec::as_slice)
     }
 
-    /// The contract with the entries of another file in place of its own. [`Deployment::manifest_names`] then has only
+    /// The contract with the entries of another file in place of its own. [`OverlayContract::manifest_names`] then has only
     /// the names in that file, and problems with them name that file.
     ///
     /// # Errors
@@ -87,7 +87,7 @@ impl Contract {
     }
 }
 
-impl<'a> Deployment<'a> {
+impl<'a> OverlayContract<'a> {
     /// The [`Entry::manifest_names`] of all entries that apply to this overlay.
     pub fn manifest_names(self) -> impl Iterator<Item = &'a ManifestName> {
         let all = self.contract.sections.names.iter();
@@ -174,7 +174,7 @@ mod tests {
     fn an_overlay_has_its_entries_and_a_run_creates_their_namespaces() {
         let contract =
             parse("alarms: [{namespace: x, promise: p, overlays: [c]}, {namespace: y, promise: p}]").unwrap();
-        let count = |overlay| contract.deployment(Some(overlay)).unwrap().entries::<Alarm>().count();
+        let count = |overlay| contract.for_overlay(Some(overlay)).unwrap().entries::<Alarm>().count();
         assert_eq!([count("b"), count("c")], [1, 2]);
         assert_eq!(contract.prerequisites.namespaces.len(), 2);
         assert!(parse("").unwrap().entries::<Alarm>().is_empty());

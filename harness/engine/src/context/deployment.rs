@@ -8,7 +8,7 @@ use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Access, Cluster, Progress};
 use gauntlet_core::connections::Graph;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::undeclared::UndeclaredPort;
@@ -48,11 +48,11 @@ pub struct DeploymentContext {
 
 impl DeploymentContext {
     /// The contract, resolved for the run's overlay.
-    pub fn deployment(&self) -> Deployment<'_> {
+    pub fn overlay_contract(&self) -> OverlayContract<'_> {
         let overlay = self.contract.overlays.get_key_value(&self.overlay);
         // The run was planned with this very overlay of this very contract.
         let (overlay_name, overlay) = overlay.expect("the overlay of the run is in its contract");
-        Deployment { contract: &self.contract, overlay_name, overlay }
+        OverlayContract { contract: &self.contract, overlay_name, overlay }
     }
 
     /// Whether the promise is unconfirmed, so that its results do not affect the verdict.
@@ -60,7 +60,7 @@ impl DeploymentContext {
         self.contract.is_unconfirmed(promise)
     }
 
-    /// The inferred stores that [`Self::deployment`] lacks, because clients cannot use them on this cluster.
+    /// The inferred stores that [`Self::overlay_contract`] lacks, because clients cannot use them on this cluster.
     pub fn unusable_stores(&self) -> &[(Store, Unusable)] {
         self.confirmed.get().map_or(&[], |confirmed| &confirmed.unusable)
     }
@@ -171,7 +171,7 @@ impl DeploymentContext {
     /// The file or directory of the overlay, or of the mutant that is deployed in its place.
     pub fn manifests_path(&self) -> PathBuf {
         let system = &self.release.system;
-        system.mutant.clone().unwrap_or_else(|| system.directory.join(&self.deployment().overlay.path.value))
+        system.mutant.clone().unwrap_or_else(|| system.directory.join(&self.overlay_contract().overlay.path.value))
     }
 
     /// Ports of the deployment on which stubs answer and the real programs may not: nothing is judged of them.

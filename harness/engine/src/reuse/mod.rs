@@ -20,7 +20,7 @@ use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::{Cluster, Provider, prerequisites};
 use gauntlet_core::connections::{Edge, Graph, Peer};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::digest::hash_objects;
 use gauntlet_core::event::Event;
 use gauntlet_core::manifests::pod_template::spec_path;
@@ -127,7 +127,7 @@ impl Reuse {
         } else if old.has_operators {
             Some("it is not known how changes affect what operators have created".to_owned())
         } else {
-            let deployment = options.system.deployment()?;
+            let deployment = options.system.overlay_contract()?;
             let seeing = applying.find(|scenario| sees_history(scenario, deployment, old.has_had_faults))?;
             Some(format!("{} would judge what earlier runs have done to the pods", seeing.name()))
         }
@@ -173,7 +173,7 @@ fn remark(emitter: &Emitter, remark: impl Into<Finding>) {
 }
 
 /// Whether a scenario judges the restarts of pods, or their spread over nodes, which a rollout changes too.
-fn sees_history(planned: &Planned, deployment: Deployment<'_>, has_had_faults: bool) -> bool {
+fn sees_history(planned: &Planned, deployment: OverlayContract<'_>, has_had_faults: bool) -> bool {
     let info = planned.scenario.info();
     let needs = [info.needs, &planned.scenario.further_needs(deployment)].concat();
     let takes_nodes = needs.iter().any(|need| matches!(need, Capability::DrainNodes | Capability::StopNode));

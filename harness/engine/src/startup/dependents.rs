@@ -8,7 +8,7 @@ use gauntlet_cluster::connections;
 use gauntlet_cluster::startup::{Existing, Problem, WorkloadRef, unready};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::connections::{Graph, Peer, declared};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::startup::StartupCause;
 use gauntlet_core::{CheckResult, Finding, Outcome};
@@ -24,7 +24,7 @@ impl Start<'_> {
     /// The problems that no absent operator explains, and an unknown result for each workload with others.
     pub(super) async fn set_dependents_aside(
         &self,
-        deployment: Deployment<'_>,
+        deployment: OverlayContract<'_>,
         problems: Vec<(Problem, Outcome)>,
     ) -> (Vec<(Problem, Outcome)>, Vec<CheckResult>) {
         let dependents = self.dependents().await;

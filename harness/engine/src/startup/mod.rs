@@ -29,7 +29,7 @@ use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Access, Cluster, Progress};
 use gauntlet_cluster::{ready, runtime_error};
 use gauntlet_core::checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, WORKLOAD_STARTS};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::manifests::known_images::official_image_meant;
 use gauntlet_core::manifests::{list, room};
@@ -171,7 +171,7 @@ impl Start<'_> {
     /// Why the workloads are not up, for a caller that has waited for them itself, up to `within`.
     pub async fn explain(
         &self,
-        deployment: Deployment<'_>,
+        deployment: OverlayContract<'_>,
         within: Duration,
         processors: &Processors,
     ) -> StartupFailure {
@@ -262,7 +262,7 @@ impl Start<'_> {
     /// startup problems, which may still resolve, are then reported too, so that users can fix them together.
     async fn judge(
         &self,
-        deployment: Deployment<'_>,
+        deployment: OverlayContract<'_>,
         mut problems: Vec<Problem>,
         early: Option<Duration>,
         processors: &Processors,
@@ -549,7 +549,7 @@ pub(crate) fn not_accepted(scenario: &str, refusals: Vec<Refusal>) -> CheckResul
 
 fn result(
     scenario: &str,
-    deployment: Deployment<'_>,
+    deployment: OverlayContract<'_>,
     problem: Problem,
     outcome: Outcome,
     log: Vec<String>,
@@ -589,7 +589,7 @@ mod tests {
     fn a_startup_failure_breaks_the_workloads_promise_or_the_general_built_in_check() {
         let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
         let contract = Contract::parse("system.yaml", text).unwrap();
-        let deployment = contract.deployment(None).unwrap();
+        let deployment = contract.for_overlay(None).unwrap();
         for (name, promise) in [("cordum-scheduler", "inventory"), ("unknown", built_in_check::STARTS.id)] {
             let problem = problem(name, StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) });
             let result = result("redis.failover", deployment, problem, Outcome::Broken, vec![], (false, vec![]));

@@ -88,7 +88,7 @@ pub fn fault(target: &Target) -> LoadPods {
 
 /// Reports promised autoscalers that are not among the `targets`, since they may share a promise with one that is.
 fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
-    for scaler in ctx.deployment().autoscalers() {
+    for scaler in ctx.overlay_contract().autoscalers() {
         let name = scaler.workload.name.as_str();
         if targets.iter().all(|target| target.scaled.name != name) {
             let check = ctx.check(SCALES_OUT, scaler.promise.as_str()).about(Subject::workload(name));

@@ -18,7 +18,7 @@ pub use scale_down::SCALED_DOWN;
 pub use target::{LOADED, measured};
 
 use gauntlet_core::Finding;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::built_in_check::BuiltInCheck;
 
 /// The promises that a scenario judges: those of the autoscalers, and of their rules for this direction.
@@ -26,7 +26,7 @@ use gauntlet_core::built_in_check::BuiltInCheck;
 /// # Errors
 /// The deployment has no autoscaler, and none is promised.
 pub fn promises<'a>(
-    deployment: Deployment<'a>,
+    deployment: OverlayContract<'a>,
     expected: BuiltInCheck,
     direction: &str,
 ) -> Result<Vec<&'a str>, Finding> {

@@ -5,7 +5,7 @@ use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_conformance::identity;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::duration::micros;
 use gauntlet_core::built_in_check::BuiltInCheck;
@@ -117,7 +117,7 @@ impl Target {
 
     /// A check of this autoscaler, under the contract's promise if there is one.
     pub fn check(&self, ctx: &ScenarioContext, name: CheckKind) -> Check {
-        let promised = ctx.deployment().autoscalers().find(|scaler| scaler.workload.name.value == self.scaled.name);
+        let promised = ctx.overlay_contract().autoscalers().find(|scaler| scaler.workload.name.value == self.scaled.name);
         let promise = promised.map(|scaler| scaler.promise);
         let check = ctx.check(name, promise.map_or(built_in_check::SCALES.id, |promise| promise.as_str()));
         check.when(LOADED).about(Subject::workload(&self.scaled.name))
@@ -125,7 +125,7 @@ impl Target {
 
     /// The promise id and the contract's `scaleUp` or `scaleDown` rules for `spec.behavior`.
     pub fn promised_rules<'a>(&self, ctx: &'a ScenarioContext, direction: &str) -> Option<(&'a str, &'a Value)> {
-        let deployment = ctx.deployment();
+        let deployment = ctx.overlay_contract();
         let all = Manifest::rendered(ctx.deployed_objects());
         let manifests = Manifests::new(&all);
         let names_autoscaler = |entry: &&ObjectFields| {
@@ -188,10 +188,10 @@ pub fn record_absent(ctx: &ScenarioContext, name: CheckKind, expected: &BuiltInC
     let scalers = manifests.iter().filter(|manifest| manifest.kind() == "HorizontalPodAutoscaler");
     let scaled: Vec<&Value> = scalers.map(|scaler| &scaler.object["spec"]["scaleTargetRef"]["name"]).collect();
     let has_other = manifests.iter().any(|manifest| manifest.kind() == "ScaledObject");
-    if scaled.is_empty() && !has_other && ctx.deployment().expects(expected) {
+    if scaled.is_empty() && !has_other && ctx.overlay_contract().expects(expected) {
         ctx.record_absent(ctx.check(name, expected.id), NoAutoscaler);
     }
-    for promised in ctx.deployment().autoscalers() {
+    for promised in ctx.overlay_contract().autoscalers() {
         let workload = promised.workload.name.as_str();
         if scaled.iter().all(|target| **target != workload) {
             let check = ctx.check(name, promised.promise.as_str()).about(Subject::workload(workload));
@@ -201,7 +201,7 @@ pub fn record_absent(ctx: &ScenarioContext, name: CheckKind, expected: &BuiltInC
 }
 
 /// Whether a deployment has something for scenarios of autoscalers.
-pub fn has_autoscaler(deployment: Deployment<'_>, expected: &BuiltInCheck) -> Result<(), Finding> {
+pub fn has_autoscaler(deployment: OverlayContract<'_>, expected: &BuiltInCheck) -> Result<(), Finding> {
     let has_one = deployment.contract.has_autoscalers
         || deployment.autoscalers().next().is_some()
         || deployment.expects(expected);

@@ -45,7 +45,7 @@ fn steps(cpu: Option<u32>, memory: Option<u32>) -> Vec<Step> {
 
 /// None unless the contract has a target for the autoscaler.
 fn promised_steps(ctx: &ScenarioContext, target: &Target) -> Vec<Step> {
-    let promised = ctx.deployment().autoscalers().find(|scaler| scaler.workload.name.value == target.scaled.name);
+    let promised = ctx.overlay_contract().autoscalers().find(|scaler| scaler.workload.name.value == target.scaled.name);
     promised.map(|scaler| steps(scaler.cpu_percent, scaler.memory_percent)).unwrap_or_default()
 }
 

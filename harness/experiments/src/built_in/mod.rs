@@ -10,7 +10,7 @@ use crate::experiment::file;
 use crate::schedule::{Fault, Feature, Placeholder, Schedule, SetUp, Step, StepCheck, Target};
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::scenario::ClusterNeed;
@@ -108,7 +108,7 @@ impl Scenario for BuiltIn {
     }
 
     /// The scenario that replaces a fixed primary also warns of servers that have no replica at all.
-    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+    fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let is_meant = |store: &Store| self.is_for(store);
         let mut plans: Vec<Plan<'a>> =
             self.entries.iter().flat_map(|entry| file::plans(deployment, entry, &is_meant)).collect();
@@ -127,7 +127,7 @@ impl Scenario for BuiltIn {
         Ok(plans.into_iter().map(|plan| plan.judges(&promises)).collect())
     }
 
-    fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
+    fn awaits_answers(&self, deployment: OverlayContract<'_>) -> bool {
         let may_be_replicated = |protocol: &str| survey::may_be_replicated(deployment, Some(protocol));
         (!self.listed.needs_contract && self.protocols().any(may_be_replicated))
             || (self.has(Placeholder::MemberAndNode) && survey::may_be_replicated(deployment, None))
@@ -142,13 +142,13 @@ impl Scenario for BuiltIn {
         if self.follows_renewals() { &[Tool::Kubectl] } else { &[] }
     }
 
-    fn further_needs(&self, deployment: Deployment<'_>) -> Vec<Capability> {
+    fn further_needs(&self, deployment: OverlayContract<'_>) -> Vec<Capability> {
         let has_members = self.awaits_answers(deployment) || !replicated_sets(deployment).is_empty();
         let taken = self.steps().filter(|step| has_members || step.placeholder() != Some(Placeholder::MemberAndNode));
         taken.flat_map(|step| &step.faults).filter_map(|timed| timed.fault.needs()).collect()
     }
 
-    fn needs_second_node(&self, _: Deployment<'_>) -> bool {
+    fn needs_second_node(&self, _: OverlayContract<'_>) -> bool {
         let names_node = |target: &Target| matches!(target, Target::Node(_));
         self.moving_faults().any(|fault| matches!(fault, Fault::StopNodeOf(_)) || fault.targets().any(names_node))
     }
@@ -197,7 +197,7 @@ mod tests {
         ] {
             let contract = crate::systems::load(system).unwrap().contract;
             let scenario = all().iter().find(|scenario| scenario.listed.name == name).unwrap();
-            let plans = scenario.plan(contract.deployment(Some(overlay)).unwrap());
+            let plans = scenario.plan(contract.for_overlay(Some(overlay)).unwrap());
             assert_eq!(plans.map_or(0, |plans| plans.len()), expected, "{system} {name}");
         }
     }

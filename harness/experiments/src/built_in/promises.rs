@@ -10,7 +10,7 @@ use crate::experiment::checks::helm::NoChart;
 use crate::experiment::placeholders::{NoWorkersPromised, NothingWrites};
 use crate::long_running_pods::has_long_running_pods;
 use crate::schedule::{ExperimentCheck, Fault, Placeholder, Schedule};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::WorkloadKind;
@@ -32,7 +32,7 @@ fn ids<'a>(promises: impl IntoIterator<Item = &'a Ref>) -> Vec<&'a str> {
     promises.into_iter().map(|promise| promise.as_str()).collect()
 }
 
-pub fn of<'a>(deployment: Deployment<'a>, entry: &Schedule) -> Promises<'a> {
+pub fn of<'a>(deployment: OverlayContract<'a>, entry: &Schedule) -> Promises<'a> {
     let Some(step) = entry.steps.first() else { return Ok(vec![]) };
     let of_records = || calls::of_records(deployment);
     match (&step.faults[0].fault, step.placeholder()) {
@@ -62,14 +62,14 @@ pub fn of<'a>(deployment: Deployment<'a>, entry: &Schedule) -> Promises<'a> {
     }
 }
 
-fn of_rollouts(deployment: Deployment<'_>) -> Promises<'_> {
+fn of_rollouts(deployment: OverlayContract<'_>) -> Promises<'_> {
     has_long_running_pods(deployment)?;
     let quorums = deployment.quorums().filter(|quorum| quorum.during_rollouts).map(|quorum| &quorum.promise);
     let rollouts = deployment.endpoints().flat_map(|endpoint| &endpoint.rollouts).map(|rollouts| &rollouts.promise);
     Ok(ids(quorums.chain(rollouts)))
 }
 
-fn of_quorums(deployment: Deployment<'_>) -> Promises<'_> {
+fn of_quorums(deployment: OverlayContract<'_>) -> Promises<'_> {
     has_long_running_pods(deployment)?;
     let has_quorum = deployment.quorums().next().is_some() || !floor::stores(deployment).is_empty();
     let has_pdb = deployment.pdbs().next().is_some() || deployment.contract.has_pdbs;
@@ -80,25 +80,25 @@ fn of_quorums(deployment: Deployment<'_>) -> Promises<'_> {
     Ok(ids(deployment.quorums().map(|quorum| &quorum.promise).chain(objective)))
 }
 
-fn of_durable_stores(deployment: Deployment<'_>) -> Promises<'_> {
+fn of_durable_stores(deployment: OverlayContract<'_>) -> Promises<'_> {
     let on_disk = || deployment.listed_stores().filter(|store| driver::for_store(store).synced_within().is_some());
     on_disk().next().ok_or(NoDurableStore)?;
     Ok(ids(on_disk().filter_map(Store::durability)))
 }
 
-fn of_workers(deployment: Deployment<'_>) -> Promises<'_> {
+fn of_workers(deployment: OverlayContract<'_>) -> Promises<'_> {
     let pipelines = || deployment.pipelines().filter(|pipeline| !pipeline.workers.is_empty());
     pipelines().next().ok_or(NoWorkersPromised)?;
     let objective = deployment.contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
     Ok(ids(pipelines().flat_map(|pipeline| &pipeline.promise).chain(objective)))
 }
 
-fn has_writers(deployment: Deployment<'_>) -> Result<(), Finding> {
+fn has_writers(deployment: OverlayContract<'_>) -> Result<(), Finding> {
     let has_one = deployment.stores().any(|store| !store.is_cache()) || deployment.records().next().is_some();
     if has_one { Ok(()) } else { Err(NothingWrites.into()) }
 }
 
-fn of_zones(deployment: Deployment<'_>) -> Promises<'_> {
+fn of_zones(deployment: OverlayContract<'_>) -> Promises<'_> {
     let mut serving = deployment.workloads().filter(|workload| workload.kind.is_serving());
     serving.find(|workload| deployment.replicas(workload) > 1).ok_or(NoReplicatedWorkload)?;
     let quorums = deployment.quorums().filter(|quorum| quorum.after_zone_loss).map(|quorum| &quorum.promise);

@@ -11,7 +11,7 @@ use gauntlet_cluster::ready::is_finished;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_core::connections::{Edge, Peer};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::built_in_check::{BOUNDS_REQUESTS, BuiltInCheck, HAS_ONE_PRIMARY, SURVIVES_DEPENDENCIES};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::{Error, Finding, findings};
@@ -30,7 +30,7 @@ findings! {
 ///
 /// # Errors
 /// It has fewer than two.
-pub fn may_have_dependencies(deployment: Deployment<'_>, built_in_check: &str) -> Result<(), Finding> {
+pub fn may_have_dependencies(deployment: OverlayContract<'_>, built_in_check: &str) -> Result<(), Finding> {
     let has_two = deployment.workloads().filter(|workload| workload.kind.is_serving()).count() > 1;
     // What is promised is tried in any case: an operator may create further workloads.
     if has_two || is_promised(deployment, built_in_check) || deployment.contract.origin.has_operators {
@@ -41,18 +41,18 @@ pub fn may_have_dependencies(deployment: Deployment<'_>, built_in_check: &str) -
 }
 
 /// The promises of the records, which depend on calls and on volumes.
-pub fn of_records(deployment: Deployment<'_>) -> Vec<&str> {
+pub fn of_records(deployment: OverlayContract<'_>) -> Vec<&str> {
     deployment.records().map(|records| deployment.contract.promise_of(records.promise())).collect()
 }
 
 /// Whether the contract has records, or a promise that has or lists this id.
-pub fn is_promised(deployment: Deployment<'_>, id: &str) -> bool {
+pub fn is_promised(deployment: OverlayContract<'_>, id: &str) -> bool {
     !deployment.promises_with_id(id).is_empty() || !of_records(deployment).is_empty()
 }
 
 /// Whether clients send requests that the user has chosen.
 pub fn has_real_requests(ctx: &ScenarioContext) -> bool {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let is_chosen = ctx.endpoints.iter().any(|endpoint| endpoint.is_from_contract && endpoint.url.starts_with("http"));
     is_chosen || deployment.records().next().is_some() || deployment.pipelines().next().is_some()
 }
@@ -68,13 +68,13 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     let all = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&all);
     // How a stub takes a fault says nothing about its program, so its calls count only on request.
-    let is_promised = |built_in_check: BuiltInCheck| is_promised(ctx.deployment(), built_in_check.id);
+    let is_promised = |built_in_check: BuiltInCheck| is_promised(ctx.overlay_contract(), built_in_check.id);
     let is_requested =
         ctx.is_selected || [SURVIVES_DEPENDENCIES, BOUNDS_REQUESTS, HAS_ONE_PRIMARY].into_iter().any(is_promised);
     let is_made = |edge: &&Edge| {
         let callers = manifests.workloads.iter().filter(|workload| Peer::from_manifest(workload.manifest) == edge.from);
         let mut containers = callers.flat_map(|caller| caller.containers());
-        (edge.is_observed && is_requested) || !containers.any(|container| is_substitute(container, &ctx.deployment().contract.images))
+        (edge.is_observed && is_requested) || !containers.any(|container| is_substitute(container, &ctx.overlay_contract().contract.images))
     };
     let found = edges::dependencies(graph.edges().iter().filter(is_made), &ctx.workloads);
     Ok(found.into_iter().filter(|dependency| !ports(ctx, dependency).is_empty()).collect())

@@ -7,7 +7,7 @@ pub mod files;
 use crate::experiment::file;
 use crate::schedule::{Action, Fault, Impact, Schedule, SetUp};
 use gauntlet_cluster::host::programs::Tool;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::reference::exists;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::scenario::ClusterNeed;
@@ -48,12 +48,12 @@ impl Test {
         self.entries.first().map_or("", |entry| &entry.file)
     }
 
-    fn entries_for<'a>(&'a self, deployment: Deployment<'a>) -> impl Iterator<Item = &'a Schedule> {
+    fn entries_for<'a>(&'a self, deployment: OverlayContract<'a>) -> impl Iterator<Item = &'a Schedule> {
         self.entries.iter().filter(move |entry| exists(&entry.overlays, deployment.overlay_name))
     }
 
     /// The place of each command that it runs on this machine for the deployment, as `FILE:LINE`.
-    pub fn host_commands(&self, deployment: Deployment<'_>) -> Vec<String> {
+    pub fn host_commands(&self, deployment: OverlayContract<'_>) -> Vec<String> {
         let places = self.entries_for(deployment).flat_map(|entry| {
             let commands = entry.actions().filter(|action| matches!(action.value, Action::Run(_)));
             commands.map(|action| format!("{}:{}", entry.file, action.line))
@@ -82,7 +82,7 @@ impl Scenario for Test {
         }
     }
 
-    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+    fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let mut entries: Vec<&Schedule> = self.entries_for(deployment).collect();
         entries.sort_by_key(|entry| {
             (!entry.set_ups().any(SetUp::is_used_up), entry.set_ups().any(|set_up| set_up == SetUp::Disposable))
@@ -90,11 +90,11 @@ impl Scenario for Test {
         any_of(entries.into_iter().flat_map(|entry| plans(deployment, entry)), NoTests)
     }
 
-    fn awaits_answers(&self, deployment: Deployment<'_>) -> bool {
+    fn awaits_answers(&self, deployment: OverlayContract<'_>) -> bool {
         self.entries_for(deployment).any(|entry| entry.for_each.is_some()) && may_be_replicated(deployment, None)
     }
 
-    fn cluster(&self, deployment: Deployment<'_>, has_previous: bool) -> ClusterNeed {
+    fn cluster(&self, deployment: OverlayContract<'_>, has_previous: bool) -> ClusterNeed {
         let set_up = self.entries_for(deployment).flat_map(Schedule::set_ups).next();
         set_up
             .filter(|set_up| has_previous || *set_up != SetUp::PreviousRelease)
@@ -109,14 +109,14 @@ impl Scenario for Test {
         self.set_ups().any(|set_up| set_up == SetUp::PreviousRelease)
     }
 
-    fn further_needs(&self, deployment: Deployment<'_>) -> Vec<Capability> {
+    fn further_needs(&self, deployment: OverlayContract<'_>) -> Vec<Capability> {
         let stated = self.entries_for(deployment).flat_map(|entry| entry.needs.cluster.iter().copied());
         self.entries_for(deployment).flat_map(Schedule::faults).filter_map(Fault::needs).chain(stated).collect()
     }
 }
 
 /// A file may have experiments for several kinds of stores. One that names its store must find it.
-fn plans<'a>(deployment: Deployment<'a>, entry: &'a Schedule) -> Vec<Plan<'a>> {
+fn plans<'a>(deployment: OverlayContract<'a>, entry: &'a Schedule) -> Vec<Plan<'a>> {
     let mut plans = file::plans(deployment, entry, &|_| true);
     if plans.is_empty() {
         let why = NoSubject { experiment: entry.name.value.clone() };

@@ -7,7 +7,7 @@ use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::disruption::{self, Evictions, Late};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::object::Pdb;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::workload::WorkloadEntry;
@@ -36,7 +36,7 @@ const SERVER_HAS_TIME_WITHIN: Duration = Duration::from_secs(60);
 /// The pods were not all ready and counted to begin with, or the API gave neither a grant nor a refusal.
 pub async fn exhaust(ctx: &ScenarioContext, pdb: Pdb<'_>) -> Result<Evictions, Error> {
     let workload = pdb.workload;
-    let replicas = ctx.deployment().replicas(workload);
+    let replicas = ctx.overlay_contract().replicas(workload);
     let what = format!("all pods of {} to be ready, and its PDB to count them", workload.name.value);
     let counted = |snapshot: &Snapshot| {
         all_ready(workload, replicas, snapshot).and_then(|()| all_counted(workload, replicas, snapshot))
@@ -45,7 +45,7 @@ pub async fn exhaust(ctx: &ScenarioContext, pdb: Pdb<'_>) -> Result<Evictions, E
     let snapshot = ctx.view().snapshot();
     let others = also_counted(workload, &snapshot);
     // The PDB is not to blame for pods that should not be there.
-    let promise = others.iter().find_map(|pod| broken_by(pod, ctx.deployment(), &snapshot)).unwrap_or(pdb.promise);
+    let promise = others.iter().find_map(|pod| broken_by(pod, ctx.overlay_contract(), &snapshot)).unwrap_or(pdb.promise);
     let mut requested = Vec::new();
     let mut evicted = Vec::new();
     let mut pods = ready::pods_of(workload, &ctx.view().snapshot());
@@ -94,7 +94,7 @@ pub(super) async fn await_return(
             None => are_ready(snapshot),
         }
     };
-    let within = READY_AGAIN_WITHIN.max(ctx.deployment().contract.steady_state.within.0);
+    let within = READY_AGAIN_WITHIN.max(ctx.overlay_contract().contract.steady_state.within.0);
     let late = ctx.view().wait_for(&what, within, ctx.progress(), back).await.err()?;
     Some(Late { at_us: now_us(), after_us: micros(late.after), last_seen: late.last_seen })
 }
@@ -179,7 +179,7 @@ fn also_counted(workload: &WorkloadEntry, snapshot: &Snapshot) -> Vec<Arc<Pod>> 
 }
 
 /// The promise that a pod breaks by existing: the contract lists its workload only for other overlays.
-fn broken_by<'a>(pod: &Arc<Pod>, deployment: Deployment<'a>, snapshot: &Snapshot) -> Option<&'a Ref> {
+fn broken_by<'a>(pod: &Arc<Pod>, deployment: OverlayContract<'a>, snapshot: &Snapshot) -> Option<&'a Ref> {
     let owns_pod = |workload: &&WorkloadEntry| ready::pods_of(workload, snapshot).contains(pod);
     if deployment.listed_workloads().any(|workload| owns_pod(&workload)) {
         return None;
@@ -204,7 +204,7 @@ mod tests {
     #[test]
     fn a_pod_of_another_overlay_that_a_pdb_counts_breaks_the_inventory() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let deployment = contract.deployment(None).unwrap();
+        let deployment = contract.for_overlay(None).unwrap();
         let nats = deployment.workload("cordum-nats").unwrap();
         let labels = json!({"app": "nats", "pod-template-hash": "5d9"});
         let pod = |name: &str, kind: &str, owner: &str| {

@@ -65,7 +65,7 @@ struct Answers {
 /// # Errors
 /// The API gave neither a grant nor a refusal.
 pub async fn exhaust_pdbs(ctx: &ScenarioContext, watcher: &Watcher<'_>) -> Result<(), Error> {
-    let mut promised: Vec<Pdb<'_>> = ctx.deployment().pdbs().collect();
+    let mut promised: Vec<Pdb<'_>> = ctx.overlay_contract().pdbs().collect();
     let snapshot = ctx.view().snapshot();
     let mut others = own_pdbs(ctx, &snapshot);
     others.retain(|pdb| !promised.iter().any(|listed| selects_any(pdb, &pods_of(listed.workload, &snapshot))));
@@ -265,7 +265,7 @@ fn own_pdbs(ctx: &ScenarioContext, snapshot: &Snapshot) -> Vec<Arc<PodDisruption
 
 /// With the pods of stores that an operator runs without a workload.
 fn all_workloads(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
-    let bare = ctx.deployment().workloads().map(reference).filter(|workload| workload.kind == "Pod" && !ctx.workloads.contains(workload));
+    let bare = ctx.overlay_contract().workloads().map(reference).filter(|workload| workload.kind == "Pod" && !ctx.workloads.contains(workload));
     ctx.workloads.iter().filter(|workload| workload.is_serving()).cloned().chain(bare).collect()
 }
 

@@ -6,7 +6,7 @@ use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::WorkloadEntry;
-use gauntlet_core::contract::{Deployment, policy};
+use gauntlet_core::contract::{OverlayContract, policy};
 use gauntlet_core::built_in_check::SERVES;
 use gauntlet_core::status::Quorum;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, check_kinds, findings};
@@ -50,7 +50,7 @@ pub struct Floor<'a> {
 
 impl<'a> Floor<'a> {
     /// `None` if the overlay lacks the workload.
-    pub fn from_contract(deployment: Deployment<'a>, quorum: &'a policy::Quorum) -> Option<Self> {
+    pub fn from_contract(deployment: OverlayContract<'a>, quorum: &'a policy::Quorum) -> Option<Self> {
         let workload = deployment.workload(&quorum.workload.value)?;
         let members = deployment.replicas(workload);
         Some(Self {
@@ -61,7 +61,7 @@ impl<'a> Floor<'a> {
         })
     }
 
-    fn from_store(deployment: Deployment<'a>, quorum: &Quorum, pods: &[Arc<Pod>]) -> Self {
+    fn from_store(deployment: OverlayContract<'a>, quorum: &Quorum, pods: &[Arc<Pod>]) -> Self {
         let own = Snapshot { pods: pods.to_vec(), ..Snapshot::default() };
         let runs_one = |entry: &&WorkloadEntry| entry.kind.is_serving() && !ready::pods_of(entry, &own).is_empty();
         let [members, needed] = [quorum.pods.len(), quorum.needed].map(|count| u32::try_from(count).unwrap_or(u32::MAX));
@@ -84,7 +84,7 @@ impl<'a> Floor<'a> {
 }
 
 /// The stores in which a member can stand in for another.
-pub fn stores(deployment: Deployment<'_>) -> Vec<&Store> {
+pub fn stores(deployment: OverlayContract<'_>) -> Vec<&Store> {
     replicated::stores(deployment, |election| election != Election::None)
 }
 
@@ -93,7 +93,7 @@ pub fn stores(deployment: Deployment<'_>) -> Vec<&Store> {
 /// # Errors
 /// A store has no workload.
 pub async fn find<'a>(ctx: &'a ScenarioContext, fleet: &Fleet<'_>) -> Result<Vec<Floor<'a>>, Error> {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let promised = deployment.quorums().filter_map(|quorum| Floor::from_contract(deployment, quorum));
     // An unconfirmed quorum does not affect the verdict, and so cannot stand for that of a store.
     let (unconfirmed, mut floors): (Vec<_>, Vec<_>) = promised.partition(|floor| ctx.is_unconfirmed(floor.promise));
@@ -120,7 +120,7 @@ pub async fn find<'a>(ctx: &'a ScenarioContext, fleet: &Fleet<'_>) -> Result<Vec
 fn demanded<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> Option<Floor<'a>> {
     let mut pods = ctx.view().snapshot().pods.clone();
     pods.retain(|pod| pod.namespace().as_deref() == Some(namespace) && quorum.pods.contains(&pod.name_any()));
-    let floor = Floor::from_store(ctx.deployment(), quorum, &pods);
+    let floor = Floor::from_store(ctx.overlay_contract(), quorum, &pods);
     let need = format!("it needs {} of {} pods, since {}", floor.needed, floor.members, quorum.because);
     let check = ctx.check(QUORUM_KEPT, floor.promise).about(Subject::workload(floor.name()));
     let has_pdb = ctx.view().snapshot().pdbs.iter().any(|pdb| pods.iter().any(|pod| selects(pdb, pod)));
@@ -204,7 +204,7 @@ mod tests {
     #[test]
     fn a_contract_cannot_lower_the_quorum_of_a_store() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let deployment = contract.deployment(None).unwrap();
+        let deployment = contract.for_overlay(None).unwrap();
         let promised = Floor::from_contract(deployment, deployment.quorums().next().unwrap()).unwrap();
         for (needed, expected) in [(1, vec![2]), (2, vec![2]), (3, vec![2, 3])] {
             let mut floors = vec![promised.clone()];

@@ -6,7 +6,7 @@ use crate::eviction::pdbs::selects;
 use gauntlet_chaos::crash::CrashContainer;
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::workload::{WorkloadEntry, WorkloadKind};
 use gauntlet_core::{Error, findings};
 use gauntlet_engine::ScenarioContext;
@@ -29,7 +29,7 @@ pub struct MemberDown {
 }
 
 /// The StatefulSets with several pods, which are taken for members even without a driver.
-pub fn replicated_sets(deployment: Deployment<'_>) -> Vec<&WorkloadEntry> {
+pub fn replicated_sets(deployment: OverlayContract<'_>) -> Vec<&WorkloadEntry> {
     deployment.workloads().filter(|workload| workload.kind == WorkloadKind::StatefulSet && deployment.replicas(workload) > 1).collect()
 }
 
@@ -41,7 +41,7 @@ impl MemberDown {
     /// A store has no workload.
     pub async fn choose(ctx: &ScenarioContext, floors: &[Floor<'_>]) -> Result<Option<Self>, Error> {
         let snapshot = ctx.view().snapshot();
-        let groups = groups(ctx.deployment(), floors, &snapshot);
+        let groups = groups(ctx.overlay_contract(), floors, &snapshot);
         if groups.is_empty() {
             return Ok(None);
         }
@@ -74,7 +74,7 @@ pub async fn await_absence(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(
 
 /// The workloads of each quorum that can spare the fewest members, or else each StatefulSet with a PDB.
 /// The pods of a Deployment that is no store are no members: any other one can take their place.
-fn groups<'a>(deployment: Deployment<'a>, floors: &[Floor<'a>], snapshot: &Snapshot) -> Vec<Vec<&'a WorkloadEntry>> {
+fn groups<'a>(deployment: OverlayContract<'a>, floors: &[Floor<'a>], snapshot: &Snapshot) -> Vec<Vec<&'a WorkloadEntry>> {
     let has_members = |entry: &&WorkloadEntry| {
         entry.kind == WorkloadKind::StatefulSet || deployment.stores().any(|store| store.involves(&entry.name))
     };
@@ -111,7 +111,7 @@ mod tests {
     #[test]
     fn the_drained_node_has_another_member_and_not_the_one_that_is_down() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let nats = contract.deployment(None).unwrap().workload("cordum-nats").unwrap();
+        let nats = contract.for_overlay(None).unwrap().workload("cordum-nats").unwrap();
         let pod = |(n, node): (usize, char)| {
             let pod = json!({
                 "metadata": {"name": format!("n-{n}"), "namespace": "cordum", "labels": nats.labels},

@@ -77,7 +77,7 @@ pub(super) fn check_drain(ctx: &ScenarioContext, node: &str, before: &Snapshot) 
 
 /// The workloads that have room for a further pod only because Gauntlet has chosen the size of the cluster.
 fn with_spare<'a>(ctx: &ScenarioContext, manifests: &Manifests<'a>) -> Vec<Cramped<'a>> {
-    if ctx.has_given_nodes || ctx.deployment().overlay.nodes.is_some() || ctx.access().is_shared {
+    if ctx.has_given_nodes || ctx.overlay_contract().overlay.nodes.is_some() || ctx.access().is_shared {
         return vec![];
     }
     let nodes = ctx.cluster().workers().len() as u64;

@@ -14,7 +14,7 @@ use crate::schedule::{
 };
 use gauntlet_clients::{Client, Load, Started, start_all};
 use gauntlet_cluster::host::programs;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::verdict::MissingCapability;
 use gauntlet_core::words::plural;
@@ -41,7 +41,7 @@ findings! {
 }
 
 /// One plan for each subject of the experiment. Of the stores that it selects, only those count that are meant.
-pub fn plans<'a>(deployment: Deployment<'a>, entry: &'a Schedule, is_meant: &dyn Fn(&Store) -> bool) -> Vec<Plan<'a>> {
+pub fn plans<'a>(deployment: OverlayContract<'a>, entry: &'a Schedule, is_meant: &dyn Fn(&Store) -> bool) -> Vec<Plan<'a>> {
     let plan = |store: Option<&'a Store>| match without_roles(deployment, entry) {
         Some(workload) => Plan::untestable(RolesUnknown { workload: workload.to_owned() }),
         None if entry.uses_helm() && !deployment.overlay.has_chart => Plan::untestable(NoChart),
@@ -73,7 +73,7 @@ fn check_services(ctx: &ScenarioContext, entry: &Schedule) -> Result<(), Error> 
 }
 
 /// A workload with several pods whose primary the schedule needs, and that cannot be asked for it.
-fn without_roles<'a>(deployment: Deployment<'_>, entry: &'a Schedule) -> Option<&'a str> {
+fn without_roles<'a>(deployment: OverlayContract<'_>, entry: &'a Schedule) -> Option<&'a str> {
     let of_commands = entry.actions().flat_map(|action| action.value.targets());
     let targets = entry.faults().flat_map(Fault::targets).chain(of_commands);
     let roles = targets.filter(|target| matches!(target, Target::Primary(_) | Target::Replica(_)));
@@ -101,7 +101,7 @@ async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> 
     let members = store.map(|store| Members::new(ctx, store)).transpose()?;
     let written = members.map_or(Ok(entry.steps.clone()), |members| store::bound_steps(members, entry))?;
     let steps = Box::pin(placeholders::at_start(ctx, without_optional(ctx, entry, written))).await?;
-    let promise = store.map_or(entry.promise.as_str(), |store| store::promise(ctx.deployment(), store, entry));
+    let promise = store.map_or(entry.promise.as_str(), |store| store::promise(ctx.overlay_contract(), store, entry));
     let mut checks = members.map(|members| StoreChecks::new(members, entry, promise));
     if steps.is_empty() {
         return Ok(());
@@ -154,7 +154,7 @@ fn is_about_quorums(entry: &Schedule) -> bool {
 
 /// The steps that this run takes, each with its index.
 fn without_optional(ctx: &ScenarioContext, entry: &Schedule, steps: Vec<Step>) -> Vec<(usize, Step)> {
-    let is_promised = crate::calls::is_promised(ctx.deployment(), &entry.promise);
+    let is_promised = crate::calls::is_promised(ctx.overlay_contract(), &entry.promise);
     let is_taken = |(_, step): &(usize, Step)| !step.optional || ctx.is_selected || is_promised;
     let (taken, others): (Vec<_>, Vec<_>) = steps.into_iter().enumerate().partition(is_taken);
     if !others.is_empty() {
@@ -179,7 +179,7 @@ fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
         ctx.inapplicable(ProgramMissing { program: program.clone() });
         return false;
     }
-    let mut stubs = ctx.deployment().contract.images.iter().filter(|image| image.stub().is_some());
+    let mut stubs = ctx.overlay_contract().contract.images.iter().filter(|image| image.stub().is_some());
     if let Some(image) = stubs.find(|image| entry.needs.images.contains(&image.name.value)) {
         ctx.inapplicable(ImageReplaced { image: image.name.value.clone() });
         return false;
@@ -195,5 +195,5 @@ fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
 fn pinned_clients<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Vec<Client<'a>> {
     let is_partition = |step: &Step| store::has_checks(step) && step.loss().is_some_and(Loss::is_partition);
     let is_needed = entry.features().contains(&Feature::Streams) && entry.steps.iter().any(is_partition);
-    if is_needed { Client::pinned(ctx.deployment()) } else { vec![] }
+    if is_needed { Client::pinned(ctx.overlay_contract()) } else { vec![] }
 }

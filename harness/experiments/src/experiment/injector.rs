@@ -154,7 +154,7 @@ impl<'a> LiveInjector<'a> {
             };
             let seed = ctx.seed.derive(&format!("{} {index} {written}", self.number));
             let search = Search { experiment: self.experiment, seed, earlier: earlier.unwrap_or_default(), is_free: &is_free };
-            let within = ctx.deployment().contract.steady_state.within.0;
+            let within = ctx.overlay_contract().contract.steady_state.within.0;
             let more = ctx.poll_until(&format!("the target {written}"), within, || search.find(target)).await;
             found.extend(more.map_err(|late| Error::harness(late.to_string()))?);
         }
@@ -286,7 +286,7 @@ impl Injector for LiveInjector<'_> {
     async fn await_condition(&self, index: usize, condition: &Condition) -> bool {
         let ctx = self.experiment.ctx;
         let at_most = self.step.faults[index].timing.at_most;
-        let within = at_most.unwrap_or(ctx.deployment().contract.steady_state.within).0;
+        let within = at_most.unwrap_or(ctx.overlay_contract().contract.steady_state.within).0;
         let what = flow(&json!(condition));
         let waited = match condition {
             Condition::Ready(name) if at_most.is_none() => {

@@ -19,7 +19,7 @@ pub(super) async fn primaries(experiment: &RunningExperiment<'_>, workload: &Wor
     let ctx = experiment.ctx;
     let store = store_of(ctx, workload);
     // Where nothing changes the roles, the primary stays in the store's first workload.
-    let is_fixed = |store: &Store| replicated::election(ctx.deployment(), store).is_none_or(|by| by == Election::None);
+    let is_fixed = |store: &Store| replicated::election(ctx.overlay_contract(), store).is_none_or(|by| by == Election::None);
     let mut eligible = members(ctx, workload);
     eligible.retain(|victim| store.is_none_or(|store| !is_fixed(store) || store.workload.value == victim.name));
     if let [only] = &eligible[..]

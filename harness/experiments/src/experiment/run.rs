@@ -110,7 +110,7 @@ impl Run<'_, '_> {
     }
 
     fn steady_within(&self) -> std::time::Duration {
-        self.experiment.ctx.deployment().contract.steady_state.within.0
+        self.experiment.ctx.overlay_contract().contract.steady_state.within.0
     }
 
     /// Takes a step without faults. Returns whether it has passed.
@@ -220,10 +220,10 @@ impl Run<'_, '_> {
             None => step_settings::situation(step, pending.placeholder.as_ref()).unwrap_or_else(numbered),
         };
         let promise = self.promise_of(step);
-        let mut settings = StepSettings::new(ctx.deployment(), step, promise, situation);
+        let mut settings = StepSettings::new(ctx.overlay_contract(), step, promise, situation);
         settings.recovers_from = drained;
         settings.limits.extend(checks::limits(ctx, step, self.promise));
-        let objective = checks::drains::objective(ctx.deployment());
+        let objective = checks::drains::objective(ctx.overlay_contract());
         if let Some(objective) = objective.filter(|_| self.entry.has(ExperimentCheck::DrainObjective)) {
             settings.keep_to(objective);
         }

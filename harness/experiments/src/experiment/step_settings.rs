@@ -4,7 +4,7 @@ use crate::eviction::EMPTY_WITHIN;
 use crate::schedule::{Calls, CallsAre, Fault, Limits, Placeholder, Step, StepCheck, without_namespace};
 use gauntlet_clients::StatedLimits;
 use gauntlet_core::Situation;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::objective::Drain;
 use gauntlet_core::words::list;
 use std::collections::BTreeMap;
@@ -50,7 +50,7 @@ pub struct StepSettings {
 }
 
 impl StepSettings {
-    pub fn new(deployment: Deployment<'_>, step: &Step, promise: &str, situation: Situation) -> Self {
+    pub fn new(deployment: OverlayContract<'_>, step: &Step, promise: &str, situation: Situation) -> Self {
         let steady_within = deployment.contract.steady_state.within;
         Self {
             promise: promise.to_owned(),

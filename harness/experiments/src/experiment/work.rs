@@ -47,7 +47,7 @@ impl Work {
                 return Ok(is_up);
             }
             Self::Job { namespace, name } => {
-                let within = ctx.deployment().contract.steady_state.within.0;
+                let within = ctx.overlay_contract().contract.steady_state.within.0;
                 ctx.note(match await_end(ctx, &namespace, &name, within).await {
                     Ok(end) => format!("the job {name} has {}", if end.succeeded { "succeeded" } else { "failed" }),
                     Err(error) => error.message,

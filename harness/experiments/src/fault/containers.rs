@@ -47,7 +47,7 @@ pub fn main_container(ctx: &ScenarioContext, victim: &Victim) -> String {
     }
     let mut containers =
         victim.pod.spec.iter().flat_map(|spec| &spec.containers).map(|container| container.name.as_str());
-    let named = ctx.deployment().workload(&victim.workload.name).map(|workload| workload.main_container());
+    let named = ctx.overlay_contract().workload(&victim.workload.name).map(|workload| workload.main_container());
     let main = containers.clone().find(|container| Some(*container) == named);
     main.or_else(|| containers.next()).unwrap_or_default().to_owned()
 }

@@ -26,7 +26,7 @@ pub(super) async fn upgrade(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
     let policies: Vec<Value> =
         release.objects.iter().filter(|object| object["kind"] == "NetworkPolicy").cloned().collect();
     // Admit the clients together with the release's own policies.
-    let targets = [ctx.endpoints.to_vec(), inferred::targets(ctx.deployment(), &release.objects)].concat();
+    let targets = [ctx.endpoints.to_vec(), inferred::targets(ctx.overlay_contract(), &release.objects)].concat();
     let upgrade = ctx.upgrade_to(release, pods::policies_of_services(&targets, &policies));
     Ok(if changes_anything(ctx.deployed_objects(), &release.objects) { upgrade.even_if_unchanged() } else { upgrade })
 }

@@ -48,7 +48,7 @@ struct Placement {
 impl Placement {
     fn current(ctx: &ScenarioContext) -> Self {
         let snapshot = ctx.view().snapshot();
-        let deployment = ctx.deployment();
+        let deployment = ctx.overlay_contract();
         let pods = || {
             ctx.workloads.iter().flat_map(|workload| workload.pods(&snapshot)).filter(|pod| !ready::is_finished(pod))
         };

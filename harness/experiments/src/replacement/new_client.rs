@@ -55,7 +55,7 @@ pub async fn dismiss_refused(
     situation: Situation,
     changed: &[String],
 ) -> Result<(), Error> {
-    let stores: Vec<&Store> = ctx.deployment().stores().filter(|_| !changed.is_empty()).collect();
+    let stores: Vec<&Store> = ctx.overlay_contract().stores().filter(|_| !changed.is_empty()).collect();
     for store in stores {
         let name = store.name.as_str();
         if fleet.progress_of(|client| client == name, 1, SERVED_WITHIN).await? || connect(ctx, store).await?.is_err() {

@@ -34,7 +34,7 @@ use crate::schedule::{Schedule, Step};
 use campaign::{Campaign, Task};
 use futures::future::BoxFuture;
 use gauntlet_clients::{Load, start_all};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::search::Status;
 use gauntlet_core::words::plural;
@@ -93,7 +93,7 @@ impl Search {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.remark(AvailabilityNotJudged);
-        if ctx.deployment().stores().next().is_some() {
+        if ctx.overlay_contract().stores().next().is_some() {
             ctx.remark(EarlierWritesNotRead);
         }
         // Some calls exist only under load.
@@ -119,7 +119,7 @@ impl Search {
             ctx.note(format!("step {}: {}", number + 1, wording::step(step)));
             self.state().course.steps.push(step.clone());
             experiment::save(ctx, &Schedule::new(&ctx.slug(), steps[..=number].to_vec()))?;
-            let settings = StepSettings::new(ctx.deployment(), step, built_in_check::REPLACES.id, situation(number));
+            let settings = StepSettings::new(ctx.overlay_contract(), step, built_in_check::REPLACES.id, situation(number));
             let turn = Turn { experiment, step, number, attempt: 1, settings: StepSettings { may_skip_faults: true, ..settings } };
             let Some(ending) = turn.take().await? else { return Ok(false) };
             let snapshot = ctx.view().snapshot();
@@ -149,7 +149,7 @@ impl Scenario for Search {
         }
     }
 
-    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+    fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         has_long_running_pods(deployment)?;
         Ok(vec![Plan::new(|ctx| self.run(ctx))])
     }
@@ -158,7 +158,7 @@ impl Scenario for Search {
         Some(self)
     }
 
-    fn further_needs(&self, _: Deployment<'_>) -> Vec<Capability> {
+    fn further_needs(&self, _: OverlayContract<'_>) -> Vec<Capability> {
         USES.to_vec()
     }
 

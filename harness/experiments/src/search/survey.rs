@@ -42,7 +42,7 @@ pub async fn space(ctx: &ScenarioContext) -> Result<Space, Error> {
 }
 
 fn workload(ctx: &ScenarioContext, workload: &WorkloadRef, snapshot: &Snapshot) -> Workload {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let pods: Vec<&Pod> = workload.pods(snapshot).map(AsRef::as_ref).collect();
     let own_store = store_of(ctx, workload);
     let store = own_store.or_else(|| deployment.stores().find(|store| store.involves(&workload.name)));

@@ -4,7 +4,7 @@
 use super::manifests::already_decided;
 use super::store_settings;
 use gauntlet_core::admission::Answers;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{CheckResult, Finding, Info, findings};
 use gauntlet_engine::{Plan, Scenario};
@@ -30,7 +30,7 @@ impl Scenario for Conformance {
         }
     }
 
-    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+    fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         // Without any object, each entry that can be compared is missing.
         let compared = gauntlet_conformance::check(self.info().name, deployment, &[], &Ok(vec![]));
         let settings =
@@ -46,13 +46,13 @@ impl Scenario for Conformance {
         Ok(vec![plan.judges(contexts).judges(sized.flat_map(|workload| &workload.replicas_promise))])
     }
 
-    fn asks_api_server(&self, deployment: Deployment<'_>, objects: &[Value]) -> bool {
+    fn asks_api_server(&self, deployment: OverlayContract<'_>, objects: &[Value]) -> bool {
         gauntlet_conformance::depends_on_defaults(deployment, objects)
     }
 
     fn check_manifests(
         &self,
-        deployment: Deployment<'_>,
+        deployment: OverlayContract<'_>,
         objects: &[Value],
         answers: &Answers,
     ) -> Option<Vec<CheckResult>> {
@@ -96,7 +96,7 @@ mod tests {
         for (of, variants) in table {
             let (system, overlay) = of.split_once('/').unwrap();
             let system = systems::load(system).unwrap();
-            let deployment = system.contract.deployment(Some(overlay)).unwrap();
+            let deployment = system.contract.for_overlay(Some(overlay)).unwrap();
             let text = std::fs::read_to_string(system.directory.join(format!("rendered/{overlay}.yaml"))).unwrap();
             let rendered = yaml::parse_all(&of, &text).unwrap();
             let accepted = deployment.accepted();

@@ -32,7 +32,7 @@ const OF_LIMIT_RANGER: [&str; 2] = [" usage per Container ", " ratio per Contain
 /// # Errors
 /// The API server could not be reached.
 pub async fn check(ctx: &ResultContext) -> Result<(), Error> {
-    for promised in ctx.deployment().default_resources().collect::<Vec<_>>() {
+    for promised in ctx.overlay_contract().default_resources().collect::<Vec<_>>() {
         let check = ctx.check(LIMITS_APPLIED, promised.promise.as_str()).when(Situation::NoFault);
         let admitted = dry_run(ctx, promised.namespace).await?;
         ctx.record(judge(&check.about(Subject::object(promised.namespace)), promised.item, admitted));

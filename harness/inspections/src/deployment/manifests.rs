@@ -1,7 +1,7 @@
 //! `deployment.manifests`: errors in the manifests that show without a cluster. It needs no contract.
 
 use gauntlet_core::admission::Answers;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::prerequisites::Pvc;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::built_in_check::{self, ACCEPTED, BuiltInCheck, REFERS};
@@ -40,11 +40,11 @@ impl Scenario for Manifests {
         }
     }
 
-    fn plan<'a>(&'a self, _: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+    fn plan<'a>(&'a self, _: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         Ok(vec![Plan::inspection(already_decided)])
     }
 
-    fn asks_api_server(&self, _: Deployment<'_>, _: &[Value]) -> bool {
+    fn asks_api_server(&self, _: OverlayContract<'_>, _: &[Value]) -> bool {
         true
     }
 
@@ -54,7 +54,7 @@ impl Scenario for Manifests {
 
     fn check_manifests(
         &self,
-        deployment: Deployment<'_>,
+        deployment: OverlayContract<'_>,
         objects: &[Value],
         answers: &Answers,
     ) -> Option<Vec<CheckResult>> {

@@ -2,7 +2,7 @@
 
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use k8s_openapi::api::core::v1::Pod;
@@ -12,7 +12,7 @@ use kube::ResourceExt;
 pub const REQUESTS_PER_SECOND: u32 = 5;
 
 /// An endpoint for each promised TCP port, on one ready pod of each long-running workload.
-pub fn promised(deployment: Deployment<'_>, snapshot: &Snapshot) -> Vec<Endpoint> {
+pub fn promised(deployment: OverlayContract<'_>, snapshot: &Snapshot) -> Vec<Endpoint> {
     let workload_ports = |workload: &WorkloadEntry| {
         let ready = pods_of(workload, snapshot).into_iter().filter(|pod| is_ready(pod));
         pod_endpoints(workload, &*ready.min_by_key(|pod| pod.name_any())?)

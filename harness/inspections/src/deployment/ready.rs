@@ -19,7 +19,7 @@ use gauntlet_core::admission::Answers;
 use gauntlet_core::checks::findings::NoLongerReady;
 use gauntlet_core::checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, STAYS_READY, WORKLOAD_STARTS};
 use gauntlet_core::checks::restarts::{self, Restarted, Running};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
@@ -97,7 +97,7 @@ impl Scenario for Ready {
         }
     }
 
-    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+    fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let listening =
             deployment.workloads().filter(|workload| workload.kind.is_serving() && !workload.ports.is_empty());
         let promises = listening.map(|workload| &workload.promise);
@@ -115,7 +115,7 @@ impl Scenario for Ready {
     }
 
     /// No cluster brings up more replicas than the manifests ask for.
-    fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value], _: &Answers) -> Option<Vec<CheckResult>> {
+    fn check_manifests(&self, deployment: OverlayContract<'_>, objects: &[Value], _: &Answers) -> Option<Vec<CheckResult>> {
         Some(gauntlet_conformance::too_few_replicas(self.info().name, deployment, objects))
             .filter(|broken| !broken.is_empty())
     }
@@ -123,7 +123,7 @@ impl Scenario for Ready {
 
 impl Ready {
     async fn run(&self, planned: &InspectionContext) -> Result<(), Error> {
-        let mut listed = planned.deployment().contract.clone();
+        let mut listed = planned.overlay_contract().contract.clone();
         listed.stores.retain(|store| !store.is_inferred());
         let ctx = &planned.with_contract(listed);
         ctx.without_fault();
@@ -160,7 +160,7 @@ impl Ready {
         };
         let pods = pods_of_services(ctx.deployed_objects(), &ctx.endpoints, &ctx.view().snapshot());
         let further = endpoint::further_ports(ctx.deployed_objects(), &ctx.endpoints);
-        let promised = ports::promised(ctx.deployment(), &ctx.view().snapshot());
+        let promised = ports::promised(ctx.overlay_contract(), &ctx.view().snapshot());
         let probing =
             ctx.with_endpoints(ctx.endpoints.iter().cloned().chain(further).chain(pods).chain(promised).collect());
         let (asked, replicates, is_cut_short) =
@@ -200,7 +200,7 @@ impl Ready {
 /// Checks that the members of each store are connected, and that its proxies lead to it. Inferred stores are confirmed
 /// only if one may have several members or a proxy.
 async fn check_members(planned: &InspectionContext, listed: &InspectionContext) -> Result<(), Error> {
-    if !may_be_replicated(planned.deployment(), None) && !stores::may_have_proxy(planned) {
+    if !may_be_replicated(planned.overlay_contract(), None) && !stores::may_have_proxy(planned) {
         return check_replication(listed).await;
     }
     let confirmed = planned.confirmed_model(stores::confirm).await?;
@@ -324,7 +324,7 @@ async fn check_running_jobs(ctx: &InspectionContext) {
         let why = Finding::from(JobWithStub { job: job.name.clone() });
         ctx.record(check.clone().about(Subject::workload(&job.name)).not_judged(why));
     }
-    let within = ctx.deployment().contract.steady_state.within.0;
+    let within = ctx.overlay_contract().contract.steady_state.within.0;
     for job in others {
         let Some(age) = job.runs_for(&snapshot, ready::now()) else { continue };
         let check = check.clone().about(Subject::workload(&job.name));
@@ -777,7 +777,7 @@ mod tests {
                 "metadata": {"name": "cordum-api-gateway", "namespace": "cordum"},
                 "spec": {"replicas": replicas, "template": template},
             });
-            let results = Ready.check_manifests(contract.deployment(None).unwrap(), &[gateway], &Ok(vec![]));
+            let results = Ready.check_manifests(contract.for_overlay(None).unwrap(), &[gateway], &Ok(vec![]));
             results.map(|results| (results[0].outcome, results[0].check.promise.to_string()))
         };
         assert_eq!(broken(1), Some((Outcome::Broken, "replicas".to_owned())));

@@ -1,6 +1,6 @@
 //! Compares the settings of stores in the manifests with the contract. A running server reports its own.
 
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::manifests::known_images::is_available_locally;
 use gauntlet_core::manifests::settings::Settings;
@@ -12,7 +12,7 @@ use gauntlet_stores::driver;
 use serde_json::Value;
 
 /// One result of that scenario for each promised setting whose value the manifests determine.
-pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value]) -> Vec<CheckResult> {
+pub fn check(scenario: &str, deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<CheckResult> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::new(&all);
     let results = deployment.listed_stores().filter_map(|store| {
@@ -26,7 +26,7 @@ pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value]) -> V
 
 fn check_store(
     scenario: &str,
-    deployment: Deployment<'_>,
+    deployment: OverlayContract<'_>,
     store: &Store,
     found: &Workload<'_>,
     configured: &Settings,
@@ -84,7 +84,7 @@ mod tests {
         ] {
             let mut objects = rendered.clone();
             objects.iter_mut().find(|object| object["metadata"]["name"] == name).unwrap()["data"][key] = text.into();
-            let results = check("s", system.contract.deployment(None).unwrap(), &objects);
+            let results = check("s", system.contract.for_overlay(None).unwrap(), &objects);
             let broken = results.iter().filter(|result| result.is_broken());
             let broken: Vec<String> = broken.map(|result| format!("{} {}", result.check.promise, result.finding)).collect();
             assert!(results.len() >= 3 && broken == expected, "{text}: {broken:?}");

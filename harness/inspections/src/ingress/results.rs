@@ -19,7 +19,7 @@ findings! {
 
 /// The entries of the contract for an Ingress.
 pub fn entries<'a>(ctx: &'a ResultContext, ingress: Owner<'_>) -> Vec<&'a Ingress> {
-    ctx.deployment().ingresses().filter(|entry| is_about(entry, ctx.deployed_objects(), ingress)).collect()
+    ctx.overlay_contract().ingresses().filter(|entry| is_about(entry, ctx.deployed_objects(), ingress)).collect()
 }
 
 pub fn check(

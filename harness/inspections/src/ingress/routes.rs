@@ -13,7 +13,7 @@ use super::timeouts::IDLE;
 use super::{affinity, credentials, results, settings, traefik};
 use gauntlet_clients::probe_endpoints;
 use gauntlet_cluster::host::programs::Tool;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{AsExpected, RequestFailed};
@@ -55,7 +55,7 @@ impl Scenario for IngressRoutes {
         &[Tool::IngressProxy]
     }
 
-    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+    fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let has_route = deployment.ingresses().next().is_some() || traefik::has_route(deployment);
         if !has_route && !deployment.expects(&built_in_check::INGRESS_ROUTES) {
             return Err(NoIngress.into());
@@ -79,7 +79,7 @@ impl IngressRoutes {
         if !is_judged
             && outward.is_empty()
             && routes.is_empty()
-            && ctx.deployment().expects(&built_in_check::INGRESS_ROUTES)
+            && ctx.overlay_contract().expects(&built_in_check::INGRESS_ROUTES)
         {
             ctx.record_absent(ctx.check(ROUTES_ANSWER, built_in_check::INGRESS_ROUTES.id), NoIngressToService);
         }
@@ -168,11 +168,11 @@ async fn through_own_controller(ctx: &InspectionContext, routes: &mut Vec<Route>
 fn record_absent(ctx: &InspectionContext, routes: &[Route]) {
     // A route that the entry of its own Ingress describes does not stand for a missing Ingress too.
     let is_described = |route: &Route| {
-        let own = ctx.deployment().ingresses().filter(|entry| entry.name.value == route.ingress);
+        let own = ctx.overlay_contract().ingresses().filter(|entry| entry.name.value == route.ingress);
         let own = own.filter(|entry| entry.host.is_none() || entry.host == route.host);
         own.flat_map(|entry| &entry.routes).any(|described| described.path == route.path)
     };
-    let absent = ctx.deployment().ingresses().filter(|entry| {
+    let absent = ctx.overlay_contract().ingresses().filter(|entry| {
         let mut candidates = routes.iter().filter(|route| route.ingress == entry.name.value || !is_described(route));
         !candidates.any(|candidate| is_about(entry, ctx.deployed_objects(), (&candidate.namespace, &candidate.ingress)))
     });

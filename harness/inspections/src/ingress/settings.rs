@@ -92,7 +92,7 @@ pub async fn annotations(
 
 /// How many requests each second a contract has clients send to the host of a route.
 fn load(ctx: &ResultContext, route: &Route) -> Option<u32> {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let asked =
         deployment.endpoints().filter_map(|endpoint| Some((endpoint.url.as_ref()?.value.as_str(), endpoint.requests_per_second?)));
     rate::load(asked, route.host.as_deref()?)
@@ -232,7 +232,7 @@ fn by_ingress(judged: Vec<(&Host, Option<Vec<Finding>>)>) -> BTreeMap<Owner<'_>,
 
 /// Certificates that the run generated are judged only if the contract promises TLS for the Ingress.
 pub fn is_judged(ctx: &ResultContext, host: &Host) -> bool {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let mut promised = entries(ctx, host.owner()).into_iter().filter(|entry| entry.tls.is_some());
     if !host.is_named {
         return promised.any(|entry| entry.host.as_deref() == Some(host.name.as_str()));

@@ -15,7 +15,7 @@ use gauntlet_clients::component_pod::PodIdentity;
 use gauntlet_clients::{Client, Fleet, Load, SERVED, SERVED_WITHIN};
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_cluster::ready;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::policy::{Alert, Monitoring, words};
 use gauntlet_core::contract::workload::ImageSource;
 use gauntlet_core::duration::HumanDuration;
@@ -63,7 +63,7 @@ impl Scenario for MonitoringScrape {
         &[Tool::Prometheus]
     }
 
-    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+    fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let monitoring = deployment.monitoring().ok_or(NoMonitoringPromised)?;
         Ok(vec![Plan::inspection(|ctx| self.run(ctx)).judges(&monitoring.promise)])
     }
@@ -72,7 +72,7 @@ impl Scenario for MonitoringScrape {
 impl MonitoringScrape {
     async fn run(&self, ctx: &InspectionContext) -> Result<(), Error> {
         ctx.without_fault();
-        let deployment = ctx.deployment();
+        let deployment = ctx.overlay_contract();
         let monitoring = deployment.monitoring().ok_or_else(|| Error::harness("no monitoring"))?;
         let all = Manifest::rendered(ctx.deployed_objects());
         let monitoring = &gauntlet_conformance::identity::monitoring(&Manifests::new(&all), monitoring);
@@ -97,7 +97,7 @@ impl MonitoringScrape {
             }
         };
         // Many metrics appear with the first event that they count.
-        let writers = if monitoring.metrics.is_empty() { vec![] } else { Client::for_data(ctx.deployment()) };
+        let writers = if monitoring.metrics.is_empty() { vec![] } else { Client::for_data(ctx.overlay_contract()) };
         let fleet = Fleet::writing(ctx, "events", Load::LIGHT, writers).await?;
         fleet.await_writers(SERVED, SERVED_WITHIN).await?;
         ctx.phase(Phase::Observe);
@@ -116,7 +116,7 @@ impl MonitoringScrape {
 async fn settings(ctx: &InspectionContext, monitoring: &Monitoring, rules: &Value) -> Result<Settings, Error> {
     let slices: Api<EndpointSlice> = Api::all(ctx.access().client.clone());
     let slices = slices.list(&ListParams::default()).await.with_context(|| "cannot list EndpointSlices")?;
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let snapshot = ctx.view().snapshot();
     let mut targets = targets(ctx.deployed_objects(), &Live { slices: &slices.items, pods: &snapshot.pods });
     for promised in &monitoring.targets {
@@ -136,7 +136,7 @@ async fn settings(ctx: &InspectionContext, monitoring: &Monitoring, rules: &Valu
 }
 
 /// Where the deployment expects Prometheus.
-fn identity(deployment: Deployment<'_>, monitoring: &Monitoring) -> PodIdentity {
+fn identity(deployment: OverlayContract<'_>, monitoring: &Monitoring) -> PodIdentity {
     let from = monitoring.from.as_ref().map(|from| from.value.as_str());
     let workload = from.and_then(|name| deployment.workload(name));
     let mut peers = deployment.contract.network.iter().flat_map(|network| &network.peers);
@@ -190,7 +190,7 @@ impl Judge<'_> {
     }
 
     async fn metrics(&self, prometheus: &Prometheus<'_>) {
-        let images = &self.ctx.deployment().contract.images;
+        let images = &self.ctx.overlay_contract().contract.images;
         for metric in &self.monitoring.metrics {
             let look = async || {
                 let names = prometheus.get(Side::Live, "label/__name__/values").await?;

@@ -14,7 +14,7 @@ use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{probe, ready};
 use gauntlet_core::confinement::{self, Attempts, Confinement, Process};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::workload::{Security, WorkloadEntry};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
@@ -74,7 +74,7 @@ struct Promised<'a> {
     promise: &'a str,
 }
 
-fn promised(deployment: Deployment<'_>) -> Vec<Promised<'_>> {
+fn promised(deployment: OverlayContract<'_>) -> Vec<Promised<'_>> {
     let promised = deployment.workloads().filter_map(|workload| {
         let security = deployment.security_of(workload)?;
         Some(Promised { workload, security, promise: security.promise.as_ref()?.as_str() })
@@ -96,7 +96,7 @@ impl Scenario for SecurityPods {
         }
     }
 
-    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<Plan<'a>>, Finding> {
+    fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         if promised(deployment).is_empty() {
             return Err(NoPodSecurityPromised.into());
         }
@@ -112,7 +112,7 @@ impl SecurityPods {
         ctx.view().complete().await;
         let snapshot = ctx.view().snapshot();
         let mut looking = Vec::new();
-        for promised in promised(ctx.deployment()) {
+        for promised in promised(ctx.overlay_contract()) {
             looking.push(look_at_workload(ctx, promised, &snapshot));
         }
         let results = join_all(looking).await;

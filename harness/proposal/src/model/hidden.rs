@@ -4,7 +4,7 @@
 use super::Model;
 use super::secrets::{certificate, files_read, read, tls_keys};
 use crate::{generated, needs};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::prerequisites::{Piece, Prerequisites, SecretValue, SourcedSecret, TlsKey};
 use gauntlet_core::manifests::secret_source::{self, Hidden, Part, SecretSource};
 use gauntlet_core::manifests::{Manifests, sops};
@@ -28,7 +28,7 @@ const TYPES: [(&str, &[&str]); 5] = [
 
 pub(super) fn add(
     model: &mut Model,
-    written: Deployment<'_>,
+    written: OverlayContract<'_>,
     known: &Manifests<'_>,
     is_simulated: bool,
 ) -> Result<(), Problems> {
@@ -89,7 +89,7 @@ fn add_used_keys(known: &Manifests<'_>, source: &mut SecretSource<'_>) {
 }
 
 /// Removes the keys whose values the contract gives. Returns whether anything is left to generate.
-fn without_listed_keys(written: Deployment<'_>, source: &mut SecretSource<'_>) -> bool {
+fn without_listed_keys(written: OverlayContract<'_>, source: &mut SecretSource<'_>) -> bool {
     let place = (source.namespace, source.name);
     let secrets = written.secrets().filter(|secret| (secret.namespace.as_str(), secret.name.as_str()) == place);
     let certificates = written.certificates().filter(|certificate| (certificate.namespace.as_str(), certificate.secret.as_str()) == place);
@@ -107,7 +107,7 @@ fn is_hidden(parts: &[Part]) -> bool {
 /// Moves the keys for TLS to a certificate, if one of them is hidden. A Secret without known keys may be for TLS too.
 fn add_certificate(
     prerequisites: &mut Prerequisites,
-    written: Deployment<'_>,
+    written: OverlayContract<'_>,
     known: &Manifests<'_>,
     source: &mut SecretSource<'_>,
 ) -> Result<(), Problems> {
@@ -195,7 +195,7 @@ data: {tls.crt: YQ==, tls.key: 'ENC[AES256_GCM,data:YQ==,iv:Yg==,tag:Yw==,type:s
     fn model(entries: &str) -> Model {
         let contract = Contract::parse("system.yaml", &format!("overlays: {{live: {{path: a}}}}\n{entries}")).unwrap();
         let manifests = Manifest::rendered(&yaml::parse_all("a", SHOP).unwrap());
-        Model::new(contract.deployment(None).unwrap(), &manifests, true, &[]).unwrap()
+        Model::new(contract.for_overlay(None).unwrap(), &manifests, true, &[]).unwrap()
     }
 
     #[test]

@@ -25,7 +25,7 @@ pub use names::check_names;
 pub(crate) use observed::NoReplicas;
 
 use gauntlet_core::contract::section::Section;
-use gauntlet_core::contract::{Contract, Deployment};
+use gauntlet_core::contract::{Contract, OverlayContract};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::manifests::{Manifest, Manifests, controllers, custom};
 use gauntlet_core::problem::Problems;
@@ -52,7 +52,7 @@ impl Model {
     /// # Errors
     /// The manifests contain a name that is invalid in a contract.
     pub fn new(
-        written: Deployment<'_>,
+        written: OverlayContract<'_>,
         manifests: &[Manifest],
         is_simulated: bool,
         sections: &[Section],
@@ -83,7 +83,7 @@ impl Model {
 }
 
 /// Reads and validates entries that follow from the manifests of an overlay, like those of a file.
-fn parse(written: Deployment<'_>, mut entries: Value) -> Result<Contract, Problems> {
+fn parse(written: OverlayContract<'_>, mut entries: Value) -> Result<Contract, Problems> {
     let path = written.overlay.path.as_str();
     entries["overlays"][written.overlay_name]["path"] = path.into();
     Contract::parse(path, &entries.to_string())

@@ -3,7 +3,7 @@
 //! What an operator or a Job may create is left to the run. An entry that promises an object is no mistake of the
 //! contract if the object is missing: scenarios judge it.
 
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::model::ManifestName;
 use gauntlet_core::contract::objective::{Pipeline, Serving, with_request_settings};
 use gauntlet_core::contract::own_client::OwnClient;
@@ -23,7 +23,7 @@ use serde_json::Value;
 ///
 /// # Errors
 /// Each name that stands for nothing, with its place in the file.
-pub fn check_names(deployment: Deployment<'_>, objects: &[Value]) -> Result<(), Problems> {
+pub fn check_names(deployment: OverlayContract<'_>, objects: &[Value]) -> Result<(), Problems> {
     let Some(file) = &deployment.contract.origin.file else { return Ok(()) };
     let all = Manifest::rendered(objects);
     let mut endpoints = with_request_settings(endpoint::endpoints(objects), deployment.endpoints());
@@ -40,7 +40,7 @@ pub fn check_names(deployment: Deployment<'_>, objects: &[Value]) -> Result<(), 
 
 struct Names<'a> {
     file: &'a str,
-    deployment: Deployment<'a>,
+    deployment: OverlayContract<'a>,
     manifests: Manifests<'a>,
     /// What clients will request.
     endpoints: Vec<Endpoint>,

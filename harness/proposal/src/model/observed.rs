@@ -5,7 +5,7 @@ use crate::{inventory, startup_timeout, stores};
 use gauntlet_core::contract::objective::Serving;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::workload::WorkloadEntry;
-use gauntlet_core::contract::{Contract, Deployment};
+use gauntlet_core::contract::{Contract, OverlayContract};
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::problem::Problems;
@@ -20,7 +20,7 @@ findings! {
 
 pub(super) fn add(
     model: &mut Model,
-    written: Deployment<'_>,
+    written: OverlayContract<'_>,
     known: &Manifests<'_>,
     sections: &[Section],
 ) -> Result<(), Problems> {
@@ -60,7 +60,7 @@ fn entries(known: &Manifests<'_>, sections: &[Section]) -> Value {
     })
 }
 
-fn add_workload(contract: &mut Contract, written: Deployment<'_>, observed: WorkloadEntry) {
+fn add_workload(contract: &mut Contract, written: OverlayContract<'_>, observed: WorkloadEntry) {
     if written.workload(&observed.name).is_none() {
         contract.workloads.push(WorkloadEntry { is_unlisted: true, ..observed });
         return;
@@ -70,7 +70,7 @@ fn add_workload(contract: &mut Contract, written: Deployment<'_>, observed: Work
     }
 }
 
-fn without_replicas(written: Deployment<'_>, known: &Manifests<'_>) -> Option<Finding> {
+fn without_replicas(written: OverlayContract<'_>, known: &Manifests<'_>) -> Option<Finding> {
     let idle = known.workloads.iter().filter(|workload| workload.initial_replicas() == 0 && written.workload(workload.name).is_none());
     let names: BTreeSet<String> = idle.map(|workload| workload.name.to_owned()).collect();
     (!names.is_empty()).then(|| NoReplicas { workloads: names.into_iter().collect() }.into())

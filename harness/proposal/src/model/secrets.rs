@@ -4,7 +4,7 @@
 use super::parse;
 use crate::generated;
 use gauntlet_core::connections::declared;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::prerequisites::{Prerequisites, TlsKey};
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::{Manifests, list};
@@ -17,7 +17,7 @@ const AUTHORITY: &str = "gauntlet";
 
 /// The prerequisites for these `missing` Secrets, which are entries of a contract with the keys that pods refer to.
 pub(super) fn generate(
-    written: Deployment<'_>,
+    written: OverlayContract<'_>,
     known: &Manifests<'_>,
     namespaces: &BTreeSet<&str>,
     missing: &[Value],
@@ -51,7 +51,7 @@ pub(super) fn generate(
 
 /// The prerequisites that have these entries under `key`, and the authority.
 pub(super) fn read(
-    written: Deployment<'_>,
+    written: OverlayContract<'_>,
     namespaces: &BTreeSet<&str>,
     key: &str,
     entries: Vec<Value>,
@@ -164,7 +164,7 @@ mod tests {
         ]);
         let empty = Contract::empty("shop", "live", "deploy").unwrap();
         let missing = [json!({"name": "db", "namespace": "default"})];
-        let written = empty.deployment(None).unwrap();
+        let written = empty.for_overlay(None).unwrap();
         let generated = generate(written, &Manifests::new(&all), &["default"].into(), &missing).unwrap();
         let certificate = &generated.certificates[0];
         let aliases: Vec<_> = certificate.aliases.iter().map(|(key, part)| (key.as_str(), part.name())).collect();

@@ -6,13 +6,13 @@ use gauntlet_core::contract::objective::{Consensus, Failover, Objectives};
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::contract::{Contract, Deployment};
+use gauntlet_core::contract::{Contract, OverlayContract};
 use gauntlet_core::manifests::Manifests;
 use gauntlet_core::problem::Problems;
 
 pub(super) fn add(
     model: &mut Model,
-    written: Deployment<'_>,
+    written: OverlayContract<'_>,
     known: &Manifests<'_>,
     sections: &[Section],
 ) -> Result<(), Problems> {
@@ -53,7 +53,7 @@ fn is_same_kind(one: &Store, other: &Store) -> bool {
 }
 
 /// The `defaults` name each store after its workload. They count for the store's promise, if it has one.
-fn add_objectives(contract: &mut Contract, written: Deployment<'_>, store: &Store, defaults: &Objectives) {
+fn add_objectives(contract: &mut Contract, written: OverlayContract<'_>, store: &Store, defaults: &Objectives) {
     let promise =
         |default: &Ref| store.promise.as_ref().filter(|id| written.is_promised(id)).unwrap_or(default).clone();
     let failover = defaults.failover.iter().find(|objective| objective.store.value == store.workload.value);

@@ -6,7 +6,7 @@ use super::secrets::generate;
 use crate::needs;
 use crate::row::Row;
 use gauntlet_core::connections::declared;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::manifests::{Manifest, Manifests, list as list_of, secret_source};
 use gauntlet_core::problem::Problems;
 use gauntlet_core::words::by_kind;
@@ -24,7 +24,7 @@ findings! {
 
 pub(super) fn add(
     model: &mut Model,
-    written: Deployment<'_>,
+    written: OverlayContract<'_>,
     known: &Manifests<'_>,
     is_simulated: bool,
 ) -> Result<(), Problems> {

@@ -32,7 +32,7 @@ spec:
 fn model(entries: &str) -> Model {
     let contract = Contract::parse("system.yaml", &format!("overlays: {{live: {{path: a}}}}\n{entries}")).unwrap();
     let manifests = Manifest::rendered(&yaml::parse_all("a", SHOP).unwrap());
-    Model::new(contract.deployment(None).unwrap(), &manifests, true, &[]).unwrap()
+    Model::new(contract.for_overlay(None).unwrap(), &manifests, true, &[]).unwrap()
 }
 
 #[test]
@@ -53,7 +53,7 @@ fn what_the_contract_states_wins_and_the_manifests_say_the_rest() {
         (format!("workloads: [{{{web}, replicas: 5}}]\nsteadyState: {{within: 5m}}"), 5, 300),
     ] {
         let contract = model(&entries).contract;
-        let deployment = contract.deployment(None).unwrap();
+        let deployment = contract.for_overlay(None).unwrap();
         assert_eq!(deployment.workloads().map(|workload| deployment.replicas(workload)).collect::<Vec<_>>(), [replicas]);
         assert_eq!(contract.steady_state.within.0.as_secs(), seconds, "{entries}");
     }
@@ -84,7 +84,7 @@ fn names_that_stand_for_nothing_are_found() {
         ("endpoints: [{service: wbe}]".to_owned(), "no Service is called `wbe`"),
     ] {
         let model = model(&entries);
-        let problems = check_names(model.contract.deployment(None).unwrap(), &model.objects);
+        let problems = check_names(model.contract.for_overlay(None).unwrap(), &model.objects);
         let problems = problems.err().map(|problems| problems.to_string()).unwrap_or_default();
         assert!(problems.contains(expected) && problems.is_empty() == expected.is_empty(), "{entries}: {problems}");
     }

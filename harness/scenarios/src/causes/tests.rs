@@ -88,7 +88,7 @@ fn explained(objects: &[Value], result: CheckResult, facts: &Facts) -> Vec<Strin
         ..FaultRecord::new(FaultId::new("stop", 1), "stop node-1", Control::NotRun)
     };
     let observations = &Observations { faults: vec![fault], checks: vec![result], ..Observations::default() };
-    let deployment = contract.deployment(None).unwrap();
+    let deployment = contract.for_overlay(None).unwrap();
     let mut lines = Vec::new();
     for explanation in explain(Failure { deployment, manifests, endpoints: &[], observations, facts }) {
         lines.extend(explanation.lost.map(|lost| lost.message));

@@ -87,7 +87,7 @@ fn look_alike(servers: &Servers, of: &Workload<'_>, manifests: &Manifests<'_>) -
 fn peers(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Peer> {
     let is_own_cluster = ctx.cluster().capabilities().contains(&Capability::EnforcePolicies);
     let mut peers = gauntlet_proposal::network_peers(manifests);
-    peers.retain(|peer| match ctx.deployment().workloads().any(|workload| workload.namespace.value == peer.namespace) {
+    peers.retain(|peer| match ctx.overlay_contract().workloads().any(|workload| workload.namespace.value == peer.namespace) {
         // These namespaces get an unlabelled pod anyway.
         true => !peer.labels.is_empty(),
         false => is_own_cluster && peer.namespace != "kube-system",

@@ -25,7 +25,7 @@ pub struct Refused {
 pub async fn enter_pods(ctx: &ScenarioContext) -> (Vec<ProbeSource>, Vec<Refused>) {
     ctx.view().complete().await;
     let snapshot = ctx.view().snapshot();
-    let serving = ctx.deployment().workloads().filter(|workload| workload.kind.is_serving());
+    let serving = ctx.overlay_contract().workloads().filter(|workload| workload.kind.is_serving());
     let pods = serving.flat_map(|workload| {
         let name = workload.name.value.clone();
         real_pods(workload, &snapshot).into_iter().map(move |pod| (name.clone(), pod))

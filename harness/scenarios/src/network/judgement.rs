@@ -65,7 +65,7 @@ impl Judgement<'_> {
         let plan = self.probe_plan.plan;
         let cells = plan.cells.iter().map(|cell| {
             let what = &plan.destinations[cell.destination].what;
-            let must_listen = must_listen(ctx.deployment(), ctx.deployed_objects(), what, cell.port);
+            let must_listen = must_listen(ctx.overlay_contract(), ctx.deployed_objects(), what, cell.port);
             ProbedCell { must_listen, ..self.probed(cell, &cell.expected, |_| true) }
         });
         self.check(ctx.check(REACHABILITY, self.probe_plan.network.promise.as_str()), cells.collect())

@@ -15,7 +15,7 @@ use gauntlet_chaos::deny::{Canary, DenyIngress};
 use gauntlet_clients::admission;
 use gauntlet_cluster::probe::Target;
 use gauntlet_core::connections::policies::Policies;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::network::{Expected, Network, Protocol};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
@@ -48,7 +48,7 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The contract's table, if it restricts something in this overlay.
-fn network<'a>(deployment: Deployment<'a>) -> Option<&'a Network> {
+fn network<'a>(deployment: OverlayContract<'a>) -> Option<&'a Network> {
     let network = deployment.contract.network.as_ref()?;
     let here = network.overlays.is_empty() || network.overlays.iter().any(|o| o.value == deployment.overlay_name);
     let restricts = !network.restricted_ingress.is_empty() || !network.restricted_egress.is_empty();
@@ -70,7 +70,7 @@ impl Scenario for NetworkMatrix {
         }
     }
 
-    fn plan<'a>(&'a self, deployment: Deployment<'a>) -> Result<Vec<gauntlet_engine::Plan<'a>>, Finding> {
+    fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<gauntlet_engine::Plan<'a>>, Finding> {
         let network = network(deployment);
         if network.is_none() && !deployment.contract.has_policies {
             return Err(NoPolicies.into());
@@ -89,7 +89,7 @@ async fn run(ctx: &ScenarioContext, written: Option<&Network>) -> Result<(), Err
     check_replication(ctx).await?;
     // Policies that admit other scenarios' clients would also admit other pods, or isolate pods that are open.
     admission::remove_policies(ctx).await?;
-    let plan = Plan::new(ctx.deployment(), network, &targets::external_hosts(ctx), &declared.additions);
+    let plan = Plan::new(ctx.overlay_contract(), network, &targets::external_hosts(ctx), &declared.additions);
     ctx.phase(Phase::Control);
     let members = Members::place(ctx, network, &plan).await?;
     for (who, why) in &members.missing {

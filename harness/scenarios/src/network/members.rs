@@ -52,7 +52,7 @@ impl Members {
     /// # Errors
     /// Harness pods were rejected or do not start.
     pub async fn place(ctx: &ScenarioContext, network: &Network, plan: &Plan) -> Result<Self, Error> {
-        let deployment = ctx.deployment();
+        let deployment = ctx.overlay_contract();
         let names = Names::for_run(&ctx.run);
         let parties = parties::for_plan(deployment, plan, &names);
         let peers = parties::peers(network, plan, &names);
@@ -104,7 +104,7 @@ impl Members {
         peers: Vec<StubPod>,
     ) -> Result<Vec<(StubPod, String)>, Error> {
         let mut wanted = peers;
-        for workload in ctx.deployment().workloads().filter(|workload| !workload.kind.is_serving()) {
+        for workload in ctx.overlay_contract().workloads().filter(|workload| !workload.kind.is_serving()) {
             let name = &workload.name.value;
             let namespace = &workload.namespace.value;
             let who = ProbeIdentity::Jobs(name.clone());

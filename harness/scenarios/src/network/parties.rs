@@ -9,7 +9,7 @@
 
 use super::plan::{self, OWN_PORT, Plan, ProbeIdentity};
 use gauntlet_cluster::{agent_pod, ownership};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::network::Network;
 use gauntlet_core::manifests::pod_template::service_account;
 use gauntlet_core::manifests::selector::{self, Labels};
@@ -71,7 +71,7 @@ pub struct Party {
 }
 
 /// Every harness pod that a plan needs, except stub pods, which need a lookup first.
-pub fn for_plan(deployment: Deployment<'_>, plan: &Plan, names: &Names) -> Vec<Party> {
+pub fn for_plan(deployment: OverlayContract<'_>, plan: &Plan, names: &Names) -> Vec<Party> {
     let harness_pod = |who: ProbeIdentity, name: String, labels: Labels, listen: Vec<u16>| Party {
         who,
         namespace: names.namespace.clone(),
@@ -296,7 +296,7 @@ mod tests {
     #[test]
     fn look_alikes_listen_on_the_imitated_workloads_ports() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let deployment = contract.deployment(None).unwrap();
+        let deployment = contract.for_overlay(None).unwrap();
         let network = contract.network.as_ref().unwrap();
         let plan = Plan::new(deployment, network, &[], &plan::Additions::default());
         let names = Names::for_run("20260101-000000-4f78");
@@ -313,7 +313,7 @@ mod tests {
     #[test]
     fn two_runs_on_one_cluster_have_nothing_of_the_same_name() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let deployment = contract.deployment(None).unwrap();
+        let deployment = contract.for_overlay(None).unwrap();
         let network = contract.network.as_ref().unwrap();
         let plan = Plan::new(deployment, network, &[], &plan::Additions::default());
         let placed = |run: &str| -> BTreeSet<(String, String)> {

@@ -1,7 +1,7 @@
 //! The matrix as a plan: every source, every destination with its ports, and what the contract expects of each cell.
 //! Those expectations depend on neither a cluster nor the policies under test.
 
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::network::{Expected, Flow, Network, Peer, Protocol};
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::manifests::selector::Labels;
@@ -43,7 +43,7 @@ impl ProbeIdentity {
     }
 
     /// Whether the contract's rows were written with it in mind.
-    fn is_listed(&self, deployment: Deployment<'_>) -> bool {
+    fn is_listed(&self, deployment: OverlayContract<'_>) -> bool {
         let mut listed = deployment.listed_workloads();
         match self {
             Self::Pods(name) | Self::Jobs(name) => listed.any(|workload| workload.name.value == *name),
@@ -137,7 +137,7 @@ pub struct Plan {
 
 impl Plan {
     /// The matrix of a deployment, on a cluster that has these hosts outside of it.
-    pub fn new(deployment: Deployment<'_>, network: &Network, beyond: &[ExternalHost], more: &Additions) -> Self {
+    pub fn new(deployment: OverlayContract<'_>, network: &Network, beyond: &[ExternalHost], more: &Additions) -> Self {
         let undocumented = undocumented(deployment, more);
         let sources = sources(deployment, network, more);
         let documented = destinations(deployment, network, beyond, undocumented);
@@ -183,7 +183,7 @@ impl Plan {
     }
 }
 
-fn undocumented(deployment: Deployment<'_>, more: &Additions) -> u16 {
+fn undocumented(deployment: OverlayContract<'_>, more: &Additions) -> u16 {
     let mut documented: BTreeSet<u16> =
         deployment.workloads().flat_map(|workload| workload.ports.iter().map(|port| port.port.value)).collect();
     documented.extend(more.ports.values().flatten());
@@ -191,13 +191,13 @@ fn undocumented(deployment: Deployment<'_>, more: &Additions) -> u16 {
 }
 
 /// The namespaces of the deployment's workloads.
-fn namespaces<'a>(deployment: Deployment<'a>) -> BTreeSet<&'a str> {
+fn namespaces<'a>(deployment: OverlayContract<'a>) -> BTreeSet<&'a str> {
     deployment.workloads().map(|workload| workload.namespace.value.as_str()).collect()
 }
 
 /// Workloads whose labels grant access to a restricted destination, and which a foreign pod therefore imitates.
 fn worth_imitating_as_source<'a>(
-    deployment: Deployment<'a>,
+    deployment: OverlayContract<'a>,
     network: &Network,
     more: &Additions,
 ) -> Vec<&'a WorkloadEntry> {
@@ -208,7 +208,7 @@ fn worth_imitating_as_source<'a>(
 }
 
 /// Workloads whose labels a restricted source may reach.
-fn worth_imitating_as_destination<'a>(deployment: Deployment<'a>, network: &Network) -> Vec<&'a WorkloadEntry> {
+fn worth_imitating_as_destination<'a>(deployment: OverlayContract<'a>, network: &Network) -> Vec<&'a WorkloadEntry> {
     let rules = network.egress.iter().filter(|rule| rule.from.iter().any(|from| network.restricts_egress(&from.value)));
     let names: BTreeSet<&str> = rules.flat_map(|rule| &rule.to).map(|name| name.value.as_str()).collect();
     deployment.workloads().filter(|workload| names.contains(workload.name.value.as_str())).collect()
@@ -230,7 +230,7 @@ fn namespace_wide_peer(network: &Network, namespace: &str) -> Option<String> {
 
 const FOREIGN_NAME: &str = "a foreign pod";
 
-fn sources(deployment: Deployment<'_>, network: &Network, more: &Additions) -> Vec<Source> {
+fn sources(deployment: OverlayContract<'_>, network: &Network, more: &Additions) -> Vec<Source> {
     let own = deployment.workloads().map(|workload| {
         let name = workload.name.value.clone();
         let who = if workload.kind.is_serving() {
@@ -257,7 +257,7 @@ fn sources(deployment: Deployment<'_>, network: &Network, more: &Additions) -> V
 }
 
 fn destinations(
-    deployment: Deployment<'_>,
+    deployment: OverlayContract<'_>,
     network: &Network,
     beyond: &[ExternalHost],
     undocumented: u16,
@@ -320,7 +320,7 @@ pub fn peer<'a>(network: &'a Network, name: &str) -> Option<&'a Peer> {
 }
 
 /// The labels that imitate a workload.
-pub fn labels_of(deployment: Deployment<'_>, workload: &str) -> Labels {
+pub fn labels_of(deployment: OverlayContract<'_>, workload: &str) -> Labels {
     deployment.workload(workload).map(|workload| workload.labels.clone()).unwrap_or_default()
 }
 
@@ -339,7 +339,7 @@ mod tests {
     fn plan() -> Plan {
         let contract = crate::systems::load("cordum").unwrap().contract;
         Plan::new(
-            contract.deployment(None).unwrap(),
+            contract.for_overlay(None).unwrap(),
             contract.network.as_ref().unwrap(),
             &beyond(),
             &Additions::default(),
@@ -360,7 +360,7 @@ mod tests {
         assert_eq!(expected(&plan(), "cordum-api-gateway", "private-10", 80), "no such cell");
         let contract = crate::systems::load("nexus").unwrap().contract;
         let plan = Plan::new(
-            contract.deployment(None).unwrap(),
+            contract.for_overlay(None).unwrap(),
             contract.network.as_ref().unwrap(),
             &beyond(),
             &Additions::default(),
@@ -373,7 +373,7 @@ mod tests {
         let mut contract = crate::systems::load("cordum").unwrap().contract;
         contract.workloads.iter_mut().for_each(|workload| workload.is_unlisted = workload.name.value == "cordum-nats");
         let more = Additions { ports: [("cordum-redis".to_owned(), [7000].into())].into(), ..Additions::default() };
-        let plan = Plan::new(contract.deployment(None).unwrap(), contract.network.as_ref().unwrap(), &[], &more);
+        let plan = Plan::new(contract.for_overlay(None).unwrap(), contract.network.as_ref().unwrap(), &[], &more);
         assert_eq!(expected(&plan, "cordum-nats", "cordum-redis", 6379), "left open");
         assert_eq!(expected(&plan, "a foreign pod", "cordum-redis", 7000), "left open");
         assert_eq!(expected(&plan, "a foreign pod", "cordum-redis", 6379), "denied");
@@ -422,7 +422,7 @@ mod tests {
         network.peers[0].labels.clear();
         let peer_name = network.peers[0].name.value.clone();
         let plan = Plan::new(
-            contract.deployment(None).unwrap(),
+            contract.for_overlay(None).unwrap(),
             contract.network.as_ref().unwrap(),
             &beyond(),
             &Additions::default(),

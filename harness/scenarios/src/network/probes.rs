@@ -8,7 +8,7 @@ use super::targets::{self, Resolved};
 use gauntlet_cluster::images;
 use gauntlet_cluster::probe::Target;
 use gauntlet_core::connections::policies::End;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::network::{Expected, Network};
 use gauntlet_core::manifests::workload::container_ports;
 use gauntlet_core::matrix::judge::ControlProbes;
@@ -149,7 +149,7 @@ impl MatrixProbePlan<'_> {
 
 /// Whether a destination must listen on a port because the contract documents it. A stub listener answers only on
 /// ports declared in the manifests, so a refusal on other ports proves nothing.
-pub fn must_listen(deployment: Deployment<'_>, objects: &[Value], what: &DestinationKind, port: u16) -> bool {
+pub fn must_listen(deployment: OverlayContract<'_>, objects: &[Value], what: &DestinationKind, port: u16) -> bool {
     let (DestinationKind::Pods(ProbeIdentity::Pods(workload)) | DestinationKind::Service { workload, .. }) = what
     else {
         return false;
@@ -184,7 +184,7 @@ mod tests {
     #[test]
     fn a_program_listens_on_documented_ports_and_a_stub_on_those_of_the_manifests() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let deployment = contract.deployment(None).unwrap();
+        let deployment = contract.for_overlay(None).unwrap();
         let program = json!(null);
         let stub = json!(["/gauntlet", "agent", "listener", "6379"]);
         let redis = DestinationKind::Pods(ProbeIdentity::Pods("cordum-redis".into()));

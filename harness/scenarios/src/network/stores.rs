@@ -23,7 +23,7 @@ pub struct Servers {
 
 /// The servers of all stores, also of those that clients cannot use or that have no driver.
 pub fn find(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Servers> {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let mut all = Vec::new();
     for store in deployment.stores() {
         let roles_change = !store.managers().is_empty() || deployment.consensus(&store.name).is_some();

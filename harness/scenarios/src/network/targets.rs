@@ -71,7 +71,7 @@ async fn one(ctx: &ScenarioContext, destination: &Destination, members: &Members
         DestinationKind::Service { workload, service } => {
             let who = super::plan::ProbeIdentity::Pods(workload.clone());
             let pods: Vec<(usize, &Member)> = members.reached(&who).collect();
-            let namespace = ctx.deployment().workload(workload).map_or("default", |w| &w.namespace.value);
+            let namespace = ctx.overlay_contract().workload(workload).map_or("default", |w| &w.namespace.value);
             let found = get(ctx, namespace, service).await?;
             let subject = pods.first().map(|(_, member)| &member.subject);
             let pod = pods.first().map(|(_, member)| member.address.as_str());

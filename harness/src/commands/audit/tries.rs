@@ -69,7 +69,7 @@ pub fn tries(
     healthy: u16,
     effort: impl Fn(&str) -> Option<Effort>,
 ) -> Vec<Try> {
-    let default = contract.deployment(None).map_or("", |deployment| deployment.overlay_name);
+    let default = contract.for_overlay(None).map_or("", |deployment| deployment.overlay_name);
     let overlay = |mutant: &Mutant| mutant.overlay.as_deref().unwrap_or(default).to_owned();
     let mut groups: BTreeMap<(Effort, String, Option<&str>), Vec<String>> = BTreeMap::new();
     let of_mutants = mutants.iter().map(|mutant| (mutant.scenario.as_str(), overlay(mutant)));

@@ -101,7 +101,7 @@ impl CommandLineProvider for Kubeconfig {
 fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value]) -> consent::Plan<'a> {
     let PreparedRun { arguments, system, scenarios } = run;
     let prerequisites = &system.contract.prerequisites;
-    let deployment = system.deployment();
+    let deployment = system.overlay_contract();
     let applies = |planned: &Planned| {
         deployment.is_none_or(|deployment| engine_plan::applies(planned.scenario, deployment).is_ok())
     };

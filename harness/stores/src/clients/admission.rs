@@ -21,9 +21,9 @@ use std::time::Duration;
 /// Policies could not be read or created.
 pub async fn admit(ctx: &InspectionContext, clients: &[Client<'_>], mut asked: Vec<Endpoint>) -> Result<(), Error> {
     if clients.iter().filter_map(Client::store).any(|store| store.is_inferred()) {
-        asked.extend(inferred::targets(ctx.deployment(), ctx.deployed_objects()));
+        asked.extend(inferred::targets(ctx.overlay_contract(), ctx.deployed_objects()));
     }
-    let mut objects = pods::policies(ctx.deployment(), clients);
+    let mut objects = pods::policies(ctx.overlay_contract(), clients);
     if !asked.is_empty() {
         objects.extend(pods::policies_of_services(&asked, &policies(ctx).await?));
     }

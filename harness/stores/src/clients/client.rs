@@ -4,7 +4,7 @@ use crate::driver;
 use gauntlet_core::Seed;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::DurableConsumer;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::contract::own_client::OwnClient;
 use gauntlet_core::contract::records::Records;
@@ -35,7 +35,7 @@ pub const SERVICES: &str = "services";
 
 impl<'a> Client<'a> {
     /// The clients that write: to each store, through its proxies, and through the application's own API.
-    pub fn for_data(deployment: Deployment<'a>) -> Vec<Self> {
+    pub fn for_data(deployment: OverlayContract<'a>) -> Vec<Self> {
         let stores = deployment.stores().map(Self::Store);
         let proxied =
             deployment.stores().flat_map(|store| store.proxies().iter().map(move |proxy| Self::Proxied(store, proxy)));
@@ -43,17 +43,17 @@ impl<'a> Client<'a> {
     }
 
     /// The clients that use the application's own API.
-    pub fn for_application(deployment: Deployment<'a>) -> Vec<Self> {
+    pub fn for_application(deployment: OverlayContract<'a>) -> Vec<Self> {
         deployment.pipelines().map(Self::Jobs).chain(Self::for_records(deployment)).collect()
     }
 
     /// The clients that write records.
-    pub fn for_records(deployment: Deployment<'a>) -> Vec<Self> {
+    pub fn for_records(deployment: OverlayContract<'a>) -> Vec<Self> {
         deployment.records().map(Self::Records).chain(deployment.entries().map(Self::Own)).collect()
     }
 
     /// A client for each endpoint of each store of messages.
-    pub fn pinned(deployment: Deployment<'a>) -> Vec<Self> {
+    pub fn pinned(deployment: OverlayContract<'a>) -> Vec<Self> {
         let stores = deployment.stores().filter(|store| driver::for_store(store).model() == Model::Messages);
         stores.flat_map(|store| store.endpoints.iter().map(|at| Self::Pinned(store, at.as_str()))).collect()
     }
@@ -80,7 +80,7 @@ impl<'a> Client<'a> {
     }
 
     /// The consumer with which it also reads what it publishes, if its store has a cluster that keeps one.
-    pub fn consumer(&self, deployment: Deployment<'_>) -> Option<DurableConsumer> {
+    pub fn consumer(&self, deployment: OverlayContract<'_>) -> Option<DurableConsumer> {
         let Self::Store(store) = self else { return None };
         driver::for_store(store).consumer(deployment, store)
     }
@@ -204,13 +204,13 @@ impl SecretRef<'_> {
 
 impl<'a> Client<'a> {
     /// A secret in the namespace of the client's target.
-    pub fn secret(&self, deployment: Deployment<'a>, name: &'a str) -> SecretRef<'a> {
+    pub fn secret(&self, deployment: OverlayContract<'a>, name: &'a str) -> SecretRef<'a> {
         let workload = self.workload().and_then(|name| deployment.workload(name));
         SecretRef { namespace: workload.map_or("default", |workload| &workload.namespace.value), name }
     }
 
     /// The secrets that the client needs.
-    pub fn secrets(&self, deployment: Deployment<'a>) -> Vec<SecretRef<'a>> {
+    pub fn secrets(&self, deployment: OverlayContract<'a>) -> Vec<SecretRef<'a>> {
         let (tls, key) = match self {
             Self::Store(store) | Self::Pinned(store, _) | Self::Proxied(store, _) => {
                 (store.client_tls.as_ref(), store.password.as_ref())
@@ -231,7 +231,7 @@ mod tests {
     fn every_store_and_pipeline_of_the_overlay_gets_a_client() {
         let contract = crate::systems::load("cordum").unwrap().contract;
         let names = |overlay| -> Vec<String> {
-            Client::for_data(contract.deployment(overlay).unwrap()).iter().map(|c| c.name().to_owned()).collect()
+            Client::for_data(contract.for_overlay(overlay).unwrap()).iter().map(|c| c.name().to_owned()).collect()
         };
         assert_eq!(names(None), ["redis", "nats", "jobs"]);
         assert_eq!(names(Some("base")), ["redis", "nats", "jobs"]);

@@ -5,7 +5,7 @@ use super::client::{Client, Load, Session};
 use crate::driver::{self, client::Connection};
 use gauntlet_core::Seed;
 use gauntlet_core::checks::answers::PAUSE_OF_REQUESTS_MS;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::objective::{CLIENTS_WAIT, Pipeline};
 use gauntlet_core::contract::records::Records;
 use gauntlet_core::contract::store::Store;
@@ -35,7 +35,7 @@ pub fn variable_of(placeholder: &str) -> String {
 }
 
 /// The variables of a client, which serve all its sessions.
-pub fn environment(deployment: Deployment<'_>, client: &Client<'_>) -> Vec<Value> {
+pub fn environment(deployment: OverlayContract<'_>, client: &Client<'_>) -> Vec<Value> {
     let value = |name: &str, value: String| json!({"name": name, "value": value});
     let from_secret = |variable: &str, secret: &str, key: &str| {
         let secret = client.secret(deployment, secret).copy_name();
@@ -63,7 +63,7 @@ pub fn environment(deployment: Deployment<'_>, client: &Client<'_>) -> Vec<Value
 }
 
 fn connection<'a>(
-    deployment: Deployment<'_>,
+    deployment: OverlayContract<'_>,
     client: &Client<'a>,
     store: &'a Store,
     session: &'a Session,
@@ -87,7 +87,7 @@ fn connection<'a>(
 }
 
 /// The configuration of one session of a client.
-pub fn settings(deployment: Deployment<'_>, client: &Client<'_>, session: &Session) -> Value {
+pub fn settings(deployment: OverlayContract<'_>, client: &Client<'_>, session: &Session) -> Value {
     let mut settings = json!({
         "client": session.name(client),
         "history_dir": format!("/history/{}", session.fleet),
@@ -204,7 +204,7 @@ mod tests {
             ("gorax", Value::Null, false),
         ] {
             let contract = crate::systems::load(system).unwrap().contract;
-            let deployment = contract.deployment(None).unwrap();
+            let deployment = contract.for_overlay(None).unwrap();
             let pipeline = deployment.pipelines().next().unwrap();
             let client = Client::Jobs(pipeline);
             let settings = settings(deployment, &client, &session);
@@ -220,7 +220,7 @@ mod tests {
     #[test]
     fn pinned_client_has_one_endpoint_and_no_consumer() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let deployment = contract.deployment(None).unwrap();
+        let deployment = contract.for_overlay(None).unwrap();
         let pinned = Client::pinned(deployment);
         let names: Vec<&str> = pinned.iter().map(Client::name).collect();
         assert_eq!(names, ["cordum-nats-0", "cordum-nats-1", "cordum-nats-2"]);
@@ -233,7 +233,7 @@ mod tests {
     #[test]
     fn the_seed_decides_which_server_a_client_knows_first() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let deployment = contract.deployment(None).unwrap();
+        let deployment = contract.for_overlay(None).unwrap();
         let nats = Client::for_data(deployment)[1];
         let session = |seed| Session::new("fault", Load::LIGHT, Seed(seed));
         let first = |seed| settings(deployment, &nats, &session(seed))["store"]["order"][0].to_string();

@@ -2,7 +2,7 @@
 //! and admission by policies.
 
 use gauntlet_core::Error;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::container::Container;
@@ -18,7 +18,7 @@ use std::sync::Arc;
 /// The pods of the store in the release that runs, the newest first.
 pub fn pods(ctx: &DeploymentContext, store: &Store) -> Vec<Arc<Pod>> {
     let snapshot = ctx.view().snapshot();
-    let namespace = namespace(ctx.deployment(), store);
+    let namespace = namespace(ctx.overlay_contract(), store);
     let workloads = ctx
         .workloads
         .iter()
@@ -29,7 +29,7 @@ pub fn pods(ctx: &DeploymentContext, store: &Store) -> Vec<Arc<Pod>> {
     pods
 }
 
-fn namespace<'a>(deployment: Deployment<'a>, store: &Store) -> &'a str {
+fn namespace<'a>(deployment: OverlayContract<'a>, store: &Store) -> &'a str {
     deployment.workload(&store.workload.value).map_or("default", |workload| &workload.namespace.value)
 }
 
@@ -47,7 +47,7 @@ pub fn server<'a>(manifests: &'a Manifests<'a>, store: &Store) -> Option<Contain
 /// They cannot be read.
 pub async fn live_manifests(ctx: &DeploymentContext, store: &Store) -> Result<Vec<Manifest>, Error> {
     let client = &ctx.access().client;
-    let namespace = namespace(ctx.deployment(), store);
+    let namespace = namespace(ctx.overlay_contract(), store);
     let doing = || format!("cannot read the settings of {namespace}/{}", store.name.value);
     let without_releases = ListParams::default().fields("type!=helm.sh/release.v1");
     let secrets =
@@ -68,7 +68,7 @@ pub async fn live_manifests(ctx: &DeploymentContext, store: &Store) -> Result<Ve
 
 /// The pods that clients of inferred stores connect to: the members, their proxies, and those behind the Services of
 /// their endpoints.
-pub fn targets(deployment: Deployment<'_>, objects: &[Value]) -> Vec<Endpoint> {
+pub fn targets(deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<Endpoint> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::new(&all);
     let mut targets = Vec::new();

@@ -3,7 +3,7 @@
 
 use gauntlet_cluster::{agent_pod, apply};
 use gauntlet_core::Error;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::own_client::OwnClient;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::endpoint::Endpoint;
@@ -18,12 +18,12 @@ const DIRECTORY: &str = "/.gauntlet";
 /// The command that starts the agent in the user's image.
 pub const AGENT: &[&str] = &["/.gauntlet/loader", "--library-path", DIRECTORY, "/.gauntlet/gauntlet", "agent"];
 
-fn namespace<'a>(deployment: Deployment<'a>, client: &OwnClient) -> &'a str {
+fn namespace<'a>(deployment: OverlayContract<'a>, client: &OwnClient) -> &'a str {
     deployment.workload(&client.workload).map_or("default", |workload| &workload.namespace.value)
 }
 
 /// The spec of its pod. It runs as the user that its container or its image names.
-pub fn spec(deployment: Deployment<'_>, client: &OwnClient, agent_image: &str) -> Value {
+pub fn spec(deployment: OverlayContract<'_>, client: &OwnClient, agent_image: &str) -> Value {
     let mount = json!({"name": "agent", "mountPath": DIRECTORY});
     let mut install = agent_pod::guest_container("install", agent_image);
     install["args"] = json!(["install", DIRECTORY]);
@@ -47,7 +47,7 @@ pub fn spec(deployment: Deployment<'_>, client: &OwnClient, agent_image: &str) -
 /// # Errors
 /// One that is not optional does not exist, or cannot be read.
 pub async fn settings(ctx: &InspectionContext, client: &OwnClient) -> Result<Vec<Value>, Error> {
-    let namespace = namespace(ctx.deployment(), client);
+    let namespace = namespace(ctx.overlay_contract(), client);
     let spec = client.pod_spec();
     let mut copies = Vec::new();
     for (RequiredObject { kind, name, .. }, is_optional) in references(&spec) {
@@ -70,7 +70,7 @@ pub async fn settings(ctx: &InspectionContext, client: &OwnClient) -> Result<Vec
 pub fn targets(ctx: &InspectionContext, client: &OwnClient) -> Vec<Endpoint> {
     let all = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&all);
-    let namespace = namespace(ctx.deployment(), client);
+    let namespace = namespace(ctx.overlay_contract(), client);
     let named = manifests.workloads.iter().filter(|workload| workload.name == client.workload.value);
     let targets = named.filter(|workload| workload.namespace == namespace).map(|workload| Endpoint {
         namespace: namespace.to_owned(),

@@ -5,7 +5,7 @@ use super::environment::{TLS, environment};
 use super::own;
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
 use gauntlet_cluster::ownership;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::selector::selects;
 use serde_json::{Value, json};
@@ -48,7 +48,7 @@ pub fn agent(client: &Client<'_>) -> &'static [&'static str] {
 }
 
 /// The pod of one client, with the agent's `image`, on the reserved `node`.
-pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, image: &str, node: Option<&str>) -> Value {
+pub fn pod(deployment: OverlayContract<'_>, client: &Client<'_>, image: &str, node: Option<&str>) -> Value {
     let mut spec = match client {
         Client::Own(client) => own::spec(deployment, client, image),
         _ => spec(deployment, client, image),
@@ -71,7 +71,7 @@ pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, image: &str, node: O
 }
 
 /// The spec of a client that the agent itself implements.
-fn spec(deployment: Deployment<'_>, client: &Client<'_>, image: &str) -> Value {
+fn spec(deployment: OverlayContract<'_>, client: &Client<'_>, image: &str) -> Value {
     let mut volumes = vec![json!({"name": "history", "emptyDir": {}}), json!({"name": "tmp", "emptyDir": {}})];
     let mut mounts =
         vec![json!({"name": "history", "mountPath": "/history"}), json!({"name": "tmp", "mountPath": "/tmp"})];
@@ -98,7 +98,7 @@ fn spec(deployment: Deployment<'_>, client: &Client<'_>, image: &str) -> Value {
 
 /// NetworkPolicies that let the clients reach their targets. Only for workloads whose ingress the contract restricts:
 /// elsewhere a policy would block all other traffic.
-pub fn policies(deployment: Deployment<'_>, clients: &[Client<'_>]) -> Vec<Value> {
+pub fn policies(deployment: OverlayContract<'_>, clients: &[Client<'_>]) -> Vec<Value> {
     let restricted = deployment.contract.network.iter().flat_map(|network| &network.restricted_ingress);
     let restricted: Vec<&str> = restricted.map(|name| name.as_str()).collect();
     let targets = clients.iter().filter_map(Client::workload).filter(|name| restricted.contains(name));
@@ -165,7 +165,7 @@ mod tests {
     #[test]
     fn client_gets_secrets_by_reference_and_runs_on_the_reserved_node() {
         let contract = contract();
-        let deployment = contract.deployment(None).unwrap();
+        let deployment = contract.for_overlay(None).unwrap();
         let redis = Client::for_data(deployment)[0];
         let pod = pod(deployment, &redis, "agent", Some("quiet"));
         let variables = pod["spec"]["containers"][0]["env"].as_array().unwrap();
@@ -205,7 +205,7 @@ mod tests {
     #[test]
     fn policies_are_made_only_where_access_is_restricted_already() {
         let contract = contract();
-        let deployment = contract.deployment(None).unwrap();
+        let deployment = contract.for_overlay(None).unwrap();
         let names: Vec<String> = policies(deployment, &Client::for_data(deployment))
             .iter()
             .filter_map(|policy| policy["metadata"]["name"].as_str().map(str::to_owned))

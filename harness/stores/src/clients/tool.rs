@@ -49,7 +49,7 @@ impl<'a> ToolPod<'a> {
     /// The pod of a client with the Secrets that the system has now.
     pub async fn find_or_start(ctx: &'a InspectionContext, client: &Client<'a>) -> Result<Self, Error> {
         let mut objects = secrets(ctx, client).await?;
-        objects.push(pods::pod(ctx.deployment(), client, ctx.cluster().agent_image(), ctx.cluster().reserved_node()));
+        objects.push(pods::pod(ctx.overlay_contract(), client, ctx.cluster().agent_image(), ctx.cluster().reserved_node()));
         let namespace = pods::add_namespace(&ctx.run, client, &mut objects);
         let pod = Self { ctx, namespace, name: pods::name(client) };
         match ctx.view().snapshot().pod(&pod.namespace, &pod.name) {
@@ -148,7 +148,7 @@ async fn secrets(ctx: &InspectionContext, client: &Client<'_>) -> Result<Vec<Val
         Client::Own(client) => own::settings(ctx, client).await?,
         _ => vec![],
     };
-    for secret in BTreeSet::from_iter(client.secrets(ctx.deployment())) {
+    for secret in BTreeSet::from_iter(client.secrets(ctx.overlay_contract())) {
         let api: Api<Secret> = Api::namespaced(ctx.access().client.clone(), secret.namespace);
         let doing = || format!("cannot read secret {}/{}", secret.namespace, secret.name);
         let found = api.get(secret.name).await.with_context(doing)?;

@@ -62,7 +62,7 @@ pub fn line(workload: &str) -> String {
 
 /// The contract's credentials for a workload, with the values that their Secrets have now.
 pub(super) async fn read(ctx: &ResultContext, workload: &str) -> Result<Vec<Credentials>, Error> {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let namespace = deployment.workload(workload).map_or("default", |entry| entry.namespace.as_str());
     let entries: Vec<&StoreCredentials> = deployment.entries::<StoreCredentials>().filter(|entry| *entry.workload == workload).collect();
     let mut credential_sets = Vec::new();

@@ -166,7 +166,7 @@ impl Running {
 /// One pod of each workload, by the workload's name.
 fn newest_pods(ctx: &ResultContext) -> Vec<(&str, Manifest)> {
     let snapshot = ctx.view().snapshot();
-    let newest = ctx.deployment().workloads().filter_map(|workload| {
+    let newest = ctx.overlay_contract().workloads().filter_map(|workload| {
         let pods = ready::pods_of(workload, &snapshot);
         let pod = pods.iter().max_by_key(|pod| pod.metadata.creation_timestamp.clone())?;
         Some((workload.name.as_str(), Manifest { object: json!(pod), file: String::new() }))
@@ -178,7 +178,7 @@ fn newest_pods(ctx: &ResultContext) -> Vec<(&str, Manifest)> {
 async fn live_objects(ctx: &ResultContext) -> Result<Vec<Manifest>, Error> {
     let mut objects = ctx.deployed_objects().to_vec();
     objects.retain(|object| object["kind"] != "Secret" && object["kind"] != "ConfigMap");
-    let namespaces: BTreeSet<&str> = ctx.deployment().workloads().map(|workload| workload.namespace.as_str()).collect();
+    let namespaces: BTreeSet<&str> = ctx.overlay_contract().workloads().map(|workload| workload.namespace.as_str()).collect();
     let without_releases = ListParams::default().fields("type!=helm.sh/release.v1");
     for namespace in namespaces {
         let doing = || format!("cannot read the settings in {namespace}");

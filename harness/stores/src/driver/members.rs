@@ -26,7 +26,7 @@ impl<'a> Members<'a> {
     /// # Errors
     /// The store has no workload in this overlay.
     pub fn new(ctx: &'a InspectionContext, store: &'a Store) -> Result<Self, Error> {
-        let workload = ctx.deployment().workload(&store.workload.value);
+        let workload = ctx.overlay_contract().workload(&store.workload.value);
         let workload = workload.ok_or_else(|| Error::harness(format!("{} has no workload", store.name.value)))?;
         Ok(Self { ctx, store, workload })
     }
@@ -37,7 +37,7 @@ impl<'a> Members<'a> {
 
     /// The workloads whose pods have the data.
     pub fn workloads(&self) -> Vec<&'a WorkloadEntry> {
-        self.ctx.deployment().workloads_of(self.store)
+        self.ctx.overlay_contract().workloads_of(self.store)
     }
 
     pub fn pods(&self) -> Vec<Arc<Pod>> {
@@ -45,7 +45,7 @@ impl<'a> Members<'a> {
     }
 
     pub fn pods_of(&self, workload: &str) -> Vec<Arc<Pod>> {
-        let entry = self.ctx.deployment().workload(workload);
+        let entry = self.ctx.overlay_contract().workload(workload);
         entry.map_or_else(Vec::new, |entry| ready::pods_of(entry, &self.ctx.view().snapshot()))
     }
 

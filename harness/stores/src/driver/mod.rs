@@ -33,7 +33,7 @@ pub use members::Members;
 use client::{ClientSpec, Connection};
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::{DurableConsumer, Tolerance};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::built_in_check;
@@ -100,12 +100,12 @@ pub trait Driver: Any + Send + Sync {
     }
 
     /// What a fault may cost, and when it must answer. By default no member can stand in for another.
-    fn tolerance(&self, _deployment: Deployment<'_>, store: &Store) -> Tolerance {
+    fn tolerance(&self, _deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
         tolerance::without_replicas(store)
     }
 
     /// The durable consumer of its client, under a load that has one.
-    fn consumer(&self, _deployment: Deployment<'_>, _store: &Store) -> Option<DurableConsumer> {
+    fn consumer(&self, _deployment: OverlayContract<'_>, _store: &Store) -> Option<DurableConsumer> {
         None
     }
 
@@ -136,12 +136,12 @@ pub trait Driver: Any + Send + Sync {
     fn validate(&self, _store: &Store, _validation: &mut Validation<'_>) {}
 
     /// The settings that its servers must have.
-    fn settings<'a>(&self, _deployment: Deployment<'a>, _store: &'a Store) -> Vec<Setting<'a>> {
+    fn settings<'a>(&self, _deployment: OverlayContract<'a>, _store: &'a Store) -> Vec<Setting<'a>> {
         vec![]
     }
 
     /// `None` if no member has a copy of another's data.
-    fn replicated(&self, _deployment: Deployment<'_>, _store: &Store) -> Option<&dyn Replicated> {
+    fn replicated(&self, _deployment: OverlayContract<'_>, _store: &Store) -> Option<&dyn Replicated> {
         None
     }
 }

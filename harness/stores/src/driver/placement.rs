@@ -30,7 +30,7 @@ pub struct Placement<'a> {
 /// # Errors
 /// Such a store has no workload.
 pub async fn all(ctx: &InspectionContext) -> Result<Vec<Placement<'_>>, Error> {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let mut placements = Vec::new();
     let has_nodes = ctx.cluster().workers().len() >= MIN_NODES;
     for store in replicated::stores(deployment, |election| has_nodes && election == Election::ByPrimaries) {
@@ -75,7 +75,7 @@ impl Placement<'_> {
         let failure = Some("{subject} did not fail over{during}: {finding}");
         let kind = CheckKind { title: "all slots of {subject} are served{during}", failure, ..SLOTS_SERVED };
         let question = Question::new(self.members).without(&lost);
-        let promise = replicated::promise(self.members.ctx.deployment(), self.members.store);
+        let promise = replicated::promise(self.members.ctx.overlay_contract(), self.members.store);
         let condition = Condition::SlotsServed { lost: lost.clone(), obstacle: self.layout.obstacle(nodes) };
         question.judge(expect(question.check(kind, promise).when(situation.clone()), condition, self.budget)).await;
     }

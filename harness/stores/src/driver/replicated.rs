@@ -5,7 +5,7 @@ use super::members::Members;
 use super::tolerance;
 use async_trait::async_trait;
 use futures::future::BoxFuture;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::objective::Consensus;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::status::{Settings, Status};
@@ -27,20 +27,20 @@ const REJOINS_WITHIN: Duration = Duration::from_secs(120);
 
 #[async_trait]
 pub trait Replicated: Sync {
-    fn election(&self, deployment: Deployment<'_>, store: &Store) -> Election;
+    fn election(&self, deployment: OverlayContract<'_>, store: &Store) -> Election;
 
     /// Asks the members. One that does not answer is part of the status, and no error.
     async fn status(&self, question: Question<'_>) -> Status;
 
     /// How long clients may have to wait, given the settings of the running servers.
-    fn budget(&self, deployment: Deployment<'_>, store: &Store, _settings: &Settings) -> Budget {
+    fn budget(&self, deployment: OverlayContract<'_>, store: &Store, _settings: &Settings) -> Budget {
         Budget::of_failover(
             deployment.failover(&store.name).map_or(tolerance::FAILS_OVER_WITHIN, |objective| objective.budget.at_most.0),
         )
     }
 
     /// Why it cannot be tested for the loss of a member, or of its quorum.
-    fn obstacle(&self, _deployment: Deployment<'_>, _store: &Store, _loses_quorum: bool) -> Option<Obstacle> {
+    fn obstacle(&self, _deployment: OverlayContract<'_>, _store: &Store, _loses_quorum: bool) -> Option<Obstacle> {
         None
     }
 
@@ -149,27 +149,27 @@ pub enum Obstacle {
 }
 
 /// The ability of a store, if it has several members.
-pub fn of<'a>(deployment: Deployment<'_>, store: &'a Store) -> Option<&'a dyn Replicated> {
+pub fn of<'a>(deployment: OverlayContract<'_>, store: &'a Store) -> Option<&'a dyn Replicated> {
     super::for_store(store).replicated(deployment, store).filter(|_| tolerance::members(deployment, store) > 1)
 }
 
 /// As [`of`], if its members can be asked.
-pub fn observable<'a>(deployment: Deployment<'_>, store: &'a Store) -> Option<&'a dyn Replicated> {
+pub fn observable<'a>(deployment: OverlayContract<'_>, store: &'a Store) -> Option<&'a dyn Replicated> {
     of(deployment, store).filter(|replicated| !replicated.needs_cli() || !store.cli.is_empty())
 }
 
 /// Who chooses the primary of a store whose members can be asked.
-pub fn election(deployment: Deployment<'_>, store: &Store) -> Option<Election> {
+pub fn election(deployment: OverlayContract<'_>, store: &Store) -> Option<Election> {
     observable(deployment, store).map(|replicated| replicated.election(deployment, store))
 }
 
 /// The stores whose members can be asked, and whose election is one of the wanted.
-pub fn stores(deployment: Deployment<'_>, is_wanted: impl Fn(Election) -> bool) -> Vec<&Store> {
+pub fn stores(deployment: OverlayContract<'_>, is_wanted: impl Fn(Election) -> bool) -> Vec<&Store> {
     deployment.stores().filter(|store| election(deployment, store).is_some_and(&is_wanted)).collect()
 }
 
 /// The id of the promise that the store outlasts the loss of a member.
-pub fn promise<'a>(deployment: Deployment<'a>, store: &'a Store) -> &'a str {
+pub fn promise<'a>(deployment: OverlayContract<'a>, store: &'a Store) -> &'a str {
     let of_failover = deployment.failover(&store.name).map(|objective| &objective.promise);
     let of_consensus = deployment.consensus(&store.name).map(|objective| &objective.promise);
     match (of_failover.or(of_consensus), election(deployment, store)) {
@@ -180,7 +180,7 @@ pub fn promise<'a>(deployment: Deployment<'a>, store: &'a Store) -> &'a str {
 }
 
 /// The time for a member to be in sync again, from when it may start.
-pub fn rejoins_within(deployment: Deployment<'_>, store: &Store) -> Duration {
+pub fn rejoins_within(deployment: OverlayContract<'_>, store: &Store) -> Duration {
     let of_failover = deployment.failover(&store.name).map(|objective| objective.rejoin_within.0);
     let of_consensus = deployment.consensus(&store.name).map(|objective| objective.whole_within.0);
     of_failover.or(of_consensus).unwrap_or(REJOINS_WITHIN)

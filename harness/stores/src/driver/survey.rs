@@ -4,7 +4,7 @@ use super::members::Members;
 use super::recognition::{TOO_FEW_VOTERS, consensus};
 use super::{addresses, tolerance};
 use async_trait::async_trait;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::candidate::Redundancy;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::{Finding, findings};
@@ -177,12 +177,12 @@ pub fn untestable(why: impl Into<String>) -> Unusable {
 }
 
 /// Whether a cluster may have stores of which the manifests show nothing.
-pub fn may_appear(deployment: Deployment<'_>) -> bool {
+pub fn may_appear(deployment: OverlayContract<'_>) -> bool {
     deployment.contract.origin.has_operators
 }
 
 /// Whether servers of this protocol, or of any, may turn out to be a store with several members.
-pub fn may_be_replicated(deployment: Deployment<'_>, protocol: Option<&str>) -> bool {
+pub fn may_be_replicated(deployment: OverlayContract<'_>, protocol: Option<&str>) -> bool {
     let candidates = || deployment.stores().filter(|store| store.is_inferred());
     let has_several = |protocol: &str| {
         let speaks_protocol = |store: &&Store| super::for_store(store).protocol() == protocol;

@@ -2,7 +2,7 @@
 
 use gauntlet_core::checks::input::Allowance;
 use gauntlet_core::checks::judge::{Failover, Persistence, Replicas, Share, Tolerance};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ pub fn without_replicas(store: &Store) -> Tolerance {
 }
 
 /// A store that acknowledges a write once most of so many `voters` have it.
-pub fn with_consensus(deployment: Deployment<'_>, store: &Store, voters: u32) -> Tolerance {
+pub fn with_consensus(deployment: OverlayContract<'_>, store: &Store, voters: u32) -> Tolerance {
     let within = deployment.consensus(&store.name.value).map_or(FAILS_OVER_WITHIN, |objective| objective.resume.at_most.0);
     let failover = Failover { spare: voters.saturating_sub(1) as usize / 2, within };
     let replicas = Replicas { failover, detects_after: Duration::ZERO, acknowledges_alone_for: Some(Duration::ZERO) };
@@ -27,7 +27,7 @@ pub fn with_consensus(deployment: Deployment<'_>, store: &Store, voters: u32) ->
 }
 
 /// A database with one primary. Replicas may lack its last writes, unless the contract promises otherwise.
-pub fn with_primary(deployment: Deployment<'_>, store: &Store) -> Tolerance {
+pub fn with_primary(deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
     let keeps_all = store.durability().map(|promise| Share { allowance: Allowance::NONE, promise: promise.value.clone() });
     // Where no manager was seen and no operator can be one, the primary must return with all its data.
     let is_fixed = store.has_observed_members()
@@ -41,7 +41,7 @@ pub fn with_primary(deployment: Deployment<'_>, store: &Store) -> Tolerance {
 }
 
 /// Replicas that follow a primary. One must take over only if the store has an objective under `failover`.
-pub fn asynchronous(deployment: Deployment<'_>, store: &Store, detects_after: Duration) -> Replicas {
+pub fn asynchronous(deployment: OverlayContract<'_>, store: &Store, detects_after: Duration) -> Replicas {
     let objective = deployment.failover(&store.name.value);
     let promised = objective.filter(|objective| !objective.is_inferred).map(|objective| objective.budget.at_most.0);
     let within = promised.unwrap_or(FAILS_OVER_WITHIN.max(detects_after * 2));
@@ -50,21 +50,21 @@ pub fn asynchronous(deployment: Deployment<'_>, store: &Store, detects_after: Du
 }
 
 /// The limit that the contract sets under `failover`.
-pub fn failover_share(deployment: Deployment<'_>, store: &Store) -> Option<Share> {
+pub fn failover_share(deployment: OverlayContract<'_>, store: &Store) -> Option<Share> {
     let objective = deployment.failover(&store.name.value).filter(|objective| !objective.is_inferred)?;
     let allowance = Allowance { plain_percent: objective.plain_loss_percent, replicated: objective.replicated_loss };
     Some(Share { allowance, promise: objective.promise.value.clone() })
 }
 
 /// The limit that the contract sets under `drain`.
-pub fn drain_share(deployment: Deployment<'_>) -> Option<Share> {
+pub fn drain_share(deployment: OverlayContract<'_>) -> Option<Share> {
     let drain = deployment.contract.objectives.drain.as_ref().filter(|drain| deployment.is_promised(&drain.promise))?;
     let allowance = Allowance { plain_percent: drain.plain_loss_percent, replicated: 0 };
     Some(Share { allowance, promise: drain.promise.value.clone() })
 }
 
 /// The number of the store's members.
-pub fn members(deployment: Deployment<'_>, store: &Store) -> u32 {
+pub fn members(deployment: OverlayContract<'_>, store: &Store) -> u32 {
     store.workloads().map(|name| deployment.workload(name).map_or(1, |workload| deployment.replicas(workload))).sum()
 }
 
@@ -85,7 +85,7 @@ mod tests {
             ("pinboard", "sentinel", "board", (synced(1), Some(0), None)),
         ] {
             let contract = crate::systems::load(system).unwrap().contract;
-            let deployment = contract.deployment(Some(overlay)).unwrap();
+            let deployment = contract.for_overlay(Some(overlay)).unwrap();
             let store = deployment.store(store).unwrap();
             let Tolerance { persistence, replicas, share } = driver::for_store(store).tolerance(deployment, store);
             let found = (persistence, replicas.map(|replicas| replicas.failover.spare), share.map(|share| share.allowance.plain_percent));

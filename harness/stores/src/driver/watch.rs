@@ -53,7 +53,7 @@ impl<'a> Question<'a> {
     }
 
     pub async fn status(self) -> Status {
-        match replicated::observable(self.members.ctx.deployment(), self.members.store) {
+        match replicated::observable(self.members.ctx.overlay_contract(), self.members.store) {
             Some(replicated) => replicated.status(self).await,
             None => Status::unknown("no command is known that asks its members"),
         }
@@ -109,7 +109,7 @@ pub fn record(ctx: &InspectionContext, sampled: StatusCheck) -> bool {
 /// # Errors
 /// Such a store has no workload.
 pub async fn check_replication(ctx: &InspectionContext) -> Result<(), Error> {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     // Without a failover, only members that were seen to follow each other are meant to.
     let is_meant = |store: &Store| deployment.failover(&store.name).is_some() || store.has_observed_members();
     for store in replicated::stores(deployment, |election| election != Election::ByMembers) {
@@ -126,7 +126,7 @@ pub async fn check_replication(ctx: &InspectionContext) -> Result<(), Error> {
 /// Such a store has no workload.
 pub async fn primaries(ctx: &InspectionContext) -> Result<Vec<String>, Error> {
     let mut primaries = Vec::new();
-    for store in replicated::stores(ctx.deployment(), |election| election != Election::ByMembers) {
+    for store in replicated::stores(ctx.overlay_contract(), |election| election != Election::ByMembers) {
         primaries.extend(Question::new(Members::new(ctx, store)?).status().await.primaries());
     }
     Ok(primaries)

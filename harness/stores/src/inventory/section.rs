@@ -1,6 +1,6 @@
 //! What a contract declares about the application's data.
 
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::model::ManifestName;
 use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::{Entry, SectionEntry};
@@ -53,7 +53,7 @@ impl Entry for DataDeclaration {
 }
 
 /// The patterns of the names in a store that are declared as one of these.
-pub fn patterns(deployment: Deployment<'_>, store: &Store, declared: &[Declared]) -> Vec<String> {
+pub fn patterns(deployment: OverlayContract<'_>, store: &Store, declared: &[Declared]) -> Vec<String> {
     let entries = deployment.entries::<DataDeclaration>();
     let meant = entries.filter(|entry| store.runs_in(&entry.workload) && declared.contains(&entry.is));
     meant.map(|entry| entry.name.clone()).collect()

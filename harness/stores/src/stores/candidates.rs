@@ -47,7 +47,7 @@ pub(super) fn is_same_protocol(one: &Store, other: &Store) -> bool {
 
 /// The model with a store for each candidate, and with their workloads.
 pub(super) fn all(ctx: &ResultContext) -> Result<Contract, Error> {
-    let planned = ctx.deployment();
+    let planned = ctx.overlay_contract();
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
     let mut contract = planned.contract.clone();
@@ -79,7 +79,7 @@ fn add<'a>(
     manifests: &Manifests<'a>,
 ) -> Result<(), Error> {
     let is_added = contract.stores.iter().any(|store| store.is_inferred() && store.runs_in(workload.name));
-    if ctx.deployment().workload(workload.name).is_none() && !is_added {
+    if ctx.overlay_contract().workload(workload.name).is_none() && !is_added {
         let entry = unlisted_entry(workload, manifests, &[SECTION]);
         contract.workloads.push(entry.map_err(|problem| Error::harness(problem.to_string()))?);
     }
@@ -93,7 +93,7 @@ fn add<'a>(
 }
 
 fn recognised(ctx: &ResultContext, manifests: &Manifests<'_>) -> Result<Vec<Store>, Error> {
-    let mut contract = ctx.deployment().contract.clone();
+    let mut contract = ctx.overlay_contract().contract.clone();
     infer_stores(&mut contract, manifests, &[SECTION]).map_err(|problems| Error::harness(problems.to_string()))?;
     Ok(contract.stores)
 }
@@ -108,7 +108,7 @@ pub(super) fn followed_host(ctx: &ResultContext, candidate: &Store) -> Option<St
 
 /// Names the servers in pods of operators that are no workloads.
 pub(super) fn remark_on_transient(ctx: &ResultContext) {
-    let namespaces = &ctx.deployment().contract.prerequisites.namespaces;
+    let namespaces = &ctx.overlay_contract().contract.prerequisites.namespaces;
     let is_server = |pod: &Pod| {
         let object = json!(pod);
         let is_own = !ctx.access().is_shared || namespaces.iter().any(|namespace| object["metadata"]["namespace"] == namespace.value);
@@ -143,7 +143,7 @@ async fn is_replaced(ctx: &ResultContext, store: &Store) -> Result<bool, Error> 
     let all = Manifest::rendered(ctx.rendered_objects().await?);
     let manifests = Manifests::new(&all);
     let image = inferred::server(&manifests, store).and_then(|server| server.spec["image"].as_str());
-    Ok(image.is_some_and(|image| has_stub(image, &ctx.deployment().contract.images)))
+    Ok(image.is_some_and(|image| has_stub(image, &ctx.overlay_contract().contract.images)))
 }
 
 /// The store as it is recognised with the cluster's Secrets, which may hold the names of its user and its database.

@@ -85,7 +85,7 @@ pub fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error
 fn are_replicas(ctx: &InspectionContext, group: &[Server], listed: &Store, services: &[Service]) -> bool {
     let own = Members::new(ctx, listed).map(|members| members.pods());
     let is_replica = |server: &Server| server.answer.role == Role::Replica && is_same_protocol(&server.store, listed);
-    ctx.deployment().listed_stores().any(|other| other.name == listed.name)
+    ctx.overlay_contract().listed_stores().any(|other| other.name == listed.name)
         && group.iter().all(is_replica)
         && own.is_ok_and(|pods| pods.len() == 1 && joining::follows_another(group, &pods, services))
 }
@@ -100,7 +100,7 @@ fn or_replica(why: Unusable, store: &Store, usable: &[Store]) -> Unusable {
 }
 
 fn namespace<'a>(ctx: &'a InspectionContext, store: &Store) -> Option<&'a str> {
-    ctx.deployment().workload(&store.workload).map(|workload| workload.namespace.as_str())
+    ctx.overlay_contract().workload(&store.workload).map(|workload| workload.namespace.as_str())
 }
 
 /// The Services in the namespaces of the candidates.

@@ -67,7 +67,7 @@ pub(super) fn of_store(reached: &[Reached], group: &[Server], store: &Store) -> 
 pub fn may_have_proxy(ctx: &InspectionContext) -> bool {
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
-    ctx.deployment().stores().filter(|store| store.is_inferred()).any(|store| {
+    ctx.overlay_contract().stores().filter(|store| store.is_inferred()).any(|store| {
         let Some(own) = manifests.workloads.iter().find(|workload| store.runs_in(workload.name)) else { return false };
         let hosts: Vec<String> = manifests.services(own).map(|service| service.name().to_owned()).collect();
         let programs = driver::for_store(store).proxy_programs();

@@ -169,7 +169,7 @@ fn clients_of_a_replicated_database_connect_to_its_primary() {
 
 fn inferred(text: &str) -> Contract {
     let empty = Contract::empty("shop", "live", "deploy").unwrap();
-    Model::new(empty.deployment(None).unwrap(), &manifests(text), true, &[SECTION]).unwrap().contract
+    Model::new(empty.for_overlay(None).unwrap(), &manifests(text), true, &[SECTION]).unwrap().contract
 }
 
 #[test]
@@ -195,7 +195,7 @@ fn only_a_store_with_a_pvc_must_keep_its_data() {
     for image in ["postgres", "mariadb", "etcd", "redis"] {
         for has_pvc in [true, false] {
             let contract = inferred(&single(image, "[--appendonly, 'yes']", "", has_pvc));
-            let deployment = contract.deployment(None).unwrap();
+            let deployment = contract.for_overlay(None).unwrap();
             let store = &contract.stores[0];
             let persistence = driver::for_store(store).tolerance(deployment, store).persistence;
             assert_eq!(persistence != Persistence::Never, has_pvc, "{image}");

@@ -53,7 +53,7 @@ fn validate(validation: &mut Validation<'_>) {
 fn sizes(store: &Store, validation: &mut Validation<'_>) {
     let contract = validation.contract;
     let deployments =
-        validation.overlay_names(&store.overlays).into_iter().filter_map(|overlay| contract.deployment(Some(overlay)));
+        validation.overlay_names(&store.overlays).into_iter().filter_map(|overlay| contract.for_overlay(Some(overlay)));
     for deployment in deployments {
         let members = deployment.workload(&store.workload.value).map(|workload| deployment.replicas(workload));
         if let Some(problem) = members.and_then(|members| driver::for_store(store).size_problem(members)) {

@@ -45,15 +45,15 @@ fn document_anchor_must_be_a_fragment_of_a_known_url() {
 
 fn overlays_resolve_what_they_override_and_leave_out() {
     let contract = gauntlet_scenarios::registry::parse("system.yaml", CORDUM).unwrap();
-    let production = contract.deployment(None).unwrap();
+    let production = contract.for_overlay(None).unwrap();
     assert_eq!(production.overlay_name, "production");
     assert_eq!(production.replicas(production.workload("cordum-scheduler").unwrap()), 2);
     assert!(production.workload("nats").is_none(), "production replaces the single NATS");
-    let base = contract.deployment(Some("base")).unwrap();
+    let base = contract.for_overlay(Some("base")).unwrap();
     assert_eq!(base.replicas(base.workload("cordum-scheduler").unwrap()), 1);
     assert_eq!(base.stores().count(), 2);
     assert!(base.failover("redis").is_none(), "a single Redis has no failover");
-    assert!(contract.deployment(Some("staging")).is_none());
+    assert!(contract.for_overlay(Some("staging")).is_none());
 }
 
 fn mistakes_are_located_and_explained() {

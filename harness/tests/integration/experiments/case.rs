@@ -2,7 +2,7 @@
 
 use crate::support::machine;
 use gauntlet_core::Error;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_engine::system::System;
 use gauntlet_engine::{RerunCommand, Scenario};
 use gauntlet_scenarios::registry;
@@ -42,14 +42,14 @@ impl Case {
         gauntlet_systems::mutant(&self.found.directory, id)
     }
 
-    fn deployment(&self) -> Deployment<'_> {
-        self.found.contract.deployment(self.overlay.as_deref()).expect("the contract has the overlay")
+    fn overlay_contract(&self) -> OverlayContract<'_> {
+        self.found.contract.for_overlay(self.overlay.as_deref()).expect("the contract has the overlay")
     }
 
     /// The system with its model, once the machine has the program that renders it.
     pub async fn modelled_system(&self, is_simulated: bool) -> Result<System, Error> {
         machine::require_kustomize().await;
-        let overlay = self.deployment().overlay_name.to_owned();
+        let overlay = self.overlay_contract().overlay_name.to_owned();
         let mutant = self.mutant.as_ref().map(|mutant| mutant.directory.clone());
         let system = System::new(self.found.contract.clone(), self.found.directory.clone(), overlay, mutant);
         system.accepting(vec![]).modelled(is_simulated, &registry::sections()).await
@@ -65,7 +65,7 @@ impl Case {
     /// The command line that repeats the run.
     pub fn rerun_command(&self) -> RerunCommand {
         let mutant = self.mutant.as_ref().map(|mutant| format!(" --mutant {}", mutant.id())).unwrap_or_default();
-        let command = format!("gauntlet run {} --overlay {}{mutant}", self.system, self.deployment().overlay_name);
+        let command = format!("gauntlet run {} --overlay {}{mutant}", self.system, self.overlay_contract().overlay_name);
         RerunCommand { command, ..RerunCommand::default() }
     }
 }

@@ -115,7 +115,7 @@ fn finished(scenario: &str, verdict: Verdict, observations: Observations) -> Eve
 /// The log lines of a run of Cordum. `failures` are the messages of broken checks, one in each of the first scenarios.
 fn log(failures: &[String]) -> Vec<String> {
     let contract = gauntlet_systems::load("cordum", &gauntlet_scenarios::registry::sections()).unwrap().contract;
-    let deployment = contract.deployment(Some("production")).unwrap();
+    let deployment = contract.for_overlay(Some("production")).unwrap();
     // Long optional scenarios are in a run only if they judge a promise.
     let judges = |scenario: &dyn Scenario| scenario.plan(deployment).iter().flatten().any(|plan| !plan.promises.is_empty());
     let mut all = registry::all();

@@ -229,7 +229,7 @@ impl<'a> Observed<'a> {
     }
 
     fn has_documented_backup(&self, store: &Store) -> bool {
-        Target::all(self.ctx.deployment()).any(|target| target.store.name.value == store.name.value)
+        Target::all(self.ctx.overlay_contract()).any(|target| target.store.name.value == store.name.value)
     }
 
     /// Compares the test data in the copies of the source with this index. `None` if no Job is a backup of it.

@@ -27,7 +27,7 @@ impl<'a> Observed<'a> {
                 self.add(Trial::open(self.ctx, candidate).await?).await?;
             }
         }
-        let with_data = self.ctx.deployment().stores().filter(|store| driver::has_data(store));
+        let with_data = self.ctx.overlay_contract().stores().filter(|store| driver::has_data(store));
         for store in with_data.filter(|_| !self.trials.is_empty()) {
             let source = Source::open(self.ctx, store).await?;
             for trial in &self.trials {

@@ -34,7 +34,7 @@ fn promises_of_other_overlays(validation: &mut Validation<'_>) {
     for (promise, overlays) in entries {
         let Some(promise) = promise else { continue };
         for overlay in overlays {
-            if c.deployment(Some(overlay.as_str())).is_some_and(|deployment| !deployment.is_promised(promise)) {
+            if c.for_overlay(Some(overlay.as_str())).is_some_and(|deployment| !deployment.is_promised(promise)) {
                 validation.add_hinted(
                     overlay,
                     format!("the promise `{}` does not apply to the overlay `{}`", promise.value, overlay.value),
@@ -61,7 +61,7 @@ fn nodes(validation: &mut Validation<'_>) {
 
 /// The workloads of that name with the overlay in which each exists and its replicas there.
 fn sizes<'a>(contract: &'a Contract, name: &Ref) -> Vec<(&'a str, &'a WorkloadEntry, u32)> {
-    let overlays = contract.overlays.keys().filter_map(|overlay| contract.deployment(Some(overlay)));
+    let overlays = contract.overlays.keys().filter_map(|overlay| contract.for_overlay(Some(overlay)));
     overlays.filter_map(|d| d.workload(&name.value).map(|w| (d.overlay_name, w, d.replicas(w)))).collect()
 }
 

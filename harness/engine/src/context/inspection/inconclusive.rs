@@ -54,7 +54,7 @@ impl InspectionContext {
     pub async fn judge_failed_job(&self, check: &Check, job: &WorkloadRef, within: Duration) -> CheckResult {
         let namespaces = BTreeSet::from([job.namespace.clone()]);
         let start = Start { workloads: std::slice::from_ref(job), ..self.start(&self.release, &namespaces) };
-        match start.explain(self.deployment(), within, &self.grading.processors).await {
+        match start.explain(self.overlay_contract(), within, &self.grading.processors).await {
             StartupFailure::Error(error) => check.unknown(error),
             StartupFailure::Broken(results) => match results.into_iter().next() {
                 Some(result) if result.is_broken() => check.broken(result.finding),

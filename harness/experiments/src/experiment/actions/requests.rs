@@ -48,9 +48,9 @@ pub(super) async fn send(ctx: &ScenarioContext, http: &Http, patience: Patience)
 
 /// The value of the header that carries the token.
 async fn authorization(ctx: &ScenarioContext, token: &HttpToken) -> Result<String, Error> {
-    let entry = ctx.deployment().tokens().find(|entry| entry.name.value == token.name);
+    let entry = ctx.overlay_contract().tokens().find(|entry| entry.name.value == token.name);
     let entry = entry.ok_or_else(|| Error::input(format!("the contract's `tokens` have no `{}`", token.name)))?;
-    let signer = Signer::load(ctx.access(), ctx.deployment(), entry).await?;
+    let signer = Signer::load(ctx.access(), ctx.overlay_contract(), entry).await?;
     signer.header_value(token.claims.clone().unwrap_or_default(), token.forged.unwrap_or_default())
 }
 

@@ -25,7 +25,7 @@ pub fn limits(ctx: &ScenarioContext) -> Vec<StatedLimits> {
         let promise = pipeline.promise.as_ref().map_or(built_in_check::ANSWERS.id, |promise| promise.as_str());
         StatedLimits::unavailability(&pipeline.name, promise, pipeline.done_within.0.max(checks::SHORTEST_LIMIT))
     };
-    ctx.deployment().pipelines().map(limit).collect()
+    ctx.overlay_contract().pipelines().map(limit).collect()
 }
 
 pub async fn jobs_done(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {

@@ -54,7 +54,7 @@ pub(in crate::experiment) async fn renewals(ctx: &ScenarioContext) -> Result<Res
 
 /// Unless a documented procedure restarts it, a single pod has to keep serving too.
 pub(super) fn limits(ctx: &ScenarioContext, promise: &str) -> Vec<StatedLimits> {
-    let has_procedure = ctx.deployment().entries::<Renewal>().next().is_some();
+    let has_procedure = ctx.overlay_contract().entries::<Renewal>().next().is_some();
     let single = ctx.endpoints.iter().filter(|endpoint| endpoint.replicas == 1 && !has_procedure);
     single.map(|endpoint| StatedLimits::unavailability(&endpoint.name, promise, SHORTEST_LIMIT)).collect()
 }
@@ -67,7 +67,7 @@ pub(super) async fn new_certificate_served(turn: &Turn<'_>, moments: Moments<'_>
     let mut servers = servers::find(ctx).await?;
     servers.retain(|server| is_renewed(&server.file.secret));
     // Each documented procedure has to work alone, and so gets a renewal of its own.
-    let procedures: Vec<&Renewal> = ctx.deployment().entries().collect();
+    let procedures: Vec<&Renewal> = ctx.overlay_contract().entries().collect();
     let procedure = procedures.get(usize::from(turn.attempt - 1));
     if procedures.len() > usize::from(turn.attempt) {
         moments.ask_again();
@@ -104,7 +104,7 @@ async fn follow(ctx: &ScenarioContext, procedure: &Renewal, check: &Check) -> Re
     for printed in &procedure.commands {
         ctx.note(printed.as_str());
         let command = Command::parse(printed).map_err(Error::input)?;
-        let within = ctx.deployment().contract.steady_state.within.0;
+        let within = ctx.overlay_contract().contract.steady_state.within.0;
         let ended = kubectl.run(&command, ctx.contract_directory(), within).await?;
         if ended.exit_code != Some(0) {
             let failure = RenewalFailed { command: printed.value.clone(), output: ended.output_tail };

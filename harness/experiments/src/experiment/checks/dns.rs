@@ -52,7 +52,7 @@ pub async fn stores_have_one_primary(turn: &Turn<'_>, moments: Moments<'_>) -> R
     let healed = Instant::now();
     // A store that has not recovered has had its time already.
     let spent = if moments.recovered().await? { Duration::ZERO } else { healed.elapsed() };
-    for store in replicated::stores(ctx.deployment(), |election| election != Election::ByMembers) {
+    for store in replicated::stores(ctx.overlay_contract(), |election| election != Election::ByMembers) {
         let question = Question::new(Members::new(ctx, store)?);
         let check = question.check(ONE_PRIMARY, HAS_ONE_PRIMARY.id).when(turn.settings.situation.clone());
         let expected = expect(check, Condition::OnePrimary { throughout: false }, IN_SYNC_WITHIN.saturating_sub(spent));

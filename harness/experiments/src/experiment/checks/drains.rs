@@ -5,7 +5,7 @@ use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::running::RunningExperiment;
 use crate::experiment::step_settings::DRAINED;
 use gauntlet_core::checks::input::Interruptions;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::objective::Drain;
 use gauntlet_core::{Subject, check_kinds};
 
@@ -14,7 +14,7 @@ check_kinds! {
 }
 
 /// What the contract promises of drains in this overlay.
-pub fn objective(deployment: Deployment<'_>) -> Option<&Drain> {
+pub fn objective(deployment: OverlayContract<'_>) -> Option<&Drain> {
     deployment.contract.objectives.drain.as_ref().filter(|drain| deployment.is_promised(&drain.promise))
 }
 
@@ -28,7 +28,7 @@ pub(super) async fn quorum_kept(experiment: &RunningExperiment<'_>, moments: Mom
 pub(super) async fn requests_not_interrupted(experiment: &RunningExperiment<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let ctx = experiment.ctx;
     moments.recovered().await?;
-    let Some((drain, window)) = objective(ctx.deployment()).zip(experiment.fleet.window_of(&DRAINED)) else { return Ok(()) };
+    let Some((drain, window)) = objective(ctx.overlay_contract()).zip(experiment.fleet.window_of(&DRAINED)) else { return Ok(()) };
     for allowed in &drain.unavailable_at_most {
         let Some(limit) = allowed.interrupted_at_most else { continue };
         let client = allowed.of.value.clone();

@@ -16,7 +16,7 @@ use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::MESSAGES_INTACT;
 use gauntlet_core::checks::judge::{WRITTEN_BACK, unsynced_time};
 use gauntlet_core::checks::load::ACKNOWLEDGED_WRITES;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::micros;
 use gauntlet_core::error::WithContext;
@@ -60,7 +60,7 @@ const REPORTED_WITHIN: Duration = Duration::from_secs(90);
 
 /// The workloads of the stores that have to write to disk, and have one.
 pub(in crate::experiment) fn workloads(ctx: &ScenarioContext) -> Result<Result<Vec<String>, Finding>, Error> {
-    let stores = on_disks(ctx.deployment(), &ctx.view().snapshot());
+    let stores = on_disks(ctx.overlay_contract(), &ctx.view().snapshot());
     record_absent_volumes(ctx);
     if let Some(node) =
         stores.iter().flat_map(|store| &store.nodes).find(|node| !ctx.cluster().workers().contains(node))
@@ -75,7 +75,7 @@ pub(in crate::experiment) fn workloads(ctx: &ScenarioContext) -> Result<Result<V
 pub(super) async fn synced_writes_kept(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let ctx = turn.experiment.ctx;
     let hit = turn.workloads()?;
-    let mut stores = on_disks(ctx.deployment(), &ctx.view().snapshot());
+    let mut stores = on_disks(ctx.overlay_contract(), &ctx.view().snapshot());
     stores.retain(|store| hit.iter().any(|workload| store.store.runs_in(&workload.name)));
     if stores.is_empty() {
         ctx.record(turn.check(ACKNOWLEDGED_WRITES).unknown(NoDurableStoreVolumes));
@@ -141,7 +141,7 @@ impl StoreOnDisk<'_> {
 }
 
 /// The stores that have to write to disk and whose members have persistent volumes.
-fn on_disks<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<StoreOnDisk<'a>> {
+fn on_disks<'a>(deployment: OverlayContract<'a>, snapshot: &Snapshot) -> Vec<StoreOnDisk<'a>> {
     let on_disk = |store: &'a Store| {
         let workloads = deployment.workloads_of(store).into_iter();
         let pods: Vec<Arc<Pod>> = workloads.flat_map(|workload| ready::pods_of(workload, snapshot)).collect();
@@ -159,7 +159,7 @@ fn on_disks<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<StoreOnD
 
 /// Breaks the promises that a store keeps its data on disk, where its pods have no volume that outlasts them.
 fn record_absent_volumes(ctx: &ScenarioContext) {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let snapshot = ctx.view().snapshot();
     for store in deployment.stores().filter(|store| driver::for_store(store).synced_within().is_some()) {
         let Some((promise, workload)) = store.durability().zip(deployment.workload(&store.workload.value)) else {
@@ -284,7 +284,7 @@ mod tests {
     #[test]
     fn stores_without_a_volume_have_no_disk_that_could_lose_anything() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let deployment = contract.deployment(None).unwrap();
+        let deployment = contract.for_overlay(None).unwrap();
         let pod = |name: &str, app: &str, owner: &str, volumes: serde_json::Value| -> Arc<Pod> {
             let owner = serde_json::json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "name": owner, "uid": "u"});
             let pod = serde_json::json!({

@@ -66,7 +66,7 @@ impl Pvcs {
             let spec = json!(pod.spec);
             for container in list(&spec, "containers") {
                 let pvcs = pvc_paths(&spec, container);
-                if pvcs.is_empty() || images::is_substitute(container, &ctx.deployment().contract.images) {
+                if pvcs.is_empty() || images::is_substitute(container, &ctx.overlay_contract().contract.images) {
                     continue;
                 }
                 let usage = self.0.entry((workload.namespace.clone(), workload.name.clone())).or_default();
@@ -89,7 +89,7 @@ fn has_driver(ctx: &ScenarioContext, workload: &str) -> bool {
     let open = ctx.unusable_stores().iter().filter(|(store, why)| {
         matches!(why, Unusable::Untestable(_)) && !ctx.accepts_untested(Subject::store(&store.name.value))
     });
-    ctx.deployment().stores().chain(open.map(|(store, _)| store)).any(|store| store.involves(workload))
+    ctx.overlay_contract().stores().chain(open.map(|(store, _)| store)).any(|store| store.involves(workload))
 }
 
 /// Where a container of this pod may write to PVCs.

@@ -126,12 +126,12 @@ async fn check_dataset(
 
 /// The stores that serve a client, each with the data that was written to it. A cache gets none.
 async fn fill<'a>(ctx: &'a ScenarioContext, access: &Check) -> Result<Vec<(&'a Store, Option<Snapshot>)>, Error> {
-    let all: Vec<&Store> = ctx.deployment().stores().collect();
+    let all: Vec<&Store> = ctx.overlay_contract().stores().collect();
     let mut stores = Vec::new();
     for store in all {
         let driver = driver::for_store(store);
         let keeps_data =
-            has_own_dataset(store) && driver.tolerance(ctx.deployment(), store).persistence != Persistence::Never;
+            has_own_dataset(store) && driver.tolerance(ctx.overlay_contract(), store).persistence != Persistence::Never;
         match connect(ctx, store).await? {
             Ok(client) if keeps_data => {
                 client.fill(1).await?;

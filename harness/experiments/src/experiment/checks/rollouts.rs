@@ -20,7 +20,7 @@ check_kinds! {
 
 /// Checks the quorums that the contract promises during rollouts, for the workloads with these names.
 pub async fn quorum_during_rollout(ctx: &ScenarioContext, hit: &[&str], moments: Moments<'_>) -> Result<(), Stop> {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let quorums =
         deployment.quorums().filter(|quorum| quorum.during_rollouts && hit.contains(&quorum.workload.as_str()));
     let watcher = Watcher::new(quorums.filter_map(|quorum| Floor::from_contract(deployment, quorum)).collect());

@@ -71,7 +71,7 @@ pub async fn release_in_effect(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
 /// refuses its running client is not tested.
 async fn check_stores(turn: &Turn<'_>, changed: &[String]) -> Result<(), Error> {
     let ctx = turn.experiment.ctx;
-    let stores: Vec<_> = ctx.deployment().stores().filter(|_| !changed.is_empty()).collect();
+    let stores: Vec<_> = ctx.overlay_contract().stores().filter(|_| !changed.is_empty()).collect();
     for store in stores {
         check_access(ctx, &turn.check(ACCESS_KEPT), store, changed).await?;
     }

@@ -34,7 +34,7 @@ pub async fn interrupted_runs_repeated(turn: &Turn<'_>, moments: Moments<'_>) ->
     let workloads = turn.workloads()?;
     let is_hit = |name: &str| workloads.iter().any(|workload| workload.name == name);
     let pipelines: Vec<&Pipeline> =
-        ctx.deployment().pipelines().filter(|pipeline| pipeline.workers.iter().any(|name| is_hit(name))).collect();
+        ctx.overlay_contract().pipelines().filter(|pipeline| pipeline.workers.iter().any(|name| is_hit(name))).collect();
     if pipelines.is_empty() {
         ctx.record(turn.check(INTERRUPTED_RUNS_REPEATED).unknown(NoWorkerHit));
     }
@@ -69,7 +69,7 @@ impl InterruptedRuns {
     /// With all kills so far.
     fn new(turn: &Turn<'_>, pipeline: &Pipeline) -> Self {
         let ctx = turn.experiment.ctx;
-        let of_objective = ctx.deployment().contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
+        let of_objective = ctx.overlay_contract().contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
         let promise = of_objective.or(pipeline.promise.as_ref()).map_or(&turn.settings.promise, |promise| promise);
         Self {
             check: ctx.check(INTERRUPTED_RUNS_REPEATED, promise).about(Subject::client(pipeline.name.as_str())),

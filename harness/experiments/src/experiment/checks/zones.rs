@@ -5,7 +5,7 @@ use gauntlet_cluster::node_loss::{ZONE, zones};
 use gauntlet_cluster::ready::{is_finished, pods_of};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::finding::{AsExpected, NoReadyPod};
 use gauntlet_core::{Check, CheckResult, Error, Subject, check_kinds, built_in_check, findings};
 use gauntlet_engine::ScenarioContext;
@@ -51,7 +51,7 @@ pub(super) async fn spread_over_zones(ctx: &ScenarioContext) -> Result<bool, Err
     }
     let zones = zones(&snapshot, workers);
     let spreads = spreads(&ctx.workloads, &snapshot, &zones);
-    if spreads.is_empty() && !is_promised(ctx.deployment()) {
+    if spreads.is_empty() && !is_promised(ctx.overlay_contract()) {
         ctx.inapplicable(NoZoneSpreadWorkload);
         return Ok(false);
     }
@@ -82,14 +82,14 @@ impl ZoneSpread {
 }
 
 /// Whether the contract promises in this overlay that pods are spread over zones, whatever the manifests ask for.
-fn is_promised(deployment: Deployment<'_>) -> bool {
+fn is_promised(deployment: OverlayContract<'_>) -> bool {
     deployment.expects(&built_in_check::SPREADS) || deployment.quorums().any(|quorum| quorum.after_zone_loss)
 }
 
 /// Checks the quorums that are promised after the loss of a zone. The placement shows that for every zone, though only
 /// one is stopped. Readiness is not required: the pods' dependencies may be lost with the zone.
 fn check_quorums(ctx: &ScenarioContext, snapshot: &Snapshot, zones: &BTreeMap<String, String>) {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     for promised in deployment.quorums().filter(|quorum| quorum.after_zone_loss) {
         let name = &promised.workload.value;
         let quorum = promised.min_ready.value;

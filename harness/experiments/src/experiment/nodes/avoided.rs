@@ -67,7 +67,7 @@ impl AfterNotice {
     pub fn check(&self, ctx: &ScenarioContext, histories: &Histories, situation: &Situation) {
         let kept_a_pod = |endpoint| ctx.longest_without_pods(endpoint, self.window).is_some_and(|gap| gap.to_us == gap.from_us);
         for endpoint in self.endpoints.iter().filter(|endpoint| kept_a_pod(endpoint)) {
-            let objective = ctx.deployment().serving(endpoint);
+            let objective = ctx.overlay_contract().serving(endpoint);
             let may_be_away =
                 objective.and_then(|objective| objective.unavailable_at_most).is_some_and(|limit| limit.0 >= NOTICED_AFTER);
             if may_be_away {

@@ -78,7 +78,7 @@ impl<'a> NodeChecks<'a> {
     }
 
     fn within(&self) -> Duration {
-        self.ctx.deployment().contract.steady_state.within.0
+        self.ctx.overlay_contract().contract.steady_state.within.0
     }
 
     /// Keeps the nodes out until the checks are decided. Those that delete pods come last.

@@ -28,7 +28,7 @@ const COUNTED_WITHIN: Duration = Duration::from_secs(30);
 /// # Errors
 /// The request for an eviction failed.
 pub async fn check_used_up(ctx: &ScenarioContext, lost: &[String], situation: &Situation) -> Result<(), Error> {
-    let checks: Vec<_> = ctx.deployment().pdbs().map(|pdb| check(ctx, pdb, lost, situation)).collect();
+    let checks: Vec<_> = ctx.overlay_contract().pdbs().map(|pdb| check(ctx, pdb, lost, situation)).collect();
     try_join_all(checks).await.map(drop)
 }
 

@@ -27,7 +27,7 @@ const DECIDED_WITHIN: Duration = Duration::from_secs(60);
 /// A pod could not be deleted.
 pub async fn check_bound(ctx: &ScenarioContext, lost: &[String], situation: &Situation) -> Result<(), Error> {
     let before = ctx.view().snapshot();
-    let mut pods = bound_pods(ctx.deployment(), &before);
+    let mut pods = bound_pods(ctx.overlay_contract(), &before);
     let is_promised = !pods.is_empty();
     pods.retain(|(.., pod)| node_of(pod).is_some_and(|node| lost.contains(node)));
     if is_promised && pods.is_empty() {

@@ -43,7 +43,7 @@ pub fn with_quorums(experiment: &RunningExperiment<'_>) -> Vec<String> {
     let members: Vec<_> = experiment.quorums.floors.iter().flat_map(|floor| floor.pods(&snapshot)).collect();
     let pods_on = |node: &str| pods_to_evict(&snapshot.pods, node);
     let matters = |node: &&String| {
-        drains::objective(ctx.deployment()).is_some()
+        drains::objective(ctx.overlay_contract()).is_some()
             || pods_on(node).iter().any(|pod| members.contains(pod) || pdbs::never_grant(&snapshot, pod))
     };
     let workers = ctx.cluster().workers();

@@ -63,7 +63,7 @@ pub fn serving(ctx: &ScenarioContext, step: &Step) -> Turns {
 
 /// Those whose real program may have records or jobs in flight. Stores have experiments of their own.
 pub fn applications(ctx: &ScenarioContext, step: &Step) -> Turns {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let snapshot = ctx.view().snapshot();
     let does_work = |workload: &WorkloadRef| {
         let mut containers = workload.pods(&snapshot).flat_map(|pod| &pod.spec).flat_map(|spec| &spec.containers);
@@ -98,7 +98,7 @@ pub fn rolling(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> Turns {
 /// Those that are restarted first, and those afterwards. The restart of a store allows an outage of the real requests of its
 /// callers, and would hide what their own rollout costs.
 fn in_order(ctx: &ScenarioContext, workloads: Vec<WorkloadRef>, snapshot: &Snapshot) -> [Vec<WorkloadRef>; 2] {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let has_real_requests = !Client::for_application(deployment).is_empty()
         || deployment.endpoints().any(|endpoint| endpoint.url.as_ref().is_some_and(|url| url.starts_with("http")));
     let may_be_down = |workload: &WorkloadRef| {
@@ -157,7 +157,7 @@ pub fn replicated(ctx: &ScenarioContext, step: &Step) -> Turns {
 
 /// The workers of each pipeline in turn.
 pub fn workers(ctx: &ScenarioContext, step: &Step) -> Turns {
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let names = |pipeline: &Pipeline| -> Vec<String> {
         let workers = pipeline.workers.iter().filter_map(|name| deployment.workload(name));
         workers.map(|worker| name_in(ctx, &worker.namespace, &worker.name)).collect()
@@ -169,7 +169,7 @@ pub fn workers(ctx: &ScenarioContext, step: &Step) -> Turns {
 
 /// The stores that have volumes. Records may be kept on the volume of any workload.
 pub async fn with_volumes(ctx: &ScenarioContext, step: &Step) -> Result<Turns, Error> {
-    let has_records = ctx.deployment().records().next().is_some();
+    let has_records = ctx.overlay_contract().records().next().is_some();
     let mut groups = Vec::new();
     for workload in ctx.workloads.iter().filter(|workload| workload.is_serving()) {
         let is_written = has_records || store_of(ctx, workload).is_some_and(|store| !store.is_cache());

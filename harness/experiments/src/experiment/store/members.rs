@@ -140,7 +140,7 @@ impl StoreChecks<'_> {
     }
 
     async fn check_rejoins(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>) -> bool {
-        let within = replicated::rejoins_within(self.ctx().deployment(), self.members.store);
+        let within = replicated::rejoins_within(self.ctx().overlay_contract(), self.members.store);
         let condition = Condition::Rejoined(turn.targets.victims.join(", "));
         let expected = expect(self.of_victim(PRIMARY_REJOINS, turn), condition, within);
         let sampled = self.question(experiment).wait(expected, within).await;
@@ -159,7 +159,7 @@ impl StoreChecks<'_> {
     async fn await_primary(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> bool {
         let ctx = self.ctx();
         ctx.remark(NoManager { store: self.members.store.name.value.clone() });
-        let within = ctx.deployment().contract.steady_state.within.0;
+        let within = ctx.overlay_contract().contract.steady_state.within.0;
         let is_gone = |snapshot: &Snapshot| {
             let is_old = snapshot.pods.iter().filter_map(|pod| pod.uid()).any(|uid| turn.targets.uids.contains(&uid));
             if is_old { Err("it still exists".to_owned()) } else { Ok(()) }
@@ -180,7 +180,7 @@ impl StoreChecks<'_> {
     async fn check_catch_up(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> bool {
         let has_streams = turn.targets.before.groups.iter().any(|group| group.holds == Holds::TestStream);
         let check = self.check(if has_streams { REPLICAS_CURRENT } else { MEMBERS_CATCH_UP }, turn);
-        let within = replicated::rejoins_within(self.ctx().deployment(), self.members.store);
+        let within = replicated::rejoins_within(self.ctx().overlay_contract(), self.members.store);
         self.question(experiment).judge(expect(check, Condition::CaughtUp, within)).await
     }
 }

@@ -77,7 +77,7 @@ pub(super) fn has_checks(step: &Step) -> bool {
 
 impl<'a> StoreChecks<'a> {
     pub fn new(members: Members<'a>, entry: &'a Schedule, promise: &'a str) -> Self {
-        let budget = Budget::of_failover(members.ctx.deployment().contract.steady_state.within.0);
+        let budget = Budget::of_failover(members.ctx.overlay_contract().contract.steady_state.within.0);
         Self { members, entry, promise, budget, replicated_us: 0, current: None, taken: vec![] }
     }
 
@@ -96,7 +96,7 @@ impl<'a> StoreChecks<'a> {
 
     /// Takes the times for a failover from the settings of the running servers.
     fn learn_budget(&mut self, status: &Status) {
-        let deployment = self.ctx().deployment();
+        let deployment = self.ctx().overlay_contract();
         if let Some(replicated) = replicated::of(deployment, self.members.store) {
             self.budget = replicated.budget(deployment, self.members.store, &status.settings);
         }

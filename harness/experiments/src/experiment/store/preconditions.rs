@@ -87,7 +87,7 @@ impl StoreChecks<'_> {
 
     async fn check_settings(&self) {
         let Members { ctx, store, workload } = self.members;
-        let settings = driver::for_store(store).settings(ctx.deployment(), store).into_iter();
+        let settings = driver::for_store(store).settings(ctx.overlay_contract(), store).into_iter();
         let promised = settings.filter_map(|setting| {
             let check = ctx.check(setting.check, setting.promise?).about(Subject::workload(&workload.name.value));
             Some(PromisedValue {
@@ -124,6 +124,6 @@ impl StoreChecks<'_> {
 
 /// Whether the contract promises that a failover loses no write.
 fn allows_no_loss(members: Members<'_>) -> bool {
-    let objective = members.ctx.deployment().failover(&members.store.name);
+    let objective = members.ctx.overlay_contract().failover(&members.store.name);
     objective.is_some_and(|objective| !objective.is_inferred && objective.plain_loss_percent == 0.0)
 }

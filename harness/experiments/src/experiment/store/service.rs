@@ -38,7 +38,7 @@ impl<'a> StoreChecks<'a> {
 
     /// The other clients for which the contract limits the outage after the loss of a member.
     fn dependents(&self) -> Vec<(&'a str, Duration)> {
-        let deployment = self.ctx().deployment();
+        let deployment = self.ctx().overlay_contract();
         let clients = Client::for_data(deployment);
         let limits = deployment.consensus(self.client()).into_iter().flat_map(|objective| &objective.unavailable_at_most);
         let present = limits.filter(|limit| clients.iter().any(|client| client.name() == limit.of.value));
@@ -136,7 +136,7 @@ impl<'a> StoreChecks<'a> {
                 (TimeWindow { from_us: times.first_healed_us, to_us: turn.served_us }, self.budget.restore)
             }
             Loss::Replacement => {
-                let within = self.ctx().deployment().contract.steady_state.within.0;
+                let within = self.ctx().overlay_contract().contract.steady_state.within.0;
                 (TimeWindow { from_us: times.injected_us, to_us: turn.served_us }, within)
             }
             _ => (TimeWindow { from_us: times.injected_us, to_us: times.observed_us }, self.budget.resume),

@@ -3,7 +3,7 @@
 use crate::fault::victims::name_of_store;
 use crate::schedule::{Feature, Loss, STORE, Schedule, Step, StoreFilter};
 use gauntlet_core::checks::input::Model;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::{Error, yaml};
@@ -12,14 +12,14 @@ use gauntlet_stores::driver::replicated::{self, Election, NoCli, Obstacle};
 use gauntlet_stores::driver::{self, Members};
 use serde_json::{Value, json};
 
-pub fn is_selected(deployment: Deployment<'_>, store: &Store, filter: &StoreFilter) -> bool {
+pub fn is_selected(deployment: OverlayContract<'_>, store: &Store, filter: &StoreFilter) -> bool {
     let has = |feature: &Feature| has(deployment, store, *feature);
     filter.name.as_ref().is_none_or(|name| *name == store.name.value)
         && filter.has.iter().all(has)
         && !filter.lacks.iter().any(has)
 }
 
-fn has(deployment: Deployment<'_>, store: &Store, feature: Feature) -> bool {
+fn has(deployment: OverlayContract<'_>, store: &Store, feature: Feature) -> bool {
     let driver = driver::for_store(store);
     let election = replicated::of(deployment, store).map(|replicated| replicated.election(deployment, store));
     match feature {
@@ -34,7 +34,7 @@ fn has(deployment: Deployment<'_>, store: &Store, feature: Feature) -> bool {
 }
 
 /// The plan that says why the experiment cannot run for a store that it selects.
-pub fn without_experiment<'a>(deployment: Deployment<'_>, store: &Store, entry: &Schedule) -> Option<Plan<'a>> {
+pub fn without_experiment<'a>(deployment: OverlayContract<'_>, store: &Store, entry: &Schedule) -> Option<Plan<'a>> {
     let replicated = replicated::of(deployment, store).filter(|_| is_about_members(entry))?;
     if replicated::observable(deployment, store).is_none() {
         return Some(Plan::untestable(NoCli { store: store.name.value.clone() }));
@@ -51,7 +51,7 @@ fn is_about_members(entry: &Schedule) -> bool {
 }
 
 /// The id of the promise that its checks count for.
-pub fn promise<'a>(deployment: Deployment<'a>, store: &'a Store, entry: &'a Schedule) -> &'a str {
+pub fn promise<'a>(deployment: OverlayContract<'a>, store: &'a Store, entry: &'a Schedule) -> &'a str {
     match entry.promise.is_written() {
         true => &entry.promise,
         false if is_about_members(entry) => replicated::promise(deployment, store),
@@ -60,7 +60,7 @@ pub fn promise<'a>(deployment: Deployment<'a>, store: &'a Store, entry: &'a Sche
 }
 
 /// The ids of the promises that it judges.
-pub fn promises<'a>(deployment: Deployment<'a>, store: &'a Store, entry: &'a Schedule) -> Vec<&'a str> {
+pub fn promises<'a>(deployment: OverlayContract<'a>, store: &'a Store, entry: &'a Schedule) -> Vec<&'a str> {
     match entry.promise.is_written() {
         true => deployment.promises_with_id(&entry.promise),
         false => driver::promises(store).chain([promise(deployment, store, entry)]).collect(),
@@ -91,7 +91,7 @@ pub fn bound_steps(members: Members<'_>, entry: &Schedule) -> Result<Vec<Step>, 
     for (action, written) in steps.iter_mut().flat_map(|step| &mut step.meanwhile).zip(written) {
         action.line = written.line;
     }
-    let deployment = ctx.deployment();
+    let deployment = ctx.overlay_contract();
     let has_objective = deployment.failover(&store.name).is_some() || deployment.consensus(&store.name).is_some();
     let is_objective_time = has_objective && is_about_members(entry) && !entry.promise.is_written();
     let usual = is_objective_time.then(|| HumanDuration(replicated::rejoins_within(deployment, store)));

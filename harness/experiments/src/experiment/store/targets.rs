@@ -64,7 +64,7 @@ impl TargetMembers {
         let is_free = |victim: &Victim| eligible.as_ref().is_none_or(|pods| pods.contains(&victim.pod.name_any()));
         let search =
             Search { experiment, seed: ctx.seed.derive(&format!("victim {number}")), earlier: vec![], is_free: &is_free };
-        let within = ctx.deployment().contract.steady_state.within.0;
+        let within = ctx.overlay_contract().contract.steady_state.within.0;
         let found = ctx.poll_until("the target of the fault", within, || search.find(target)).await;
         let found = found.map_err(|late| Error::harness(late.to_string()))?;
         let victims: Vec<String> = found.iter().map(|victim| victim.pod.name_any()).collect();
@@ -112,7 +112,7 @@ fn eligible(
     if primaries.is_empty() {
         return Err("its primary runs on a node that must not be disturbed".to_owned());
     }
-    let has_shards = replicated::election(ctx.deployment(), members.store) == Some(Election::ByPrimaries);
+    let has_shards = replicated::election(ctx.overlay_contract(), members.store) == Some(Election::ByPrimaries);
     let is_replaceable = |pod: &&String| has_shards && layout.obstacle(members.node_of(pod).as_slice()).is_none();
     let replaceable: Vec<String> = primaries.iter().filter(is_replaceable).cloned().collect();
     Ok(Some(if replaceable.is_empty() { primaries } else { replaceable }))

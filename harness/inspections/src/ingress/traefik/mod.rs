@@ -17,7 +17,7 @@ use super::settings::{answers_preflights, limits};
 use super::table::{Owner, Route, subject};
 use super::{cors, rate::Limit};
 use gauntlet_clients::component_pod::PodIdentity;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::event::Phase;
 use gauntlet_core::built_in_check::BuiltInCheck;
@@ -53,12 +53,12 @@ const ROUTE: &str = "IngressRoute";
 const MIDDLEWARE: &str = "Middleware";
 
 /// Whether a contract promises an IngressRoute.
-pub fn has_route(deployment: Deployment<'_>) -> bool {
+pub fn has_route(deployment: OverlayContract<'_>) -> bool {
     !promised(deployment, ROUTE, None).is_empty()
 }
 
 /// The contract's entries for objects of a kind, optionally filtered by namespace and name.
-fn promised<'a>(deployment: Deployment<'a>, kind: &str, object: Option<(&str, &str)>) -> Vec<&'a ObjectFields> {
+fn promised<'a>(deployment: OverlayContract<'a>, kind: &str, object: Option<(&str, &str)>) -> Vec<&'a ObjectFields> {
     let is_about_object = |fields: &&ObjectFields| {
         let is_meant = |(namespace, name): (&str, &str)| {
             fields.name.as_deref().is_none_or(|stated| stated == name)
@@ -133,7 +133,7 @@ fn object_check(
     name: CheckKind,
     usual: BuiltInCheck,
 ) -> Check {
-    let promise = promised(ctx.deployment(), kind, Some(object)).first().map_or(usual.id, |entry| entry.promise.as_str());
+    let promise = promised(ctx.overlay_contract(), kind, Some(object)).first().map_or(usual.id, |entry| entry.promise.as_str());
     ctx.check(name, promise).when(Situation::NoFault).about(subject.clone())
 }
 
@@ -181,7 +181,7 @@ impl IngressRoute<'_> {
 
     /// The namespaces and names of the route's middlewares: those deployed and those in the contract.
     fn middlewares(&self) -> BTreeSet<(String, String)> {
-        let entries = promised(self.ctx.deployment(), ROUTE, Some(self.owner));
+        let entries = promised(self.ctx.overlay_contract(), ROUTE, Some(self.owner));
         let rules = entries
             .into_iter()
             .flat_map(|entry| [&entry.has, &entry.exactly])
@@ -192,7 +192,7 @@ impl IngressRoute<'_> {
     }
 
     async fn middleware(&self, namespace: &str, name: &str, first: &Route, answering: &[&Route]) {
-        let entries = promised(self.ctx.deployment(), MIDDLEWARE, Some((namespace, name)));
+        let entries = promised(self.ctx.overlay_contract(), MIDDLEWARE, Some((namespace, name)));
         let entries = entries.into_iter().flat_map(|entry| [&entry.has, &entry.exactly]);
         let promised = entries.map(|fields| &fields["spec"]).find(|spec| spec.is_object()).unwrap_or(&Value::Null);
         let deployed = self.manifests.find(MIDDLEWARE, namespace, name);

@@ -11,7 +11,7 @@ mod tests;
 
 use gauntlet_core::address::{self, ServiceName};
 use gauntlet_core::connections::{Graph, Peer, declared};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::manifests::pod_template::{self, service_account};
 use gauntlet_core::manifests::secret_source;
 use gauntlet_core::manifests::workload::Workload;
@@ -58,7 +58,7 @@ pub struct AbsentOperators {
 }
 
 impl AbsentOperators {
-    pub(super) fn new(written: Deployment<'_>, known: &Manifests<'_>) -> Self {
+    pub(super) fn new(written: OverlayContract<'_>, known: &Manifests<'_>) -> Self {
         // Gauntlet itself runs the pods of a contract's Rollouts.
         let is_run = |manifest: &Manifest| {
             written.contract.origin.lists_prerequisites && pod_template::spec_path(&manifest.object).is_some()

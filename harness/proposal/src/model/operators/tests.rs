@@ -17,7 +17,7 @@ fn pod(name: &str, container: &str) -> String {
 fn absent(text: &str) -> AbsentOperators {
     let all = Manifest::rendered(&yaml::parse_all("a", text).unwrap());
     let empty = Contract::empty("shop", "live", "deploy").unwrap();
-    AbsentOperators::new(empty.deployment(None).unwrap(), &Manifests::new(&all))
+    AbsentOperators::new(empty.for_overlay(None).unwrap(), &Manifests::new(&all))
 }
 
 fn needs(dependents: &Dependents) -> String {

@@ -26,7 +26,7 @@ use answers::EtcdStatus;
 use async_trait::async_trait;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::Tolerance;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
 use gauntlet_core::manifests::container::Container;
 
@@ -77,11 +77,11 @@ impl Driver for Etcd {
         self
     }
 
-    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+    fn tolerance(&self, deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
         tolerance::with_consensus(deployment, store, tolerance::members(deployment, store))
     }
 
-    fn replicated(&self, _: Deployment<'_>, _: &Store) -> Option<&dyn Replicated> {
+    fn replicated(&self, _: OverlayContract<'_>, _: &Store) -> Option<&dyn Replicated> {
         Some(self)
     }
 
@@ -94,7 +94,7 @@ impl Driver for Etcd {
 impl TestData for Etcd {
     /// All members follow one leader, which serves all reads.
     async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), String> {
-        let members = tolerance::members(agent.members().ctx.deployment(), agent.members().store);
+        let members = tolerance::members(agent.members().ctx.overlay_contract(), agent.members().store);
         EtcdStatus::parse(&agent.peers().await?)?.leader(members).map(drop)
     }
 }

@@ -5,7 +5,7 @@ use super::answers::EtcdStatus;
 use crate::driver::replicated::{Budget, Election, Obstacle, Question, Replicated};
 use crate::driver::tolerance;
 use async_trait::async_trait;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::findings;
 use gauntlet_core::status::{Quorum, Settings, Status};
@@ -31,7 +31,7 @@ const USUAL: Budget = Budget { resume: Duration::from_secs(10), restore: Duratio
 
 #[async_trait]
 impl Replicated for Etcd {
-    fn election(&self, _: Deployment<'_>, _: &Store) -> Election {
+    fn election(&self, _: OverlayContract<'_>, _: &Store) -> Election {
         Election::ByMembers
     }
 
@@ -41,17 +41,17 @@ impl Replicated for Etcd {
             Err(why) => return Status::unknown(why),
         };
         let members = question.members;
-        let group = answer.group(tolerance::members(members.ctx.deployment(), members.store));
+        let group = answer.group(tolerance::members(members.ctx.overlay_contract(), members.store));
         let quorum =
             Quorum::from_majority(members.names(), members.names().len(), "a majority has to agree on each write");
         Status { quorums: Vec::from_iter(group.primary().map(|_| quorum)), groups: vec![group], ..Status::default() }
     }
 
-    fn budget(&self, deployment: Deployment<'_>, store: &Store, _: &Settings) -> Budget {
+    fn budget(&self, deployment: OverlayContract<'_>, store: &Store, _: &Settings) -> Budget {
         deployment.consensus(&store.name).map_or(USUAL, |objective| Budget::of_consensus(objective, SLOWEST_ELECTION))
     }
 
-    fn obstacle(&self, deployment: Deployment<'_>, store: &Store, _: bool) -> Option<Obstacle> {
+    fn obstacle(&self, deployment: OverlayContract<'_>, store: &Store, _: bool) -> Option<Obstacle> {
         let members = tolerance::members(deployment, store);
         let endpoints = store.endpoints.len();
         let store = store.name.value.clone();

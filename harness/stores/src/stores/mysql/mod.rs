@@ -18,7 +18,7 @@ use crate::driver::test_data::TestData;
 use crate::driver::tolerance;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::Tolerance;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::StatusQuery;
 use gauntlet_core::contract::store::{Store, StoreKind};
@@ -98,7 +98,7 @@ impl Driver for Mysql {
         self
     }
 
-    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+    fn tolerance(&self, deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
         tolerance::with_primary(deployment, store)
     }
 

@@ -10,7 +10,7 @@ use crate::driver::test_data::TestData;
 use crate::driver::{Driver, tolerance};
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::{Failover, Persistence, Replicas, Tolerance};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::manifests::container::Container;
 use serde_json::json;
@@ -69,7 +69,7 @@ impl Driver for CoreNats {
     }
 
     /// Any server can stand in for another at once.
-    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+    fn tolerance(&self, deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
         let spare = tolerance::members(deployment, store).saturating_sub(1) as usize;
         let failover = Failover { spare, within: Duration::ZERO };
         let replicas = Replicas { failover, detects_after: Duration::ZERO, acknowledges_alone_for: None };

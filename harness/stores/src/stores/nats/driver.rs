@@ -12,7 +12,7 @@ use crate::driver::test_data::TestData;
 use crate::driver::tolerance;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::{DurableConsumer, Tolerance};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::container::Container;
@@ -98,15 +98,15 @@ impl Driver for JetStream {
         }
     }
 
-    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+    fn tolerance(&self, deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
         tolerance::with_consensus(deployment, store, self.stream_replicas)
     }
 
-    fn replicated(&self, _: Deployment<'_>, _: &Store) -> Option<&dyn Replicated> {
+    fn replicated(&self, _: OverlayContract<'_>, _: &Store) -> Option<&dyn Replicated> {
         Some(self)
     }
 
-    fn consumer(&self, deployment: Deployment<'_>, store: &Store) -> Option<DurableConsumer> {
+    fn consumer(&self, deployment: OverlayContract<'_>, store: &Store) -> Option<DurableConsumer> {
         let replicated_within = deployment.consensus(&store.name.value)?.forgotten_acks_within.0;
         Some(DurableConsumer { name: CONSUMER.to_owned(), replicated_within, leads_alone_for: LOST_QUORUM })
     }
@@ -123,7 +123,7 @@ impl Driver for JetStream {
         (servers != members).then(|| format!("{servers} servers are promised, but the workload has {members}"))
     }
 
-    fn settings<'a>(&self, _: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
+    fn settings<'a>(&self, _: OverlayContract<'a>, store: &'a Store) -> Vec<Setting<'a>> {
         let setting = |expected: &String| Setting {
             read: |all, _| all.sync_interval(),
             ..Setting::new(SYNC_INTERVAL, "sync_interval", expected, DEFAULT_SYNC_INTERVAL, store.durability())

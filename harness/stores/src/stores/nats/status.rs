@@ -4,7 +4,7 @@ use super::JetStream;
 use super::peers::{Peers, Server};
 use crate::driver::replicated::{Budget, Election, Obstacle, Question, Replicated, RunningClients};
 use async_trait::async_trait;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::findings;
 use gauntlet_core::status::{Group, Holds, Member, Quorum, Role, Settings, Status};
@@ -30,7 +30,7 @@ const OF_TESTS: &str = "GAUNTLET_";
 
 #[async_trait]
 impl Replicated for JetStream {
-    fn election(&self, _: Deployment<'_>, _: &Store) -> Election {
+    fn election(&self, _: OverlayContract<'_>, _: &Store) -> Election {
         Election::ByMembers
     }
 
@@ -42,11 +42,11 @@ impl Replicated for JetStream {
         }
     }
 
-    fn budget(&self, deployment: Deployment<'_>, store: &Store, _: &Settings) -> Budget {
+    fn budget(&self, deployment: OverlayContract<'_>, store: &Store, _: &Settings) -> Budget {
         deployment.consensus(&store.name).map_or(USUAL, |objective| Budget::of_consensus(objective, SLOWEST_ELECTION))
     }
 
-    fn obstacle(&self, _: Deployment<'_>, _: &Store, loses_quorum: bool) -> Option<Obstacle> {
+    fn obstacle(&self, _: OverlayContract<'_>, _: &Store, loses_quorum: bool) -> Option<Obstacle> {
         match self.stream_replicas {
             replicas @ ..3 => Some(Obstacle::Impossible(TooFewStreamReplicas { replicas }.into())),
             replicas if loses_quorum && replicas != self.servers => {

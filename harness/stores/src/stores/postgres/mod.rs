@@ -25,7 +25,7 @@ use crate::driver::test_data::TestData;
 use crate::driver::tolerance;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::Tolerance;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::StatusQuery;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::manifests::container::Container;
@@ -104,11 +104,11 @@ impl Driver for Postgres {
         self
     }
 
-    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+    fn tolerance(&self, deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
         tolerance::with_primary(deployment, store)
     }
 
-    fn replicated(&self, _: Deployment<'_>, _: &Store) -> Option<&dyn Replicated> {
+    fn replicated(&self, _: OverlayContract<'_>, _: &Store) -> Option<&dyn Replicated> {
         Some(self)
     }
 }

@@ -5,7 +5,7 @@ use super::servers::Servers;
 use crate::driver::replicated::{Election, Question, Replicated};
 use async_trait::async_trait;
 use futures::future::join_all;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::status::{Confirmation, Group, Health, Member, Position, Quorum, Role, Settings, Status};
 use std::time::Duration;
@@ -22,7 +22,7 @@ const QUERY: &str = "SELECT pg_is_in_recovery(), pg_postmaster_start_time(), \
 #[async_trait]
 impl Replicated for Postgres {
     /// A store in which a manager was seen has an objective.
-    fn election(&self, deployment: Deployment<'_>, store: &Store) -> Election {
+    fn election(&self, deployment: OverlayContract<'_>, store: &Store) -> Election {
         if deployment.failover(&store.name).is_some() { Election::ByManager } else { Election::None }
     }
 

@@ -9,7 +9,7 @@ use crate::driver::tolerance::FAILS_OVER_WITHIN;
 use crate::driver::{Driver, Members};
 use async_trait::async_trait;
 use futures::future::join_all;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::status::{Agreement, Group, Health, Holds, Member, Quorum, Role, Settings, Status};
 use std::collections::BTreeMap;
@@ -19,7 +19,7 @@ const NODE_TIMEOUT: &str = "cluster-node-timeout";
 
 #[async_trait]
 impl Replicated for Cluster {
-    fn election(&self, _: Deployment<'_>, _: &Store) -> Election {
+    fn election(&self, _: OverlayContract<'_>, _: &Store) -> Election {
         Election::ByPrimaries
     }
 
@@ -40,7 +40,7 @@ impl Replicated for Cluster {
         status
     }
 
-    fn budget(&self, deployment: Deployment<'_>, store: &Store, settings: &Settings) -> Budget {
+    fn budget(&self, deployment: OverlayContract<'_>, store: &Store, settings: &Settings) -> Budget {
         let timeout = settings.detects_after.unwrap_or(Duration::from_millis(self.node_timeout_ms));
         let stated = deployment.failover(&store.name).map(|objective| objective.budget.for_node_timeout(timeout));
         Budget::of_failover(stated.unwrap_or(FAILS_OVER_WITHIN))
@@ -53,7 +53,7 @@ impl Replicated for Cluster {
 
 impl Cluster {
     async fn promised_values(&self, members: Members<'_>) -> BTreeMap<String, BTreeMap<String, String>> {
-        let settings = self.settings(members.ctx.deployment(), members.store);
+        let settings = self.settings(members.ctx.overlay_contract(), members.store);
         let names: Vec<&str> = settings.iter().map(|setting| setting.name).collect();
         let pods = members.names();
         let mut values = BTreeMap::new();

@@ -12,7 +12,7 @@ use crate::driver::test_data::TestData;
 use crate::driver::{Driver, tolerance};
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::{Persistence, Share, Tolerance};
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
 use gauntlet_core::manifests::container::Container;
@@ -92,7 +92,7 @@ impl Driver for Cluster {
         true
     }
 
-    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+    fn tolerance(&self, deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
         replicated(deployment, store, self.replicas_per_primary, Duration::from_millis(self.node_timeout_ms))
     }
 
@@ -117,13 +117,13 @@ impl Driver for Cluster {
         }
     }
 
-    fn settings<'a>(&self, deployment: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
+    fn settings<'a>(&self, deployment: OverlayContract<'a>, store: &'a Store) -> Vec<Setting<'a>> {
         let mut all = settings::append_only_settings(self.append_only, store);
         all.push(settings::node_timeout(self.node_timeout_ms, deployment, store));
         all
     }
 
-    fn replicated(&self, deployment: Deployment<'_>, store: &Store) -> Option<&dyn Replicated> {
+    fn replicated(&self, deployment: OverlayContract<'_>, store: &Store) -> Option<&dyn Replicated> {
         let is_promised = deployment.failover(&store.name).is_some_and(|objective| !objective.is_inferred);
         (self.replicas_per_primary > 0 || is_promised).then_some(self)
     }
@@ -140,7 +140,7 @@ impl Driver for Single {
         client(connection)
     }
 
-    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+    fn tolerance(&self, deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
         let mut own = tolerance::without_replicas(store);
         if own.persistence == Persistence::Never && self.saves {
             own.persistence = Persistence::AtStop;
@@ -155,12 +155,12 @@ impl Driver for Single {
         (members != 1).then(|| format!("a single Redis has one member, not {members}"))
     }
 
-    fn settings<'a>(&self, _: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
+    fn settings<'a>(&self, _: OverlayContract<'a>, store: &'a Store) -> Vec<Setting<'a>> {
         settings::append_only_settings(self.append_only, store)
     }
 
     /// The replicas of a listed store are known only as its further members.
-    fn replicated(&self, _: Deployment<'_>, store: &Store) -> Option<&dyn Replicated> {
+    fn replicated(&self, _: OverlayContract<'_>, store: &Store) -> Option<&dyn Replicated> {
         (self.replicas > 0 || (!store.is_inferred() && !store.others.is_empty())).then_some(self)
     }
 }
@@ -185,7 +185,7 @@ impl Driver for Sentinel {
         true
     }
 
-    fn tolerance(&self, deployment: Deployment<'_>, store: &Store) -> Tolerance {
+    fn tolerance(&self, deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
         replicated(deployment, store, self.replicas, self.down_after.unwrap_or(tolerance::DETECTS_AFTER))
     }
 
@@ -193,7 +193,7 @@ impl Driver for Sentinel {
         self.append_only
     }
 
-    fn replicated(&self, _: Deployment<'_>, _: &Store) -> Option<&dyn Replicated> {
+    fn replicated(&self, _: OverlayContract<'_>, _: &Store) -> Option<&dyn Replicated> {
         Some(self)
     }
 
@@ -204,13 +204,13 @@ impl Driver for Sentinel {
         })
     }
 
-    fn settings<'a>(&self, _: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
+    fn settings<'a>(&self, _: OverlayContract<'a>, store: &'a Store) -> Vec<Setting<'a>> {
         settings::append_only_settings(self.append_only, store)
     }
 }
 
 /// Primaries with so many replicas each.
-fn replicated(deployment: Deployment<'_>, store: &Store, replicas: u32, detects_after: Duration) -> Tolerance {
+fn replicated(deployment: OverlayContract<'_>, store: &Store, replicas: u32, detects_after: Duration) -> Tolerance {
     Tolerance {
         replicas: (replicas > 0).then(|| tolerance::asynchronous(deployment, store, detects_after)),
         share: tolerance::failover_share(deployment, store),

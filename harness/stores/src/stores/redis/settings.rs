@@ -2,7 +2,7 @@
 
 use crate::driver::setting::{SYNC_INTERVAL, Setting};
 use gauntlet_core::check_kinds;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 
 check_kinds! {
@@ -26,7 +26,7 @@ pub fn append_only_settings(append_only: bool, store: &Store) -> Vec<Setting<'_>
     }
 }
 
-pub fn node_timeout<'a>(ms: u64, deployment: Deployment<'a>, store: &'a Store) -> Setting<'a> {
+pub fn node_timeout<'a>(ms: u64, deployment: OverlayContract<'a>, store: &'a Store) -> Setting<'a> {
     let promised = deployment.failover(&store.name.value).filter(|failover| !failover.is_inferred);
     let promise = promised.map(|failover| &failover.promise).or(store.promise.as_ref());
     Setting::new(NODE_TIMEOUT, "cluster-node-timeout", &ms.to_string(), &NODE_TIMEOUT_MS.to_string(), promise)

@@ -7,7 +7,7 @@ use crate::driver::replicated::{Budget, Detail, Election, Question, Replicated};
 use crate::driver::tolerance::FAILS_OVER_WITHIN;
 use async_trait::async_trait;
 use futures::future::join_all;
-use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::status::{Group, Quorum, Settings, Status};
 use std::time::Duration;
@@ -17,7 +17,7 @@ const PROMOTED_WITHIN: Duration = Duration::from_secs(30);
 
 #[async_trait]
 impl Replicated for Single {
-    fn election(&self, _: Deployment<'_>, _: &Store) -> Election {
+    fn election(&self, _: OverlayContract<'_>, _: &Store) -> Election {
         Election::None
     }
 
@@ -32,7 +32,7 @@ impl Replicated for Single {
 
 #[async_trait]
 impl Replicated for Sentinel {
-    fn election(&self, _: Deployment<'_>, _: &Store) -> Election {
+    fn election(&self, _: OverlayContract<'_>, _: &Store) -> Election {
         Election::BySentinels
     }
 
@@ -45,7 +45,7 @@ impl Replicated for Sentinel {
         status
     }
 
-    fn budget(&self, deployment: Deployment<'_>, store: &Store, _: &Settings) -> Budget {
+    fn budget(&self, deployment: OverlayContract<'_>, store: &Store, _: &Settings) -> Budget {
         let stated = deployment.failover(&store.name).map_or(FAILS_OVER_WITHIN, |objective| objective.budget.at_most.0);
         Budget::of_failover(self.down_after.map_or(stated, |down_after| down_after + PROMOTED_WITHIN))
     }

@@ -46,10 +46,10 @@ pub async fn writes_fail_with_error(turn: &Turn<'_>, moments: Moments<'_>) -> Re
     let since_us = now_us();
     for workload in &turn.workloads()? {
         // The clients of other stores say nothing of this one.
-        let of_stores = ctx.deployment().stores().filter(|store| store.runs_in(&workload.name));
+        let of_stores = ctx.overlay_contract().stores().filter(|store| store.runs_in(&workload.name));
         let of_stores = of_stores.map(|store| (store.name.as_str(), ERROR_WITHIN));
         let answered_within = turn.experiment.load.timeout.unwrap_or(RECORDS_WAIT).mul_f32(0.9);
-        let of_records = ctx.deployment().records().map(|records| (records.name.as_str(), answered_within));
+        let of_records = ctx.overlay_contract().records().map(|records| (records.name.as_str(), answered_within));
         let clients: Vec<(&str, Duration)> = of_stores.chain(of_records).collect();
         let failures = async || {
             let histories = turn.experiment.fleet.peek().await?;

@@ -51,7 +51,7 @@ async fn sampled(experiment: &RunningExperiment<'_>, window: TimeWindow) -> Resu
     let mut histories = experiment.fleet.peek().await?;
     // The other clients wait for each response, and not for long.
     histories.retain(|name, _| {
-        *name == SERVICES || experiment.ctx.deployment().records().any(|records| records.name.value == *name)
+        *name == SERVICES || experiment.ctx.overlay_contract().records().any(|records| records.name.value == *name)
     });
     Ok(samples(histories.values(), window, now_us()))
 }

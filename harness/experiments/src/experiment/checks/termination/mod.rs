@@ -120,7 +120,7 @@ async fn check_requests(
 
 /// Waits until a pod of each workload has ended, and checks that none of its real programs had to be killed.
 async fn check_ends(ctx: &ScenarioContext, before: &Snapshot, mut terminations: watch::Receiver<Terminations>) {
-    let is_real = |container: &Container| !is_substitute(&json!(container), &ctx.deployment().contract.images);
+    let is_real = |container: &Container| !is_substitute(&json!(container), &ctx.overlay_contract().contract.images);
     let has_program = |pod: &Pod| pod.spec.iter().flat_map(|spec| &spec.containers).any(is_real);
     let workload_ends = |workload: &WorkloadRef, seen: &Terminations| -> Vec<Termination> {
         workload.pods(before).filter(|pod| has_program(pod)).filter_map(|pod| seen.for_pod(pod).cloned()).collect()

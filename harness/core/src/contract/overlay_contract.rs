@@ -16,7 +16,7 @@ use crate::manifests::endpoint::Endpoint;
 
 /// A contract seen through one of its overlays.
 #[derive(Debug, Clone, Copy)]
-pub struct Deployment<'a> {
+pub struct OverlayContract<'a> {
     pub contract: &'a Contract,
     pub overlay_name: &'a str,
     pub overlay: &'a Overlay,
@@ -24,12 +24,12 @@ pub struct Deployment<'a> {
 
 impl Contract {
     /// The overlay of that name, or the default one.
-    pub fn deployment<'a>(&'a self, overlay: Option<&str>) -> Option<Deployment<'a>> {
+    pub fn for_overlay<'a>(&'a self, overlay: Option<&str>) -> Option<OverlayContract<'a>> {
         let (name, overlay) = match overlay {
             Some(name) => self.overlays.get_key_value(name)?,
             None => self.overlays.iter().find(|(_, overlay)| overlay.default)?,
         };
-        Some(Deployment { contract: self, overlay_name: name, overlay })
+        Some(OverlayContract { contract: self, overlay_name: name, overlay })
     }
 
     /// Whether a promise or its objectives are unconfirmed, so that it does not affect the verdict.
@@ -87,7 +87,7 @@ macro_rules! in_overlay {
     )*};
 }
 
-impl<'a> Deployment<'a> {
+impl<'a> OverlayContract<'a> {
     /// Whether a promise of this overlay lists the built-in check.
     pub fn expects(&self, built_in_check: &BuiltInCheck) -> bool {
         self.promises().flat_map(|promise| &promise.built_in_checks).any(|listed| listed.value == built_in_check.id)
